@@ -1,7 +1,6 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { cli, root } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
 
@@ -18,16 +17,16 @@ const FINDINGS = {
   "vote-counted-twice": "upvote both got 200. One after the other, the second gets 409.",
 };
 
-const folder = mkdtempSync(join(tmpdir(), "races-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-const copy = join(folder, "races");
-cpSync(join(root, "test/clients/programs/races"), copy, { recursive: true });
-symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
-for (const name of ["shared", ...Object.keys(FINDINGS)])
-  symlinkSync(join(root, "test/clients/node_modules"), join(copy, name, "node_modules"));
+// The copy lies below the packages that the services use.
+function copyOfServices(): string {
+  const copy = mkdtempSync(join(root, "test/clients/races-"));
+  onTestFinished(() => rmSync(copy, { recursive: true }));
+  cpSync(join(root, "test/clients/programs/races"), copy, { recursive: true });
+  return copy;
+}
 
 test.runIf(isFull).each(Object.entries(FINDINGS))("%s, and not its twin", async (name, finding) => {
-  const cwd = join(copy, name);
+  const cwd = join(copyOfServices(), name);
   const isByHand = readdirSync(cwd).includes("by-hand.sim.ts");
   if (!isByHand) expect((await cli(["init"], { cwd })).code).toBe(0);
   const text = readFileSync(join(cwd, isByHand ? "by-hand.sim.ts" : "api.sim.ts"), "utf8");
