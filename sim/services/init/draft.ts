@@ -1,6 +1,7 @@
 /** What `init` knows of a system so far. It starts from the project's files, and each boot corrects it. */
 import { statSync } from "node:fs";
 import { relative, sep } from "node:path";
+import type { Question } from "./questions.ts";
 
 /** The message says what is wrong with the project, and what to do. */
 export class InitError extends Error {
@@ -74,6 +75,8 @@ export interface Draft {
   readonly backends: Backend[];
   /** What the user has to know or do, a sentence each. */
   readonly notes: Set<string>;
+  /** What may keep the program from starting. The first is asked if it does not start. */
+  questions?: Question[];
 }
 
 export const variablesOf = ({ fromFiles, env }: App): Variables => ({ ...fromFiles, ...env });

@@ -13,6 +13,7 @@ import {
 } from "../draft.ts";
 import { isDatabase, isServer, kindBy } from "../kinds.ts";
 import { placeholder } from "../placeholders.ts";
+import type { Answers } from "../questions.ts";
 import { type FoundLaunch, launchesOf } from "./commands.ts";
 import { type ComposeService, findComposeFiles, readCompose } from "./compose.ts";
 import { type Image, readDockerfile } from "./dockerfile.ts";
@@ -38,9 +39,13 @@ interface Start {
 /**
  * @param entry the program that clients call, absolute. By default it is looked for
  * @returns also the name of the machine file, and the files that were read
- * @throws InitError, UnreadableError
+ * @throws InitError, BlockedError, UnreadableError
  */
-export function readProject(root: string, entry?: string): { draft: Draft; file: string; read: string[] } {
+export function readProject(
+  root: string,
+  entry?: string,
+  _answers: Answers = {},
+): { draft: Draft; file: string; read: string[] } {
   const composeFiles = findComposeFiles(root);
   const unset = { values: {}, missing: () => "" };
   const hosts = readCompose(composeFiles, root, unset, new MadeUpValues()).map(({ name }) => name);
