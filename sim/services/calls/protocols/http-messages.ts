@@ -2,6 +2,7 @@
 import { brotliDecompressSync, constants, unzipSync } from "node:zlib";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
 import type { Request } from "../decoder.ts";
+import { graphqlAccess } from "../procedure-calls.ts";
 import { Body, bytesText, isWord } from "../values.ts";
 
 const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
@@ -35,13 +36,14 @@ export function httpRequest(protocol: "http" | "http2", message: HttpMessage): R
   const host = target.startsWith("/") ? message.get(":authority") || message.get("host") : "";
   const [path = ""] = target.split("?");
   const route = path.replaceAll(/[^/]+/g, (part) => (isWord(part) ? part : ":id"));
+  const isRead = SAFE_METHODS.has(method) || graphqlAccess(body) === "read";
   return {
     protocol,
     kind: `${method} ${route}`,
     summary: `${method} ${host}${target} ${body}`,
     headers: message.headers,
     body,
-    access: SAFE_METHODS.has(method) ? { reads: [path], writes: [] } : { reads: [], writes: [path] },
+    access: isRead ? { reads: [path], writes: [] } : { reads: [], writes: [path] },
   };
 }
 

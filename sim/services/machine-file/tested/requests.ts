@@ -1,6 +1,7 @@
 /** What a request of a client is for, and whether the service did it. Read from the wire, so it holds for any client library. */
 import { isErrorBody } from "../../calls/error-body.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
+import { graphqlAccess, graphqlStatus } from "../../calls/procedure-calls.ts";
 
 /** `unknown` is a protocol that does not tell. */
 export type Purpose = "health" | "sign-in" | "read" | "write" | "unknown";
@@ -50,11 +51,8 @@ export const hasSignedUp = (request: ClientRequest): boolean =>
 
 /** Undefined for what is no GraphQL document. */
 export function graphqlOf({ request: { body } }: LiveCall): Purpose | undefined {
-  if (body?.includes('"query"') !== true) return undefined;
-  const texts = [jsonOf(body)].flat().map((each) => (Object(each) as { readonly query?: unknown }).query);
-  const document = texts.join("\n").replaceAll(/"(?:[^"\\]|\\.)*"|#.*/g, "");
-  if (!/^\s*(?:\{|(?:query|mutation|subscription|fragment)\b)/.test(document)) return undefined;
-  return /(?:^|\})\s*mutation\b/.test(document) ? "write" : "read";
+  const access = graphqlAccess(body);
+  return access === "write" && /"password":|\bpassword: *"/.test(body ?? "") ? "sign-in" : access;
 }
 
 /** An answer counts even if it was lost, since the work was done. */
@@ -62,7 +60,9 @@ export function isAccepted(call: LiveCall): boolean {
   const { answer, receivedAt, request } = call;
   if (answer === null) return request.access === undefined && receivedAt !== null;
   if (answer.isError || isSentToLogin(call)) return false;
-  return !request.protocol.startsWith("http") || !isErrorBody(jsonOf(answer.body));
+  if (!request.protocol.startsWith("http")) return true;
+  const body = jsonOf(answer.body);
+  return !isErrorBody(body) && (graphqlOf(call) === undefined || graphqlStatus(200, body) < 400);
 }
 
 export function isSentToLogin({ answer }: LiveCall): boolean {
