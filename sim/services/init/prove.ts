@@ -15,8 +15,10 @@ export async function prove(file: string): Promise<Proof> {
     text.replace(`${file}: `, "").replace(/^system\.(?:machines\.|operations: )/, "");
   try {
     let blocked: string | undefined;
-    const { notes = [] } = await bindServices(file, (record) => {
-      blocked = record.blocked && blockedText(record, record.blocked);
+    const { notes = [] } = await bindServices(file, {
+      onBaseline(record) {
+        blocked = record.blocked && blockedText(record, record.blocked);
+      },
     });
     const lines = notes.map(plain);
     if (blocked !== undefined) return { share: 0, lines: [blocked, ...lines] };

@@ -21,12 +21,18 @@ import type { ServiceSystem } from "./service-system.ts";
 import { type Assemble, clientOf, runWithoutFaults } from "./without-faults.ts";
 import { withPairFinder } from "./pair-finder.ts";
 
+export interface BindListeners {
+  /** Gets the runs without faults of a generated workload, with what they have tested. */
+  readonly onBaseline?: (record: RunRecord) => void;
+  readonly onWorkload?: (workload: GeneratedWorkload) => void;
+}
+
 /** @throws SystemFileError */
 export async function bindGenerated(
   services: ServiceSystem,
   deployment: Deployment,
   assemble: Assemble,
-  onBaseline?: (record: RunRecord) => void,
+  { onBaseline, onWorkload }: BindListeners,
 ): Promise<System> {
   const { file } = deployment;
   const { $openapi, $tests, ...own } = services.operations;
@@ -50,6 +56,7 @@ export async function bindGenerated(
       ? new SystemFileError(`${file}: system.operations: ${error.message}`)
       : error;
   }
+  onWorkload?.(workload);
   const variantOf = (subject: string): string => subjectBaseName(subject).slice(file.length + 1);
   const generated: Deployment["generated"] = (instance, plan, memory) => {
     let perform: ReturnType<GeneratedWorkload["start"]> | undefined;

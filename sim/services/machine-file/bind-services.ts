@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts";
-import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Assertion, Fact } from "../../engine/contract/program-reports.ts";
 import type { System, SystemEvent } from "../../engine/contract/system.ts";
 import { describePacket } from "../nodejs/datagrams/packet.ts";
@@ -19,6 +19,7 @@ import { loadSmtp } from "../backends/smtp/smtp-machine.ts";
 import { bindSystem } from "../../engine/registry/custom/bind-system.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { withoutSecretsInError } from "../../engine/text/secrets.ts";
+import type { BindListeners } from "./bind-generated.ts";
 import { noteFileSecrets, noteSystemSecrets } from "./given-secrets.ts";
 import { installedServerOf, setupStepsOf } from "./installed-servers.ts";
 import { readDefinition } from "./service-definition.ts";
@@ -53,9 +54,8 @@ export function loadServices(file: string): Promise<System> {
   return system;
 }
 
-/** @param onBaseline gets the runs without faults of a generated workload, with what they have tested
- * @throws SystemFileError, ProgramError */
-export async function bindServices(file: string, onBaseline?: (record: RunRecord) => void): Promise<System> {
+/** @throws SystemFileError, ProgramError */
+export async function bindServices(file: string, listeners: BindListeners = {}): Promise<System> {
   const { module, program } = await readDefinition(file);
   const services = servicesOf(file, module);
   const machines = machinesOf(file, services);
@@ -80,7 +80,7 @@ export async function bindServices(file: string, onBaseline?: (record: RunRecord
       ...assemble(services, deployment),
       startupMs: createStartupTimer(services, deployment, assemble),
     });
-  return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble, onBaseline);
+  return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble, listeners);
 }
 
 /** By the name of their service. @throws ProgramError */

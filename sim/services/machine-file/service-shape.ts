@@ -117,7 +117,7 @@ const BACKENDS = {
     ...installed,
   }),
   s3: z.strictObject({ ...provider, buckets: z.array(bucket).optional() }),
-  smtp: z.strictObject(provider),
+  smtp: z.strictObject({ ...provider, mailboxPort: provider.port }),
   http: z.strictObject({
     state: aFunction.optional(),
     routes: z.record(

@@ -55,7 +55,21 @@ export interface WorkloadContext {
   withoutFaults<T>(variant: string, work: (client: Client) => Promise<T>): Promise<T>;
 }
 
+/** How an operation has fared without faults. */
+export interface Outcome {
+  /** Such as `POST /notes`. */
+  readonly label: string;
+  /** Left out if the label tells: by its method, and by whether its path is one for signing in or searching. */
+  readonly isWrite?: boolean;
+  /** Left out if it has succeeded at least once. Status 0 is no answer. */
+  readonly refusal?: { readonly status: number; readonly text: string };
+  /** The machine file leaves it out. */
+  readonly isExcluded?: boolean;
+}
+
 export interface GeneratedWorkload {
+  /** Of the first variant. */
+  readonly outcomes?: readonly Outcome[];
   readonly operations: Readonly<
     Record<string, { readonly weight: number; readonly input?: (draw: Draw) => Data }>
   >;

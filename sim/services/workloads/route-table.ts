@@ -9,6 +9,7 @@ export type Shape = null | string | number | boolean | readonly Shape[] | { read
 
 export const FORMATS = ["email", "url", "uuid", "date", "date-time"];
 export const TEXT_LENGTH = 30;
+const TABLE = Symbol.for("cache-sim.routes");
 const REQUEST = /^(GET|POST|PUT|PATCH|DELETE) (\/[^\s?]*)(?:\?(\S+))?$/;
 
 /**
@@ -21,8 +22,13 @@ export function routes(
   table: Readonly<Record<string, Shape>>,
   settings: OpenapiSettings = {},
 ): GeneratedOperations {
-  return openapi(descriptionOf(table), settings);
+  // Not enumerable, so the description stays a plain one.
+  return openapi(Object.defineProperty(descriptionOf(table), TABLE, { value: table }), settings);
 }
+
+/** The table from which `routes()` has made a description. */
+export const tableOf = (description: unknown): Readonly<Record<string, Shape>> | undefined =>
+  Reflect.get(Object(description) as object, TABLE) as Readonly<Record<string, Shape>> | undefined;
 
 export function descriptionOf(table: Readonly<Record<string, Shape>>): Record<string, unknown> {
   const paths: Record<string, Record<string, object>> = {};

@@ -161,12 +161,20 @@ interface Prepared {
   readonly notes: readonly string[];
 }
 
+const preparedKey = (file: string, service: string): string =>
+  JSON.stringify([import.meta.url, file, service]);
+
+/** For `init`, which changes a machine file between its runs. @param file absolute */
+export function forgetPrepared(file: string, service: string): void {
+  setEnvironmentData(preparedKey(file, service), undefined);
+}
+
 /** The workers of a campaign use the snapshot of the thread that has started them. */
 async function prepareOnce(
   process: ServerProcess,
   { file, service, setup }: InstalledService,
 ): Promise<Prepared> {
-  const key = JSON.stringify([import.meta.url, file, service]);
+  const key = preparedKey(file, service);
   const inherited = getEnvironmentData(key) as Prepared | undefined;
   if (inherited !== undefined) return inherited;
   const notes = await prepareFiles(process, service, setup);

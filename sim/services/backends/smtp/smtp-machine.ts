@@ -10,6 +10,8 @@ import type { serve } from "./smtp-server.ts";
 export interface SmtpSettings extends ProviderSettings {
   /** By default it listens on 25 and 587 with STARTTLS, and on 465 with TLS. */
   readonly port?: number;
+  /** Serves HTTP here: `GET /last?to=ADDRESS` waits for a mail to that address, and returns the last one as JSON. */
+  readonly mailboxPort?: number;
 }
 
 export interface SmtpMachine {

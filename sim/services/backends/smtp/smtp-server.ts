@@ -1,5 +1,6 @@
 /** The program of an `smtp` machine: the package smtp-server, with trouble at the end of each message. */
 import type { EventEmitter } from "node:events";
+import type * as http from "node:http";
 import { createRequire } from "node:module";
 import type { Server, Socket } from "node:net";
 import type { Readable } from "node:stream";
@@ -53,6 +54,7 @@ export function serve(settings: SmtpSettings, { packages, identity, isTroubled, 
     ParserPackage,
   ];
   const sockets = new Map<string, Socket>();
+  const onMail = settings.mailboxPort === undefined ? undefined : serveMailbox(settings.mailboxPort, mails);
 
   async function receive(stream: Readable, session: Session): Promise<void> {
     const mail = await decode(parser, session.envelope, await buffer(stream));
@@ -61,6 +63,7 @@ export function serve(settings: SmtpSettings, { packages, identity, isTroubled, 
     // Unlike a 500 in HTTP, an error reply guarantees that the message was not accepted.
     const isRefused = kind === "busy" || kind === "broken";
     if (!isRefused) mails.push(mail);
+    onMail?.();
     await awaitFate(`the mail to ${mail.to.join(", ")}`, { ...fate, isDone: !isRefused }, CODES);
     if (isRefused) throw Object.assign(new Error(TEXTS[kind]), { responseCode: CODES[kind] });
     if (kind === "lost") sockets.get(peerOf(session))?.destroy();
@@ -86,6 +89,31 @@ export function serve(settings: SmtpSettings, { packages, identity, isTroubled, 
       socket.on("close", () => sockets.delete(peer));
     });
   }
+}
+
+/** @returns what to call when a mail has come */
+function serveMailbox(port: number, mails: readonly Mail[]): () => void {
+  const { createServer } = createRequire(import.meta.url)("node:http") as typeof http;
+  const waiting = new Map<http.ServerResponse, string>();
+  function answer(): void {
+    for (const [response, address] of waiting) {
+      const mail = mails.findLast(({ to }) => to.some((each) => each.toLowerCase() === address));
+      if (mail === undefined) continue;
+      waiting.delete(response);
+      response
+        .setHeader("content-type", "application/json")
+        .end(JSON.stringify({ ...mail, attachments: undefined }));
+    }
+  }
+  createServer((request, response) => {
+    const { pathname, searchParams } = new URL(request.url ?? "", "http://mailbox");
+    const address = searchParams.get("to");
+    if (pathname !== "/last" || address === null) return void response.writeHead(404).end();
+    waiting.set(response, address.toLowerCase());
+    response.on("close", () => waiting.delete(response));
+    answer();
+  }).listen(port, "0.0.0.0");
+  return answer;
 }
 
 async function decode(parser: ParserPackage, envelope: Session["envelope"], bytes: Buffer): Promise<Mail> {

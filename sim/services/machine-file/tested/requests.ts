@@ -41,6 +41,10 @@ function purposeOf({ request: { protocol, kind, body = "", access } }: LiveCall)
   return POSTED_READ.test(kind) ? "read" : "write";
 }
 
+/** @param kind such as `POST /notes` */
+export const isWriteKind = (kind: string): boolean =>
+  kind.startsWith("POST ") ? !SIGN_IN.test(kind) && !POSTED_READ.test(kind) : !/^(?:GET|HEAD) /.test(kind);
+
 /** It is a write only in a service that has no other, since it would hide that all others are refused. */
 export const isSignUp = ({ purpose, call }: ClientRequest): boolean =>
   purpose === "sign-in" && SIGN_UP.test(call.request.kind);

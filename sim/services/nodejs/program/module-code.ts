@@ -60,6 +60,12 @@ const generated = new Map<
 >();
 const GENERATED_MAX = 2000;
 
+/** For `init`, which changes a project's files between its runs. */
+export function forgetOwnCode(): void {
+  for (const known of [texts, ofProject])
+    for (const file of known.keys()) if (isOwnCode(file)) known.delete(file);
+}
+
 /** Whether the own files among `ofProject` have counters. */
 let areCounted = false;
 

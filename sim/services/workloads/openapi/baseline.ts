@@ -1,7 +1,7 @@
 /** Calls every operation without faults. Only what holds then is demanded after faults, and the rest is reported to the user. */
 import { createDraw } from "../../../engine/kernel/draw.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
-import { listed, noteOf, WorkloadError } from "../generated-workload.ts";
+import { listed, noteOf, type Outcome, WorkloadError } from "../generated-workload.ts";
 import { waitUntilListening } from "../listening.ts";
 import { answerText, type Exchange, isFailure, isSuccess } from "./exchange.ts";
 import { expectationsOf } from "./expectations.ts";
@@ -24,6 +24,7 @@ export interface Baseline {
   /** The labels of routes with a response that has not fit its schema. */
   readonly mismatched: ReadonlySet<string>;
   readonly logsInAgain: boolean;
+  readonly outcomes: readonly Outcome[];
   readonly notes: readonly string[];
 }
 
@@ -109,6 +110,13 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
       exchanges.flatMap(({ mismatch, route }) => (mismatch === undefined ? [] : route.label)),
     ),
     logsInAgain: secondRefusal === null,
+    outcomes: api.routes.map((route) => {
+      const own = callsOf(route);
+      // A made-up id says less than another answer.
+      const worst = own.findLast(({ status }) => status !== 404) ?? own.at(-1);
+      const refusal = worst && { status: worst.status, text: answerText(worst) };
+      return { label: route.label, ...(refusal && !own.some(isSuccess) && { refusal }) };
+    }),
     notes: [
       `without faults, ${succeeded.length} of ${api.routes.length} operations succeed (${calls.filter(isSuccess).length} of ${calls.length} requests)`,
       ...noteOf(

@@ -62,7 +62,8 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
     isServed ? await askService(description, context) : description,
     file,
   );
-  const chosen = without(routesOf(document), exclude);
+  const all = routesOf(document);
+  const chosen = without(all, exclude);
   if (chosen.length > OPERATIONS_MAX)
     throw new WorkloadError(
       `${chosen.length} operations are more than the limit of ${OPERATIONS_MAX}: leave some out, as with exclude: ["* /admin/*"], and test them with another machine file`,
@@ -90,6 +91,10 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
       ...Object.fromEntries(routes.map((route) => [route.name, operationOf(route)])),
       [FINAL_CHECK]: { weight: 0 },
     },
+    outcomes: [
+      ...(baselines.get(variants[0])?.outcomes ?? []),
+      ...all.filter((route) => !chosen.includes(route)).map(({ label }) => ({ label, isExcluded: true })),
+    ],
     invariants: OPENAPI_CHECKS.filter((name) => !skip.includes(name)).map(invariantOf),
     idleChecks(variant) {
       const { durable, inLists, deletable, healthy } = baselines.get(variant) as Baseline;
@@ -162,12 +167,18 @@ function askService(request: string, context: WorkloadContext): Promise<Uint8Arr
   });
 }
 
+const namesOf = ({ label, operationId, name }: Route): string[] => [label, operationId, name];
+
+/** @param pattern an entry of `exclude` */
+export function matching(routes: readonly Route[], pattern: string): Route[] {
+  const test = new RegExp(`^${pattern.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`);
+  return routes.filter((route) => namesOf(route).some((name) => test.test(name)));
+}
+
 function without(routes: readonly Route[], patterns: readonly string[]): Route[] {
-  const namesOf = ({ label, operationId, name }: Route): string[] => [label, operationId, name];
   const excluded = new Set<Route>();
   for (const pattern of patterns) {
-    const test = new RegExp(`^${pattern.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`);
-    const found = routes.filter((route) => namesOf(route).some((name) => test.test(name)));
+    const found = matching(routes, pattern);
     if (found.length === 0)
       throw new WorkloadError(
         `exclude: no operation matches "${pattern}"${didYouMean(pattern, routes.flatMap(namesOf))}`,

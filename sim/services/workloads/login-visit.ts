@@ -1,0 +1,116 @@
+/** What a browser does during a login: it keeps cookies, and sends a CSRF token back. */
+import { isErrorBody } from "../calls/error-body.ts";
+import { leavesOf } from "./openapi/json.ts";
+
+export interface LoginAnswer {
+  readonly isAccepted: boolean;
+  readonly headers: Headers;
+  /** Parsed, if it is JSON. */
+  readonly body: unknown;
+  /** For a message, such as `POST /login got HTTP 401`. */
+  readonly description: string;
+}
+
+export interface LoginVisit {
+  /** The fixed headers, the cookies and the CSRF token. */
+  headers(): Record<string, string>;
+  /** Posts if there is a body. */
+  send(path: string, body?: object, isForm?: boolean): Promise<LoginAnswer>;
+  /** @returns whether the page or its cookies have a token */
+  fetchCsrf(path: string): Promise<boolean>;
+}
+
+export const LOGIN_PAGE = /\b(?:log|sign)[-_]?in\b/i;
+const CSRF = /[cx]srf|authenticity/i;
+const ANSWER_LENGTH_MAX = 200;
+
+export function createLoginVisit(
+  { url, fetch, signal }: { url: string; fetch: typeof globalThis.fetch; signal: AbortSignal },
+  fixed: Readonly<Record<string, string>> = {},
+): LoginVisit {
+  const cookies = new Map<string, string>();
+  let csrf: { readonly header: string; readonly field?: string; readonly token: string } | undefined;
+
+  const headers = (): Record<string, string> => ({
+    ...fixed,
+    ...(cookies.size > 0 && { cookie: [...cookies].map((pair) => pair.join("=")).join("; ") }),
+    ...(csrf && { [csrf.header]: csrf.token }),
+  });
+
+  async function send(path: string, fields?: object, isForm = false, hasMoved = false): Promise<LoginAnswer> {
+    const form = { ...fields, ...(csrf?.field !== undefined && { [csrf.field]: csrf.token }) };
+    const type = isForm ? "application/x-www-form-urlencoded" : "application/json";
+    const method = fields === undefined ? "GET" : "POST";
+    const response = await fetch(url + path, {
+      method,
+      headers: { ...(fields && { "content-type": type }), ...headers() },
+      ...(fields && { body: isForm ? String(new URLSearchParams(form)) : JSON.stringify(fields) }),
+      // The cookies of a redirect would be lost.
+      redirect: "manual",
+      signal,
+    });
+    const { status } = response;
+    const text = await response.text();
+    for (const cookie of response.headers.getSetCookie()) {
+      const [, name = "", value = ""] = /^([^=;]*)=?([^;]*)/.exec(cookie) ?? [];
+      if (value === "") cookies.delete(name);
+      else cookies.set(name, value);
+    }
+    const location = response.headers.get("location");
+    const target = location === null ? "" : targetOf(location, url + path);
+    if ((status === 307 || status === 308) && !hasMoved) return send(target, fields, isForm, true);
+    const body = jsonOf(text);
+    const isRedirect = status >= 301 && status <= 303;
+    // Without a cookie, the token can only be where the redirect leads.
+    if (isRedirect && cookies.size === 0 && !hasMoved && !LOGIN_PAGE.test(target))
+      return send(target, undefined, false, true);
+    return {
+      isAccepted: isRedirect ? !LOGIN_PAGE.test(target) : response.ok && !isErrorBody(body),
+      headers: response.headers,
+      body,
+      description:
+        `${method} ${path} got HTTP ${status} ${isRedirect ? `to ${target}` : text.slice(0, ANSWER_LENGTH_MAX)}`.trim(),
+    };
+  }
+
+  async function fetchCsrf(path: string): Promise<boolean> {
+    const { body, isAccepted } = await send(path);
+    const named = typeof body === "string" ? fieldsInPage(body) : leavesOf(body);
+    const [field, token] =
+      named.find(([name]) => isAccepted && (CSRF.test(name) || (CSRF.test(path) && name === "token"))) ?? [];
+    // `_csrf` holds the secret from which tokens are made.
+    const [name = "", value] = [...cookies].find(([each]) => CSRF.test(each) && each !== "_csrf") ?? [];
+    if (field !== undefined) csrf = { header: "x-csrf-token", field, token: String(token) };
+    else if (value !== undefined)
+      csrf = {
+        header: /xsrf/i.test(name) ? "x-xsrf-token" : "x-csrf-token",
+        token: decodeURIComponent(value),
+      };
+    return csrf !== undefined;
+  }
+
+  return { headers, send, fetchCsrf };
+}
+
+/** The path and the query. The host is dropped: it is the service's name in production. */
+export function targetOf(link: string, base: string): string {
+  const { pathname, search } = new URL(URL.canParse(link, base) ? link : "/", base);
+  return pathname + search;
+}
+
+function fieldsInPage(html: string): (readonly [string, string])[] {
+  return (html.match(/<(?:input|meta)\b[^<>]*>/gi) ?? []).flatMap((tag) => {
+    const [name, value] = [/\bname=["']?([\w-]+)/, /\b(?:value|content)=["']?([^\s"'>]+)/].map(
+      (pattern) => pattern.exec(tag)?.[1],
+    );
+    return name === undefined || value === undefined ? [] : [[name, value] as const];
+  });
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}
