@@ -71,6 +71,12 @@ export {
   type TestsSettings,
 } from "../../services/workloads/declarations.ts";
 export { passwordLogin, type PasswordLoginSettings } from "../../services/workloads/password-login.ts";
+export {
+  graphql,
+  type GraphqlSettings,
+  trpc,
+  type TrpcSettings,
+} from "../../services/workloads/procedure-apis.ts";
 export { routes, type Shape } from "../../services/workloads/route-table.ts";
 export type { Setup, SetupProgram } from "../../services/backends/installed/setup.ts";
 export type { Data, Operation } from "../../engine/contract/history.ts";

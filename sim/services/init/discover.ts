@@ -14,6 +14,7 @@ import { type Boot, boot, type CacheMaker } from "./observe/boot.ts";
 import { createCaller } from "./observe/caller.ts";
 import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
 import { type Api, exploreApi } from "./observe/explore-api.ts";
+import type { Frameworks } from "./observe/frameworks.ts";
 import { readManifest } from "./project/manifest.ts";
 
 export interface Discovery {
@@ -63,7 +64,7 @@ export async function discover(
           healthPath,
           usesGraphql: hasGraphql,
           notes,
-          routes: () => seen.routes(),
+          frameworks: () => seen.frameworks as Frameworks,
         };
         return { ...(await exploreApi(createCaller(client, name, port, reads), leads)), port };
       });

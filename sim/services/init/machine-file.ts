@@ -130,14 +130,21 @@ function operationsText(
   call: (maker: string, ...args: string[]) => string,
 ): string {
   const usualPort = Number(variablesOf(draft.apps[0])["PORT"] ?? 80);
-  const { description, table = {}, login, exclude = [], port = usualPort } = api ?? {};
+  const { description, procedures, table = {}, login, exclude = [], port = usualPort } = api ?? {};
   const steps = entriesOf(login?.settings ?? {}).map(oneLine);
   const loginText =
     login && `login: ${call("passwordLogin", steps.length > 1 ? block(steps) : oneLine(block(steps)))}`;
+  const requests = entriesOf(table).map((each) =>
+    each.replaceAll(/(?<=\/)[^/"]+/g, (part) =>
+      hasSecret(draft, part, SECRET_VARIABLE) || (isRandom(part) && isGiven(part)) ? "SECRET" : part,
+    ),
+  );
   const options = list([
     ...entriesOf({
       ...(port !== usualPort && { port }),
       ...(description?.basePath !== undefined && { basePath: description.basePath }),
+      ...(procedures?.schema !== undefined && { schema: procedures.schema }),
+      ...(procedures !== undefined && requests.length > 0 && { routes: new Code(block(requests)) }),
     }),
     ...(loginText === undefined
       ? []
@@ -152,12 +159,9 @@ function operationsText(
           `// These could lock the clients out, or delete all that is to be checked.\nexclude: ${literal(exclude)}`,
         ]),
   ]);
+  if (procedures !== undefined)
+    return `operations: ${call(procedures.maker, quoted(procedures.path), options)}`;
   if (description !== undefined) return `operations: ${call("openapi", quoted(description.source), options)}`;
-  const requests = entriesOf(table).map((each) =>
-    each.replaceAll(/(?<=\/)[^/"]+/g, (part) =>
-      hasSecret(draft, part, SECRET_VARIABLE) || (isRandom(part) && isGiven(part)) ? "SECRET" : part,
-    ),
-  );
   const hint =
     requests.length === 0
       ? 'TODO: list the routes, such as "POST /notes": { title: "string" }.'

@@ -5,6 +5,7 @@ import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
+import type { Program } from "../nodejs/program/program.ts";
 import {
   type Client,
   FINAL_ID,
@@ -14,6 +15,7 @@ import {
   WorkloadError,
 } from "../workloads/generated-workload.ts";
 import { isUnavailable, STARTUP_MS, waitUntil, waitUntilListening } from "../workloads/listening.ts";
+import type { Watch } from "../workloads/watch-package.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { Deployment } from "./service-host.ts";
 import { loadSettingsOf, textsOf } from "./service-machines.ts";
@@ -111,6 +113,14 @@ interface Learned {
   readonly onBaseline: ((record: RunRecord) => void) | undefined;
 }
 
+function watched(deployment: Deployment, watch: Watch): Deployment {
+  const service = deployment.machines[0]?.service ?? "";
+  const program = deployment.programs.get(service) as Program;
+  const start: Program["start"] = (modules) =>
+    watch.start(modules, program.file)?.then(() => program.start(modules)) ?? program.start(modules);
+  return { ...deployment, programs: new Map(deployment.programs).set(service, { ...program, start }) };
+}
+
 function contextOf(
   services: ServiceSystem,
   deployment: Deployment,
@@ -131,12 +141,13 @@ function contextOf(
     name: string,
     work: (client: Client) => Promise<T>,
     onRecord?: Learned["onBaseline"],
+    watch?: Watch,
   ): Promise<T> {
     let result: { readonly value: T } | undefined;
     let problem = "the run without faults did not end within an hour of virtual time";
     const record = await runWithoutFaults(
       services,
-      deployment,
+      watch === undefined ? deployment : watched(deployment, watch),
       assemble,
       name,
       async (client) => {
@@ -161,7 +172,11 @@ function contextOf(
   }
 
   /** A service may listen at once, and answer 503 until it is ready. Then that is timed, and the work is done again. */
-  async function withoutFaults<T>(name: string, work: (client: Client) => Promise<T>): Promise<T> {
+  async function withoutFaults<T>(
+    name: string,
+    work: (client: Client) => Promise<T>,
+    watch?: Watch,
+  ): Promise<T> {
     let refused: Parameters<typeof fetch> | undefined;
     let failedWrite: typeof refused;
     let hasWritten = false;
@@ -180,6 +195,7 @@ function contextOf(
           },
         }),
       onBaseline,
+      watch,
     );
     await attempt.catch((error: unknown) => {
       // Tests send their own requests, and only their errors are known.
@@ -202,7 +218,7 @@ function contextOf(
     });
     if (readyMs === null) return attempt;
     startups.set(name, readyMs);
-    return whenReady(name, work, onBaseline);
+    return whenReady(name, work, onBaseline, watch);
   }
 
   return {

@@ -8,7 +8,7 @@ export interface OpenapiSettings {
   readonly login?: (call: {
     readonly url: string;
     readonly signal: AbortSignal;
-    /** The same as the global `fetch` of the machine file. */
+    /** Like the global `fetch` of the machine file. In place of a URL it also takes an operation such as `mutation login`. */
     readonly fetch: typeof fetch;
     /** 2 for the second user of the search for races. A function that ignores it has one user. Throw if there is no second. */
     readonly user?: number;

@@ -8,6 +8,7 @@ import type { Draw } from "../../engine/kernel/draw.ts";
 import type { LoadSettings } from "../nodejs/program/modules.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
 import type { RequestSource } from "./request-source.ts";
+import type { Watch } from "./watch-package.ts";
 
 /** The message says what is wrong and what to do. The caller adds the machine file. */
 export class WorkloadError extends Error {
@@ -50,9 +51,10 @@ export interface WorkloadContext {
   /**
    * Starts the system, and calls `work` once the first service is ready. Nothing goes wrong, not even at providers.
    *
+   * @param watch looks into the program of the first service
    * @throws WorkloadError
    */
-  withoutFaults<T>(variant: string, work: (client: Client) => Promise<T>): Promise<T>;
+  withoutFaults<T>(variant: string, work: (client: Client) => Promise<T>, watch?: Watch): Promise<T>;
 }
 
 /** How an operation has fared without faults. */

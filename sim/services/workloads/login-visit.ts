@@ -41,7 +41,7 @@ export function createLoginVisit(
     const form = { ...fields, ...(csrf?.field !== undefined && { [csrf.field]: csrf.token }) };
     const type = isForm ? "application/x-www-form-urlencoded" : "application/json";
     const method = fields === undefined ? "GET" : "POST";
-    const response = await fetch(url + path, {
+    const response = await fetch(path.startsWith("/") ? url + path : path, {
       method,
       headers: { ...(fields && { "content-type": type }), ...headers() },
       ...(fields && { body: isForm ? String(new URLSearchParams(form)) : JSON.stringify(fields) }),
@@ -69,7 +69,7 @@ export function createLoginVisit(
       headers: response.headers,
       body,
       description:
-        `${method} ${path} got HTTP ${status} ${isRedirect ? `to ${target}` : text.slice(0, ANSWER_LENGTH_MAX)}`.trim(),
+        `${path.startsWith("/") ? `${method} ` : ""}${path} got HTTP ${status} ${isRedirect ? `to ${target}` : text.slice(0, ANSWER_LENGTH_MAX)}`.trim(),
     };
   }
 

@@ -4,7 +4,7 @@ import { createLoginVisit, type LoginAnswer, type LoginVisit, targetOf } from ".
 import { fieldsOf, isObject, leavesOf, listOf, textOf } from "./openapi/json.ts";
 
 export interface PasswordLoginSettings {
-  /** The path to post to, and the JSON body. */
+  /** The path to post to, and the JSON body. With `graphql()` and `trpc()` also an operation, such as `mutation login`, and its input. */
   readonly signIn: readonly [path: string, body: object];
   /** Creates the account if signing in fails. Without it, seed the account in the database's `setup`. */
   readonly signUp?: readonly [path: string, body: object];
@@ -38,7 +38,7 @@ const TOKENS = [
   /^(?:token|jwt)\.(?:value|key)$/i,
 ];
 const JWT = /^(?:\w+ )?eyJ[\w-]+\.[\w-]+\.[\w-]*$/;
-const TOKEN_HEADERS = ["authorization", "x-auth-token", "x-access-token"];
+const TOKEN_HEADER = /^authorization$|-(?:auth|access|session)-token$/;
 
 /** A `login` for `openapi()` and `routes()`. */
 export function passwordLogin({
@@ -116,7 +116,10 @@ function withOtherName(body: object): object {
 }
 
 function tokenIn({ body, headers }: LoginAnswer): string | undefined {
-  const leaves = namedLeaves([body, ...TOKEN_HEADERS.map((name) => ({ token: headers.get(name) }))]);
+  const leaves = namedLeaves([
+    body,
+    ...[...headers].flatMap(([name, token]) => (TOKEN_HEADER.test(name) ? { token } : [])),
+  ]);
   return [
     ...TOKENS.flatMap((wanted) => leaves.filter(({ names }) => names.some((name) => wanted.test(name)))),
     ...leaves.filter(({ value }) => JWT.test(value)),

@@ -15,7 +15,7 @@ export interface RequestChoice {
   readonly values: number;
   /** What amounts and quantities are. */
   readonly amount: number;
-  /** Sends only one half of the fields. */
+  /** An update sends only one half of its fields. Two halves of a POST share all but their names. */
   readonly half?: 0 | 1;
   /** One of the ways to fill a request, below `styleCount`. They are tried in turn until the service accepts one. */
   readonly style: number;

@@ -154,12 +154,12 @@ test("init fails on a GraphQL API that it cannot call, and so does a run of its 
   );
   const { code, stdout } = await cli(["init"], { cwd });
   expect(stdout).toMatch(
-    /It does not work yet:\n.*No write succeeded.*POST \/graphql got HTTP 200 .*Not authorized/,
+    /It does not work yet:\n.*the introspection of \/graphql got HTTP 200 .*Not authorized.*option schema/,
   );
   expect(code).toBe(1);
   const ran = await cli([...RUN, "--seed", "1"], { cwd });
-  expect(ran.stdout).toMatch(/nothing was tested.*\n +No write succeeded/);
-  expect(ran.code).toBe(1);
+  expect(ran.stderr).toContain("the introspection of /graphql got HTTP 200");
+  expect(ran.code).toBe(2);
 });
 
 test("a test of the user's fails too, unless the service is meant to refuse writes", async () => {

@@ -4,6 +4,7 @@ import { waitUntilListening } from "../../workloads/listening.ts";
 import { encodeRequest, pathOf } from "../../workloads/openapi/encode-request.ts";
 import { drawInput } from "../../workloads/openapi/inputs.ts";
 import { createKnownIds } from "../../workloads/openapi/known-ids.ts";
+import { jsonOf } from "../../workloads/openapi/json.ts";
 import { type Route, routesOf } from "../../workloads/openapi/routes.ts";
 import { descriptionOf, type Shape } from "../../workloads/route-table.ts";
 import { MARK } from "./body-reads.ts";
@@ -77,12 +78,12 @@ export function createCaller(client: Client, machine: string, port: number, read
       const route = shape === undefined ? given : { ...given, body: postOf(shape).body };
       const operation = String((seed += 4));
       const input = ids.fill(route, drawInput(route, new Map(), seed), operation);
-      const { target, headers, body } = encodeRequest(route, input);
-      const answer = await send(target, {
-        method: route.method,
-        headers,
-        body: shape && body !== null ? body + MARK : body,
-      });
+      const { method, target, headers, body } = encodeRequest(route, input);
+      const isWatched = shape && body !== null && route.procedure === undefined;
+      const answer = decoded(
+        route,
+        await send(target, { method, headers, body: isWatched ? body + MARK : body }),
+      );
       if (answer.status === 0) silences.set(given.label, silent + 1);
       ids.learn({
         operation,
@@ -100,10 +101,8 @@ export function createCaller(client: Client, machine: string, port: number, read
   return caller;
 }
 
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
+function decoded({ procedure }: Route, answer: Answer): Answer {
+  if (procedure === undefined || answer.status === 0) return answer;
+  const { status, body } = procedure.decode(answer.status, jsonOf(answer.text));
+  return { ...answer, status, text: JSON.stringify(body) };
 }

@@ -2,10 +2,10 @@
 import { WorkloadError } from "../../workloads/generated-workload.ts";
 import { readDescription } from "../../workloads/openapi/read-description.ts";
 import { type Route, routesOf } from "../../workloads/openapi/routes.ts";
+import { type Ask, findDescription } from "../../workloads/openapi/served-description.ts";
 import { findNamed } from "../project/own-files.ts";
-import type { Caller } from "./caller.ts";
 import { fullPath } from "./find-login.ts";
-import type { Registered } from "./frameworks.ts";
+import type { Frameworks, Registered } from "./frameworks.ts";
 
 export interface Description {
   /** The first argument of `openapi()`. */
@@ -18,7 +18,12 @@ export interface Description {
 const FILE = /(?:openapi|swagger|^api(?:-?(?:docs?|spec))?\.).*(?:json|ya?ml)$/i;
 export const ABOUT_DOCS = /swagger|openapi|\b(?:docs?|documentation|reference|spec)\b|-(?:json|yaml)$/i;
 /** Middleware serves these without a route. */
-const USUAL_PATHS = ["/openapi.json", "/swagger.json", "/api-docs.json", "/api-docs", "/openapi.yaml"];
+const USUAL_PATHS =
+  `/openapi.json /swagger.json /api-docs.json /openapi.yaml /api-docs /docs /swagger /api/docs
+  /documentation /reference`.split(/\s+/);
+const VIEWER_NAME = /redoc|scalar|explorer/i;
+/** Of the routes and mounts whose names say nothing. */
+const OTHERS_MAX = 40;
 
 export const descriptionFiles = (folder: string): string[] => findNamed(folder, FILE);
 
@@ -38,19 +43,23 @@ export function tryDescription(
   }
 }
 
+/** @param texts the paths in the program's sources */
 export async function servedDescription(
-  caller: Caller,
-  registered: readonly Registered[],
+  ask: Ask,
+  frameworks: Frameworks,
+  texts: readonly string[],
   file: string,
   notes: Set<string>,
 ): Promise<Description[]> {
-  const own = registered.filter(
-    ({ method, path }) => method === "GET" && ABOUT_DOCS.test(path) && !/:|\.js$/.test(path),
-  );
-  for (const path of new Set([...own.map((route) => route.path), ...USUAL_PATHS])) {
-    const { status, text } = await caller.get(path);
-    if (status === 200 && /^\s*\{.*"(?:openapi|swagger)":|^openapi:/s.test(text))
-      return tryDescription(`GET ${path}`, Buffer.from(text), file, notes);
+  const routes = frameworks.routes().filter(({ method }) => method === "GET");
+  const own = [...routes.map(({ path }) => path), ...frameworks.mounts()];
+  const isLikely = (path: string): boolean => ABOUT_DOCS.test(path) || VIEWER_NAME.test(path);
+  const others = (own.length > 0 ? own : texts).filter((path) => !isLikely(path) && !path.includes(":"));
+  const paths = [...[...own, ...texts].filter(isLikely), ...USUAL_PATHS, ...others.slice(0, OTHERS_MAX)];
+  for (const path of new Set(paths.filter((each) => !/:|\.js$|(?:log|sign)[-_]?out/i.test(each)))) {
+    const found = await findDescription(ask, path);
+    if ("description" in found)
+      return tryDescription(`GET ${found.path}`, Buffer.from(found.description), file, notes);
   }
   return [];
 }

@@ -4,13 +4,16 @@ import { fieldsOf } from "../../workloads/openapi/json.ts";
 import { type Route, routesOf, SLOT, withCreations } from "../../workloads/openapi/routes.ts";
 import { descriptionOf, type Shape } from "../../workloads/route-table.ts";
 import type { Caller } from "./caller.ts";
-import { ABOUT_DOCS, chooseDescription, type Description, servedDescription } from "./descriptions.ts";
+import type { Description } from "./descriptions.ts";
 import { changesAccount, findLogin, type Login } from "./find-login.ts";
-import type { Registered } from "./frameworks.ts";
+import { findOperations } from "./find-operations.ts";
+import type { Frameworks, Registered } from "./frameworks.ts";
 import { type Answer, isAccepted, learnBody, shapeOf } from "./learn-body.ts";
+import type { ProcedureApi } from "./procedure-apis.ts";
 
 export interface Api {
   readonly description: Description | undefined;
+  readonly procedures: ProcedureApi | undefined;
   /** For `routes()`, if there is no description. */
   readonly table: Readonly<Record<string, Shape>>;
   readonly login: Login | undefined;
@@ -27,36 +30,35 @@ export interface Leads {
   readonly paths: readonly string[];
   readonly healthPath: string | undefined;
   readonly usesGraphql: boolean;
-  readonly routes: () => Registered[];
+  readonly frameworks: () => Frameworks;
   readonly notes: Set<string>;
 }
 
-export async function exploreApi(
-  caller: Caller,
-  { file, descriptions, paths, healthPath, notes, ...leads }: Leads,
-): Promise<Api> {
+export async function exploreApi(caller: Caller, { healthPath, ...leads }: Leads): Promise<Api> {
   await waitUntil(caller.client, async () => !isUnavailable((await caller.get(healthPath ?? "/")).status));
-  const all = leads.routes();
-  const served = await servedDescription(caller, all, file, notes);
-  // `/docs` may also be a collection.
-  const registered = all.filter(
-    ({ path }) =>
-      !ABOUT_DOCS.test(path) ||
-      all.some((each) => each.method !== "GET" && ABOUT_DOCS.test(each.path) && path.startsWith(each.path)),
-  );
-  const description = chooseDescription([...served, ...descriptions], registered, notes);
-  const found =
-    description === undefined && registered.length === 0 ? await tryPaths(caller, paths) : registered;
-  const table = Object.fromEntries(
-    found.map((route) => [
-      requestOf(route),
-      route.method.startsWith("P") ? shapeOf(route.schema?.body) : null,
-    ]),
-  );
-  const routes = withCreations(description?.routes ?? routesOf(descriptionOf(table)));
-  const login = await findLogin(caller, routes);
-  const deletesAll = ({ method, path, isItem }: Route): boolean =>
-    method === "DELETE" && !isItem && routes.some((each) => each.path === path && each.creates !== undefined);
+  async function list() {
+    const operations = await findOperations(caller, leads);
+    const { description, procedures, registered } = operations;
+    const isUnknown = (description ?? procedures) === undefined && registered.length === 0;
+    const table: Record<string, Shape> = Object.fromEntries(
+      (isUnknown ? await tryPaths(caller, leads.paths) : registered).map((route) => [
+        requestOf(route),
+        route.method.startsWith("P") ? shapeOf(route.schema?.body) : null,
+      ]),
+    );
+    const own = description?.routes ?? routesOf(descriptionOf(table));
+    return { ...operations, table, routes: withCreations([...own, ...(procedures?.routes ?? [])]) };
+  }
+  const open = await list();
+  const login = await findLogin(caller, open.routes);
+  // A description or a schema may be behind the login.
+  const isHidden = open.wasRefused && open.description === undefined && !open.procedures?.routes.length;
+  const { description, procedures, table, routes } =
+    isHidden && Object.keys(caller.credentials).length > 0 ? await list() : open;
+  const deletesAll = ({ method, path, isItem, procedure }: Route): boolean =>
+    method === "DELETE" &&
+    !isItem &&
+    (procedure !== undefined || routes.some((each) => each.path === path && each.creates !== undefined));
   const excluded = routes.filter(
     (route) => deletesAll(route) || (login !== undefined && changesAccount(route)),
   );
@@ -81,46 +83,15 @@ export async function exploreApi(
   for (const route of called)
     if (route.creates !== undefined && !isAccepted(await visit(route))) again.push(route);
   for (const route of called) if (route.creates === undefined || again.includes(route)) await visit(route);
-  const endpoints = leads.usesGraphql ? await graphqlEndpoints(caller, paths) : [];
-  const added = endpoints.filter((path) => description === undefined && !(`POST ${path}` in table));
-  for (const path of endpoints) {
-    table[`POST ${path}`] = { query: "mutation { TODO }" };
-    notes.add(
-      `POST ${path} is a GraphQL API, for which no operations are generated: write its queries and mutations`,
-    );
-  }
   return {
     description,
+    procedures,
     table,
     login,
     exclude: excluded.map(({ label }) => label),
-    count: called.length + added.length,
+    count: called.length,
     refusals: caller.refusals,
   };
-}
-
-const GRAPHQL_PATHS = [
-  "/graphql",
-  "/api/graphql",
-  "/v1/graphql",
-  "/api",
-  "/query",
-  "/shop-api",
-  "/admin-api",
-];
-
-/** Servers of GraphQL are mounted as middleware, so no framework knows them as routes. */
-async function graphqlEndpoints(caller: Caller, paths: readonly string[]): Promise<string[]> {
-  const named = paths.filter((path) => /graphql|gql/i.test(path));
-  const found: string[] = [];
-  for (const path of new Set([...named, ...GRAPHQL_PATHS])) {
-    const [route] = routesOf(descriptionOf({ [`POST ${path}`]: null }));
-    const { status, text } = await caller.call(route as Route, { query: "{ __typename }" });
-    const isThere = status !== 0 && status !== 404 && status !== 405;
-    const hasErrors = /^\{\s*"(?:errors|data)"/.test(text) && /graphql/.test(path);
-    if (isThere && (named.includes(path) || hasErrors || /"__typename"\s*:/.test(text))) found.push(path);
-  }
-  return found;
 }
 
 function requestOf({ method, path, schema }: Registered): string {

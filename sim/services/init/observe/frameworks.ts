@@ -1,9 +1,11 @@
-/** Asks Express, Fastify, Koa and Hono for the routes that a running program has registered. NestJS uses one of the first two. */
+/** Asks Express, Fastify, Koa, Hono and AdonisJS for the routes that a running program has registered. NestJS uses one of the first two. */
 import type * as channels from "node:diagnostics_channel";
 import type { CommonModule, ModuleClass } from "../../nodejs/program/common-modules.ts";
 import type { Modules } from "../../nodejs/program/modules.ts";
-import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
 import { wrapMethod } from "../../nodejs/replacement.ts";
+import { type SchemaWatch, watchSchema } from "../../workloads/graphql/watch-schema.ts";
+import { type RouterWatch, watchRouter } from "../../workloads/trpc/watch-router.ts";
+import { allOf, onCall, watchPackage } from "../../workloads/watch-package.ts";
 import { type FieldError, noteMissing } from "./body-reads.ts";
 
 export interface Registered {
@@ -12,6 +14,14 @@ export interface Registered {
   readonly path: string;
   /** Fastify's. */
   readonly schema?: { readonly body?: unknown; readonly querystring?: unknown } | undefined;
+}
+
+export interface Frameworks {
+  readonly routes: () => Registered[];
+  /** The paths of middleware, and of routes with a wildcard or for all methods. */
+  readonly mounts: () => string[];
+  readonly router: RouterWatch;
+  readonly schema: SchemaWatch;
 }
 
 /** Of a router of Express or Koa. */
@@ -30,6 +40,10 @@ interface ExpressApp {
   readonly router: Router;
   path(): string;
 }
+interface AdonisRouter {
+  /** By domain. */
+  toJSON(): Record<string, readonly { readonly pattern: string; readonly methods: readonly string[] }[]>;
+}
 interface Fastify {
   addHook(
     name: string,
@@ -38,20 +52,12 @@ interface Fastify {
 }
 
 const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE"];
-const HONO_ROUTER = "hono/router/smart-router";
-
-/** Calls the listener before each call of a method. */
-function onCall(owner: unknown, method: string, listener: (self: never, ...args: never[]) => void): void {
-  wrapMethod<(...args: never[]) => unknown>(
-    owner as object,
-    method,
-    (original) =>
-      function (this: never, ...args) {
-        listener(this, ...args);
-        return original.apply(this, args);
-      },
-  );
-}
+/** The first to match a request is the application's: `hono/tiny` and the option `router` choose another than the usual one. */
+const HONO_ROUTERS = ["smart", "pattern", "linear", "reg-exp", "trie"].map(
+  (name) => `hono/router/${name}-router`,
+);
+/** Of middleware. */
+const ANY_METHOD = "ALL";
 
 /**
  * Call it before the program starts, and wait for `ready` if there is one. Hono's routes are known after the first request.
@@ -61,19 +67,35 @@ function onCall(owner: unknown, method: string, listener: (self: never, ...args:
 export function watchFrameworks(
   modules: Modules,
   file: string,
-): { ready: Promise<void> | undefined; routes: () => Registered[] } {
+): Frameworks & { readonly ready: Promise<unknown> | undefined } {
   const readers: (() => Registered[])[] = [];
   const mounts = new WeakMap<object, unknown>();
 
+  const added = new Map<object, Registered[]>();
+  let honoRoot: object | undefined;
+  readers.push(() => added.get(honoRoot ?? {}) ?? []);
+
   function watchHono(exports: unknown): void {
-    const { prototype } = (exports as { SmartRouter: { prototype: object } }).SmartRouter;
-    const added = new Map<object, Registered[]>();
-    let root: object | undefined;
+    const [, { prototype }] = Object.entries(exports as object).find(([name]) =>
+      /^(?!Prepared)\w+Router$/.test(name),
+    ) as [string, { prototype: object }];
     onCall(prototype, "add", (router: object, method: string, path: string) =>
       added.set(router, [...(added.get(router) ?? []), { method, path: path.replaceAll(/\{[^/]*\}/g, "") }]),
     );
-    onCall(prototype, "match", (router: object) => (root ??= router));
-    readers.push(() => added.get(root ?? {}) ?? []);
+    onCall(prototype, "match", (router: object) => (honoRoot ??= router));
+  }
+
+  function watchAdonis(exports: unknown): void {
+    onCall(
+      (exports as { Router: { prototype: object } }).Router.prototype,
+      "commit",
+      (router: AdonisRouter) =>
+        readers.push(() =>
+          Object.values(router.toJSON())
+            .flat()
+            .flatMap(({ pattern, methods }) => methods.map((method) => ({ method, path: pattern }))),
+        ),
+    );
   }
 
   function loaded(module: CommonModule, path: string): void {
@@ -95,7 +117,8 @@ export function watchFrameworks(
       onCall(exports.prototype, "use", (_, middleware?: { router?: Router }) =>
         readers.push(() => routesIn(middleware?.router, "", mounts)),
       );
-    else if (path.endsWith("/hono/dist/cjs/router/smart-router/router.js")) watchHono(exports);
+    // AdonisJS 5 is CommonJS.
+    else if (path.endsWith("/@adonisjs/http-server/build/src/Router/index.js")) watchAdonis(exports);
     else if (path.endsWith("/class-validator/cjs/validation/Validator.js")) watchValidator(exports);
     // `Model.create(body)` reads only the fields that are there.
     else if (path.endsWith("/mongoose/lib/error/validation.js"))
@@ -122,12 +145,26 @@ export function watchFrameworks(
       });
     },
   );
+  const [router, schema] = [watchRouter(), watchSchema()];
+  const all = (): Registered[] => readers.flatMap((read) => read());
   return {
-    ready:
-      resolveInProject(HONO_ROUTER, file) === null
-        ? undefined
-        : modules.import(HONO_ROUTER).then(watchHono, () => {}),
-    routes: () => callable(readers.flatMap((read) => read())),
+    ready: allOf([
+      ...HONO_ROUTERS.map((name) => watchPackage(modules, file, name, watchHono)),
+      watchPackage(modules, file, "@adonisjs/core/http", watchAdonis),
+      router.start(modules, file),
+      schema.start(modules, file),
+    ]),
+    routes: () => callable(all()),
+    mounts: () => [
+      ...new Set(
+        all()
+          .filter(({ method, path }) => method === ANY_METHOD || /\*|trpc/.test(path))
+          .map(({ path }) => path.replace(/\/?(?:\{?\/?\*.*)?$/, "").replaceAll(/\/+/g, "/"))
+          .filter((path) => path.startsWith("/")),
+      ),
+    ],
+    router,
+    schema,
   };
 }
 
@@ -156,12 +193,15 @@ function routesIn(
     if (methods === undefined)
       return texts(mounts.get(layer))
         .slice(0, 1)
-        .flatMap((path) => routesIn(layer.handle, prefix + path, mounts));
+        .flatMap((path) => [
+          { method: ANY_METHOD, path: prefix + path },
+          ...routesIn(layer.handle, prefix + path, mounts),
+        ]);
     // `all` is for middleware.
-    if (methods.length > 2 * METHODS.length) return [];
+    const own = methods.length > 2 * METHODS.length ? [ANY_METHOD] : methods;
     return texts((layer.route ?? layer).path).flatMap((path) =>
-      methods.map((method) => ({
-        method: method.toUpperCase(),
+      own.map((method) => ({
+        method: method.toUpperCase().replace("_ALL", ANY_METHOD),
         path: path === "/" ? prefix || "/" : prefix + path,
       })),
     );

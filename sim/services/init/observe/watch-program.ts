@@ -5,7 +5,7 @@ import { runningInstance } from "../../nodejs/program-instance.ts";
 import type { Target } from "../addresses.ts";
 import type { Kind } from "../draft.ts";
 import { kindAt, kindBy } from "../kinds.ts";
-import { type Registered, watchFrameworks } from "./frameworks.ts";
+import { type Frameworks, watchFrameworks } from "./frameworks.ts";
 
 export interface Seen {
   starts: number;
@@ -15,7 +15,8 @@ export interface Seen {
   readonly targets: Map<string, Target>;
   /** Variables that were read and had no value. True if the project's own code asked. */
   readonly unset: Map<string, boolean>;
-  routes: () => Registered[];
+  /** Of its last start. */
+  frameworks?: Frameworks;
 }
 
 const FRAMES_MAX = 30;
@@ -47,7 +48,6 @@ export function watchProgram(program: Program): { program: Program; seen: Seen }
     listening: new Map(),
     targets: new Map(),
     unset: new Map(),
-    routes: () => [],
   };
   const { addressing } = program;
 
@@ -96,8 +96,12 @@ export function watchProgram(program: Program): { program: Program; seen: Seen }
       const instance = runningInstance();
       // The simulator recognizes `process.env` by its identity.
       Object.assign(instance ?? {}, { env: process.env });
-      const { ready, routes } = watchFrameworks(modules, program.file);
-      Object.assign(seen, { routes, starts: seen.starts + 1, isRunning: () => instance?.isOver === false });
+      const { ready, ...frameworks } = watchFrameworks(modules, program.file);
+      Object.assign(seen, {
+        frameworks,
+        starts: seen.starts + 1,
+        isRunning: () => instance?.isOver === false,
+      });
       return ready?.then(() => program.start(modules)) ?? program.start(modules);
     },
   };

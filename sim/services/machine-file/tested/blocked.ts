@@ -73,7 +73,7 @@ export function blockedIn(requests: Requests): Blocked | null {
     : ofClients.filter(({ call }) => call.answer !== null);
   if (refused.length > 0) return { reason: "only-health", title, cause: causeOf(refused, requests) };
   if (!isHealthy || ofPrograms.some(graphqlOf) || !usesGraphql()) return null;
-  const cause = `the service has a GraphQL API, which was never called. Add operations that post its queries and mutations, such as routes({ "POST /graphql": { query: "mutation { ... }" } })`;
+  const cause = `the service has a GraphQL API, which was never called. Add its queries and mutations, as with graphql("/graphql")`;
   return { reason: "only-health", title, cause };
 }
 

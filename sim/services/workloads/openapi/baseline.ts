@@ -115,7 +115,10 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
       // A made-up id says less than another answer.
       const worst = own.findLast(({ status }) => status !== 404) ?? own.at(-1);
       const refusal = worst && { status: worst.status, text: answerText(worst) };
-      return { label: route.label, ...(refusal && !own.some(isSuccess) && { refusal }) };
+      const isWrite = route.procedure && {
+        isWrite: route.method !== "GET" && !/^\/(?:login|register)$/.test(route.path),
+      };
+      return { label: route.label, ...isWrite, ...(refusal && !own.some(isSuccess) && { refusal }) };
     }),
     notes: [
       `without faults, ${succeeded.length} of ${api.routes.length} operations succeed (${calls.filter(isSuccess).length} of ${calls.length} requests)`,

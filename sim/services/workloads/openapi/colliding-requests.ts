@@ -11,10 +11,23 @@ import {
   type TrialRequest,
   USUAL_CHOICE,
 } from "../request-source.ts";
-import { drawInput } from "./inputs.ts";
-import { fieldsOf, type Id, isId, isObject, listOf, mapFields, plainName, stemOf } from "./json.ts";
+import { drawInput, type Input } from "./inputs.ts";
+import {
+  type Fields,
+  fieldsOf,
+  type Id,
+  isId,
+  isObject,
+  listOf,
+  mapFields,
+  objectsIn,
+  plainName,
+  stemOf,
+  wordsOf,
+} from "./json.ts";
 import { findId, itemsIn, REFERENCE } from "./known-ids.ts";
 import type { Route } from "./routes.ts";
+import { withOtherNames } from "./shared-values.ts";
 import type { Api } from "./session.ts";
 
 interface Resource {
@@ -28,22 +41,34 @@ interface Resource {
   readonly parents: ReadonlyMap<string, unknown>;
 }
 
+interface Style {
+  readonly isSmall: boolean;
+  readonly sharesTexts: boolean;
+  readonly usesExamples: boolean;
+  readonly isMinimal?: boolean;
+}
+
 /** Small numbers reach limits soon. Texts of other resources make a request find them by a code or a name. */
-const STYLES = [
+const STYLES: readonly [Style, ...Style[]] = [
   { isSmall: true, sharesTexts: false, usesExamples: false },
   { isSmall: true, sharesTexts: true, usesExamples: false },
   { isSmall: false, sharesTexts: false, usesExamples: false },
   { isSmall: false, sharesTexts: false, usesExamples: true },
   { isSmall: false, sharesTexts: true, usesExamples: false },
   { isSmall: false, sharesTexts: false, usesExamples: false },
-] as const;
+  { isSmall: true, sharesTexts: false, usesExamples: false, isMinimal: true },
+];
 
 /** Stocks and capacities of new resources. */
 const CAPACITY = 3;
 /** The values of the setup, which no trial uses. */
 const SETUP_VALUES = 1000;
+const READS_FIRST = 30;
+/** The lists that are searched for seed data. */
+const LISTS_MAX = 20;
 /** Only the service can have chosen these. */
 const ISSUED = /(?:version|revision|token)$|^ifmatch$/;
+const OWN_ID = /^_?id$/;
 /** Such as `from` or `targetId`: the role of a resource, and not its kind. */
 const ROLE = /^(?:from|to|source|target|destination|sender|recipient|receiver|other|parent)$/;
 
@@ -53,6 +78,22 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
   /** What the references stood for when they were made. */
   const seen = new Map<unknown, Id>();
   const namedBy = new WeakMap<TrialRequest, readonly Resource[]>();
+  const hasKind = (kind: string): boolean => resources.some((each) => each.kind === kind);
+  /** The kinds of listed seed data that no request names. */
+  const unnamed: string[] = [];
+  /** The nouns by which writes name resources, in paths and in fields such as `productId`. */
+  const nouns = new Set(
+    routes.flatMap((route) =>
+      route.method === "GET"
+        ? []
+        : [
+            ...route.slots.map(({ kind }) => kind),
+            ...fieldNames(route).flatMap((name) =>
+              values.has(name) ? [] : (REFERENCE.exec(name)?.[1] ?? []),
+            ),
+          ],
+    ),
+  );
 
   function add(kind: string, request: TrialRequest, { id, output }: Accepted, item?: unknown): void {
     const { path = {}, body } = fieldsOf(request.input);
@@ -87,14 +128,18 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
 
   function request(f: string, choice: RequestChoice): TrialRequest | null {
     const route = byName.get(f) as Route;
-    const { isSmall, sharesTexts, usesExamples } = STYLES[choice.style] ?? STYLES[0];
-    const seed = 4 * createDraw(`${f} ${choice.style} ${choice.values}`).int("seed", 0, 1e8);
-    const { seed: _, ...drawn } = drawInput(
-      route,
-      values,
-      seed + (usesExamples ? 3 : 0),
-      isSmall ? choice.amount : undefined,
-    );
+    const { isSmall, sharesTexts, usesExamples, isMinimal = false } = STYLES[choice.style] ?? STYLES[0];
+    function draw(count: number): Input {
+      const seed = 4 * createDraw(`${f} ${choice.style} ${count}`).int("seed", 0, 1e8);
+      const amount = isSmall ? choice.amount : undefined;
+      return drawInput(route, values, seed + (usesExamples ? 3 : 0), { amount, isMinimal });
+    }
+    // Two halves of a POST have other names, and the same tags.
+    const isShared = choice.half !== undefined && route.method === "POST";
+    const { seed: _, ...drawn } = draw(isShared ? 0 : choice.values);
+    if (isShared) drawn.body = withOtherNames(drawn.body, draw(choice.values).body);
+    if (isShared && drawn.body === undefined) return null;
+    const half = isShared ? undefined : choice.half;
     const named: Resource[] = [];
 
     /** The second resource of a kind in one request is not the first. */
@@ -118,10 +163,9 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       const noun = REFERENCE.exec(name)?.[1];
       if (name === "id" && isOutermost && route.isItem) return named[0] && findId(named[0], "id");
       if (noun === undefined && !sharesTexts) return undefined;
-      const words = (noun ?? name).split(/[_-]|(?<=[a-z])(?=[A-Z])/).map(plainName);
-      const kinds = [noun ?? name, ...words.toReversed()].map(stemOf);
+      const words = wordsOf(noun ?? name);
       const kind =
-        kinds.find((each) => resources.some((resource) => resource.kind === each)) ??
+        kindsOf(noun ?? name).find(hasKind) ??
         (ROLE.test(plainName(noun ?? name))
           ? (route.slots.at(-1) ?? resources.findLast(({ kind }) => kind !== "user"))?.kind
           : undefined);
@@ -129,6 +173,26 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
         return undefined;
       const resource = pick(kind);
       return resource && findId(resource, ROLE.test(words[0] ?? "") ? "id" : name);
+    }
+
+    /** The `id` in `product: { id }`, or in an item that repeats the fields of a resource, such as its name and price. */
+    function innerIdOf(owner: string, object: Fields): Id | undefined {
+      const shared = ({ fields }: Resource): number =>
+        Object.keys(object).filter((name) => !OWN_ID.test(name) && fields.has(plainName(name))).length;
+      const others = resources.filter(({ kind }) => kind !== route.creates?.kind);
+      const [likest] = others.filter((each) => shared(each) > 0).toSorted((a, b) => shared(b) - shared(a));
+      const kind = kindsOf(owner).find((each) => others.some((other) => other.kind === each)) ?? likest?.kind;
+      const resource = kind === undefined ? undefined : pick(kind);
+      return resource && findId(resource, "id");
+    }
+
+    /** For a reference to an unknown kind. Seed data begins at 1, or is in a list of another name, such as a catalog. */
+    function guessOf(name: string, example: Id): Id | undefined {
+      const noun = REFERENCE.exec(name)?.[1];
+      if (!sharesTexts || noun === undefined || stemOf(noun) === route.creates?.kind) return undefined;
+      const number = /^\d+$/.test(String(example)) ? 1 + (choice.resource % 2) : undefined;
+      const resource = (isSmall && number) || unnamed[0] === undefined ? undefined : pick(unnamed[0]);
+      return resource === undefined ? number : findId(resource, "id");
     }
 
     /** A version or a token of the resource at hand, or a text such as a code that another one has. */
@@ -142,17 +206,20 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       return [...named, ...others].find(({ fields }) => fields.has(plain))?.fields.get(plain);
     }
 
-    function filled(value: unknown, isOutermost: boolean): unknown {
+    function filled(value: unknown, isOutermost: boolean, owner?: string): unknown {
       if (Array.isArray(value))
-        return value.slice(0, isSmall ? 1 : undefined).map((each) => filled(each, false));
+        return value.slice(0, isSmall ? 1 : undefined).map((each) => filled(each, false, owner));
       if (!isObject(value)) return value;
       return mapFields(value, (field, name) => {
         const example = [field].flat()[0];
         const found =
           values.has(name) || !isId(example)
             ? undefined
-            : (referenceOf(name, isOutermost) ?? sharedOf(name, example));
-        if (found === undefined) return values.has(name) ? field : filled(field, false);
+            : OWN_ID.test(name) && owner !== undefined
+              ? innerIdOf(owner, value)
+              : (referenceOf(name, isOutermost) ?? sharedOf(name, example) ?? guessOf(name, example));
+        if (found === undefined)
+          return values.has(name) ? field : filled(field, false, name === "connect" ? owner : name);
         const [isText, isDigits] = [
           typeof seen.get(found) === "string",
           /^\d{1,15}$/.test(String(seen.get(found))),
@@ -182,16 +249,15 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     }
     const body = filled(drawn.body, true);
     const fields = Object.entries(fieldsOf(body));
-    if (choice.half !== undefined && (fields.length < 2 || !/^(?:PATCH|PUT)$/.test(route.method)))
-      return null;
+    if (half !== undefined && (fields.length < 2 || !/^(?:PATCH|PUT)$/.test(route.method))) return null;
     const isKept = ([name]: readonly [string, unknown], at: number): boolean =>
-      at % 2 === choice.half || ISSUED.test(plainName(name));
+      at % 2 === half || ISSUED.test(plainName(name));
     const input = {
       ...drawn,
       path: route.slots.length > 0 ? path : undefined,
       query: filled(drawn.query, false),
       header: filled(drawn.header, false),
-      body: choice.half === undefined ? body : Object.fromEntries(fields.filter(isKept)),
+      body: half === undefined ? body : Object.fromEntries(fields.filter(isKept)),
     };
     const made: TrialRequest = {
       f,
@@ -203,14 +269,18 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     return made;
   }
 
-  /** A POST that no `:id` follows creates something too, if there is a list of it. */
+  /** A POST that no `:id` follows creates something too, if there is a list of it or a write names it. */
   const isCreation = (route: Route): boolean =>
     route.creates !== undefined ||
     (route.method === "POST" &&
       route.slots.length === 0 &&
-      routes.some(({ method, path }) => method === "GET" && path === route.path));
+      (routes.some(({ method, path }) => method === "GET" && path === route.path) ||
+        [...nouns].some((noun) => stemOf(noun) === route.kind)));
 
   async function prepare(keep: Parameters<RequestSource["prepare"]>[0]): Promise<number> {
+    const answers: (readonly [TrialRequest, Accepted])[] = [];
+    const listed = new Set<Route>();
+
     async function create(route: Route, user: 1 | 2, values: number): Promise<TrialRequest | null> {
       for (const style of STYLES.keys()) {
         const choice = {
@@ -225,6 +295,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
         const accepted = await keep(sent);
         if (accepted === null) continue;
         add(route.creates?.kind ?? route.kind, sent, accepted);
+        answers.push([sent, accepted]);
         return sent;
       }
       return null;
@@ -233,12 +304,53 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     async function addListed(route: Route, count: number): Promise<void> {
       const sent = request(route.name, USUAL_CHOICE) as TrialRequest;
       const accepted = await keep(sent);
+      listed.add(route);
+      if (accepted !== null) answers.push([sent, accepted]);
       const known = new Set(
         resources.flatMap((each) => (each.kind === route.kind ? String(seen.get(findId(each, "id"))) : [])),
       );
       const items = accepted === null ? [] : itemsIn(fieldsOf(accepted.output)["body"]).filter(isObject);
       for (const item of items.filter(({ id, _id }) => !known.has(String(id ?? _id))).slice(0, count))
         add(route.kind, sent, accepted as Accepted, item);
+    }
+
+    const missing = (): string[] =>
+      [...nouns].filter((noun) => !ROLE.test(plainName(noun)) && !hasKind(stemOf(noun)));
+
+    /** Objects inside the answers so far: the `variants` of a product, or the items that have a `variantId`. */
+    function addNested(): void {
+      for (const noun of missing()) {
+        const [kind = "", last = ""] = kindsOf(noun);
+        const isNamed = ([name, object]: readonly [string, Fields]): boolean =>
+          [kind, last].includes(stemOf(name))
+            ? isId(object["id"] ?? object["_id"])
+            : Object.keys(object).some((key) => plainName(key) === `${plainName(noun)}id`);
+        const found = answers.flatMap(([sent, accepted]) =>
+          // What a creation answers may be what was made up for it.
+          objectsIn(fieldsOf(accepted.output)["body"])
+            .filter((each) => isNamed(each) && (each[0] !== "" || byName.get(sent.f)?.method === "GET"))
+            .map(([, item]) => ({ sent, accepted, item })),
+        );
+        if (!hasKind(last))
+          for (const { sent, accepted, item } of found.slice(0, 2)) add(kind, sent, accepted, item);
+      }
+    }
+
+    /** What is still missing may be seed data: its creation is for administrators, or it has no list of its own. */
+    async function addSeeds(): Promise<void> {
+      addNested();
+      const isWanted = ({ kind }: Route): boolean => missing().some((noun) => kindsOf(noun).includes(kind));
+      const lists = routes
+        .filter((each) => each.method === "GET" && each.slots.length === 0 && !listed.has(each))
+        .toSorted((a, b) => Number(isWanted(b)) - Number(isWanted(a)));
+      for (const route of lists.filter(({ kind }) => !hasKind(kind)).slice(0, LISTS_MAX)) {
+        if (missing().every((noun) => kindsOf(noun).some(hasKind))) return;
+        const isNamed = isWanted(route);
+        await addListed(route, 2);
+        addNested();
+        const items = resources.filter(({ kind, fields }) => kind === route.kind && fields.has("id"));
+        if (!isNamed && items.length > 1) unnamed.push(route.kind);
+      }
     }
 
     /** An order has one invoice. Trials need two orders without one, so another takes the place of the first. */
@@ -273,14 +385,20 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     }
     // A body may name a kind that comes later.
     const waiting = new Set(routes.filter(isCreation));
-    for (const route of [...waiting, ...waiting]) {
-      const first = waiting.has(route) ? await create(route, 1, 0) : null;
-      if (first === null) continue;
-      waiting.delete(route);
-      // If a user may have only one, the second user keeps room for it.
-      if ((await create(route, 1, 1)) === null) await replace(namedBy.get(first)?.[0]);
-      else if (userCount === 2) await create(route, 2, 2);
+    async function createWaiting(): Promise<void> {
+      for (const route of [...waiting, ...waiting]) {
+        const first = waiting.has(route) ? await create(route, 1, 0) : null;
+        if (first === null) continue;
+        waiting.delete(route);
+        // If a user may have only one, the second user keeps room for it.
+        if ((await create(route, 1, 1)) === null) await replace(namedBy.get(first)?.[0]);
+        else if (userCount === 2) await create(route, 2, 2);
+      }
     }
+    await createWaiting();
+    const count = resources.length;
+    await addSeeds();
+    if (resources.length > count) await createWaiting();
     // Creating a parent may have created a child.
     for (const route of routes)
       if (
@@ -294,10 +412,14 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
   }
 
   const isRead = ({ method }: Route): boolean => method === "GET";
+  // Only the first operations are surveyed, so the reads of a large API must leave room for its writes.
+  const all = routes.filter(isRead);
+  const isCreated = ({ kind }: Route): number => Number(routes.some(({ creates }) => creates?.kind === kind));
+  const reads = all.length > READS_FIRST ? all.toSorted((a, b) => isCreated(b) - isCreated(a)) : all;
   return {
-    operations: [...routes.filter(isRead), ...routes.filter((route) => !isRead(route))].map(
-      ({ name }) => name,
-    ),
+    operations: reads
+      .toSpliced(READS_FIRST, 0, ...routes.filter((route) => !isRead(route)))
+      .map(({ name }) => name),
     styleCount: STYLES.length,
     prepare,
     request,
@@ -307,13 +429,23 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
 /** The fields of an output that may hold an id or a version. */
 const OUTER_FIELDS: Readonly<Record<string, string>> = { body: "body", location: "location", etag: "etag" };
 
-/** Whether a route names a kind of resource, in its path or in the fields of its body. */
-function mentions({ slots, body }: Route, kind: string): boolean {
+/** The kinds that a noun such as `productVariant` may stand for, the likeliest first. */
+const kindsOf = (noun: string): string[] => [noun, ...wordsOf(noun).toReversed()].map(stemOf);
+
+/** Of the body, at any depth. */
+function fieldNames({ body }: Route): string[] {
   const schemas = new Set([fieldsOf(body?.media["schema"])]);
-  for (const { properties, items, allOf, anyOf } of schemas) {
-    if (Object.keys(fieldsOf(properties)).some((name) => plainName(name).includes(kind))) return true;
-    for (const inner of [...Object.values(fieldsOf(properties)), items, ...listOf(allOf), ...listOf(anyOf)])
+  for (const { properties, items, allOf, anyOf, oneOf } of schemas)
+    for (const inner of [
+      ...Object.values(fieldsOf(properties)),
+      items,
+      ...[allOf, anyOf, oneOf].flatMap(listOf),
+    ])
       if (isObject(inner)) schemas.add(inner);
-  }
-  return slots.some((slot) => slot.kind === kind);
+  return [...schemas].flatMap(({ properties }) => Object.keys(fieldsOf(properties)));
 }
+
+/** Whether a route names a kind of resource, in its path or in the fields of its body. */
+const mentions = (route: Route, kind: string): boolean =>
+  route.slots.some((slot) => slot.kind === kind) ||
+  fieldNames(route).some((name) => plainName(name).includes(kind));

@@ -1,39 +1,77 @@
 /** Writes an input as the path, headers and body of a request, in the styles that the description gives. */
 import type { Input } from "./inputs.ts";
-import { type Fields, fieldsOf, isObject, mapFields } from "./json.ts";
+import { type Fields, fieldsOf, isObject, listOf, LONG_INTEGER, mapFields, textOf } from "./json.ts";
 import { JSON_TYPE, type Route, SLOT } from "./routes.ts";
-import { partsOf } from "./schema-keywords.ts";
+import { mapLeaves, partsOf } from "./schema-keywords.ts";
 
 const BOUNDARY = "simulated-form-boundary";
 const DELIMITERS: Fields = { spaceDelimited: " ", pipeDelimited: "|" };
 
+/** What is sent for a range of media types. */
+const TYPES_IN_RANGES: Fields = {
+  "text/*": "text/plain",
+  "image/*": "image/png",
+  "audio/*": "audio/mpeg",
+  "video/*": "video/mp4",
+  "multipart/*": "multipart/form-data",
+};
+const EXTENSIONS: Fields = { plain: "txt", "octet-stream": "bin", jpeg: "jpg", mpeg: "mp3" };
+/** A parameter with `allowReserved` keeps those that do not end its value. */
+const RESERVED = /%(?:3A|2F|3F|40|24|2C|3B)/g;
+const ACCEPT = { accept: "application/json, */*;q=0.5" };
+
 const plain = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value ?? null));
 const itemsOf = (value: unknown): string[] =>
   (isObject(value) ? Object.entries(value) : [value]).flat().map(plain);
+const parameterOf = ({ parameters }: Route, place: string, name: string): Fields =>
+  fieldsOf(parameters.find((each) => each["in"] === place && each["name"] === name));
+
+/** In the styles of paths and headers: `simple`, `label` and `matrix`. */
+function inline(value: unknown, parameter: Fields, escape: (text: string) => string): string {
+  const { name, style, explode, content } = parameter;
+  if (content !== undefined) return escape(contentOf(content, value));
+  const isExploded = explode === true;
+  const hasPairs = isExploded && isObject(value);
+  const items = hasPairs
+    ? Object.entries(value).map(([key, each]) => `${escape(key)}=${escape(plain(each))}`)
+    : itemsOf(value).map(escape);
+  const prefix = style === "label" ? "." : style !== "matrix" ? "" : hasPairs ? ";" : `;${textOf(name)}=`;
+  return prefix + items.join(isExploded && prefix !== "" ? prefix : ",");
+}
+
+const contentOf = (content: unknown, value: unknown): string =>
+  JSON_TYPE.test(Object.keys(fieldsOf(content))[0] ?? "*/*") ? JSON.stringify(value) : plain(value);
 
 /** Without the query. */
-export function pathOf({ basePath, path }: Route, input: Input): string {
+export function pathOf(route: Route, input: Input): string {
   return (
-    basePath.replace(/\/$/, "") +
-    path.replaceAll(SLOT, (_, name: string) => itemsOf(input.path?.[name]).map(encodeURIComponent).join())
+    route.basePath.replace(/\/$/, "") +
+    route.path.replaceAll(SLOT, (_, name: string) =>
+      inline(input.path?.[name], parameterOf(route, "path", name), encodeURIComponent),
+    )
   );
 }
 
 export function encodeRequest(
   route: Route,
   input: Input,
-): { target: string; headers: Record<string, string>; body: string | null } {
-  const query = formOf(input.query, (name) =>
-    route.parameters.find((each) => each["in"] === "query" && each["name"] === name),
-  );
-  const cookie = formOf(input.cookie, () => ({ explode: false })).replaceAll("&", "; ");
+): { method: string; target: string; headers: Record<string, string>; body: string | null } {
+  if (route.procedure !== undefined) {
+    const { target, body } = route.procedure.encode(route.procedure.inputOf(input));
+    if (body === undefined) return { method: "GET", target, headers: { ...ACCEPT }, body: null };
+    const headers = { ...ACCEPT, "content-type": "application/json" };
+    return { method: "POST", target, headers, body: JSON.stringify(body) };
+  }
+  const query = formOf(input.query, (name) => parameterOf(route, "query", name));
+  const cookie = formOf(input.cookie, (name) => parameterOf(route, "cookie", name)).replaceAll("&", "; ");
   const [type, body = null] =
     route.body === undefined || input.body === undefined ? [] : bodyOf(route.body, input.body);
   return {
+    method: route.method,
     target: pathOf(route, input) + (query === "" ? "" : `?${query}`),
     headers: {
-      accept: "application/json, */*;q=0.5",
-      ...mapFields(input.header, (value) => itemsOf(value).join()),
+      ...ACCEPT,
+      ...mapFields(input.header, (value, name) => inline(value, parameterOf(route, "header", name), String)),
       ...(cookie !== "" && { cookie }),
       ...(type !== undefined && { "content-type": type }),
     },
@@ -41,18 +79,30 @@ export function encodeRequest(
   };
 }
 
-function formOf(fields: unknown, encodingOf: (name: string) => unknown): string {
+/** @param encoding a parameter, or an entry of `encoding` */
+function pairsOf(name: string, value: unknown, encoding: Fields): string[][] {
+  const { style = "form", explode = style === "form", content, contentType } = encoding;
+  if (content !== undefined) return [[name, contentOf(content, value)]];
+  if (!hasStyle(encoding) && JSON_TYPE.test(textOf(contentType))) return [[name, JSON.stringify(value)]];
+  if (style === "deepObject") return bracketed(name, value);
+  if (explode !== true) return [[name, itemsOf(value).join(plain(DELIMITERS[plain(style)] ?? ","))]];
+  return isObject(value)
+    ? Object.entries(mapFields(value, plain))
+    : itemsOf(value).map((item) => [name, item]);
+}
+
+/** Then `contentType` is ignored. */
+const hasStyle = (encoding: Fields): boolean => "style" in encoding || "explode" in encoding;
+
+function formOf(fields: unknown, encodingOf: (name: string) => Fields): string {
   return Object.entries(fieldsOf(fields))
-    .flatMap(([name, value]): string[][] => {
-      const { style = "form", explode = style === "form", content } = fieldsOf(encodingOf(name));
-      if (content !== undefined) return [[name, JSON.stringify(value)]];
-      if (style === "deepObject") return bracketed(name, value);
-      if (explode !== true) return [[name, itemsOf(value).join(plain(DELIMITERS[plain(style)] ?? ","))]];
-      return isObject(value)
-        ? Object.entries(mapFields(value, plain))
-        : itemsOf(value).map((item) => [name, item]);
+    .flatMap(([name, value]) => {
+      const encoding = encodingOf(name);
+      const pairs = pairsOf(name, value, encoding).map((pair) => pair.map(encodeURIComponent).join("="));
+      return encoding["allowReserved"] === true
+        ? pairs.map((pair) => pair.replaceAll(RESERVED, decodeURIComponent))
+        : pairs;
     })
-    .map((pair) => pair.map(encodeURIComponent).join("="))
     .join("&");
 }
 
@@ -61,17 +111,73 @@ function bracketed(name: string, value: unknown): string[][] {
   return Object.entries(value).flatMap(([key, each]) => bracketed(`${name}[${key}]`, each));
 }
 
-function bodyOf({ type, media }: NonNullable<Route["body"]>, value: unknown): [type: string, body: string] {
-  if (JSON_TYPE.test(type)) return [type.includes("*") ? "application/json" : type, JSON.stringify(value)];
-  if (type.includes("urlencoded")) return [type, formOf(value, (name) => fieldsOf(media["encoding"])[name])];
+const isBinary = (schema: unknown): boolean =>
+  partsOf(schema).some(
+    ({ format, contentMediaType }) => format === "binary" || contentMediaType !== undefined,
+  );
+
+/** One type for a list such as `image/png, image/jpeg`, or for a range. */
+function concreteType(given: string, isFile: boolean): string {
+  const type = given.replace(/\s*,.*/, "");
+  if (!type.includes("*")) return type;
+  return textOf(TYPES_IN_RANGES[type]) || (isFile ? "application/octet-stream" : "application/json");
+}
+
+/** An id above 2^53 is kept as a text. Where the schema has a number, it is written as one. */
+function exactJson(value: unknown, schema: unknown): string {
+  const text = JSON.stringify(value);
+  if (!/"-?\d{16}/.test(text)) return text;
+  const marked = mapLeaves(value, schema, (leaf, schemas) => {
+    const types = schemas.flatMap(({ type }) => type ?? []).join();
+    const isNumber = LONG_INTEGER.test(textOf(leaf)) && /integer|number/.test(types) && !/string/.test(types);
+    return isNumber ? `\0${textOf(leaf)}` : leaf;
+  });
+  return JSON.stringify(marked).replaceAll(/"\\u0000(-?\d+)"/g, "$1");
+}
+
+function bodyOf(body: NonNullable<Route["body"]>, value: unknown): [type: string, body: string] {
+  const { schema, encoding } = body.media;
+  const type = concreteType(body.type, isBinary(schema));
+  const encodingOf = (name: string): Fields => fieldsOf(fieldsOf(encoding)[name]);
+  if (JSON_TYPE.test(type)) return [type, exactJson(value, schema)];
+  if (type.includes("urlencoded")) return [type, formOf(value, encodingOf)];
   if (!type.startsWith("multipart/form-data")) return [type, plain(value)];
   const parts = Object.entries(fieldsOf(value)).flatMap(([name, field]) => {
-    const isFile = partsOf(media["schema"])
+    const own = partsOf(schema)
       .flatMap(({ properties }) => partsOf(fieldsOf(properties)[name]))
-      .flatMap((schema) => partsOf(schema["items"] ?? schema))
-      .some(({ format, contentMediaType }) => format === "binary" || contentMediaType !== undefined);
-    const head = `Content-Disposition: form-data; name=${JSON.stringify(name)}${isFile ? '; filename="file.txt"\r\nContent-Type: text/plain' : ""}`;
-    return [field].flat().map((each) => `--${BOUNDARY}\r\n${head}\r\n\r\n${plain(each)}\r\n`);
+      .flatMap((each) => partsOf(each["items"] ?? each));
+    return formParts(name, field, own, encodingOf(name));
   });
-  return [`multipart/form-data; boundary=${BOUNDARY}`, `${parts.join("")}--${BOUNDARY}--\r\n`];
+  return [
+    `multipart/form-data; boundary=${BOUNDARY}`,
+    `${parts.map((part) => `--${BOUNDARY}\r\n${part}\r\n`).join("")}--${BOUNDARY}--\r\n`,
+  ];
+}
+
+/** @param schemas of the field, or of its items */
+function formParts(name: string, field: unknown, schemas: readonly Fields[], encoding: Fields): string[] {
+  const disposition = (key = name): string => `Content-Disposition: form-data; name=${JSON.stringify(key)}`;
+  const isFile = schemas.some(isBinary);
+  if (hasStyle(encoding) && !isFile)
+    return pairsOf(name, field, encoding).map(([key, text]) => `${disposition(key)}\r\n\r\n${text}`);
+  const headers = Object.entries(fieldsOf(encoding["headers"])).flatMap(([key, header]) => {
+    const { example, schema, required } = fieldsOf(header);
+    const { const: only, enum: words, default: usual } = fieldsOf(schema);
+    const text = example ?? only ?? listOf(words)[0] ?? usual ?? (required === true ? "1" : undefined);
+    return text === undefined || /^content-type$/i.test(key) ? [] : `${key}: ${plain(text)}`;
+  });
+  const stated = textOf(
+    encoding["contentType"] ?? schemas.map((each) => each["contentMediaType"]).find(Boolean),
+  );
+  return [field].flat().map((each) => {
+    const type =
+      concreteType(stated, isFile) || (isFile ? "text/plain" : isObject(each) ? "application/json" : "");
+    const subtype = type.replaceAll(/.*\/|[+;].*/g, "");
+    const head = [
+      disposition() + (isFile ? `; filename="file.${textOf(EXTENSIONS[subtype]) || subtype}"` : ""),
+      ...(type === "" ? [] : [`Content-Type: ${type}`]),
+      ...headers,
+    ];
+    return `${head.join("\r\n")}\r\n\r\n${JSON_TYPE.test(type) ? JSON.stringify(each) : plain(each)}`;
+  });
 }

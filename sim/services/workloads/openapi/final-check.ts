@@ -134,7 +134,8 @@ async function wouldBeReadable(reader: Reader, creation: Created): Promise<boole
   return copy.created !== undefined && isRead(await read(reader, { ...copy, created: copy.created }));
 }
 
-const requestText = ({ route, path }: Exchange): string => `${route.method} ${path}`;
+const requestText = ({ route, path, input }: Exchange): string =>
+  route.procedure ? [route.label, ...Object.values(input.path ?? {})].join(" ") : `${route.method} ${path}`;
 const lastAnswer = (answer: Exchange): string =>
   `The last answer: ${shortened(answerText(answer), ANSWER_LENGTH_MAX)}`;
 

@@ -24,6 +24,13 @@ export interface Input {
 
 type Values = Generation["values"];
 
+interface Limits {
+  /** Every number is the allowed one that is nearest to it. */
+  readonly amount?: number | undefined;
+  /** Only what is required. */
+  readonly isMinimal?: boolean;
+}
+
 /** OpenAPI says to ignore parameters for the first three. `fetch` sets the others. */
 const RESERVED_HEADER = /^(?:accept|content-type|authorization|content-length|host|connection)$/i;
 /** A write to a made-up id must not hit a row that the database began with, such as the user who is logged in. */
@@ -32,9 +39,14 @@ const UNUSED_ID = 1_000_000;
 const SHRINK_ATTEMPTS_MAX = 20;
 
 /** Every fourth seed uses the description's examples. */
-function inputArbitrary(route: Route, values: Values, seed: number, amount?: number): Arbitrary<Input> {
+function inputArbitrary(
+  route: Route,
+  values: Values,
+  seed: number,
+  { amount, isMinimal = false }: Limits = {},
+): Arbitrary<Input> {
   const numbers = amount === undefined ? { numbersFrom: 1 } : { numbersFrom: amount, numberCount: 1 };
-  const usual: Generation = { values, usesExamples: seed % 4 === 3, ...numbers };
+  const usual: Generation = { values, usesExamples: seed % 4 === 3, isMinimal, ...numbers };
   const places = ["path", "query", "header", "cookie"].flatMap((place) => {
     const isGuarded = place === "path" && route.isItem && route.method !== "GET";
     const fields = route.parameters.flatMap((parameter) => {
@@ -44,6 +56,7 @@ function inputArbitrary(route: Route, values: Values, seed: number, amount?: num
       const [media = parameter] = Object.values(fieldsOf(parameter["content"]));
       const value = valueArbitrary(fieldsOf(media), name, how, 1);
       const isNeeded = place === "path" || parameter["required"] === true || values.has(name);
+      if (!isNeeded && isMinimal) return [];
       return [[name, isNeeded ? value : sometimes(value, 2)] as const];
     });
     return fields.length === 0 ? [] : [[place, recordOf(fields)] as const];
@@ -72,9 +85,8 @@ function valueArbitrary(
 
 const once = (seed: number) => ({ seed, numRuns: 1, unbiased: true });
 
-/** @param amount every number is the allowed one that is nearest to it */
-export function drawInput(route: Route, values: Values, seed: number, amount?: number): Input {
-  return fc.sample(inputArbitrary(route, values, seed, amount), once(seed))[0] as Input;
+export function drawInput(route: Route, values: Values, seed: number, limits?: Limits): Input {
+  return fc.sample(inputArbitrary(route, values, seed, limits), once(seed))[0] as Input;
 }
 
 /** An input that was edited or shrunk before stays as it is. */

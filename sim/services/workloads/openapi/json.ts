@@ -26,8 +26,43 @@ export function leavesOf(value: unknown): (readonly [name: string, value: Id])[]
   return all.filter((entry): entry is [string, Id] => isId(entry[1]));
 }
 
+/** All objects below a value with the names of their fields, the outermost first. */
+export function objectsIn(value: unknown): (readonly [name: string, object: Fields])[] {
+  const all = [value]
+    .flat()
+    .filter(isObject)
+    .map((each): readonly [string, Fields] => ["", each]);
+  for (const [, object] of all)
+    for (const [name, field] of Object.entries(object))
+      for (const each of [field].flat()) if (isObject(each)) all.push([name, each]);
+  return all;
+}
+
+/** In lower case. */
+export const wordsOf = (name: string): string[] =>
+  name
+    .split(/[^\p{L}\d]+|(?<=[a-z\d])(?=[A-Z])/u)
+    .filter(Boolean)
+    .map((word) => word.toLowerCase());
+
 /** The same for `user_id`, `userId` and `UserID`. */
 export const plainName = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\d]/gu, "");
 
 /** The same for the singular and the plural of most English nouns. */
 export const stemOf = (noun: string): string => plainName(noun).replace(/(?<=.)(?:ies?|y|s*e?s?)$/, "");
+
+/** More digits than a number holds exactly. */
+export const LONG_INTEGER = /^-?\d{16,}$/;
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+/** Integers above 2^53 become texts, so that ids stay exact. What is no JSON stays as it is. */
+export function jsonOf(text: string): unknown {
+  const quoted = (token: string): string =>
+    LONG_INTEGER.test(token) && !Number.isSafeInteger(Number(token)) ? `"${token}"` : token;
+  try {
+    const value: unknown = JSON.parse(text);
+    return /\d{16}/.test(text) ? JSON.parse(text.replaceAll(TOKEN, quoted)) : value;
+  } catch {
+    return text;
+  }
+}

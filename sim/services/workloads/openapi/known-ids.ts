@@ -12,9 +12,11 @@ import {
   leavesOf,
   listOf,
   mapFields,
+  objectsIn,
   plainName,
   stemOf,
   textOf,
+  wordsOf,
 } from "./json.ts";
 import type { Route } from "./routes.ts";
 import { partsOf } from "./schema-keywords.ts";
@@ -40,7 +42,7 @@ export interface KnownIds {
 }
 
 /** Such as `projectId`, `project_id` and `tagIds`. */
-export const REFERENCE = /^(.+?)(?:[_-](?:uu)?id|I[dD]|Uuid)s?$/;
+export const REFERENCE = /^(.+?)(?:[_-](?:uu?)?id|I[dD]|Uu?id)s?$/;
 /** Changes go to so many of the oldest resources. They collide there, and the others stay untouched for the final check. */
 const CONTENDED = 2;
 const LISTED_MAX = 20;
@@ -73,6 +75,16 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
       if (parent !== kind) append(byParent, keyOf(parent, parentId), resource);
     for (const name of fields.keys()) append(byField, name, resource);
     return resource;
+  }
+
+  /** The ids of objects inside other results, such as the `variants` of a product. By the stem of their field. */
+  const nested = new Map<string, Id[]>();
+
+  function learnNested({ body }: Exchange): void {
+    for (const [name, { id, _id }] of objectsIn(body)) {
+      const [known, own] = [nested.get(stemOf(name)) ?? [], id ?? _id];
+      if (isId(own) && known.length < LISTED_MAX && !known.includes(own)) append(nested, stemOf(name), own);
+    }
   }
 
   function learnCreation(exchange: Exchange): void {
@@ -111,6 +123,7 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
         for (const each of byParent.get(keyOf(route.kind, id)) ?? []) each.isDeleted = true;
       }
       if (!isSuccess(exchange)) return;
+      if (route.method === "GET") learnNested(exchange);
       if (route.creates !== undefined || (route.method === "POST" && !route.isItem)) learnCreation(exchange);
       else if (route.method === "GET" && !route.isItem) {
         for (const item of itemsIn(body).slice(0, LISTED_MAX)) add(route.kind, leavesOf(item), exchange);
@@ -150,6 +163,14 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
         return idOf(resource, name);
       }
 
+      /** For a field that no kind is named after, such as `fromAccountId` or `productVariantId`. */
+      function chooseByWords(noun: string, label: string): Id | undefined {
+        const kinds = [noun, wordsOf(noun).at(-1) ?? ""].map(stemOf);
+        const [, last = ""] = kinds;
+        const ids = kinds.flatMap((kind) => (ofKind(kind).length > 0 ? [] : (nested.get(kind) ?? [])));
+        return choose(last, "id", false, label) ?? ids[Math.floor(draw.uniform(label) * ids.length)];
+      }
+
       function withIds(value: unknown, schema: unknown, label: string): unknown {
         const parts = partsOf(schema);
         if (Array.isArray(value))
@@ -168,7 +189,9 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
           if (isNew || (noun === "parent" && isChange))
             return isNew || isRequired(parts, name) ? field : undefined;
           const id =
-            chosen.get(kind) ?? choose(kind, noun === "parent" ? "id" : name, isSelf, `${label}/${name}`);
+            chosen.get(kind) ??
+            choose(kind, noun === "parent" ? "id" : name, isSelf, `${label}/${name}`) ??
+            (noun === undefined ? undefined : chooseByWords(noun, `${label}/${name}`));
           if (!isId(id)) return isRequired(parts, name) ? field : undefined;
           const typed =
             typeof [field].flat()[0] === "string"
@@ -223,8 +246,10 @@ export function findId(
   { kind, fields }: Pick<Resource, "kind" | "fields">,
   parameter: string,
 ): Id | undefined {
-  const lastWord = parameter.split(/[_-]|(?<=[a-z])(?=[A-Z])/).at(-1) ?? "";
-  const named = [parameter, lastWord, "id", "uuid"].map(plainName).find((name) => fields.has(name));
+  const lastWord = wordsOf(parameter).at(-1) ?? "";
+  const named = [parameter, lastWord, "id", "uuid", "uid", "objectId"]
+    .map(plainName)
+    .find((name) => fields.has(name));
   const name =
     named ?? [...fields.keys()].find((each) => each.endsWith("id") && stemOf(each.slice(0, -2)) === kind);
   return fields.get(name ?? "slug") ?? fields.get("key") ?? fields.get("name");

@@ -19,18 +19,21 @@ import { answerText, isFailure } from "./exchange.ts";
 import { finalCheck, type Problem, schemaProblems, TIMEOUT_MS_MIN, TIMEOUTS } from "./final-check.ts";
 import { drawInput, shrinkInput } from "./inputs.ts";
 import { fieldsOf, listOf } from "./json.ts";
-import { readDescription } from "./read-description.ts";
-import { FINAL_CHECK, type Route, routesOf, withCreations } from "./routes.ts";
+import { loadRoutes } from "./load-routes.ts";
+import { FINAL_CHECK, type Route, withCreations } from "./routes.ts";
 import { createSchemaCheck, responseSchemas } from "./schema-check.ts";
 import { uncheckedKeywords } from "./schema-keywords.ts";
 import { type Api, createSession } from "./session.ts";
 import { createTrialClient } from "./trial-client.ts";
 
+const pathSchema = z.string().regex(/^\//, 'expected a path, such as "/api"');
 const settingsSchema = z.strictObject({
   description: z.union(
     [z.string().min(1), z.looseObject({})],
     'expected a file, an object, or a request such as "GET /docs-json"',
   ),
+  graphql: z.object({ path: pathSchema, schema: z.array(z.string().min(1)).min(1).optional() }).optional(),
+  trpc: pathSchema.optional(),
   login: z.custom((value) => typeof value === "function", "expected a function").optional(),
   port: z.int().min(1).max(65_535).optional(),
   basePath: z
@@ -55,14 +58,12 @@ const OPERATIONS_MAX = 2000;
 
 /** @throws WorkloadError */
 export async function loadOpenapi(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {
-  const { description, basePath, exclude, skip, ...settings } = settingsOf(settingsSchema, given);
-  const { file, machines, port, variants } = context;
-  const isServed = typeof description === "string" && description.startsWith("GET /");
-  const { document, unfollowed, ignored } = readDescription(
-    isServed ? await askService(description, context) : description,
-    file,
+  const { description, graphql, trpc, basePath, exclude, skip, ...settings } = settingsOf(
+    settingsSchema,
+    given,
   );
-  const all = routesOf(document);
+  const { machines, port, variants } = context;
+  const { routes: all, notes } = await loadRoutes({ description, graphql, trpc }, context);
   const chosen = without(all, exclude);
   if (chosen.length > OPERATIONS_MAX)
     throw new WorkloadError(
@@ -72,7 +73,7 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
   if (routes.length === 0)
     throw new WorkloadError("there is no operation to call: check the description's paths, and exclude");
   const values = new Map(Object.entries(settings.values));
-  const api: Api = { routes, machines, port, values, mismatchOf: createSchemaCheck() };
+  const api: Api = { routes, allRoutes: all, machines, port, values, mismatchOf: createSchemaCheck() };
   const byName = new Map(routes.map((route) => [route.name, route]));
   const baselines = new Map<string, Baseline>();
   for (const variant of variants)
@@ -107,8 +108,7 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
       return OPENAPI_CHECKS.filter((name) => judged[name] === 0);
     },
     notes: [
-      ...noteOf("not fetched, so any value fits", unfollowed),
-      ...noteOf("ignored beside a $ref, as OpenAPI 3.0 demands (use allOf)", ignored),
+      ...notes,
       ...noteOf("keywords that are not checked in responses", uncheckedKeywords(checkedSchemas)),
       ...notesOf(baselines),
     ],
@@ -145,26 +145,14 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
         return {
           status,
           body,
-          request: { path, query: input.query, body: input.body },
+          request: route.procedure
+            ? { input: route.procedure.inputOf(input) }
+            : { path, query: input.query, body: input.body },
           ...(problems.length > 0 && { problems }),
         };
       };
     },
   };
-}
-
-function askService(request: string, context: WorkloadContext): Promise<Uint8Array> {
-  const { machines, port, variants } = context;
-  return context.withoutFaults(variants[0], async ({ fetch, timeout }) => {
-    const response = await fetch(`http://${machines[0]}:${port}${request.slice("GET ".length)}`, {
-      signal: timeout(TIMEOUT_MS_MIN),
-    });
-    if (!response.ok)
-      throw new WorkloadError(
-        `${request} got HTTP ${response.status} from ${machines[0]}: name the path of its description`,
-      );
-    return new Uint8Array(await response.arrayBuffer());
-  });
 }
 
 const namesOf = ({ label, operationId, name }: Route): string[] => [label, operationId, name];

@@ -5,7 +5,7 @@
 import { unescape } from "node:querystring";
 import { WorkloadError } from "../generated-workload.ts";
 import { type Fields, fieldsOf, isObject, listOf, textOf } from "./json.ts";
-import { isAssertion, SUBSCHEMA_MAPS, SUBSCHEMAS } from "./schema-keywords.ts";
+import { isAssertion, SUBSCHEMA_MAPS, SUBSCHEMAS, SUBTYPES } from "./schema-keywords.ts";
 
 export interface Description {
   /** Recursive schemas are cycles in it. A `$ref` remains only where it was not followed. */
@@ -56,7 +56,7 @@ function kindOf(parent: Kind, key: string, value: unknown): Kind {
   // No specification allows a reference for these, but tools do.
   if (isBare(value) && /^(?:enum|required|value)$/.test(key)) return "object";
   if (parent === "schema")
-    return SUBSCHEMAS.has(key) ? "schema" : SUBSCHEMA_MAPS.has(key) ? "schemas" : "data";
+    return SUBSCHEMAS.has(key) ? "schema" : SUBSCHEMA_MAPS.has(key) || key === SUBTYPES ? "schemas" : "data";
   if (key === "schema") return "schema";
   return /^(?:components|description|example|value|x-.*)$/.test(key) ? "data" : "object";
 }
@@ -191,7 +191,40 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
       fields.delete(keyword);
       fields.set("allOf", [...listOf(fields.get("allOf")), (isDynamic && anchors.get(anchor)) || target]);
     }
+    if (isObject(schema["discriminator"])) fields.set(SUBTYPES, subtypesOf(schema));
     return [...fields];
+  }
+
+  /** Those of `mapping`, and by their own names the alternatives, or else the schemas that extend this one. */
+  function subtypesOf(schema: Fields): Fields {
+    const place = places.get(schema) as Place;
+    const named = fieldsOf(fieldsOf(root["components"])["schemas"]);
+    function find(reference: unknown, from = place): unknown {
+      if (Object.hasOwn(named, textOf(reference))) return named[textOf(reference)];
+      const holder = { $ref: reference };
+      places.set(holder, from);
+      try {
+        return targetOf(holder);
+      } catch {
+        // Mappings are often left behind when a schema is renamed.
+        return undefined;
+      }
+    }
+    const mapping = fieldsOf(fieldsOf(schema["discriminator"])["mapping"]);
+    const mapped = Object.entries(mapping).map(([value, reference]) => [value, find(reference)] as const);
+    const alternatives = [...listOf(schema["oneOf"]), ...listOf(schema["anyOf"])];
+    const extendsIt = (part: unknown): boolean =>
+      isReference(part) && find(part.$ref, places.get(part)) === schema;
+    const others =
+      alternatives.length > 0
+        ? alternatives
+            .filter(isReference)
+            .map(({ $ref }) => [$ref.replaceAll(/.*\/|\.(?:json|ya?ml)$/g, ""), find($ref)] as const)
+        : Object.entries(named).filter(([, each]) => listOf(fieldsOf(each)["allOf"]).some(extendsIt));
+    const unmapped = others.filter(([, each]) => !mapped.some(([, other]) => other === each));
+    const subtypes = Object.fromEntries([...mapped, ...unmapped].filter(([, each]) => isObject(each)));
+    places.set(subtypes, place);
+    return subtypes;
   }
 
   addFile(files.root, root);

@@ -103,6 +103,8 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
   function inCollections(write: Exchange): string[] {
     const { route, path } = write;
     if (!targets.has(write) || route.isItem || /search|query|count/i.test(route.path)) return [];
+    // The name of `clearCompleted` does not say of which kind.
+    if (route.procedure !== undefined && route.method === "DELETE") return creations.map(keyOf);
     return Array.from(path, (_, at) => creationsAt(path.slice(0, at + 1)))
       .flat()
       .filter((each) => route.slots.length <= each.route.slots.length)

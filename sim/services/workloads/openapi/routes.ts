@@ -1,4 +1,5 @@
 /** The operations of a description, and which of them create and read the same kind of resource. */
+import type { Input } from "./inputs.ts";
 import { type Fields, fieldsOf, listOf, stemOf, textOf } from "./json.ts";
 
 export interface Route {
@@ -20,6 +21,17 @@ export interface Route {
   readonly body: { readonly type: string; readonly media: Fields } | undefined;
   readonly responses: Fields;
   readonly creates?: Creation | undefined;
+  /** For a field of GraphQL or a procedure of tRPC. Its method and path are made up: see `procedures.ts`. */
+  readonly procedure?: ProcedureCall;
+}
+
+export interface ProcedureCall {
+  /** As the service gets it. */
+  inputOf(input: Input): unknown;
+  /** A request with a body is posted as JSON. */
+  encode(input: unknown): { readonly target: string; readonly body?: object };
+  /** The result alone, or else the errors, with a status as a REST API would give it. */
+  decode(status: number, body: unknown): { readonly status: number; readonly body: unknown };
 }
 
 export interface Creation {
@@ -34,7 +46,7 @@ export const JSON_TYPE = /^[^;]*[/+]json\b|^\*\/\*/i;
 export const SLOT = /\{([^{}]+)\}/g;
 
 const METHODS = ["post", "get", "put", "patch", "delete"];
-const BODY_TYPES = [JSON_TYPE, /urlencoded/, /^multipart\/form-data/, /./];
+const BODY_TYPES = [JSON_TYPE, /urlencoded/, /^multipart\/(?:form-data|\*)/, /./];
 
 export function routesOf(document: Fields): Route[] {
   const names = new Set([FINAL_CHECK]);
@@ -76,7 +88,7 @@ export function routesOf(document: Fields): Route[] {
   });
 }
 
-function uniqueName(text: string, taken: Set<string>): string {
+export function uniqueName(text: string, taken: Set<string>): string {
   const base = text.replaceAll(/\W+/g, "-").slice(0, 58).replace(/-$/, "");
   let name = base;
   for (let count = 2; taken.has(name); count++) name = `${base}-${count}`;

@@ -15,7 +15,10 @@ const instant = (n: number): string => new Date(Date.UTC(2040, 0, 1 + (n % 3650)
 const TEXTS: readonly (readonly [RegExp, (n: number) => string])[] = [
   [/e-?mail(?:_?address)?$/i, (n) => `${word(n)}@example.com`],
   [/password/i, (n) => `Aa1!${word(n)}`],
-  [/[ug]uid$/i, (n) => `00000000-0000-4000-8000-${n.toString(16).padStart(12, "0")}`],
+  [
+    /[ug]uid$|idempotency.?key|^x-(?:request|correlation)-id$/i,
+    (n) => `00000000-0000-4000-8000-${n.toString(16).padStart(12, "0")}`,
+  ],
   [/ur[il](?:-reference)?$/i, (n) => `https://example.com/${word(n)}`],
   [/^date-time$|[a-z]At$|_at$/, instant],
   [/^date$|Date$|_date$/, (n) => instant(n).slice(0, 10)],

@@ -1,9 +1,9 @@
 /** Turns a schema into an arbitrary of fast-check. */
 import { isDeepStrictEqual } from "node:util";
 import fc, { type Arbitrary } from "fast-check";
-import { type Fields, fieldsOf, isObject, listOf, mapFields } from "./json.ts";
+import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "./json.ts";
 import { numberArbitrary, numberOr, textArbitrary } from "./scalar-arbitraries.ts";
-import { isMarked, partsOf } from "./schema-keywords.ts";
+import { isMarked, partsOf, SUBTYPES } from "./schema-keywords.ts";
 
 export interface Generation {
   /** The user's, by the name of a field. */
@@ -13,6 +13,8 @@ export interface Generation {
   readonly numbersFrom: number;
   /** How many numbers there are to choose from. Default: 100. */
   readonly numberCount?: number;
+  /** Leaves out all fields that are not required. */
+  readonly isMinimal?: boolean;
 }
 
 /** Below the first depth only what is required is generated, and below the second nothing. That ends recursive schemas. */
@@ -31,18 +33,37 @@ export function schemaArbitrary(
 
   function choose(parts: readonly Fields[], decided: readonly unknown[]): Arbitrary<unknown> {
     const open = parts
-      .flatMap(({ oneOf, anyOf }) => [listOf(oneOf), listOf(anyOf)])
+      .flatMap((part) => [listOf(part["oneOf"]), listOf(part["anyOf"]), childrenOf(part)])
       .find(
         (list) =>
           list.length > 0 && !decided.includes(list) && !list.some((each) => parts.includes(each as Fields)),
       );
-    if (open === undefined) return plainArbitrary(merged(parts), name, how, depth);
+    if (open === undefined) return plainArbitrary(merged([...parts, ...tagsOf(parts)]), name, how, depth);
     const useful = open.filter((each) => fieldsOf(each)["type"] !== "null");
     return fc
       .nat(Math.max(0, useful.length - 1))
       .chain((index) => choose(partsOf(useful[index] ?? open[0], [...parts]), [...decided, open]));
   }
   return choose(partsOf(given), []);
+}
+
+/** The schemas that extend one with a `discriminator`. A request has to be one of them, unless its mapping names the parent too. */
+const childrenOf = (part: Fields): readonly unknown[] =>
+  (part["oneOf"] ?? part["anyOf"]) ? [] : Object.values(fieldsOf(part[SUBTYPES]));
+
+/** For each `discriminator`, a schema that gives its field the name of the subtype among the parts. */
+function tagsOf(parts: readonly Fields[]): Fields[] {
+  return parts.flatMap((part) => {
+    const field = textOf(fieldsOf(part["discriminator"])["propertyName"]);
+    if (field === "") return [];
+    const own = merged(parts.flatMap(({ properties }) => partsOf(fieldsOf(properties)[field])));
+    const [value] = [...parts.filter((each) => each !== part), part]
+      .flatMap((each) => Object.entries(fieldsOf(part[SUBTYPES])).filter(([, subtype]) => subtype === each))
+      .map(([key]) => key)
+      // The subtype knows better than the name of its schema.
+      .filter((key) => !("const" in own) && listOf(own["enum"] ?? [key]).includes(key));
+    return { required: [field], properties: value === undefined ? {} : { [field]: { const: value } } };
+  });
 }
 
 /** The keywords that all parts demand together. The examples of the outermost part come first. */
@@ -127,7 +148,7 @@ function objectArbitrary(schema: Fields, how: Generation, depth: number): Arbitr
   for (const name of names) if (needed.size < numberOr(schema["minProperties"], 0)) needed.add(name);
   return recordOf(
     names
-      .filter((name) => needed.has(name) || depth < DEPTH.optional)
+      .filter((name) => needed.has(name) || (depth < DEPTH.optional && how.isMinimal !== true))
       .map((name) => {
         // Built when it is drawn: schemas that refer to each other have too many paths.
         const value = fc.constant(null).chain(() => schemaArbitrary(properties[name], name, how, depth + 1));

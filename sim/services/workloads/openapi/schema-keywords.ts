@@ -1,5 +1,5 @@
 /** The keywords of JSON Schema (drafts 4 and 2020-12) and of OpenAPI: which have schemas in them, and which can be checked. */
-import { type Fields, fieldsOf, isObject, listOf } from "./json.ts";
+import { type Fields, fieldsOf, isObject, listOf, mapFields } from "./json.ts";
 
 const setOf = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/));
 
@@ -9,6 +9,9 @@ export const SUBSCHEMAS =
   contains additionalProperties unevaluatedProperties propertyNames`);
 /** Their value has a schema for each name. */
 export const SUBSCHEMA_MAPS = setOf("properties patternProperties dependentSchemas dependencies");
+
+/** Set beside a `discriminator` when references are resolved: the schema for each value of its field. */
+export const SUBTYPES = "x-subtypes";
 
 const TYPES: ReadonlySet<unknown> = setOf("null boolean integer number string array object");
 const isSchema = (value: unknown): boolean => isObject(value) || typeof value === "boolean";
@@ -174,4 +177,22 @@ export function isMarked(
     !outer.includes(schema) &&
     partsOf(schema).some((part) => part[mark] === true || haveMark(part["anyOf"]) || haveMark(part["oneOf"]))
   );
+}
+
+/** Changes what is no list or object in a value. `change` gets the schemas that may apply to it, and the names that lead to it. */
+export function mapLeaves(
+  value: unknown,
+  schema: unknown,
+  change: (leaf: unknown, schemas: readonly Fields[], names: readonly string[]) => unknown,
+  names: readonly string[] = [],
+): unknown {
+  const schemas = applicable([schema]);
+  const below = (each: unknown, name: string, inner: (part: Fields) => unknown): unknown =>
+    mapLeaves(each, { allOf: schemas.map(inner) }, change, [...names, name]);
+  if (Array.isArray(value))
+    return value.map((each, at) =>
+      below(each, String(at), ({ prefixItems, items }) => listOf(prefixItems)[at] ?? items),
+    );
+  if (!isObject(value)) return change(value, schemas, names);
+  return mapFields(value, (each, name) => below(each, name, ({ properties }) => fieldsOf(properties)[name]));
 }

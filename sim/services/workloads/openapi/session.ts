@@ -4,14 +4,17 @@ import type { Client } from "../generated-workload.ts";
 import { encodeRequest, pathOf } from "./encode-request.ts";
 import { type Exchange, isFailure, isSuccess } from "./exchange.ts";
 import type { Input } from "./inputs.ts";
-import { fieldsOf, isObject, textOf } from "./json.ts";
+import { fieldsOf, isObject, jsonOf, textOf } from "./json.ts";
 import { createKnownIds, type KnownIds } from "./known-ids.ts";
+import { loginFetch } from "./login-fetch.ts";
 import { JSON_TYPE, type Route } from "./routes.ts";
 import { responseSchema } from "./schema-check.ts";
 
 /** What all runs share. */
 export interface Api {
   readonly routes: readonly Route[];
+  /** Also those that are excluded, which `login` may call. */
+  readonly allRoutes?: readonly Route[];
   readonly machines: readonly [string, ...string[]];
   readonly port: number;
   readonly values: ReadonlyMap<string, readonly unknown[]>;
@@ -60,17 +63,11 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
 
   async function callLogin(caller: Caller): Promise<void> {
     try {
-      const headers: unknown =
-        login === undefined
-          ? {}
-          : await login({ url: urlOf(caller), signal: caller.signal, fetch: client.fetch });
-      const entries =
-        Symbol.iterator in fieldsOf(headers) ? [...(headers as Headers)] : Object.entries(fieldsOf(headers));
-      if (!isObject(headers) || "ok" in headers)
-        throw new Error('expected it to return headers, such as { authorization: "..." }');
-      const missing = entries.find(([, value]) => /^$|\b(?:undefined|null)$/.test(textOf(value)));
-      if (missing !== undefined) throw new Error(`the header "${missing[0]}" lacks its value`);
-      credentials = entries.map(([name, value]) => [name.toLowerCase(), textOf(value)]);
+      credentials = await credentialsOf(login, {
+        url: urlOf(caller),
+        signal: caller.signal,
+        fetch: loginFetch(client.fetch, urlOf(caller), api.allRoutes ?? api.routes),
+      });
     } catch (error) {
       throw new Error(`login failed: ${errorText(error)}`, { cause: error });
     }
@@ -88,7 +85,7 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
   }
 
   async function sendOnce(route: Route, input: Input, caller: Caller): Promise<Exchange> {
-    const { target, headers, body } = encodeRequest(route, input);
+    const { method, target, headers, body } = encodeRequest(route, input);
     const exchange: Exchange = {
       operation: caller.id,
       route,
@@ -101,15 +98,20 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
     };
     exchanges.push(exchange);
     const named = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value] as const);
+    const given = (credentials ?? []).map(([name, value]) => {
+      const hasBoth = name === "cookie" && headers["cookie"] !== undefined;
+      return [name, hasBoth ? `${value}; ${headers["cookie"]}` : value] as const;
+    });
     try {
       const response = await client.fetch(urlOf(caller) + target, {
-        method: route.method,
-        headers: Object.fromEntries([...named, ...(credentials ?? [])]),
+        method,
+        headers: Object.fromEntries([...named, ...given]),
         body,
         redirect: "manual",
         signal: caller.signal,
       });
       await readResponse(response, exchange, api);
+      Object.assign(exchange, route.procedure?.decode(exchange.status, exchange.body));
     } catch (error) {
       exchange.body = errorText(error);
     }
@@ -142,6 +144,23 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
   };
 }
 
+type Login = NonNullable<OpenapiSettings["login"]>;
+
+/** The headers that `login` returns, with their names in lower case. */
+export async function credentialsOf(
+  login: Login | undefined,
+  call: Parameters<Login>[0],
+): Promise<[string, string][]> {
+  const headers: unknown = login === undefined ? {} : await login(call);
+  const entries =
+    Symbol.iterator in fieldsOf(headers) ? [...(headers as Headers)] : Object.entries(fieldsOf(headers));
+  if (!isObject(headers) || "ok" in headers)
+    throw new Error('expected it to return headers, such as { authorization: "..." }');
+  const missing = entries.find(([, value]) => /^$|\b(?:undefined|null)$/.test(textOf(value)));
+  if (missing !== undefined) throw new Error(`the header "${missing[0]}" lacks its value`);
+  return entries.map(([name, value]) => [name.toLowerCase(), textOf(value)]);
+}
+
 async function readResponse(response: Response, exchange: Exchange, { mismatchOf }: Api): Promise<void> {
   const { status, headers } = response;
   const type = headers.get("content-type") ?? "";
@@ -155,13 +174,9 @@ async function readResponse(response: Response, exchange: Exchange, { mismatchOf
   });
   if (!JSON_TYPE.test(type) || text === "") return;
   const schema = status < 500 ? responseSchema(exchange.route, status) : undefined;
-  try {
-    exchange.body = JSON.parse(text);
-  } catch {
-    if (schema !== undefined) exchange.mismatch = "body: It is not JSON.";
-    return;
-  }
-  if (schema !== undefined) exchange.mismatch = mismatchOf(schema, exchange.body);
+  exchange.body = jsonOf(text);
+  if (schema === undefined) return;
+  exchange.mismatch = exchange.body === text ? "body: It is not JSON." : mismatchOf(schema, JSON.parse(text));
 }
 
 function errorText(error: unknown): string {

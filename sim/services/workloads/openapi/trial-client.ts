@@ -2,7 +2,7 @@
 import type { OpenapiSettings } from "../declarations.ts";
 import type { Client, WorkloadCall } from "../generated-workload.ts";
 import { answerText, isFailure } from "./exchange.ts";
-import { fieldsOf, leavesOf } from "./json.ts";
+import { fieldsOf, jsonOf, leavesOf, textOf } from "./json.ts";
 import { lastSegment } from "./known-ids.ts";
 import { type Api, createSession, type Session } from "./session.ts";
 
@@ -14,20 +14,22 @@ export function createTrialClient(api: Api, client: Client): (call: WorkloadCall
   async function logIn(call: WorkloadCall): Promise<unknown> {
     const { user = 1 } = call;
     const output = { status: 200, body: {}, account: [] as unknown[], knowsUsers: false };
-    const fetch: Client["fetch"] = async (url, init) => {
-      const response = await client.fetch(url, init);
-      if (!response.ok) return response;
-      Object.assign(output.body, fieldsOf(jsonOf(await response.clone().text())));
-      output.account = leavesOf(jsonOf(init?.body)).flatMap(([name, value]) =>
-        /mail|name/i.test(name) ? value : [],
-      );
-      return response;
-    };
-    const asUser: OpenapiSettings["login"] = ({ url, signal }) =>
+    const noting =
+      (fetch: Client["fetch"]): Client["fetch"] =>
+      async (url, init) => {
+        const response = await fetch(url, init);
+        if (!response.ok) return response;
+        Object.assign(output.body, fieldsOf(jsonOf(await response.clone().text())));
+        output.account = leavesOf(jsonOf(textOf(init?.body))).flatMap(([name, value]) =>
+          /mail|name/i.test(name) ? value : [],
+        );
+        return response;
+      };
+    const asUser: OpenapiSettings["login"] = ({ url, signal, fetch }) =>
       login?.({
         url,
         signal,
-        fetch,
+        fetch: noting(fetch),
         // A function that never reads this has only one account.
         get user() {
           output.knowsUsers = true;
@@ -50,12 +52,4 @@ export function createTrialClient(api: Api, client: Client): (call: WorkloadCall
     const { status, body, location, etag } = exchange;
     return { status, body, etag, location: location && lastSegment(location) };
   };
-}
-
-function jsonOf(text: unknown): unknown {
-  try {
-    return typeof text === "string" ? JSON.parse(text) : undefined;
-  } catch {
-    return undefined;
-  }
 }

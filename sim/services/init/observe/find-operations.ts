@@ -1,0 +1,70 @@
+/** Finds where the operations of a running program are listed: in a description, a GraphQL schema, a tRPC router, or its framework. */
+import type { Ask } from "../../workloads/openapi/served-description.ts";
+import { type Caller, TIMEOUT_MS } from "./caller.ts";
+import { ABOUT_DOCS, chooseDescription, type Description, servedDescription } from "./descriptions.ts";
+import type { Frameworks, Registered } from "./frameworks.ts";
+import { findProcedureApi, type ProcedureApi } from "./procedure-apis.ts";
+
+export interface Operations {
+  /** At most one of these two. */
+  readonly description: Description | undefined;
+  readonly procedures: ProcedureApi | undefined;
+  /** The framework's routes, without those that serve the other two. */
+  readonly registered: readonly Registered[];
+  /** Whether a login may show more. */
+  readonly wasRefused: boolean;
+}
+
+interface Leads {
+  /** The machine file. */
+  readonly file: string;
+  readonly descriptions: readonly Description[];
+  /** The paths in the program's sources. */
+  readonly paths: readonly string[];
+  readonly usesGraphql: boolean;
+  readonly frameworks: () => Frameworks;
+  readonly notes: Set<string>;
+}
+
+export async function findOperations(caller: Caller, leads: Leads): Promise<Operations> {
+  const { file, descriptions, paths, notes } = leads;
+  const { url, client } = caller;
+  let wasRefused = false;
+  const ask: Ask = async (target, body) => {
+    try {
+      const response = await client.fetch(url + target, {
+        headers: { ...caller.credentials, ...(body && { "content-type": "application/json" }) },
+        ...(body && { method: "POST", body: JSON.stringify(body) }),
+        redirect: "manual",
+        signal: client.timeout(TIMEOUT_MS),
+      });
+      const { status, headers } = response;
+      wasRefused ||= [302, 401, 403].includes(status);
+      return { status, text: await response.text(), location: headers.get("location") ?? undefined };
+    } catch {
+      await caller.get("/");
+      return { status: 0, text: "" };
+    }
+  };
+  const frameworks = leads.frameworks();
+  const api = await findProcedureApi(ask, { ...leads, frameworks });
+  const all = frameworks.routes().filter(({ path }) => !isServing(api, path));
+  const served = await servedDescription(ask, frameworks, paths, file, notes);
+  // `/docs` may also be a collection.
+  const registered = all.filter(
+    ({ path }) =>
+      !served.some(({ source }) => source === `GET ${path}`) &&
+      (!ABOUT_DOCS.test(path) ||
+        all.some(
+          (each) => each.method !== "GET" && ABOUT_DOCS.test(each.path) && path.startsWith(each.path),
+        )),
+  );
+  const description = chooseDescription([...served, ...descriptions], registered, notes);
+  if (api === undefined || (description?.routes.length ?? 0) <= api.routes.length)
+    return { description: api ? undefined : description, procedures: api, registered, wasRefused };
+  notes.add(`${api.path} is not called: give ${api.maker}("${api.path}") a machine file of its own`);
+  return { description, procedures: undefined, registered, wasRefused };
+}
+
+const isServing = (api: ProcedureApi | undefined, path: string): boolean =>
+  api !== undefined && path.replace(/(?<=.)\/(?::\w+)?$/, "") === api.path;

@@ -1,0 +1,192 @@
+/** Makes a procedure of each query and mutation of a GraphQL schema. Only systems that use `graphql()` load this module. */
+import {
+  getNamedType,
+  getNullableType,
+  type GraphQLArgument,
+  type GraphQLField,
+  type GraphQLInputField,
+  type GraphQLInputType,
+  type GraphQLNamedType,
+  type GraphQLOutputType,
+  type GraphQLSchema,
+  isAbstractType,
+  isEnumType,
+  isInputObjectType,
+  isInterfaceType,
+  isLeafType,
+  isListType,
+  isNonNullType,
+  isObjectType,
+} from "graphql";
+import { graphqlStatus } from "../../calls/procedure-calls.ts";
+import { type Fields, fieldsOf } from "../openapi/json.ts";
+import type { Procedure } from "../openapi/procedures.ts";
+
+type Field = GraphQLField<unknown, unknown>;
+type Argument = GraphQLArgument | GraphQLInputField;
+
+/** By the name of a scalar. A schema does not say what a custom one takes. */
+const SCALARS: readonly (readonly [RegExp, Fields])[] = [
+  [/^ID$/, { type: "string", format: "int64" }],
+  [/^String$/, { type: "string" }],
+  [/^Boolean$/, { type: "boolean" }],
+  [/^Float$|Int$|^(?:long|money|decimal|numeric|float\d?|(?:big|small)int)$|Float$/i, { type: "integer" }],
+  [/date.?time|timestamp/i, { type: "string", format: "date-time" }],
+  [/date$/i, { type: "string", format: "date" }],
+  [/[ug]uid/i, { type: "string", format: "uuid" }],
+  [/email/i, { type: "string", format: "email" }],
+  [/ur[il]$/i, { type: "string", format: "uri" }],
+  [/^(?:mongo|object)id$/i, { type: "string", pattern: "^[0-9a-f]{24}$" }],
+  [/json|^(?:object|any)$/i, { type: "object" }],
+  [/string$/i, { type: "string" }],
+];
+const ID_FIELD = /^(?:_?id|uuid)$/;
+/** Such a type only groups fields, as in `mutation { notes { add } }`. */
+const NAMESPACE = /.(?:Mutations?|Query|Queries|Operations|Ops)$/;
+/** How far a selection follows objects without an id, such as payloads, connections and edges. */
+const DEPTH_MAX = 3;
+/** Servers limit the cost of a query, and interfaces such as `Node` have many members. */
+const MEMBERS_MAX = 12;
+
+const isNeeded = ({ type, defaultValue }: Argument): boolean =>
+  isNonNullType(type) && defaultValue === undefined;
+const scalarSchema = ({ name }: GraphQLNamedType): Fields | undefined =>
+  SCALARS.find(([test]) => test.test(name))?.[1];
+const fieldsIn = (type: GraphQLNamedType): Field[] =>
+  isObjectType(type) || isInterfaceType(type) ? Object.values(type.getFields()) : [];
+const hasId = (type: GraphQLNamedType): boolean => fieldsIn(type).some(({ name }) => ID_FIELD.test(name));
+
+/** @param path of the endpoint */
+export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedure[] {
+  const inputs = new Map<GraphQLNamedType, Fields>();
+
+  function objectSchema(all: readonly Argument[]): Fields {
+    // A made-up value would be refused.
+    const sent = all.filter((each) => {
+      const type = getNamedType(each.type);
+      return isNeeded(each) || isInputObjectType(type) || isEnumType(type) || scalarSchema(type);
+    });
+    return {
+      type: "object",
+      properties: Object.fromEntries(sent.map(({ name, type }) => [name, inputSchema(type)])),
+      required: sent.filter(isNeeded).map(({ name }) => name),
+    };
+  }
+
+  function inputSchema(given: GraphQLInputType): Fields {
+    const type = getNullableType(given);
+    if (isListType(type)) return { type: "array", items: inputSchema(type.ofType) };
+    if (isEnumType(type)) return { enum: type.getValues().map(({ name }) => name) };
+    if (!isInputObjectType(type)) return scalarSchema(type) ?? { type: "string" };
+    if (!inputs.has(type)) {
+      // Input types may refer to each other.
+      const result = {};
+      inputs.set(type, result);
+      const fields = Object.values(type.getFields());
+      const alone = (field: Argument): Fields => ({ ...objectSchema([field]), required: [field.name] });
+      Object.assign(result, type.isOneOf ? { oneOf: fields.map(alone) } : objectSchema(fields));
+    }
+    return inputs.get(type) as Fields;
+  }
+
+  /** Without those that need arguments, and those that lead back to the root. */
+  const selectable = (type: GraphQLNamedType): Field[] =>
+    fieldsIn(type).filter(
+      (field) => !field.args.some(isNeeded) && getNamedType(field.type) !== schema.getQueryType(),
+    );
+
+  /** All scalars of the resources in a result, and the ids of those that they refer to. */
+  function selectionOf(type: GraphQLNamedType, depth: number, isInResource: boolean): string[] {
+    if (isAbstractType(type) && !hasId(type)) {
+      const seen = new Map<string, string>();
+      const members = schema.getPossibleTypes(type).slice(0, MEMBERS_MAX);
+      const fragments = members.flatMap((member) => {
+        // Fields of one name must have one type in all members.
+        const agrees = ({ name, type: own }: Field): boolean =>
+          seen.set(name, seen.get(name) ?? String(own)).get(name) === String(own) &&
+          (isLeafType(getNamedType(own)) || !isInResource);
+        const inner = fieldSelection(member, selectable(member).filter(agrees), depth, isInResource);
+        return inner.length === 0 ? [] : `... on ${member.name} { ${inner.join(" ")} }`;
+      });
+      return ["__typename", ...fragments];
+    }
+    return fieldSelection(type, selectable(type), depth, isInResource);
+  }
+
+  function fieldSelection(
+    owner: GraphQLNamedType,
+    fields: readonly Field[],
+    depth: number,
+    isInResource: boolean,
+  ): string[] {
+    if (isInResource && hasId(owner)) return fields.map(({ name }) => name).filter((it) => ID_FIELD.test(it));
+    return fields.flatMap(({ name, type }) => {
+      const named = getNamedType(type);
+      if (isLeafType(named)) return name;
+      const inner = depth < DEPTH_MAX ? selectionOf(named, depth + 1, isInResource || hasId(owner)) : [];
+      return inner.length === 0 ? [] : `${name} { ${inner.join(" ")} }`;
+    });
+  }
+
+  /** The nearest type with an id. */
+  function resourceIn(result: GraphQLOutputType): Procedure["returns"] {
+    const queue = [{ type: result, isList: false, depth: 0 }];
+    for (const { type, depth, isList: isInList } of queue) {
+      const named = getNamedType(type);
+      const isList = isInList || isListType(getNullableType(type));
+      if (hasId(named)) return { type: named.name, isList };
+      const inner = isAbstractType(named)
+        ? schema.getPossibleTypes(named)
+        : selectable(named).map((field) => field.type);
+      if (depth < DEPTH_MAX) queue.push(...inner.map((each) => ({ type: each, isList, depth: depth + 1 })));
+    }
+    return undefined;
+  }
+
+  function procedureOf(operation: "query" | "mutation", outer: readonly string[], field: Field): Procedure {
+    const names = [...outer, field.name];
+    const type = getNamedType(field.type);
+    const selected = isLeafType(type) ? [] : selectionOf(type, 0, false);
+    const selection = isLeafType(type) ? "" : ` { ${selected.join(" ") || "__typename"} }`;
+    return {
+      name: names.join("."),
+      isWrite: operation === "mutation",
+      input: field.args.length === 0 ? undefined : objectSchema(field.args),
+      returns: resourceIn(field.type),
+      encode(input) {
+        const sent = field.args.filter(({ name }) => fieldsOf(input)[name] !== undefined);
+        const list = (text: (argument: Argument) => string): string =>
+          sent.length === 0 ? "" : `(${sent.map(text).join(", ")})`;
+        const call = `${field.name}${list(({ name }) => `${name}: $${name}`)}${selection}`;
+        const nested = outer.reduceRight((inner, name) => `${name} { ${inner} }`, call);
+        return {
+          target: path,
+          body: {
+            query: `${operation}${list((each) => `$${each.name}: ${String(each.type)}`)} { ${nested} }`,
+            variables: Object.fromEntries(sent.map(({ name }) => [name, fieldsOf(input)[name]])),
+          },
+        };
+      },
+      decode(status, body) {
+        const { data, errors } = fieldsOf(body);
+        const result = names.reduce((parent, name) => fieldsOf(parent)[name], data) ?? null;
+        if (data === undefined && errors === undefined) return { status: status < 400 ? 502 : status, body };
+        const judged = graphqlStatus(status, { data: { result }, errors }, names.length);
+        return { status: judged, body: judged >= 400 && errors !== undefined ? { errors } : result };
+      },
+    };
+  }
+
+  return (["query", "mutation"] as const).flatMap((operation) => {
+    const root = operation === "query" ? schema.getQueryType() : schema.getMutationType();
+    // Federation adds `_service` and `_entities`, and `_empty` holds the place in an empty type.
+    const fields = (root ? fieldsIn(root) : []).filter(({ name }) => !name.startsWith("_"));
+    return fields.flatMap((field) => {
+      const type = getNamedType(field.type);
+      if (type === root) return [];
+      return field.args.length === 0 && NAMESPACE.test(type.name) && !hasId(type)
+        ? fieldsIn(type).map((inner) => procedureOf(operation, [field.name], inner))
+        : procedureOf(operation, [], field);
+    });
+  });
+}

@@ -1,0 +1,76 @@
+/** Gets the schema of a GraphQL API: from files, by introspection, or from the program that serves it. */
+import { readFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { decodeText } from "@phyxius/text";
+import {
+  buildASTSchema,
+  buildClientSchema,
+  concatAST,
+  getIntrospectionQuery,
+  GraphQLError,
+  type GraphQLSchema,
+  type IntrospectionQuery,
+  isTypeDefinitionNode,
+  isTypeExtensionNode,
+  Kind,
+  parse,
+  Source,
+} from "graphql";
+import { shortened } from "../../../engine/text/shortened.ts";
+import { WorkloadError } from "../generated-workload.ts";
+import { fieldsOf, jsonOf } from "../openapi/json.ts";
+import type { Ask } from "../openapi/served-description.ts";
+import type { SchemaWatch } from "./watch-schema.ts";
+
+const ANSWER_LENGTH_MAX = 150;
+
+function introspected(result: unknown): GraphQLSchema | undefined {
+  const data = fieldsOf(fieldsOf(result)["data"] ?? result);
+  return data["__schema"] ? buildClientSchema(data as unknown as IntrospectionQuery) : undefined;
+}
+
+/** @param files SDL, or the result of an introspection as JSON @throws WorkloadError */
+export function readSchema(files: readonly string[], machineFile: string): GraphQLSchema {
+  try {
+    const sources = files.map(
+      (file) => new Source(decodeText(readFileSync(resolve(dirname(machineFile), file))), file),
+    );
+    const saved = introspected(jsonOf(sources[0]?.body ?? ""));
+    if (saved !== undefined) return saved;
+    const { definitions } = concatAST(sources.map((source) => parse(source)));
+    // Servers merge the `type Query` of each file, and take an extension without a definition.
+    const defined = new Set<string>();
+    const merged = definitions
+      .toSorted((a, b) => Number(isTypeExtensionNode(a)) - Number(isTypeExtensionNode(b)))
+      .map((node) => {
+        if (!isTypeDefinitionNode(node) && !isTypeExtensionNode(node)) return node;
+        const isFirst = !defined.has(node.name.value);
+        defined.add(node.name.value);
+        const kind = node.kind.replace(/Definition|Extension/, isFirst ? "Definition" : "Extension");
+        return { ...node, kind } as typeof node;
+      });
+    // Directives are often defined in code.
+    const schema = buildASTSchema({ kind: Kind.DOCUMENT, definitions: merged }, { assumeValid: true });
+    if (!schema.getQueryType() && !schema.getMutationType()) throw new Error("it has no Query or Mutation");
+    return schema;
+  } catch (error) {
+    const { line, column } = (error instanceof GraphQLError && error.locations?.[0]) || {};
+    const place =
+      line === undefined ? files.join(", ") : `${(error as GraphQLError).source?.name}:${line}:${column}`;
+    throw new WorkloadError(`schema: cannot read ${place}: ${(error as Error).message}`);
+  }
+}
+
+/** @throws WorkloadError */
+export async function askForSchema(ask: Ask, path: string, watch: SchemaWatch): Promise<GraphQLSchema> {
+  const query = getIntrospectionQuery({ descriptions: false });
+  const { status, text } = await ask(path, { query });
+  const served = introspected(jsonOf(text));
+  if (served !== undefined) return served;
+  // Most servers refuse introspection in production.
+  const own = introspected(await watch.introspect(() => ask(path, { query: "{ __typename }" })));
+  if (own !== undefined) return own;
+  throw new WorkloadError(
+    `the introspection of ${path} got HTTP ${status} ${shortened(text, ANSWER_LENGTH_MAX)}: check the path, or name a file with the option schema`,
+  );
+}

@@ -1,0 +1,86 @@
+/** Gets the operations of a service: from its description, its GraphQL schema and its tRPC router. */
+import type { OpenapiSettings } from "../declarations.ts";
+import { type Client, noteOf, type WorkloadContext, WorkloadError } from "../generated-workload.ts";
+import { watchSchema } from "../graphql/watch-schema.ts";
+import { watchRouter } from "../trpc/watch-router.ts";
+import type { Watch } from "../watch-package.ts";
+import { TIMEOUT_MS_MIN } from "./final-check.ts";
+import { type Procedure, procedureRoutes } from "./procedures.ts";
+import { readDescription } from "./read-description.ts";
+import { FINAL_CHECK, type Route, routesOf } from "./routes.ts";
+import { type Ask, findDescription } from "./served-description.ts";
+import { credentialsOf } from "./session.ts";
+
+interface Sources {
+  readonly description: string | object;
+  readonly graphql?: { readonly path: string; readonly schema?: readonly string[] | undefined } | undefined;
+  readonly trpc?: string | undefined;
+}
+
+/** @throws WorkloadError */
+export async function loadRoutes(
+  { description, graphql, trpc }: Sources,
+  context: WorkloadContext,
+): Promise<{ routes: Route[]; notes: string[] }> {
+  const isServed = typeof description === "string" && description.startsWith("GET /");
+  const { document, unfollowed, ignored } = readDescription(
+    isServed ? await askService(context, (ask) => servedAt(description, ask)) : description,
+    context.file,
+  );
+  const notes = [
+    ...noteOf("not fetched, so any value fits", unfollowed),
+    ...noteOf("ignored beside a $ref, as OpenAPI 3.0 demands (use allOf)", ignored),
+  ];
+  const procedures: Procedure[] = [];
+  if (graphql !== undefined) {
+    const { askForSchema, readSchema } = await import("../graphql/read-schema.ts");
+    const { graphqlProcedures } = await import("../graphql/graphql-procedures.ts");
+    const watch = watchSchema();
+    const schema =
+      graphql.schema === undefined
+        ? await askService(context, (ask) => askForSchema(ask, graphql.path, watch), watch)
+        : readSchema(graphql.schema, context.file);
+    procedures.push(...graphqlProcedures(schema, graphql.path));
+  }
+  if (trpc !== undefined) {
+    const { trpcProcedures } = await import("../trpc/trpc-procedures.ts");
+    const watch = watchRouter();
+    const found = await askService(context, (ask) => trpcProcedures(ask, trpc, watch), watch);
+    procedures.push(...found.procedures);
+    notes.push(...noteOf("called with {}, since their validators cannot be read", found.unread));
+  }
+  const routes = routesOf(document);
+  const taken = new Set([FINAL_CHECK, ...routes.map(({ name }) => name)]);
+  return { routes: [...routes, ...procedureRoutes(procedures, taken)], notes };
+}
+
+async function servedAt(request: string, ask: Ask): Promise<Uint8Array> {
+  const found = await findDescription(ask, request.slice("GET ".length));
+  if ("description" in found) return Buffer.from(found.description);
+  if (found.status === 200) return Buffer.from(found.text);
+  const advice = [401, 403].includes(found.status)
+    ? "give a login for it"
+    : "name the path of its description";
+  throw new WorkloadError(`${request} got HTTP ${found.status}: ${advice}`);
+}
+
+/** Logs in first. If that fails, the run without faults will say why. */
+function askService<T>(context: WorkloadContext, work: (ask: Ask) => Promise<T>, watch?: Watch): Promise<T> {
+  const url = `http://${context.machines[0]}:${context.port}`;
+  async function asUser({ declared, fetch, timeout }: Client): Promise<T> {
+    const { login } = (declared as { readonly $openapi: OpenapiSettings }).$openapi;
+    const call = { url, fetch, signal: timeout(3 * TIMEOUT_MS_MIN) };
+    const credentials = await credentialsOf(login, call).catch(() => []);
+    return work(async (target, body) => {
+      const response = await fetch(url + target, {
+        headers: { ...Object.fromEntries(credentials), ...(body && { "content-type": "application/json" }) },
+        ...(body && { method: "POST", body: JSON.stringify(body) }),
+        redirect: "manual",
+        signal: timeout(TIMEOUT_MS_MIN),
+      });
+      const { status, headers } = response;
+      return { status, text: await response.text(), location: headers.get("location") ?? undefined };
+    });
+  }
+  return context.withoutFaults(context.variants[0], asUser, watch);
+}

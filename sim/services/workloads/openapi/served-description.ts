@@ -1,0 +1,124 @@
+/** Gets a description from a service: as a file, or out of a page of Swagger UI, Scalar, Redoc or their like. */
+import { type Node, oxc, walk } from "../../nodejs/program/transform/syntax.ts";
+import { fieldsOf, isObject, jsonOf } from "./json.ts";
+
+export interface Served {
+  /** 0 without an answer. */
+  readonly status: number;
+  readonly text: string;
+  /** Of a redirect. */
+  readonly location?: string | undefined;
+}
+
+/** Sends a request to the service. One with a body is a `POST` of JSON. */
+export type Ask = (target: string, body?: object) => Promise<Served>;
+
+/** A page may redirect, and then load a script that names the file. */
+const REQUESTS_MAX = 8;
+/** Larger scripts are the viewers themselves. */
+const SCRIPT_LENGTH_MAX = 20_000_000;
+const ORIGIN = "http://service";
+const VIEWER = /swagger|openapi|redoc|scalar|api-reference|rapi-?doc|elements-api/i;
+const LIBRARY = /bundle|standalone|preset|\.min\.js|\/scalar\.js|swagger-ui\.js/i;
+const LINK_FIELD = /^(?:url|specUrl|configUrl|swaggerUrl|apiDescriptionUrl)$/;
+const LINK_ATTRIBUTE = /^(?:data-url|spec-?url|apiDescriptionUrl|url)$/i;
+const ENTITIES: Readonly<Record<string, string>> = { quot: '"', amp: "&", lt: "<", gt: ">", apos: "'" };
+
+const isDescription = (value: unknown): boolean =>
+  isObject(value) && typeof (value["openapi"] ?? value["swagger"]) === "string" && "paths" in value;
+const isYaml = (text: string): boolean => /^["']?(?:openapi|swagger)["']?: *["']?\d/m.test(text);
+
+/**
+ * Follows redirects and links, but only by their paths: no other host is asked.
+ *
+ * @returns the description with the path that has it, or else the answer of `path`
+ */
+export async function findDescription(
+  ask: Ask,
+  path: string,
+): Promise<{ readonly path: string; readonly description: string } | Served> {
+  const queue = new Set([path]);
+  let first: Served | undefined;
+  let requests = 0;
+  for (const target of queue) {
+    if (requests++ === REQUESTS_MAX) break;
+    const answer = await ask(target);
+    first ??= answer;
+    const links = answer.status >= 300 && answer.status < 400 ? [answer.location ?? ""] : [];
+    const description = answer.status === 200 ? descriptionIn(answer.text, links) : undefined;
+    if (description !== undefined) return { path: target, description };
+    for (const link of links.filter((each) => URL.canParse(each, ORIGIN + target))) {
+      const { pathname, search } = new URL(link, ORIGIN + target);
+      if (pathname.startsWith("/")) queue.add(pathname + search);
+    }
+  }
+  return first as Served;
+}
+
+/** @param links gets the addresses at which it may be instead */
+function descriptionIn(text: string, links: string[]): string | undefined {
+  const isPage = /^\s*</.test(text);
+  if (!isPage && (isDescription(jsonOf(text)) || isYaml(text))) return text;
+  if (!VIEWER.test(text)) return undefined;
+  if (!isPage) return inScript(text, links);
+  const scripts = [...text.matchAll(/<script\b(?:[^>"']|"[^"]*"|'[^']*')*>(.*?)<\/script>/gis)].map(
+    ([, code = ""]) => code,
+  );
+  for (const [, name = "", , quoted = ""] of text.matchAll(/\s([\w-]+)=(["'])(.*?)\2/gs)) {
+    const value = unescaped(quoted);
+    const isOwnScript = name === "src" && /\.js\b/.test(value) && !/^(?:\w+:)?\/\//.test(value);
+    if (LINK_ATTRIBUTE.test(name) || (isOwnScript && !LIBRARY.test(value))) links.push(value);
+    else if (value.startsWith("{")) scripts.push(value);
+  }
+  return scripts.map((code) => descriptionIn(code.trim(), []) ?? inScript(code, links)).find(Boolean);
+}
+
+function unescaped(html: string): string {
+  return html.replaceAll(/&(?:#(x[\da-f]{1,5}|\d{1,6})|(\w+));/gi, (all, code?: string, name?: string) =>
+    code === undefined ? (ENTITIES[name ?? ""] ?? all) : String.fromCodePoint(Number(`0${code}`)),
+  );
+}
+
+/** The code is parsed, and never run. It may also be JSON. */
+function inScript(code: string, links: string[]): string | undefined {
+  if (code.length > SCRIPT_LENGTH_MAX) return undefined;
+  const { program } = oxc().parseSync("page.js", jsonOf(code) === code ? code : `(${code})`);
+  let found: string | undefined;
+  walk(program, (node) => {
+    if (found !== undefined) return;
+    if (node.type === "ObjectExpression") {
+      const names = node.properties.map(keyOf);
+      const value = names.includes("paths") ? literalOf(node) : undefined;
+      if (isDescription(value)) found = JSON.stringify(value);
+    } else if (node.type === "Property" && LINK_FIELD.test(keyOf(node))) {
+      const link = literalOf(node.value);
+      if (typeof link === "string") links.push(link);
+    } else if (node.type === "CallExpression" && /^Redoc\.init\b/.test(code.slice(node.start, node.end))) {
+      const link = node.arguments[0] && literalOf(node.arguments[0]);
+      if (typeof link === "string") links.push(link);
+    } else if (node.type === "Literal" || node.type === "TemplateLiteral") {
+      const text = literalOf(node);
+      if (typeof text === "string" && (isDescription(jsonOf(text)) || isYaml(text))) found = text;
+    }
+  });
+  return found;
+}
+
+function keyOf(node: Node): string {
+  const { name, value } = fieldsOf(node.type === "Property" && node.key);
+  return String(name ?? value);
+}
+
+/** Undefined for what would have to be computed. */
+function literalOf(node: Node | null): unknown {
+  if (node?.type === "Literal") return node.value;
+  if (node?.type === "TemplateLiteral" && node.expressions.length === 0) return node.quasis[0]?.value.cooked;
+  if (node?.type === "UnaryExpression" && node.operator === "-") return -Number(literalOf(node.argument));
+  if (node?.type === "ArrayExpression") return node.elements.map(literalOf);
+  if (node?.type !== "ObjectExpression") return undefined;
+  return Object.fromEntries(
+    node.properties.flatMap((each) =>
+      each.type === "Property" ? [[keyOf(each), literalOf(each.value)]] : [],
+    ),
+  );
+}

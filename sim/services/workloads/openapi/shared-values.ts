@@ -1,0 +1,26 @@
+/** A body that shares only some values with another: two articles with the same new tag, or two users of the same new team. */
+import { fieldsOf, isObject, leavesOf, mapFields } from "./json.ts";
+import { REFERENCE } from "./known-ids.ts";
+
+/** Fields that are often unique, so that a second request with the same value is refused before it does anything. */
+const IDENTIFYING = /^(?:title|name|slug|user_?name|e-?mail|login|handle|code|sku|key|url|subject)$/i;
+/** Texts that no service looks up. */
+const FREE_TEXT = /pass|body|text|content|description|comment|message|note|bio|summary|first|last/i;
+
+/** The first body with the identifying fields of the second. Undefined if it has none, or no other text that could collide. */
+export function withOtherNames(first: unknown, second: unknown): unknown {
+  const fields = Object.entries(fieldsOf(first));
+  const [[envelope = "", inner] = []] = fields;
+  if (fields.length === 1 && isObject(inner)) {
+    const changed = withOtherNames(inner, fieldsOf(second)[envelope]);
+    return changed && { [envelope]: changed };
+  }
+  const isOwn = (name: string): boolean => IDENTIFYING.test(name) && name in fieldsOf(second);
+  const isShared = ([name, field]: readonly [string, unknown]): boolean =>
+    !isOwn(name) &&
+    !FREE_TEXT.test(name) &&
+    !REFERENCE.test(name) &&
+    leavesOf(field).some(([, value]) => typeof value === "string");
+  if (!fields.some(([name]) => isOwn(name)) || !fields.some(isShared)) return undefined;
+  return mapFields(first, (field, name) => (isOwn(name) ? fieldsOf(second)[name] : field));
+}

@@ -1,0 +1,62 @@
+/** Looks into the packages of a simulated program, to learn what it serves. No plan runs with a watch. */
+import { pathToFileURL } from "node:url";
+import type { ModuleClass } from "../nodejs/program/common-modules.ts";
+import type { Modules } from "../nodejs/program/modules.ts";
+import { findModule, usualSearch, type Way } from "../nodejs/program/resolve/resolve.ts";
+import { wrapMethod } from "../nodejs/replacement.ts";
+
+export interface Watch {
+  /** Called before each start of the program, which waits for a promise. */
+  start(modules: Modules, file: string): Promise<unknown> | undefined;
+}
+
+/** Calls the listener before each call of a method. */
+export function onCall(
+  owner: unknown,
+  method: string,
+  listener: (self: never, ...args: never[]) => void,
+): void {
+  wrapMethod<(...args: never[]) => unknown>(
+    owner as object,
+    method,
+    (original) =>
+      function (this: never, ...args) {
+        listener(this, ...args);
+        return original.apply(this, args);
+      },
+  );
+}
+
+/** Undefined if there is nothing to wait for. */
+export function allOf(promises: readonly (Promise<unknown> | undefined)[]): Promise<unknown> | undefined {
+  const open = promises.filter((each) => each !== undefined);
+  return open.length === 0 ? undefined : Promise.all(open);
+}
+
+/**
+ * Loads a package before the program does, in both forms if it has one for `import` and one for `require`. A package that is missing
+ * or does not fit `patch` is left alone.
+ */
+export function watchPackage(
+  modules: Modules,
+  file: string,
+  specifier: string,
+  patch: (exports: unknown) => void,
+): Promise<unknown> | undefined {
+  function pathOf(way: Way): string | null {
+    try {
+      return findModule(specifier, usualSearch(file, way));
+    } catch {
+      return null;
+    }
+  }
+  const [imported, required] = [pathOf("import"), pathOf("require")];
+  const { createRequire } = modules.builtIn("module") as ModuleClass;
+  const loads = [
+    imported === null ? undefined : modules.import(pathToFileURL(imported).href),
+    required === null || required === imported
+      ? undefined
+      : Promise.resolve().then((): unknown => createRequire(file)(required)),
+  ];
+  return allOf(loads.map((load) => load?.then(patch).catch(() => {})));
+}
