@@ -20,7 +20,8 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
   compileLess();
   const args = process.argv.slice(2);
   // A default command of the parser would take a mistyped command for a file.
-  await run(app, args.join(" ") === "init" ? ["init", "service"] : args, {
+  const isBareInit = args[0] === "init" && /^(?:--(?!help).*)?$/s.test(args[1] ?? "");
+  await run(app, isBareInit ? ["init", "service", ...args.slice(1)] : args, {
     process: process as CliProcess,
     takeOver,
   });

@@ -47,7 +47,8 @@ test("an express service is tested with two commands, and what it loses in a cra
   });
 
   const again = await cli(["init", "service", "./bookings.mjs"], { cwd });
-  expect(again).toMatchObject({ code: 2, stderr: "bookings.sim.ts exists: move it, or change it by hand\n" });
+  expect(again).toMatchObject({ code: 0, stderr: "" });
+  expect(again.stdout).toContain("Nothing to add to bookings.sim.ts.");
 
   // As some editors save it.
   writeFileSync(join(cwd, "package.json"), '\uFEFF{ "name": "@hotel/desk", "type": "module" }');

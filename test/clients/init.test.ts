@@ -125,3 +125,41 @@ test("init makes up a password, but no file with one", async () => {
   expect(text).not.toContain("_FILE");
   expect(code).toBe(0);
 });
+
+test.each([
+  ["its link", "/confirm/", 'get("/confirm/:token", (q, r) => confirm(q.params.token, r))'],
+  [
+    "the token of a link to a front end",
+    "/welcome?token=",
+    'post("/verify", (q, r) => confirm(q.body.token, r))',
+  ],
+])("init confirms a new account with %s", async (_, link, route) => {
+  const { stdout, text } = await init({
+    "server.js": `const express = require("express");
+      const mail = require("nodemailer").createTransport({ host: "mail.example", port: 587 });
+      const users = new Map();
+      const confirm = (token, r) => r.sendStatus([...users.values()].some((user) => user.token === token && (user.isConfirmed = true)) ? 200 : 400);
+      express().use(express.json()).${route}
+        .post("/signup", async ({ body: { email, password } }, r) => {
+          if (!email || !password) return r.sendStatus(400);
+          users.set(email, { password, token: crypto.randomUUID() });
+          r.json(await mail.sendMail({ from: "a@shop.example", to: email, text: "Open https://shop.example${link}" + users.get(email).token + "." }));
+        })
+        .post("/login", ({ body: { email, password } }, r) => (users.get(email)?.isConfirmed && users.get(email).password === password ? r.json({ token: "t" }) : r.sendStatus(401)))
+        .post("/notes", (q, r) => (q.get("authorization") === "Bearer t" ? r.json([q.body.title]) : r.sendStatus(401)))
+        .listen(80);`,
+  });
+  expect(text, stdout).toContain('"POST /notes": { title: "string" }');
+  expect(text).toContain('mailbox: "mail.example:8025"');
+  expect(stdout).not.toContain("the login is missing");
+});
+
+test("init leaves out a worker that cannot be loaded", async () => {
+  const { code, stdout } = await init({
+    "package.json": { name: "shop", scripts: { start: "node server.js", worker: "node worker.mjs" } },
+    "server.js": 'require("express")().get("/a", (q, r) => r.json([])).listen(80);',
+    "worker.mjs": 'import "not-installed";',
+  });
+  expect(stdout).toMatch(/worker is left out.*not-installed/);
+  expect(code).toBe(0);
+});

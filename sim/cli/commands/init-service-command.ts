@@ -1,81 +1,221 @@
-/** `init` and `init service`: writes a machine file for the project in this folder, and tries it. */
+/** `init` and `init service`: writes or extends the machine file of the project in this folder, tries it, and asks for what blocks. */
 import { existsSync } from "node:fs";
-import { extname, join, resolve, sep } from "node:path";
+import { basename, dirname, extname, join, relative, resolve, sep } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { cache } from "../../cache/adapter/cache-machine.ts";
-import { UnreadableError } from "../../engine/files/env-file.ts";
-import { shippedFile } from "../../engine/files/shipped-files.ts";
-import { discover, type Discovery } from "../../services/init/discover.ts";
-import { InitError, isFile } from "../../services/init/draft.ts";
-import { machineFile } from "../../services/init/machine-file.ts";
-import { backendCall, programOf } from "../../services/init/machines.ts";
-import { requireInstalled } from "../../services/init/project/manifest.ts";
-import { readProject } from "../../services/init/project/read-project.ts";
-import { prove } from "../../services/init/prove.ts";
-import { ProgramError } from "../../services/nodejs/program/program-error.ts";
-import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
-import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { givenSecrets } from "../../engine/text/secrets.ts";
+import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
+import { shippedFile } from "../../engine/files/shipped-files.ts";
+import { writeSourceWhole } from "../../engine/files/write-file.ts";
+import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
+import { mapLeaves } from "../../engine/text/secrets.ts";
 import { shortened } from "../../engine/text/shortened.ts";
+import { InitError, isFile } from "../../services/init/draft.ts";
+import { type Proposal, propose } from "../../services/init/propose.ts";
+import { failedProof, prove } from "../../services/init/prove.ts";
+import { type Answers, BlockedError, type Question } from "../../services/init/questions.ts";
+import type { InitResult } from "../../services/init/result.ts";
+import { keepSecrets } from "../../services/init/secret-answers.ts";
+import { verdictOf } from "../../services/init/verdict.ts";
+import { writesOf } from "../../services/init/writes.ts";
+import { ProgramError } from "../../services/nodejs/program/program-error.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
+import { INIT_WAYS, type InitServiceFlags } from "../routes/init.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
+import { writeProblem } from "../write-problem.ts";
+import { proposalLines, questionLines, summaryOf, trialLines } from "./init-text.ts";
+import { answersOf, type Terminal, terminalOf } from "./init-ways.ts";
 import { writeNew } from "./write-skeleton.ts";
 
 const LINE_LENGTH_MAX = 1200;
 
-async function initService(context: CliContext, program: string | undefined): Promise<ExitCode> {
-  const { stdout, stderr } = context.process;
-  const root = context.process.cwd();
-  const { draft, file, read } = readProject(root, program === undefined ? undefined : entryOf(program, root));
-  if (existsSync(join(root, file))) throw new UsageError(`${file} exists: move it, or change it by hand`);
-  requireInstalled(draft.apps[0].folder);
-  givenSecrets.note(draft.apps.map((app) => app.secrets));
-  const shown = (line: string): string =>
-    visible(
-      shortened(
-        stripVTControlCharacters(line)
-          .replaceAll(root + sep, "")
-          .replaceAll(/\s*\n\s*/g, " "),
-        LINE_LENGTH_MAX,
-      ),
-    );
-  const print = (...lines: string[]): void => printLines(stdout, lines.map(shown));
-  const items = (lines: Iterable<string>): string[] => [...lines].map((line) => `  - ${line}`);
-  if (read.length > 0) print(`Read ${read.join(", ")}.`);
+interface Conversation {
+  readonly context: CliContext;
+  readonly flags: InitServiceFlags;
+  /** `FILE`, as it was given. */
+  readonly program: string | undefined;
+  readonly root: string;
+  readonly terminal: Terminal | undefined;
+  /** Prints nothing with `--json`. */
+  readonly print: (lines: readonly string[]) => void;
+}
 
-  const status = createStatusLine(stderr);
-  const discovery = await discover(draft, join(root, file), cache, (count) =>
-    status.show(`Boot ${count} in the simulator`),
-  ).finally(status.clear);
-  await writeNew(context, file, machineFile(file, discovery));
-  const { notes } = discovery.draft;
-  print(...summaryOf(file, discovery), ...(notes.size === 0 ? [] : ["", "To check:", ...items(notes)]), "");
+interface Round {
+  readonly result: InitResult;
+  readonly question: Question | undefined;
+  readonly code: ExitCode;
+}
+
+async function initService(
+  context: CliContext,
+  flags: InitServiceFlags,
+  program: string | undefined,
+): Promise<ExitCode> {
+  const { stdout } = context.process;
+  const root = dirname(resolve(context.process.cwd(), flags.system ?? "any"));
+  if (flags.system !== undefined && !/\.[cm]?[jt]s$/.test(flags.system))
+    throw new UsageError(`--system ${flags.system}: expected a machine file, such as ./shop.sim.ts`);
+  const plain = (text: string): string => stripVTControlCharacters(text).replaceAll(root + sep, "");
+  const shown = (line: string): string =>
+    visible(shortened(plain(line).replaceAll(/\s*\n\s*/g, " "), LINE_LENGTH_MAX));
+  const print = (lines: readonly string[]): void => printLines(stdout, flags.json ? [] : lines.map(shown));
+  const terminal = flags.json ? undefined : terminalOf(context.process);
+  let answers = answersOf(flags);
+  for (;;) {
+    const { result, question, code } = await goOn(
+      { context, flags, program, root, terminal, print },
+      answers,
+    );
+    print(questionLines(result, terminal !== undefined));
+    const given = question && (await terminal?.ask(question));
+    if (given === undefined) {
+      print(nextLines(result));
+      if (flags.json) printLines(stdout, [JSON.stringify(mapLeaves(result, plain), null, 2)]);
+      return code;
+    }
+    // The file has what these have given. An account and a header may work only together.
+    const done = result.file === null ? {} : { build: undefined, curl: undefined, from: undefined };
+    answers = { ...answers, ...done, ...given, env: { ...answers.env, ...given.env } };
+  }
+}
+
+async function goOn(conversation: Conversation, answers: Answers): Promise<Round> {
+  const { context, flags, program, root, terminal, print } = conversation;
+  const cwd = context.process.cwd();
+  const status = createStatusLine(context.process.stderr);
+  let proposal: Proposal;
+  try {
+    proposal = await propose({
+      root,
+      file: flags.system && basename(flags.system),
+      entry: program === undefined ? undefined : entryOf(program, cwd),
+      answers,
+      cache,
+      onBoot: (count) => status.show(`Boot ${count} in the simulator`),
+    }).finally(status.clear);
+  } catch (error) {
+    if (!(error instanceof BlockedError)) throw error;
+    const { question } = error;
+    const result = { ...NOTHING, question: questionOf(question, commandOf(conversation, answers)) };
+    return { result, question, code: EXIT.usage };
+  }
+  const { discovery, before, text } = proposal;
+  const path = relative(cwd, join(root, proposal.file)).replace(/^(?!\.\.)/, "./");
+  const isAnswered = Object.keys(answers).some((way) => way !== "package");
+  const willWrite = before === undefined || flags.write || isAnswered;
+  print(proposalLines(proposal, willWrite));
+  const isChanged = text !== before;
+  const isAllowed = willWrite || (isChanged && (await terminal?.confirm("Write them?")) === true);
+  if (isAllowed) await write(conversation, proposal);
+  const isPending = isChanged && !isAllowed;
 
   status.show("A run without faults");
-  const proof =
-    discovery.problem === undefined ? await prove(`./${file}`) : { share: 0, lines: [discovery.problem] };
+  const proof = discovery.problem === undefined ? await prove(path) : failedProof(discovery.problem);
   status.clear();
-  const works = proof.share > 0;
-  print(
-    proof.share >= 0.5 ? "It works:" : works ? "It works in part:" : "It does not work yet:",
-    ...items(proof.lines),
-    "",
-  );
-  if (works)
-    print(
-      "Next, look for bugs. This searches for races first, then injects crashes, partitions and delays:",
-      `  npx cache-sim run --system ./${file} --time-budget 2m`,
-    );
-  else
-    print(
-      `Correct the project or its example of .env, delete ${file} and run this again. Or edit the file, and try it:`,
-      `  npx cache-sim run calm --system ./${file} --seed 1`,
-    );
-  // With FILE, 0 has always meant that the file is written.
-  return works || program !== undefined ? EXIT.ok : EXIT.violation;
+  const writes = writesOf(proof.outcomes);
+  const verdict = verdictOf(discovery, proof, writes);
+  // The changes may be all that it needs.
+  const question = isPending ? undefined : verdict.question;
+  const command = commandOf(conversation, answers, path);
+  const isBlocked = verdict.status === "blocked";
+  const result: InitResult = {
+    ...NOTHING,
+    file: path,
+    status: verdict.status,
+    isWritten: isChanged && isAllowed,
+    summary: summaryOf(proposal),
+    changes: [...proposal.changes],
+    notes: [...discovery.draft.notes],
+    trial: [...proof.lines],
+    writes,
+    question: question === undefined ? null : questionOf(question, command),
+    next: isPending
+      ? `${command} --write`
+      : isBlocked
+        ? null
+        : `npx cache-sim run --system ${quoted(path)} --time-budget 2m`,
+  };
+  print(trialLines(result));
+  // With FILE, 0 has always meant that a new file is written.
+  const isOk = !isBlocked || (program !== undefined && before === undefined);
+  return {
+    result,
+    question,
+    code: discovery.isUnloadable === true ? EXIT.usage : isOk ? EXIT.ok : EXIT.violation,
+  };
+}
+
+const NOTHING: InitResult = {
+  kind: "cache-sim-init",
+  version: 1,
+  file: null,
+  status: "blocked",
+  isWritten: false,
+  summary: [],
+  changes: [],
+  notes: [],
+  trial: [],
+  writes: { count: 0, workedCount: 0, causes: [] },
+  question: null,
+  next: null,
+};
+
+async function write(
+  { context, root }: Conversation,
+  { file, before, text, secrets }: Proposal,
+): Promise<void> {
+  const path = join(root, file);
+  if (before !== undefined && readUserText(path, file) !== before)
+    throw new UsageError(`${file} has changed while init ran, so it is left alone: run this again`);
+  try {
+    keepSecrets(root, file, secrets);
+    if (before !== undefined && text !== before) writeSourceWhole(path, text);
+  } catch (error) {
+    throw error instanceof InitError ? error : new UsageError(writeProblem(file, error));
+  }
+  if (before === undefined) await writeNew(context, relative(context.process.cwd(), path), text);
+}
+
+const quoted = (word: string): string =>
+  /^[\w./@:=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+
+/** The command that comes to the same machine file. */
+function commandOf({ flags, program }: Conversation, answers: Answers, path = flags.system): string {
+  const words = [
+    ...(program === undefined ? [] : ["service", program]),
+    ...(answers.package === undefined ? [] : ["--package", answers.package]),
+    ...(flags.system === undefined || path === undefined ? [] : ["--system", path]),
+  ];
+  return ["npx cache-sim init", ...words.map(quoted)].join(" ");
+}
+
+function questionOf({ problem, ways, choices = [] }: Question, command: string): InitResult["question"] {
+  return {
+    problem,
+    ways: ways.map((way, at) => {
+      const { placeholder, brief } = INIT_WAYS[way];
+      const value = at === 0 && choices.length === 1 ? choices.join() : placeholder;
+      return { flag: `--${way}`, command: `${command} --${way} ${quoted(value)}`, meaning: brief };
+    }),
+    choices: [...choices],
+  };
+}
+
+function nextLines({ file, next }: InitResult): string[] {
+  if (file === null) return [];
+  if (next === null)
+    return [
+      "Or edit the file, and run init again: it keeps your edits. To see a run:",
+      `  npx cache-sim run calm --system ${quoted(file)} --seed 1`,
+    ];
+  return [
+    next.endsWith(" --write")
+      ? "The file is unchanged. To write the changes:"
+      : "Next, look for bugs. This searches for races first, then injects crashes, partitions and delays:",
+    `  ${next}`,
+  ];
 }
 
 function entryOf(program: string, root: string): string {
@@ -88,24 +228,8 @@ function entryOf(program: string, root: string): string {
   );
 }
 
-function summaryOf(file: string, { draft, api }: Discovery): string[] {
-  const [first, ...others] = draft.apps;
-  const machines = [
-    ...others.map((app) => `${app.name} (${programOf(draft, app).program})`),
-    ...draft.backends
-      .filter(({ leftOut }) => leftOut === undefined)
-      .map((backend) => `${backend.name} (${backendCall(draft, backend).maker})`),
-  ];
-  const source = api?.description === undefined ? "" : ` from ${api.description.source}`;
-  const routes = api === undefined ? "" : `: ${counted(api.count, "route")}${source} on port ${api.port}`;
-  return [
-    `${file} runs ${programOf(draft, first).program} on a simulated machine${routes}.`,
-    ...(machines.length === 0 ? [] : [`Other machines: ${machines.join(", ")}.`]),
-  ];
-}
-
-export default toAction((context, _flags: object, program?: string) =>
-  initService(context, program).catch((error: unknown) => {
+export default toAction((context, flags: InitServiceFlags, program?: string) =>
+  initService(context, flags, program).catch((error: unknown) => {
     const isOfUser = [InitError, UnreadableError, ProgramError, SystemFileError].some(
       (kind) => error instanceof kind,
     );

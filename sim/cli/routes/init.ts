@@ -69,22 +69,46 @@ cache-sim init service.`,
   cache-sim run calm --system ./my-system.ts`,
 } satisfies Route;
 
+/** The ways to answer `init`. */
+export const INIT_WAYS = {
+  account: text("USER:PASSWORD", "An account to sign in with"),
+  header: repeatable(text("NAME: VALUE", "A header that authorizes requests")),
+  curl: text("CURL", "A curl command that works"),
+  from: text("FILE", "A recording: HAR, curl or Postman"),
+  env: repeatable(text("NAME=VALUE", "A variable for the program")),
+  build: text("COMMAND", "A command that prepares the program"),
+  package: text("NAME", "The package of the workspace"),
+};
+
 export const initService = {
   brief: "Write a system file for your Node.js service",
-  usage: ["[FILE]"],
+  usage: ["[FILE] [FLAGS]"],
   intro: `Writes NAME.sim.ts for the Node.js backend in this folder, and tries it in a run
 without faults. --system takes the path of the written file.
 
 It reads the Compose file, the Dockerfile, package.json and .env.example. Then
 it boots the program in the simulator, to see its port, its routes and the hosts
-that it calls. It replaces no file, reaches no real host, and copies no secret
-from .env.
+that it calls. It reaches no real host, and copies no secret from .env.
 
-Without FILE, it exits with 1 if the written file does not work yet.`,
+If something blocks it, it names that and the flags that answer it; on a
+terminal it asks. Run again, it goes on from the file, keeps your edits, and
+shows what it would add. --write or an answer writes that. Passwords and keys
+among the answers go into .cache-sim/, which git ignores.
+
+It exits with 1 if the file does not work yet, unless FILE is given and the
+file is new.`,
   outro: `EXAMPLES
   cache-sim init
   cache-sim init service ./src/orders.ts
+  cache-sim init --account ann@example.com:example
+  cache-sim init --write --json
   cache-sim run --system ./orders.sim.ts`,
+  flags: {
+    ...INIT_WAYS,
+    system: text("FILE", "Machine file to write or to go on from"),
+    write: toggle("Write the changes to an existing file"),
+    json: toggle("Print JSON, and never ask"),
+  },
   positional: oneArgument("FILE", "Entry point of the program", { optional: true }),
 } satisfies Route;
 
@@ -110,4 +134,5 @@ hour. In a Kubernetes cluster or on Slurm, a script starts four shards.`,
   positional: oneArgument("SERVER", alternatives(ciServers), { parse: oneName(ciServers) }),
 } satisfies Route;
 
+export type InitServiceFlags = FlagsOf<typeof initService>;
 export type InitCiFlags = FlagsOf<typeof initCi>;

@@ -59,6 +59,21 @@ export function writeNewSource(path: string, text: string): Promise<void> {
   return writeFile(path, text, { flag: "wx" });
 }
 
+/** As {@link writeNewSource}, but it replaces a file, whole or not at all. By default that keeps its mode. */
+export function writeSourceWhole(
+  path: string,
+  text: string,
+  mode = statSync(path, { throwIfNoEntry: false })?.mode,
+): void {
+  const draft = draftOf(path);
+  try {
+    writeFileSync(draft?.path ?? path, text, { mode });
+    draft?.publish();
+  } finally {
+    draft?.discard();
+  }
+}
+
 /** A temporary file beside the path. Null if the path is not a regular file. */
 function draftOf(path: string): { path: string; publish(): void; discard(): void } | null {
   makeFolder(dirname(path));

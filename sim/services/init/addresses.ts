@@ -1,7 +1,16 @@
 /** Gives each address that a program uses a machine, and points the program's variables at it. */
 import { isIP } from "node:net";
 import { type HostPort, plainHost } from "../nodejs/net/addressing.ts";
-import { type App, type Backend, type Draft, freeName, isSecret, type Kind, variablesOf } from "./draft.ts";
+import {
+  type App,
+  type Backend,
+  type Draft,
+  freeName,
+  isFixed,
+  isSecret,
+  type Kind,
+  variablesOf,
+} from "./draft.ts";
 import { isDatabase, isServer, kindAt, kindBy, usualPort } from "./kinds.ts";
 import { HOST_VARIABLE, kindOfVariable, placeholder } from "./placeholders.ts";
 import { readManifest } from "./project/manifest.ts";
@@ -137,7 +146,7 @@ export function connectTarget(draft: Draft, app: App, target: Target): void {
         target.kind === undefined ? "a server whose protocol is not simulated" : "an HTTP service";
   }
   if (backend.standsFor !== undefined) backend.leftOut = undefined;
-  if (!isServer(backend.kind)) {
+  if (!isServer(backend.kind) && backend.isGiven !== true) {
     if ((backend.kind === "smtp" ? [25, 465, 587] : [80, 443]).includes(port)) delete backend.settings.port;
     else backend.settings.port = port;
   }
@@ -165,6 +174,7 @@ export function publicValues(app: App, names: RegExp): string[] {
 
 function point(app: App, { variable, url, port }: Address, { name, kind, settings }: Backend): void {
   function set(key: string, value: string): void {
+    if (isFixed(app, key)) return;
     if (variablesOf(app)[key] !== value || isSecret(app, key)) app.env[key] = value;
   }
   const keys = Object.keys(variablesOf(app));

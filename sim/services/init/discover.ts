@@ -5,12 +5,18 @@ import { programTroubles } from "../../engine/check/invariants/program-troubles.
 import { textsIn, usesGraphql } from "../nodejs/program/sources.ts";
 import { lastWordsOf } from "../machine-file/last-words.ts";
 import { shortened } from "../../engine/text/shortened.ts";
+import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
+import { ProgramError } from "../nodejs/program/program-error.ts";
+import type { OpenapiSettings } from "../workloads/declarations.ts";
+import type { Client } from "../workloads/generated-workload.ts";
+import { accountsInSeeds, accountsInVariables, keysInVariables } from "./known-accounts.ts";
+import type { LoginLeads } from "./observe/find-login.ts";
 import { amend } from "./amend.ts";
-import { type Draft, pathFrom, variablesOf } from "./draft.ts";
+import { type Draft, isFixed, pathFrom, variablesOf } from "./draft.ts";
 import { backendCall } from "./machines.ts";
 import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
 import { withBodyReads } from "./observe/body-reads.ts";
-import { type Boot, boot, type CacheMaker } from "./observe/boot.ts";
+import { type Boot, boot, type Setting } from "./observe/boot.ts";
 import { createCaller } from "./observe/caller.ts";
 import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
 import { type Api, exploreApi } from "./observe/explore-api.ts";
@@ -23,6 +29,8 @@ export interface Discovery {
   readonly api: (Api & { readonly port: number }) | undefined;
   /** Why it did not. */
   readonly problem: string | undefined;
+  /** Whether a program could not even be loaded. */
+  readonly isUnloadable?: boolean;
 }
 
 /** A program may name only one missing variable at each start. */
@@ -31,16 +39,31 @@ const ERRORS_MAX = 3;
 const ERROR_LENGTH_MAX = 250;
 const PATHS_MAX = 50;
 
-/**
- * @param file the machine file, absolute. It is not written
- * @throws ProgramError, SystemFileError if a program cannot be loaded
- */
+/** The machine file is not written. */
 export async function discover(
   draft: Draft,
-  file: string,
-  cache: CacheMaker,
+  setting: Setting,
+  answered: Answered,
   onBoot: (count: number) => void,
 ): Promise<Discovery> {
+  try {
+    return await bootUntilSettled(draft, setting, answered, onBoot);
+  } catch (error) {
+    if (!(error instanceof ProgramError || error instanceof SystemFileError)) throw error;
+    return { draft, api: undefined, problem: error.message, isUnloadable: true };
+  }
+}
+
+/** What the answers say about logging in. */
+export type Answered = Pick<LoginLeads, "account" | "headers" | "signIn">;
+
+async function bootUntilSettled(
+  draft: Draft,
+  setting: Setting,
+  answered: Answered,
+  onBoot: (count: number) => void,
+): Promise<Discovery> {
+  const { file, existing } = setting;
   const [{ name, folder, launch, healthPath }] = draft.apps;
   const descriptions: Description[] = [];
   for (const path of descriptionFiles(folder).map((each) => pathFrom(draft.root, each)))
@@ -51,12 +74,33 @@ export async function discover(
     .flatMap((text) => /^(?:[A-Z]+ )?(\/[\w:/-]+)$/.exec(text)?.[1] ?? [])
     .slice(0, PATHS_MAX);
 
+  const seeded = accountsInSeeds(folder);
+  function loginLeads({ declared }: Client): LoginLeads {
+    const accounts = [...accountsInVariables(draft.apps[0]), ...seeded];
+    const { account } = answered;
+    const mail = draft.backends.find(({ settings }) => settings.mailboxPort !== undefined);
+    const own = Object.entries(declared).find(([key]) => key.startsWith("$"))?.[1] as
+      OpenapiSettings | undefined;
+    return {
+      ...answered,
+      own: own?.login,
+      account: account && {
+        ...account,
+        isPrivate: !accounts.some(({ password }) => password === account.password),
+      },
+      accounts,
+      keys: keysInVariables(draft.apps[0]),
+      texts,
+      mailbox: mail && `${mail.name}:${mail.settings.mailboxPort}`,
+    };
+  }
+
   return withBodyReads(async (reads) => {
     let failed: Discovery | undefined;
     for (let count = 1; ; count++) {
       onBoot(count);
       const notes = new Set<string>();
-      const booted = await boot(draft, file, cache, async (client, seen, port) => {
+      const booted = await boot(draft, setting, async (client, seen, port) => {
         const leads = {
           file,
           descriptions,
@@ -65,6 +109,8 @@ export async function discover(
           usesGraphql: hasGraphql,
           notes,
           frameworks: () => seen.frameworks as Frameworks,
+          login: loginLeads(client),
+          given: existing?.operations,
         };
         return { ...(await exploreApi(createCaller(client, name, port, reads), leads)), port };
       });
@@ -76,6 +122,7 @@ export async function discover(
       if (result !== undefined) return { draft: working, api: result, problem: undefined };
       if (failed !== undefined) return failed;
       failed = { draft: working, api: undefined, problem: whyDown(name, booted) };
+      if (isFixed(draft.apps[0], "NODE_ENV")) return failed;
       // Each mode may need what only its usual place has, such as a global tool or a certificate.
       draft.apps[0].env["NODE_ENV"] =
         variablesOf(draft.apps[0])["NODE_ENV"] === "production" ? "development" : "production";
@@ -101,7 +148,7 @@ function* notesOn({
       yield `${name} is commented out${standsFor === undefined ? "" : ` (${standsFor} cannot be simulated)`}: ${leftOut}`;
     else if (standsFor !== undefined)
       yield `${name} is a stand-in for ${standsFor}: write the answers that your program needs`;
-    if (backendCall(working, backend).maker === "cache")
+    if (backend.isGiven !== true && backendCall(working, backend).maker === "cache")
       yield `${name} is cache(), which has no lists or streams: for a job queue, install Redis and use redis()`;
     const missing = record.calls?.find(
       ({ to, answer, operation }) =>
@@ -125,10 +172,10 @@ function* notesOn({
     yield `${keys.map(([name]) => name).join(" and ")} may need a real key pair: put one into .env, and run init again`;
   if (result === undefined) return;
   const met = (status: number): boolean => result.refusals.some((each) => each.status === status);
-  if (result.login?.problem !== undefined)
-    yield `login is commented out, since it failed (does it need a seeded account?): ${result.login.problem}`;
-  if (result.login === undefined && met(401))
-    yield "some routes answer 401: add a login, as in docs/simulator/openapi.md";
+  const { login } = result;
+  if (login?.problem !== undefined && login.settings !== undefined && login.isPrivate !== true)
+    yield `login is commented out, since it failed (does it need a seeded account?): ${login.problem}`;
+  else if (login?.problem !== undefined) yield `no login works: ${login.problem}`;
   const errors = logs
     .filter(({ text }) => met(500) && /(?:\n|\\n)\s+at /.test(text))
     .map((line) => lastWordsOf([line]));

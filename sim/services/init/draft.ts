@@ -30,6 +30,10 @@ export interface App {
   readonly secrets: Readonly<Variables>;
   /** What the machine file sets. */
   readonly env: Variables;
+  /** The part of it that the user has written or answered. */
+  fixed?: Readonly<Variables>;
+  /** The variables that the user's machine file computes. They count as `fromFiles` and `secrets`. */
+  readonly computed?: readonly string[];
   readonly forward: Record<string, string>;
   expose: boolean;
   /** Its other names in Compose. */
@@ -47,6 +51,7 @@ export interface Backend {
   readonly published: readonly number[];
   readonly settings: {
     port?: number;
+    mailboxPort?: number;
     password?: string;
     database?: string;
     replicaSet?: string;
@@ -54,6 +59,9 @@ export interface Backend {
     buckets?: string[];
     users?: Variables;
   };
+  /** Whether the user's machine file has it, and the settings that it gives. */
+  readonly isGiven?: boolean;
+  readonly fixed?: Readonly<Backend["settings"]>;
   /** Ways to create its tables: a path of SQL, or programs. The first is used, and dropped if it fails. */
   migrations: (string | readonly Launch[])[];
   seeds: readonly Launch[];
@@ -81,6 +89,10 @@ export interface Draft {
 
 export const variablesOf = ({ fromFiles, env }: App): Variables => ({ ...fromFiles, ...env });
 export const isSecret = ({ secrets, env }: App, name: string): boolean => name in secrets && !(name in env);
+
+/** Whether only the user may change a variable. */
+export const isFixed = ({ fixed = {}, computed = [] }: App, name: string): boolean =>
+  name in fixed || computed.includes(name);
 
 export function isFile(path: string): boolean {
   try {

@@ -12,6 +12,15 @@ import { SECRET_VARIABLE } from "./placeholders.ts";
 const WIDTH = 110;
 const SECRET_LENGTH_MIN = 8;
 
+export const LOGIN_TODO = "TODO: name an account that exists.";
+/** The constant with the secrets among the user's answers. */
+export const SECRETS = "secretAnswers";
+const REFERENCE = "\0secret:";
+/** A text that is written as the code that reads a secret. */
+export const secretReference = (name: string): string => REFERENCE + name;
+export const secretsFileOf = (file: string): string =>
+  `./.cache-sim/${file.replace(/(?:\.sim)?\.\w+$/, "")}.env`;
+
 /** Source text among data. */
 class Code {
   readonly text: string;
@@ -44,6 +53,8 @@ function list(items: readonly string[], brackets = "{}"): string {
 
 function literal(value: unknown): string {
   if (value instanceof Code) return value.text;
+  if (typeof value === "string" && value.startsWith(REFERENCE))
+    return `${SECRETS}.${value.slice(REFERENCE.length)}`;
   if (typeof value === "function") return "() => ({})";
   if (Array.isArray(value)) return list(value.map(literal), "[]");
   return typeof value === "object" && value !== null ? list(entriesOf(value)) : quoted(value);
@@ -70,7 +81,8 @@ const isInSecret = ({ apps }: Draft, part: string): boolean =>
 /** Also from a file that only the program has read. */
 const isGiven = (part: string): boolean => givenSecrets.find(part).length > 0;
 
-export function machineFile(file: string, discovery: Discovery): string {
+/** @param mayShare whether programs may have their settings from one constant */
+export function machineFile(file: string, discovery: Discovery, mayShare = true): string {
   const { draft } = discovery;
   const imports = new Set(["defineSystem"]);
   function call(maker: string, ...args: string[]): string {
@@ -83,7 +95,7 @@ export function machineFile(file: string, discovery: Discovery): string {
     ...draft.apps.slice(1).map((app) => programOf(draft, app)),
     ...draft.backends.flatMap((backend) => backendCall(draft, backend).settings.setup ?? []),
   ];
-  const isShared = Object.keys(shared).length > 0 && others.some(hasShared);
+  const isShared = mayShare && Object.keys(shared).length > 0 && others.some(hasShared);
 
   function programText({ program, ...own }: ServiceProgram): string {
     if (!isShared || !hasShared(own)) return call("program", quoted(program), literal(own));
@@ -118,9 +130,18 @@ export function machineFile(file: string, discovery: Discovery): string {
     operationsText(discovery, call),
     `// Without this, a race is only a warning.\nchecks: ${literal({ [NO_RACES]: "fail" })}`,
   ]);
+  const shares = isShared ? `\nconst settings = ${literal(shared)};\n` : "";
+  const secrets = `import { readFileSync } from "node:fs";
+import { parseEnv } from "node:util";
+
+// Git ignores this file. Another checkout needs a copy of it, or the same answers to init.
+const ${SECRETS} = parseEnv(
+  readFileSync(new URL(${quoted(secretsFileOf(file))}, import.meta.url), "utf8"),
+)${/\.[cm]?ts$/.test(file) ? " as Record<string, string>" : ""};
+`;
   return `// Change what is not as in production, and run: npx cache-sim run --system ./${file}
 import { ${[...imports].toSorted().join(", ")} } from "cache-sim/node";
-${isShared ? `\nconst settings = ${literal(shared)};\n` : ""}
+${(shares + system).includes(`${SECRETS}.`) ? secrets : ""}${shares}
 export const system = defineSystem(${system});
 `;
 }
@@ -133,7 +154,9 @@ function operationsText(
   const { description, procedures, table = {}, login, exclude = [], port = usualPort } = api ?? {};
   const steps = entriesOf(login?.settings ?? {}).map(oneLine);
   const loginText =
-    login && `login: ${call("passwordLogin", steps.length > 1 ? block(steps) : oneLine(block(steps)))}`;
+    login?.settings === undefined
+      ? login?.headers && `login: () => (${literal(login.headers)})`
+      : `login: ${call("passwordLogin", steps.length > 1 ? block(steps) : oneLine(block(steps)))}`;
   const requests = entriesOf(table).map((each) =>
     each.replaceAll(/(?<=\/)[^/"]+/g, (part) =>
       hasSecret(draft, part, SECRET_VARIABLE) || (isRandom(part) && isGiven(part)) ? "SECRET" : part,
@@ -148,11 +171,7 @@ function operationsText(
     }),
     ...(loginText === undefined
       ? []
-      : [
-          login?.problem === undefined
-            ? loginText
-            : `// TODO: name an account that exists.\n${commentedOut(loginText)}`,
-        ]),
+      : [login?.problem === undefined ? loginText : `${comment(LOGIN_TODO)}\n${commentedOut(loginText)}`]),
     ...(exclude.length === 0
       ? []
       : [

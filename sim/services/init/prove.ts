@@ -1,32 +1,52 @@
 /** Tries a machine file as every command will: loading it calls each operation several times, in a run without faults. */
 import { blockedText } from "../../engine/check/untested.ts";
+import type { System } from "../../engine/contract/system.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { bindServices } from "../machine-file/bind-services.ts";
+import { forgetOwnCode } from "../nodejs/program/module-code.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
+import type { Outcome } from "../workloads/generated-workload.ts";
+import { runCalm } from "./run-calm.ts";
 
 export interface Proof {
+  readonly outcomes: readonly Outcome[];
   /** Of the operations, how many succeed: from 0 to 1. It is 0 too if those that do would test nothing. */
   readonly share: number;
   readonly lines: readonly string[];
+  /** Why the file cannot be run. */
+  readonly problem?: string;
 }
+
+export const failedProof = (problem: string): Proof => ({
+  outcomes: [],
+  share: 0,
+  lines: [problem],
+  problem,
+});
 
 export async function prove(file: string): Promise<Proof> {
   const plain = (text: string): string =>
     text.replace(`${file}: `, "").replace(/^system\.(?:machines\.|operations: )/, "");
+  forgetOwnCode();
   try {
     let blocked: string | undefined;
-    const { notes = [] } = await bindServices(file, {
-      onBaseline(record) {
-        blocked = record.blocked && blockedText(record, record.blocked);
-      },
+    let outcomes: readonly Outcome[] | undefined;
+    const system: System = await bindServices(file, {
+      onBaseline: (record) => void (blocked = record.blocked && blockedText(record, record.blocked)),
+      onWorkload: (workload) => void (outcomes = workload.outcomes ?? []),
     });
-    const lines = notes.map(plain);
-    if (blocked !== undefined) return { share: 0, lines: [blocked, ...lines] };
+    const lines = (system.notes ?? []).map(plain);
+    if (outcomes === undefined) {
+      ({ outcomes, blocked } = await runCalm(system));
+      const count = outcomes.filter(({ refusal }) => refusal === undefined).length;
+      lines.push(`without faults, ${count} of ${outcomes.length} operations succeed`);
+    }
+    if (blocked !== undefined) return { outcomes, share: 0, lines: [blocked, ...lines] };
     const [, succeeded = 0, all = 1] = /^without faults, (\d+) of (\d+)/m.exec(lines.join("\n")) ?? [];
-    return { share: Number(succeeded) / Number(all), lines };
+    return { outcomes, share: Number(succeeded) / Number(all), lines };
   } catch (error) {
     if (error instanceof SystemFileError || error instanceof ProgramError)
-      return { share: 0, lines: [plain(error.message)] };
+      return failedProof(plain(error.message));
     throw error;
   }
 }

@@ -12,10 +12,12 @@ import { runWithoutFaults } from "../../machine-file/without-faults.ts";
 import { assemble, loadPrograms, loadBackends } from "../../machine-file/bind-services.ts";
 import { noteSystemSecrets } from "../../machine-file/given-secrets.ts";
 import { machinesOf } from "../../machine-file/service-machines.ts";
-import type { Machine } from "../../machine-file/service-system.ts";
+import type { Machine, ServiceSystem } from "../../machine-file/service-system.ts";
 import type { Client } from "../../workloads/generated-workload.ts";
 import { STARTUP_MS } from "../../workloads/listening.ts";
 import { type App, type Backend, type Draft, variablesOf } from "../draft.ts";
+import { overlay } from "../existing/overlay.ts";
+import type { Existing } from "../existing/read-existing.ts";
 import { backendCall, programOf } from "../machines.ts";
 import { type Seen, watchProgram } from "./watch-program.ts";
 
@@ -44,33 +46,74 @@ const SETTLE_MS = 1000;
 /** Preparing a database takes seconds, so it is kept while its settings stay the same. */
 const prepared = new Map<string, Promise<BackendMachine | undefined>>();
 
-const definitionOf = (file: string, machines: object): Program => ({
-  file,
-  start: () => Promise.resolve({ system: { machines, operations: {} } }),
-});
+/** What stays the same in all boots. */
+export interface Setting {
+  /** The machine file, absolute. */
+  readonly file: string;
+  readonly cache: CacheMaker;
+  readonly existing: Existing | undefined;
+}
 
-function machineOf(draft: Draft, backend: Backend, cache: CacheMaker): Machine {
-  const { maker, settings } = backendCall(draft, backend);
-  return maker === "cache" ? cache(settings) : ({ [maker]: settings } as unknown as Machine);
+/** With a machine file of the user's, its login and its stand-ins are functions of that. */
+function definitionOf(
+  { existing, ...setting }: Setting,
+  draft: Draft,
+  file: string,
+  names: readonly string[],
+): Program {
+  const systemOf = (own?: ServiceSystem) => {
+    const given = existing && own && { ...existing, machines: own.machines };
+    const machines = names.map((name) => [name, machineOf({ ...setting, existing: given }, draft, name)]);
+    return { system: { operations: {}, ...own, machines: Object.fromEntries(machines) as object } };
+  };
+  if (existing === undefined) return { file, start: () => Promise.resolve(systemOf()) };
+  const { program } = existing;
+  return {
+    ...program,
+    start: async (modules) => systemOf(((await program.start(modules)) as { system: ServiceSystem }).system),
+  };
+}
+
+/** As the user has written it, with what `init` has found since. */
+function machineOf({ cache, existing }: Setting, draft: Draft, name: string): Machine {
+  function made(of: Draft): Machine {
+    const app = of.apps.find((each) => each.name === name);
+    if (app !== undefined) return programOf(of, app);
+    const { maker, settings } = backendCall(of, of.backends.find((each) => each.name === name) as Backend);
+    return maker === "cache" ? cache(settings) : ({ [maker]: settings } as unknown as Machine);
+  }
+  const own = existing?.machines[name];
+  if (own !== undefined && "named" in own) return own;
+  const machine = existing && own ? (overlay(own, made(existing.base), made(draft)) as Machine) : made(draft);
+  // One instance of a program shows all there is to see.
+  return "program" in machine ? { ...machine, count: 1 } : machine;
 }
 
 /** Gives up seeds, then one way to migrate after another, then the backend itself. */
 async function prepare(
   draft: Draft,
   backend: Backend,
-  cache: CacheMaker,
+  setting: Setting,
 ): Promise<BackendMachine | undefined> {
   const { name } = backend;
-  const services = { machines: { [name]: machineOf(draft, backend, cache) }, operations: {} };
-  const key = JSON.stringify([draft.root, services, [...backend.routes]]);
+  const services = { machines: { [name]: machineOf(setting, draft, name) }, operations: {} };
+  const key = JSON.stringify([
+    draft.root,
+    services,
+    [...backend.routes],
+    backend.kind === "http" && setting.existing?.text,
+  ]);
   // An installed server is prepared once for each name of a file.
   const file = join(draft.root, `draft-${prepared.size}.sim.ts`);
   if (!prepared.has(key))
     prepared.set(
       key,
-      loadBackends(file, services, definitionOf(file, services.machines), machinesOf(file, services)).then(
-        (backends) => backends.get(name),
-      ),
+      loadBackends(
+        file,
+        services,
+        definitionOf(setting, structuredClone(draft), file, [name]),
+        machinesOf(file, services),
+      ).then((backends) => backends.get(name)),
     );
   try {
     return await prepared.get(key);
@@ -80,6 +123,8 @@ async function prepare(
       .replace(/^.*?system\.machines\.\S+ /, "")
       .replace(/\. If it cannot run.*/, "");
     const { seeds, migrations } = backend;
+    if (backend.isGiven === true && seeds.length + migrations.length === 0)
+      throw new SystemFileError(`${name}: ${problem}`);
     if (
       seeds.length + migrations.length === 0 ||
       !(error instanceof ProgramError || /^(?:setup|schema)|\.sql\b|has a command/.test(problem))
@@ -91,26 +136,23 @@ async function prepare(
     else migrations.shift();
     if (seeds.length > 0 || migrations.length === 0)
       draft.notes.add(`${name} starts without ${seeds.length > 0 ? "seeds" : "migrations"}: ${problem}`);
-    return prepare(draft, backend, cache);
+    return prepare(draft, backend, setting);
   }
 }
 
 /** @throws ProgramError, SystemFileError if a program cannot be loaded */
-export async function boot<T>(
-  draft: Draft,
-  file: string,
-  cache: CacheMaker,
-  visit: Visit<T>,
-): Promise<Boot<T>> {
+export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): Promise<Boot<T>> {
+  const { file } = setting;
+  await dropBrokenWorkers(draft, setting);
   const working = structuredClone(draft);
   const all: Record<string, Machine> = Object.fromEntries(
-    draft.apps.map((app) => [app.name, programOf(draft, app)]),
+    draft.apps.map(({ name }) => [name, machineOf(setting, draft, name)]),
   );
   const backends = new Map<string, BackendMachine>();
   for (const backend of working.backends) {
-    const loaded = backend.leftOut === undefined ? await prepare(working, backend, cache) : undefined;
+    const loaded = backend.leftOut === undefined ? await prepare(working, backend, setting) : undefined;
     if (loaded !== undefined) backends.set(backend.name, loaded);
-    if (backend.leftOut === undefined) all[backend.name] = machineOf(working, backend, cache);
+    if (backend.leftOut === undefined) all[backend.name] = machineOf(setting, working, backend.name);
   }
   const services = { machines: all, operations: {} };
   const machines = machinesOf(file, services);
@@ -127,7 +169,7 @@ export async function boot<T>(
     machines,
     programs,
     backends,
-    clients: definitionOf(file, all),
+    clients: definitionOf(setting, working, file, Object.keys(all)),
     checks: {},
     races: {},
     audit: undefined,
@@ -143,15 +185,34 @@ export async function boot<T>(
     for (let ms = 0; ms < STARTUP_MS && first.listening.size === 0 && !isDead(); ms += STEP_MS)
       await client.sleep(STEP_MS);
     for (let ms = 0; ms < SETTLE_MS && !isDead(); ms += STEP_MS) await client.sleep(STEP_MS);
-    const port = [Number(variablesOf(app)["PORT"]), ...first.listening.keys()].find((each) =>
-      first.listening.has(each),
-    );
+    const port = [
+      setting.existing?.operations?.port ?? 0,
+      Number(variablesOf(app)["PORT"]),
+      ...first.listening.keys(),
+    ].find((each) => first.listening.has(each));
     if (port === undefined || isDead() || isLoopback(first.listening.get(port) ?? "")) return;
     result = await visit(client, first, port).catch((error: unknown) => void errors.push(error));
     await client.sleep(SETTLE_MS);
   });
   if (errors.length > 0) throw errors[0];
   return { seen, record, logs: logsOf(record), working, result };
+}
+
+/** The first program may well work without another that cannot be loaded. */
+async function dropBrokenWorkers(draft: Draft, setting: Setting): Promise<void> {
+  const { file, existing } = setting;
+  for (const app of draft.apps.slice(1).filter(({ name }) => existing?.machines[name] === undefined)) {
+    try {
+      await loadPrograms(
+        file,
+        machinesOf(file, { machines: { [app.name]: machineOf(setting, draft, app.name) }, operations: {} }),
+      );
+    } catch (error) {
+      if (!(error instanceof SystemFileError || error instanceof ProgramError)) throw error;
+      draft.apps.splice(draft.apps.indexOf(app), 1);
+      draft.notes.add(`${app.name} is left out, since it cannot be loaded: ${error.message}`);
+    }
+  }
 }
 
 function logsOf({ logs = [] }: RunRecord): LogLine[] {

@@ -17,6 +17,8 @@ export interface Caller {
   credentials: Readonly<Record<string, string>>;
   /** All but the successful ones. */
   readonly refusals: readonly Answer[];
+  /** Waits for rate limits too, but adds no credentials. */
+  readonly fetch: typeof fetch;
   get(path: string): Promise<Answer>;
   /** @param shape of the body, in place of the route's own */
   call(route: Route, shape?: Shape): Promise<Answer>;
@@ -38,31 +40,32 @@ export function createCaller(client: Client, machine: string, port: number, read
   const silences = new Map<string, number>();
   let [seed, waitedMs] = [0, 0];
 
+  const fetch: Caller["fetch"] = async (url, init) => {
+    reads.clear();
+    const response = await client.fetch(url, { ...init, signal: client.timeout(TIMEOUT_MS) });
+    const waitMs = 1000 * (Number(response.headers.get("retry-after")) || 60);
+    if (response.status !== 429 || waitMs <= 0 || waitedMs + waitMs > WAIT_MS_MAX) return response;
+    refusals.push({ status: 429, text: await response.text(), reads: [] });
+    waitedMs += waitMs;
+    await client.sleep(waitMs);
+    return fetch(url, init);
+  };
+
   async function send(
     target: string,
     init: { method?: string; headers?: object; body?: string | null },
   ): Promise<Answer> {
-    reads.clear();
-    let answer = { status: 0, text: "" };
-    let waitMs = 0;
+    let answer: Omit<Answer, "reads"> = { status: 0, text: "" };
     try {
       const headers = { ...init.headers, ...caller.credentials };
-      const response = await client.fetch(caller.url + target, {
-        ...init,
-        headers,
-        redirect: "manual",
-        signal: client.timeout(TIMEOUT_MS),
-      });
-      answer = { status: response.status, text: await response.text() };
-      if (response.status === 429) waitMs = 1000 * (Number(response.headers.get("retry-after")) || 60);
+      const response = await fetch(caller.url + target, { ...init, headers, redirect: "manual" });
+      const location = response.headers.get("location") ?? undefined;
+      answer = { status: response.status, text: await response.text(), location };
     } catch {
       await waitUntilListening(client, machine, port);
     }
     if (answer.status === 0 || answer.status >= 400) refusals.push({ ...answer, reads: [] });
-    if (waitMs <= 0 || waitedMs + waitMs > WAIT_MS_MAX) return { ...answer, reads: [...reads] };
-    waitedMs += waitMs;
-    await client.sleep(waitMs);
-    return send(target, init);
+    return { ...answer, reads: [...reads] };
   }
 
   const caller: Caller = {
@@ -70,6 +73,7 @@ export function createCaller(client: Client, machine: string, port: number, read
     url: `http://${machine}:${port}`,
     credentials: {},
     refusals,
+    fetch,
     get: (path) => send(path, {}),
     draw: (shape) => drawInput(postOf(shape), new Map(), (seed += 4)).body,
     async call(given, shape) {

@@ -4,7 +4,7 @@ import { readDescription } from "../../workloads/openapi/read-description.ts";
 import { type Route, routesOf } from "../../workloads/openapi/routes.ts";
 import { type Ask, findDescription } from "../../workloads/openapi/served-description.ts";
 import { findNamed } from "../project/own-files.ts";
-import { fullPath } from "./find-login.ts";
+import { fullPath } from "./account-routes.ts";
 import type { Frameworks, Registered } from "./frameworks.ts";
 
 export interface Description {

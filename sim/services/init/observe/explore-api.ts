@@ -1,13 +1,17 @@
 /** Finds out what clients can ask of a running program, and calls each route once, so that the program shows whom it calls. */
 import { isUnavailable, waitUntil } from "../../workloads/listening.ts";
+import { matching } from "../../workloads/openapi/load-openapi.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import { type Route, routesOf, SLOT, withCreations } from "../../workloads/openapi/routes.ts";
 import { descriptionOf, type Shape } from "../../workloads/route-table.ts";
+import type { GivenOperations } from "../existing/read-existing.ts";
+import { changesAccount, routeAt } from "./account-routes.ts";
 import type { Caller } from "./caller.ts";
 import type { Description } from "./descriptions.ts";
-import { changesAccount, findLogin, type Login } from "./find-login.ts";
+import { findLogin, type Login, type LoginLeads } from "./find-login.ts";
 import { findOperations } from "./find-operations.ts";
 import type { Frameworks, Registered } from "./frameworks.ts";
+import { asGiven, below, isSameRoute } from "./given-operations.ts";
 import { type Answer, isAccepted, learnBody, shapeOf } from "./learn-body.ts";
 import type { ProcedureApi } from "./procedure-apis.ts";
 
@@ -32,25 +36,35 @@ export interface Leads {
   readonly usesGraphql: boolean;
   readonly frameworks: () => Frameworks;
   readonly notes: Set<string>;
+  readonly login: LoginLeads;
+  /** What the machine file has already. */
+  readonly given: GivenOperations | undefined;
 }
 
-export async function exploreApi(caller: Caller, { healthPath, ...leads }: Leads): Promise<Api> {
+export async function exploreApi(caller: Caller, { healthPath, given, ...leads }: Leads): Promise<Api> {
   await waitUntil(caller.client, async () => !isUnavailable((await caller.get(healthPath ?? "/")).status));
+  const own = given?.table ?? {};
+  const basePath = given?.table === undefined ? "" : (given.basePath ?? "");
   async function list() {
-    const operations = await findOperations(caller, leads);
+    const operations = await asGiven(caller, await findOperations(caller, leads), given, leads);
     const { description, procedures, registered } = operations;
     const isUnknown = (description ?? procedures) === undefined && registered.length === 0;
-    const table: Record<string, Shape> = Object.fromEntries(
-      (isUnknown ? await tryPaths(caller, leads.paths) : registered).map((route) => [
-        requestOf(route),
-        route.method.startsWith("P") ? shapeOf(route.schema?.body) : null,
-      ]),
-    );
-    const own = description?.routes ?? routesOf(descriptionOf(table));
-    return { ...operations, table, routes: withCreations([...own, ...(procedures?.routes ?? [])]) };
+    const table = { ...own };
+    for (const route of below(basePath, isUnknown ? await tryPaths(caller, leads.paths) : registered))
+      if (!Object.keys(own).some((request) => isSameRoute(request, requestOf(route))))
+        table[requestOf(route)] = route.method.startsWith("P") ? shapeOf(route.schema?.body) : null;
+    const listed = routesOf(descriptionOf(table)).map((route) => ({ ...route, basePath }));
+    const routes = withCreations([...(description?.routes ?? listed), ...(procedures?.routes ?? [])]);
+    const unwanted = given?.exclude.flatMap((pattern) => matching(routes, pattern)) ?? [];
+    return {
+      ...operations,
+      table,
+      routes: routes.filter((route) => !unwanted.includes(route)),
+      all: description === undefined ? routes : [...routes, ...listed],
+    };
   }
   const open = await list();
-  const login = await findLogin(caller, open.routes);
+  const login = await findLogin(caller, open.routes, open.all, leads.login);
   // A description or a schema may be behind the login.
   const isHidden = open.wasRefused && open.description === undefined && !open.procedures?.routes.length;
   const { description, procedures, table, routes } =
@@ -59,8 +73,16 @@ export async function exploreApi(caller: Caller, { healthPath, ...leads }: Leads
     method === "DELETE" &&
     !isItem &&
     (procedure !== undefined || routes.some((each) => each.path === path && each.creates !== undefined));
+  // The user has decided about the routes that the file has, unless the login is new.
+  const isNew = ({ label, procedure }: Route): boolean =>
+    given === undefined ||
+    ((description ?? procedure) === undefined &&
+      !Object.keys(own).some((request) => routeAt(request).label === label));
+  const hasLogin = (login?.settings ?? login?.headers) !== undefined || given?.hasLogin === true;
   const excluded = routes.filter(
-    (route) => deletesAll(route) || (login !== undefined && changesAccount(route)),
+    (route) =>
+      (deletesAll(route) && isNew(route)) ||
+      (hasLogin && changesAccount(route) && (isNew(route) || given?.hasLogin !== true)),
   );
 
   async function visit(route: Route): Promise<Answer> {
@@ -68,13 +90,16 @@ export async function exploreApi(caller: Caller, { healthPath, ...leads }: Leads
       Object.keys(table).find((each) => each.split("?")[0] === route.label.replaceAll(SLOT, ":$1")) ?? "";
     const start = table[request] ?? null;
     if (description !== undefined || start === null) return caller.call(route);
+    const isWritten = request in own && JSON.stringify(own[request]) !== "{}";
+    const asWritten = isWritten ? await caller.call(route, start) : undefined;
+    if (asWritten !== undefined && isAccepted(asWritten)) return asWritten;
     // An update that reads no field by name usually takes those of the creation.
     const created =
       route.isItem && Object.keys(start).length === 0
         ? table[request.replace(/^\w+ (.*)\/:\w+$/, "POST $1")]
         : undefined;
     const { shape, answer } = await learnBody(created ?? start, (body) => caller.call(route, body));
-    table[request] = shape;
+    if (!isWritten || isAccepted(answer)) table[request] = shape;
     return answer;
   }
   const called = routes.filter((route) => !excluded.includes(route));
@@ -88,7 +113,7 @@ export async function exploreApi(caller: Caller, { healthPath, ...leads }: Leads
     procedures,
     table,
     login,
-    exclude: excluded.map(({ label }) => label),
+    exclude: [...(given?.exclude ?? []), ...excluded.map(({ label }) => label)],
     count: called.length,
     refusals: caller.refusals,
   };

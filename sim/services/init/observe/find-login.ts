@@ -1,125 +1,407 @@
-/** Tries to sign up and to sign in with a password, on the routes whose paths say so. */
-import { isObject, leavesOf, mapFields } from "../../workloads/openapi/json.ts";
+/** Tries one way to log in after another, and keeps the one that opens most of the guarded routes. */
+import { isDeepStrictEqual } from "node:util";
+import type { OpenapiSettings } from "../../workloads/declarations.ts";
+import { createLoginVisit, LOGIN_PAGE } from "../../workloads/login-visit.ts";
+import { fieldsOf, isObject, mapFields } from "../../workloads/openapi/json.ts";
+import { loginFetch } from "../../workloads/openapi/login-fetch.ts";
 import type { Route } from "../../workloads/openapi/routes.ts";
-import { passwordLogin, type PasswordLoginSettings } from "../../workloads/password-login.ts";
-import type { Shape } from "../../workloads/route-table.ts";
+import { credentialsOf } from "../../workloads/openapi/session.ts";
+import { passwordLogin, type PasswordLoginSettings, withToken } from "../../workloads/password-login.ts";
+import type { KnownAccount } from "../known-accounts.ts";
+import {
+  asAccount,
+  changesAccount,
+  findConfirmations,
+  findSignIns,
+  fullPath,
+  isAboutAccounts,
+  learnSignUp,
+  postsLike,
+  SET_UP,
+  SIGN_UP,
+  type SignIn,
+  type SignUp,
+  withUsualPaths,
+} from "./account-routes.ts";
 import { type Caller, TIMEOUT_MS } from "./caller.ts";
-import { isAccepted, learnBody, PASSWORD, shapeOf } from "./learn-body.ts";
+import { type Answer, PASSWORD } from "./learn-body.ts";
 
+type Headers = Readonly<Record<string, string>>;
+
+/** With neither `settings` nor `headers`, it is that of the machine file, or none was found. */
 export interface Login {
-  readonly settings: PasswordLoginSettings;
+  readonly settings?: PasswordLoginSettings;
+  /** All that is needed, such as an API key. */
+  readonly headers?: Headers;
+  /** Whether the password or the headers must not reach the machine file. */
+  readonly isPrivate?: boolean | undefined;
   /** Why it does not work yet. */
   readonly problem?: string;
+  /** Whether the service has refused it, or all guarded routes have refused what it returns. */
+  readonly isRefused?: boolean;
+  /** Whether an account that was signed up may work once its mail is read. */
+  readonly needsMail?: boolean;
 }
 
-/** The likeliest first. */
-const SIGN_IN = [
-  /\/(?:log|sign)[-_]?in\/?$/i,
-  /\/(?:sessions?|tokens?|auth|authenticate|authentication)\/?$/i,
-];
-const SIGN_UP = [/\/(?:register|registration|sign[-_]?up)\/?$/i, /\/(?:users?|accounts?)\/?$/i];
-const HEADERS = [
-  undefined,
+export interface LoginLeads {
+  /** That of the machine file. */
+  readonly own: OpenapiSettings["login"];
+  /** What the user has answered. It is tried alone. */
+  readonly account: KnownAccount | undefined;
+  readonly headers: Headers | undefined;
+  readonly signIn: SignIn | undefined;
+  /** What the project names. */
+  readonly accounts: readonly KnownAccount[];
+  readonly keys: readonly (readonly [variable: string, key: string])[];
+  /** The string literals of the program. */
+  readonly texts: readonly string[];
+  /** The host and port at which mails can be read. */
+  readonly mailbox: string | undefined;
+}
+
+const TOKEN_HEADERS = [
   "authorization: Token *",
   "authorization: JWT *",
   "authorization: *",
   "x-access-token: *",
   "x-auth-token: *",
+  ...["token", "jwt", "access_token", "accessToken"].map((name) => `cookie: ${name}=*`),
 ];
+const KEY_HEADERS = [
+  "x-api-key: *",
+  "authorization: Bearer *",
+  "authorization: *",
+  "api-key: *",
+  "apikey: *",
+];
+const SIMULATED = { email: "simulated@example.com", name: "simulated", password: PASSWORD };
+const USUAL_ACCOUNTS = ["admin", "password"].map((password) => ({
+  email: "admin@example.com",
+  name: "admin",
+  password,
+}));
+const ASKS_FOR_LOGIN = /\btoken\b|unauthori[sz]ed|authenticat|\blog(?:ged)? ?in\b/i;
+const UNCONFIRMED = /verif|confirm|activat/i;
+/** Hashing a password takes real time, and many programs lock an address out. */
+const ACCOUNTS_MAX = 6;
+const GUARDS_MAX = 16;
 
-export const fullPath = ({ basePath, path }: Route): string => basePath.replace(/\/$/, "") + path;
+const isGuarded = ({ status, text, location = "" }: Answer): boolean =>
+  [401, 403, 419].includes(status) ||
+  LOGIN_PAGE.test(location) ||
+  ([400, 500].includes(status) && ASKS_FOR_LOGIN.test(text.slice(0, 200)));
 
-/** Whether it may end the session of the one user, or lock that user out. */
-export function changesAccount({ method, path }: Route): boolean {
-  if (/(?:log|sign)[-_]?out|revoke/i.test(path)) return true;
-  if (method === "GET") return false;
-  return (
-    /password/i.test(path) ||
-    (method !== "POST" && /\/(?:me|users?|profile|account|sessions?)\/?$/i.test(path))
-  );
+interface Guard {
+  readonly route: Route;
+  /** Without a login. */
+  readonly status: number;
 }
 
-async function passwordRoute(
+interface Tried {
+  readonly login: Login;
+  readonly credentials: Headers;
+  /** 2 for each guarded route that it opens, and 1 for each that answers otherwise, as with 403 in place of 401. */
+  readonly score: number;
+  readonly isUnconfirmed: boolean;
+}
+
+/** What the steps of the search share. */
+interface Search {
+  readonly caller: Caller;
+  readonly routes: readonly Route[];
+  readonly leads: LoginLeads;
+  readonly guards: readonly Guard[];
+  /** What the service has let in. */
+  readonly tried: Tried[];
+  /** The first attempt that it has refused. */
+  refused?: Login;
+  needsMail?: boolean;
+}
+
+/**
+ * On success, the caller keeps the credentials.
+ *
+ * @param all also the routes that a description lacks
+ */
+export async function findLogin(
   caller: Caller,
   routes: readonly Route[],
-  patterns: readonly RegExp[],
-  mustAccept: boolean,
-): Promise<{ path: string; shape: Shape } | undefined> {
-  const posts = routes.filter(({ method, slots }) => method === "POST" && slots.length === 0);
-  for (const route of patterns.flatMap((pattern) => posts.filter(({ path }) => pattern.test(path)))) {
-    const { shape, answer } = await learnBody(shapeOf(route.body?.media["schema"]), async (body) => {
-      const given = await caller.call(route, body);
-      // "Wrong email or password" is no complaint about their types.
-      const isComplete = /pass/i.test(JSON.stringify(body)) && leavesOf(body).length > 1;
-      return !mustAccept && (isComplete || isAccepted(given)) ? { ...given, status: 401 } : given;
-    });
-    if (/pass/i.test(JSON.stringify(shape)) && (isAccepted(answer) || !mustAccept))
-      return { path: fullPath(route), shape };
-    // A handler may read the password only once it has found the user.
-    if (!mustAccept && isObject(shape) && ("email" in shape || "username" in shape))
-      return { path: fullPath(route), shape: { ...shape, password: PASSWORD } };
+  all: readonly Route[],
+  leads: LoginLeads,
+): Promise<Login | undefined> {
+  const guards = await findGuards(caller, routes);
+  const search: Search = { caller, routes: all, leads, guards, tried: [] };
+  const isAnswered = (leads.account ?? leads.headers ?? leads.signIn) !== undefined;
+  if (leads.own !== undefined && !isAnswered) await tryOwn(search, leads.own);
+  else {
+    if (leads.headers !== undefined)
+      await rate(search, { headers: leads.headers, isPrivate: true }, leads.headers);
+    if (!isAnswered) await tryKeys(search);
+    if (!isDone(search) || leads.account !== undefined || leads.signIn !== undefined)
+      await tryPasswords(search);
+    if (guards.length > 0 && bestOf(search) === undefined) await tryBasic(search);
   }
-  return undefined;
+  const best = bestOf(search);
+  caller.credentials = best?.credentials ?? {};
+  const facts = { needsMail: search.needsMail === true };
+  if (best !== undefined) return { ...best.login, ...facts };
+  const [useless] = search.tried;
+  const problem = `${guards[0]?.route.label} answers HTTP ${guards[0]?.status}`;
+  // A route may refuse everybody, as one for webhooks does. Then a sign-in that succeeds is still worth having.
+  if (
+    useless?.login.settings !== undefined ||
+    (useless !== undefined && leads.own !== undefined && !isAnswered)
+  ) {
+    caller.credentials = useless.credentials;
+    return { ...useless.login, ...facts, isRefused: true };
+  }
+  if (useless !== undefined && isAnswered)
+    return { problem: `${problem} also with the given header`, ...facts, isRefused: true };
+  if (search.refused !== undefined) return { ...search.refused, ...facts, isRefused: true };
+  return guards.length === 0
+    ? undefined
+    : { problem: `${problem}, and no route for signing in was found`, ...facts };
 }
 
-/** On success, the caller keeps the credentials. */
-export async function findLogin(caller: Caller, routes: readonly Route[]): Promise<Login | undefined> {
-  const signIn = await passwordRoute(caller, routes, SIGN_IN, false);
-  if (signIn === undefined) return undefined;
-  const signUp = await passwordRoute(caller, routes, SIGN_UP, true);
-  const account = withValues(caller.draw((signUp ?? signIn).shape), (name) =>
-    /^e?mail$/i.test(name) ? "simulated@example.com" : /name$/i.test(name) ? "simulated" : undefined,
-  );
-  const values = new Map(leavesOf(account));
-  const body = withValues(
-    caller.draw(signIn.shape),
-    (name) =>
-      values.get(name) ??
-      (/user|login|ident|mail/i.test(name) ? (values.get("email") ?? values.get("username")) : undefined),
-    false,
-  );
-  const settings: PasswordLoginSettings = {
-    ...(signUp && { signUp: [signUp.path, account] }),
-    signIn: [signIn.path, body],
-  };
+/** Of equals, the first. */
+const bestOf = ({ tried, guards }: Search): Tried | undefined =>
+  tried.filter(({ score }) => score > 0 || guards.length === 0).toSorted((a, b) => b.score - a.score)[0];
+const isDone = (search: Search): boolean => (bestOf(search)?.score ?? -1) >= 2 * search.guards.length;
 
-  const guarded: { route: Route; status: number }[] = [];
-  for (const route of routes.filter((each) => each.method === "GET" && !changesAccount(each))) {
-    const { status } = await caller.call(route);
-    if (status === 401 || status === 403) guarded.push({ route, status });
+async function findGuards(caller: Caller, routes: readonly Route[]): Promise<Guard[]> {
+  const guards: Guard[] = [];
+  for (const route of routes) {
+    const isPost =
+      route.method === "POST" && !isAboutAccounts(route) && !/refresh|hook|callback/i.test(route.path);
+    if ((route.method !== "GET" && !isPost) || changesAccount(route) || UNCONFIRMED.test(route.path))
+      continue;
+    const answer = await caller.call(route);
+    if (isGuarded(answer)) guards.push({ route, status: answer.status });
   }
-  const { url, client } = caller;
-  async function logIn(how: PasswordLoginSettings): Promise<void> {
-    caller.credentials = await passwordLogin(how)({
-      url,
-      fetch: client.fetch,
-      signal: client.timeout(3 * TIMEOUT_MS),
-    });
+  return guards.filter((_, at) => at % Math.ceil(guards.length / GUARDS_MAX) === 0);
+}
+
+async function rate({ caller, guards, tried }: Search, login: Login, credentials: Headers): Promise<Tried> {
+  const before = caller.credentials;
+  caller.credentials = credentials;
+  let [score, isUnconfirmed] = [0, false];
+  for (const { route, status } of guards) {
+    const answer = await caller.call(route);
+    // A 500 may be about the header, or come from behind the guard.
+    if (!isGuarded(answer) && answer.status !== 0 && answer.status !== 500) score += 2;
+    else if (answer.status !== status && answer.status !== 401) score += 1;
+    isUnconfirmed ||=
+      answer.status >= 400 && answer.status < 500 && UNCONFIRMED.test(answer.text.slice(0, 200));
   }
-  // A 500 may be about the header, or come from behind the guard.
-  let likely: PasswordLoginSettings | undefined;
+  caller.credentials = before;
+  const result = { login, credentials, score, isUnconfirmed };
+  tried.push(result);
+  return result;
+}
+
+const callOf = ({ caller: { url, client, fetch }, routes }: Search) => ({
+  url,
+  fetch: loginFetch(fetch, url, routes),
+  signal: client.timeout(3 * TIMEOUT_MS),
+});
+
+async function tryOwn(search: Search, own: NonNullable<LoginLeads["own"]>): Promise<void> {
   try {
-    for (const header of guarded.length === 0 ? [] : HEADERS) {
-      const tried = { ...settings, ...(header !== undefined && { header }) };
-      await logIn(tried);
-      for (const { route, status } of guarded) {
-        const answer = await caller.call(route);
-        if (![status, 0, 400, 401, 500].includes(answer.status)) return { settings: tried };
-        if (answer.status !== status) likely ??= tried;
+    await rate(search, {}, Object.fromEntries(await credentialsOf(own, callOf(search))));
+  } catch (error) {
+    search.refused = { problem: String(fieldsOf(error)["message"] ?? error) };
+  }
+}
+
+/** Such as `x-admin-token: *`. */
+const headersIn = (texts: readonly string[]): string[] =>
+  texts
+    .filter((text) => /^x(?:-[a-z]+)*-(?:key|token|secret|auth)$/i.test(text) && !/[cx]srf/i.test(text))
+    .map((name) => `${name.toLowerCase()}: *`);
+
+async function tryKeys(search: Search): Promise<void> {
+  const { keys, texts } = search.leads;
+  for (const [variable, key] of search.guards.length === 0 ? [] : keys) {
+    const named = `x-${variable.toLowerCase().replaceAll("_", "-").replace(/^x-/, "")}: *`;
+    for (const header of new Set([...headersIn(texts), ...KEY_HEADERS, named])) {
+      const headers = withToken({}, key, header);
+      if ((await rate(search, { headers }, headers)).score > search.guards.length) break;
+    }
+  }
+}
+
+async function tryBasic(search: Search): Promise<void> {
+  const { account, accounts } = search.leads;
+  for (const { name, email, password, isPrivate } of account ? [account] : accounts.slice(0, ACCOUNTS_MAX)) {
+    const headers = {
+      authorization: `Basic ${Buffer.from(`${name ?? email}:${password}`).toString("base64")}`,
+    };
+    if ((await rate(search, { headers, isPrivate }, headers)).score === 0) search.tried.pop();
+  }
+}
+
+/** Signs in once, since that is often limited, and looks for the header that the token belongs in. */
+async function trySettings(
+  search: Search,
+  settings: PasswordLoginSettings,
+  isPrivate?: boolean,
+): Promise<Tried | undefined> {
+  let given: Headers;
+  try {
+    given = await passwordLogin({ ...settings, header: "token: *" })(callOf(search));
+  } catch (error) {
+    const refused = { settings, isPrivate, problem: (error as Error).message };
+    // An account that was signed up says more than one that was guessed.
+    if (search.refused === undefined || (settings.signUp && !search.refused.settings?.signUp))
+      search.refused = refused;
+    return undefined;
+  }
+  const { token, ...others } = given;
+  const known = bestOf(search)?.login.settings;
+  const headers =
+    known === undefined && token !== undefined
+      ? [undefined, ...headersIn(search.leads.texts), ...TOKEN_HEADERS]
+      : [known?.header];
+  let best: Tried | undefined;
+  for (const header of new Set(headers)) {
+    const login = { settings: { ...settings, ...(header !== undefined && { header }) }, isPrivate };
+    const tried = await rate(search, login, withToken(others, token, header));
+    if (best === undefined || tried.score > best.score) best = tried;
+    if (tried.score > search.guards.length || search.guards.length === 0) break;
+  }
+  return best;
+}
+
+async function tryPasswords(search: Search): Promise<void> {
+  const { caller, leads } = search;
+  caller.credentials = leads.headers ?? {};
+  const routes = await withUsualPaths(caller, search.routes);
+  const csrf = await findCsrf(search, routes);
+  const signIns = leads.signIn === undefined ? await findSignIns(caller, routes) : [leads.signIn];
+  const settingsOf = ({ path, isForm }: SignIn, body: object): PasswordLoginSettings => ({
+    signIn: [path, body],
+    ...(leads.headers && { headers: leads.headers }),
+    ...(csrf !== undefined && { csrf }),
+    ...(isForm && { isForm }),
+  });
+  async function tryAccount(account: KnownAccount, more?: Pick<PasswordLoginSettings, "signUp" | "confirm">) {
+    for (const signIn of signIns) {
+      const body = signIn === leads.signIn ? signIn.body : asAccount(signIn.body, account);
+      const tried = await trySettings(search, { ...more, ...settingsOf(signIn, body) }, account.isPrivate);
+      if (tried === undefined) continue;
+      // Other accounts sign in the same way.
+      if (tried.score > search.guards.length) signIns.splice(0, Infinity, signIn);
+      return tried;
+    }
+    return undefined;
+  }
+  if (signIns.length === 0) return;
+
+  const named = leads.account === undefined ? leads.accounts.slice(0, ACCOUNTS_MAX) : [leads.account];
+  const seeded: Tried[] = [];
+  for (const account of named) {
+    if (isDone(search) && seeded.length > 1) break;
+    const tried = await tryAccount(account);
+    if (tried !== undefined) seeded.push(tried);
+  }
+  addSecondUser(search, seeded);
+  if (leads.account !== undefined && seeded.length > 0) return;
+
+  const first = leads.account ?? SIMULATED;
+  let count = 0;
+  /** An account exists once it was tried. */
+  const fresh = (): KnownAccount =>
+    count++ === 0 || leads.account
+      ? first
+      : { ...first, email: `simulated${count}@example.com`, name: `simulated${count}` };
+  for (const route of [...postsLike(routes, SET_UP), ...postsLike(routes, SIGN_UP)]) {
+    if (isDone(search)) return;
+    const account = count === 0 ? first : fresh();
+    const signUp = await learnSignUp(caller, route, account);
+    if (signUp === undefined) continue;
+    count ||= 1;
+    const signUpOf = (as: KnownAccount, body = signUp.body) =>
+      [signUp.path, asAccount(body, as, true)] as const;
+    const tried = await tryAccount(account, { signUp: signUpOf(account) });
+    let confirm: Pick<PasswordLoginSettings, "confirm"> = {};
+    if (tried === undefined || tried.isUnconfirmed) {
+      const { mailbox } = leads;
+      search.needsMail = true;
+      for (const request of mailbox === undefined
+        ? []
+        : [undefined, ...(await findConfirmations(caller, routes, "@"))]) {
+        const as = fresh();
+        const [path = "", body] = request ?? [];
+        const filled = body && mapFields(body, (value) => (value === "@" ? as.email : value));
+        const how = {
+          confirm: {
+            mailbox: mailbox ?? "",
+            ...(request && { request: filled ? ([path, filled] as const) : request }),
+          },
+        };
+        if ((await tryAccount(as, { signUp: signUpOf(as), ...how }))?.isUnconfirmed !== false) continue;
+        if (!JSON.stringify(how).includes("@")) confirm = how;
+        break;
       }
     }
-    await logIn(likely ?? settings);
-    return { settings: likely ?? settings };
-  } catch (error) {
-    return { settings, problem: (error as Error).message };
+    for (const body of asAdministrator(signUp)) {
+      if (isDone(search)) return;
+      const as = fresh();
+      await tryAccount(as, { signUp: signUpOf(as, body), ...confirm });
+    }
+    if (bestOf(search)?.login.settings?.signUp !== undefined) return;
+  }
+  for (const account of leads.account === undefined && bestOf(search) === undefined ? USUAL_ACCOUNTS : [])
+    await tryAccount(account);
+}
+
+/** Of seeded accounts, another one is the second user of the search for races. */
+function addSecondUser({ tried }: Search, seeded: readonly Tried[]): void {
+  for (const each of seeded) {
+    const { settings } = each.login;
+    const other = seeded
+      .map(({ login }) => login.settings?.signIn[1])
+      .find((body) => !isDeepStrictEqual(body, settings?.signIn[1]));
+    if (settings !== undefined && other !== undefined)
+      tried[tried.indexOf(each)] = {
+        ...each,
+        login: { ...each.login, settings: { ...settings, secondUser: other } },
+      };
   }
 }
 
-function withValues(body: unknown, valueOf: (name: string) => unknown, keepsOthers = true): object {
-  const fields = mapFields(body, (field, name) =>
-    isObject(field)
-      ? withValues(field, valueOf, keepsOthers)
-      : (valueOf(name) ?? (keepsOthers || /pass|type/i.test(name) ? field : undefined)),
+/** The bodies that ask for more rights, if signing up reads a role. */
+function asAdministrator({ body, optional }: SignUp): object[] {
+  const withField = (fields: unknown, [name = "", ...rest]: readonly string[], value: unknown): object => ({
+    ...fieldsOf(fields),
+    [name]: rest.length === 0 ? value : withField(fieldsOf(fields)[name], rest, value),
+  });
+  const present = Object.entries(body).flatMap(([name, field]) =>
+    isObject(field) ? Object.keys(field).map((inner) => `${name}.${inner}`) : name,
   );
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+  const path = [...present, ...optional].find((each) => /(?:^|\.)(?:roles?|(?:is_?)?admin)$/i.test(each));
+  if (path === undefined) return [];
+  const values = /admin$/i.test(path)
+    ? [true]
+    : path.endsWith("s")
+      ? [["admin"], ["ADMIN"]]
+      : ["admin", "ADMIN"];
+  return values.map((value) => withField(body, path.split("."), value));
+}
+
+/** If there is one, the caller keeps its token. */
+async function findCsrf(search: Search, routes: readonly Route[]): Promise<string | undefined> {
+  const { caller } = search;
+  const pages = routes
+    .filter(({ method, slots, procedure }) => method === "GET" && slots.length === 0 && !procedure)
+    .map(fullPath);
+  const named = pages.filter((path) => /[cx]srf/i.test(path));
+  for (const path of [...named, ...pages.filter((each) => LOGIN_PAGE.test(each)).slice(0, 1), "/"]) {
+    const visit = createLoginVisit(callOf(search), caller.credentials);
+    if (!(await visit.fetchCsrf(path).catch(() => false))) continue;
+    caller.credentials = visit.headers();
+    return path;
+  }
+  // It may answer only those who have signed in.
+  return named[0];
 }

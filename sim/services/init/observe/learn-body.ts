@@ -7,6 +7,7 @@ export interface Answer {
   /** 0 without one. */
   readonly status: number;
   readonly text: string;
+  readonly location?: string | undefined;
   /** See `withBodyReads`. */
   readonly reads: readonly string[];
 }
@@ -35,6 +36,7 @@ const BY_NAME: readonly (readonly [RegExp, Shape])[] = [
   [/(?:^|_)(?:amount|price|count|quantity|qty|total|age|cents|stock|year|rating|score|id)$/, "integer"],
   [/^(?:is|has)_|^(?:done|completed|published|active|enabled)$/, "boolean"],
   [/_ids$/, ["integer"]],
+  [/(?:^|_)(?:items|lines)$/, [{}]],
   [/^tags$|_list$/, ["string"]],
 ];
 const OTHERS: readonly (Shape | undefined)[] = [
@@ -70,6 +72,14 @@ function withField(
   if (Array.isArray(shape)) return [withField(shape[0] as Shape, rest, field) ?? {}];
   const fields = { ...fieldsOf(shape), [name]: withField(fieldsOf(shape)[name] as Shape, rest, field) };
   return Object.fromEntries(Object.entries(fields).filter(([, each]) => each !== undefined)) as Shape;
+}
+
+/** A program that reads `items.map` wants a list. */
+function withMissing(shape: Shape | undefined, path: string): Shape | undefined {
+  const names = path.split(".");
+  const isList =
+    names.length > 1 && /^(?:map|forEach|filter|reduce|some|every|flatMap)$/.test(lastName(path));
+  return isList ? withField(shape, names.slice(0, -1), [{}]) : withField(shape, names, guess(path));
 }
 
 function pathsIn(shape: unknown, prefix = ""): string[] {
@@ -129,9 +139,7 @@ export async function learnBody(
     if (requests >= REQUESTS_MAX) break;
     if (missing.length > 0) {
       for (const path of missing) known.add(path);
-      now = await attempt(
-        missing.reduce<Shape | undefined>((all, path) => withField(all, path.split("."), guess(path)), shape),
-      );
+      now = await attempt(missing.reduce<Shape | undefined>((all, path) => withMissing(all, path), shape));
       continue;
     }
     const paths = pathsIn(shape);

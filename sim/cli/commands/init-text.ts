@@ -1,0 +1,90 @@
+/** What `init` has found, as text. */
+import { counted } from "../../campaign/report/text/units.ts";
+import { shortened } from "../../engine/text/shortened.ts";
+import { backendCall, programOf } from "../../services/init/machines.ts";
+import type { Proposal } from "../../services/init/propose.ts";
+import type { InitResult } from "../../services/init/result.ts";
+
+const HEADINGS = {
+  works: "It works:",
+  "works-in-part": "It works in part:",
+  blocked: "It does not work yet:",
+};
+const SIGNS = { add: "+", replace: "~", "by-hand": "!" };
+const NAMED_MAX = 4;
+const ANSWER_LENGTH_MAX = 140;
+
+const items = (lines: readonly string[]): string[] => lines.map((line) => `  - ${line}`);
+
+export function summaryOf({ file, read, discovery: { draft, api } }: Proposal): string[] {
+  const [first, ...others] = draft.apps;
+  const machines = [
+    ...others.map((app) => `${app.name} (${programOf(draft, app).program})`),
+    ...draft.backends
+      .filter(({ leftOut }) => leftOut === undefined)
+      .map(
+        (backend) =>
+          `${backend.name} (${backend.isGiven === true ? backend.kind : backendCall(draft, backend).maker})`,
+      ),
+  ];
+  const source = api?.description === undefined ? "" : ` from ${api.description.source}`;
+  const routes = api === undefined ? "" : `: ${counted(api.count, "route")}${source} on port ${api.port}`;
+  return [
+    ...(read.length === 0 ? [] : [`Read ${read.join(", ")}.`]),
+    `${file} runs ${programOf(draft, first).program} on a simulated machine${routes}.`,
+    ...(machines.length === 0 ? [] : [`Other machines: ${machines.join(", ")}.`]),
+  ];
+}
+
+/** What is known before the file is tried. */
+export function proposalLines(proposal: Proposal, willWrite: boolean): string[] {
+  const { file, before, changes, discovery } = proposal;
+  const { notes } = discovery.draft;
+  const byHand = changes.some(({ action }) => action === "by-hand")
+    ? " (! is left to you, since the file computes that part)"
+    : "";
+  const heading =
+    changes.length === 0
+      ? `Nothing to add to ${file}.`
+      : `${willWrite ? "Changes" : "It would make these changes"} to ${file}${byHand}:`;
+  return [
+    ...summaryOf(proposal),
+    ...(before === undefined
+      ? []
+      : ["", heading, ...changes.map(({ action, place, code }) => `  ${SIGNS[action]} ${place}: ${code}`)]),
+    ...(notes.size === 0 ? [] : ["", "To check:", ...items([...notes])]),
+    "",
+  ];
+}
+
+export function trialLines({ status, trial, writes: { count, workedCount, causes } }: InitResult): string[] {
+  const groups = causes.map(({ summary, operations }) => {
+    const named = operations
+      .slice(0, NAMED_MAX)
+      .map(({ label, answer }, at) =>
+        at > 0 || answer === null ? label : `${label} (${shortened(answer, ANSWER_LENGTH_MAX)})`,
+      );
+    const rest = operations.length - named.length;
+    return `${operations.length}, ${summary}: ${named.join(", ")}${rest > 0 ? ` and ${rest} more` : ""}`;
+  });
+  const heading = `${workedCount} of ${counted(count, "writing operation")} ${count === 1 || workedCount === 1 ? "works" : "work"}${groups.length > 0 ? ". The others:" : "."}`;
+  return [HEADINGS[status], ...items(trial), "", ...(count === 0 ? [] : [heading, ...items(groups), ""])];
+}
+
+/** @param isAsked whether the terminal offers the ways */
+export function questionLines({ question }: InitResult, isAsked: boolean): string[] {
+  if (question === null) return [];
+  const { problem, ways, choices } = question;
+  const lines = [
+    `What blocks: ${problem}.`,
+    `Give ${ways.length === 1 ? "this" : "one of these"}, and init goes on:`,
+  ];
+  if (isAsked) return lines;
+  const commands = ways.flatMap(({ command, meaning }) => [`  ${meaning}:`, `    ${command}`]);
+  return [
+    ...lines,
+    ...commands,
+    ...(choices.length > 1 ? [`  For ${ways[0]?.flag}: ${choices.join(", ")}`] : []),
+    "",
+  ];
+}

@@ -1,0 +1,267 @@
+/**
+ * Carries the difference between two files that `init` has generated over into the user's file. All else in it stays as it is,
+ * to the byte. Nothing is removed, and code of the user's that has to give way stays as a comment.
+ */
+import type { Edit } from "../../nodejs/program/transform/edits.ts";
+import type { Node } from "../../nodejs/program/transform/syntax.ts";
+import { LOGIN_TODO, SECRETS } from "../machine-file.ts";
+import { calleeOf, type CallNode, keyOf, type ObjectNode, type PropertyNode, Source } from "./source.ts";
+
+export interface Change {
+  /** `by-hand` if the file computes that part. */
+  readonly action: "add" | "replace" | "by-hand";
+  /** Such as `machines.api.env.PORT`. */
+  readonly place: string;
+  readonly code: string;
+}
+
+export interface Versions {
+  readonly own: string;
+  /** What `init` would write if it had found nothing, and what it would write now. */
+  readonly base: string;
+  readonly next: string;
+  /** Whether the operations give way as a whole. */
+  readonly replacesOperations: boolean;
+}
+
+type Path = readonly string[];
+
+const PACKAGE = "cache-sim/node";
+const GENERATORS = /^(?:routes|openapi|graphql|trpc|recorded)$/;
+const WIDTH = 110;
+
+/** @throws SyntaxError */
+export function merge(file: string, versions: Versions): { text: string; changes: Change[] } {
+  const [, mark = "", written = ""] = /^(\uFEFF?)(.*)$/s.exec(versions.own) ?? [];
+  const [own, base, next] = [written, versions.base, versions.next].map((text) => new Source(file, text)) as [
+    Source,
+    Source,
+    Source,
+  ];
+  const changes: Change[] = [];
+  const edits = new Map<number, Edit>();
+  /** By key, since machines may share an object. */
+  const additions = new Map<ObjectNode, Map<string, string>>();
+
+  const unindented = (node: Node, start = node.start): string =>
+    next.codeOf({ start, end: node.end }).replaceAll(`\n${next.indentAt(node.start)}`, "\n");
+  const withComments = (property: PropertyNode): string =>
+    unindented(property, next.commentsAbove(property)[0]?.start);
+  const note = (action: Change["action"], path: Path, node: Node): void =>
+    void changes.push({ action, place: path.join("."), code: unindented(node) });
+  const put = (start: number, end: number, code: string): void =>
+    void edits.set(start, [start, end, code.replaceAll("\n", `\n${own.indentAt(start)}`)]);
+  const isSame = (before: Node | undefined, now: Node): boolean =>
+    before !== undefined &&
+    base.codeOf(before).replaceAll(/^ +/gm, "") === next.codeOf(now).replaceAll(/^ +/gm, "");
+
+  function replace(mine: PropertyNode, now: PropertyNode, path: Path, isKept: boolean): void {
+    if (own.codeOf(mine.value).replaceAll(/\s/g, "") === next.codeOf(now.value).replaceAll(/\s/g, "")) return;
+    const todo = own.commentsAbove(mine).find(({ value }) => value.startsWith(" TODO: list the routes"));
+    const old = own.codeOf(mine).replaceAll(`\n${own.indentAt(mine.start)}`, "\n");
+    const kept = isKept ? `${old.replaceAll(/^/gm, "// ")},\n` : "";
+    put((todo ?? mine).start, mine.end, kept + (todo === undefined ? unindented(now) : withComments(now)));
+    note("replace", path, now.value);
+  }
+
+  function mergeObject(mine: ObjectNode, before: Node | undefined, now: ObjectNode, path: Path): void {
+    for (const property of now.properties) {
+      const key = property.type === "Property" ? keyOf(property) : undefined;
+      if (property.type !== "Property" || key === undefined) continue;
+      const [inner, found] = [[...path, key], own.property(mine, key)];
+      const old = before?.type === "ObjectExpression" ? base.property(before, key)?.value : undefined;
+      const isOperations = inner.join() === "operations";
+      if (isOperations && versions.replacesOperations && found !== undefined) {
+        replace(found, property, inner, !/^routes\(\{\s*"GET \/": null,?\s*\}/.test(own.codeOf(found.value)));
+      } else if (isSame(old, property.value)) continue;
+      else if (found === undefined) add(mine, property, inner, old);
+      else if (isOperations) mergeOperations(found.value, old, property.value);
+      else if (
+        (path[0] === "operations" && key !== "routes") ||
+        !/^(?:Object|Call|Array)Expression$/.test(property.value.type)
+      ) {
+        const isData = [...own.usedNames([found.value])].every(
+          (name) => name === SECRETS || name === "passwordLogin",
+        );
+        if (isData || key === "login" || path[0] !== "operations")
+          replace(found, property, inner, !isData || key === "login");
+        else note("by-hand", inner, property.value);
+      } else mergeValue(found.value, old, property.value, inner);
+    }
+  }
+
+  function add(mine: ObjectNode, property: PropertyNode, path: Path, old: Node | undefined): void {
+    const key = path.at(-1) ?? "";
+    const inside = own.comments.filter(({ start, end }) => start > mine.start && end < mine.end);
+    // A route that the user has commented out stays out.
+    if (
+      key.includes(" ") &&
+      inside.some(({ value }) => value.includes(`${key}"`) || value.includes(`${key}'`))
+    )
+      return;
+    const isHidden = old !== undefined && mine.properties.some(({ type }) => type === "SpreadElement");
+    if (isHidden) return note("by-hand", path, property.value);
+    const todo = key === "login" ? inside.findIndex(({ value }) => value.trim() === LOGIN_TODO) : -1;
+    const last = inside.slice(todo + 1).find(({ value }) => /^ (?:login: .*|\})\),$/.test(value));
+    if (todo >= 0 && last !== undefined)
+      put(own.text.slice(0, inside[todo]?.start).trimEnd().length, last.end, "");
+    const added = additions.get(mine) ?? new Map<string, string>();
+    if (!added.has(key)) note("add", path, property.value);
+    additions.set(mine, added.set(key, withComments(property)));
+  }
+
+  function mergeValue(given: Node, before: Node | undefined, now: Node, path: Path): void {
+    const mine = own.resolve(given);
+    if (isSame(before, now)) return;
+    if (mine.type === "ObjectExpression" && now.type === "ObjectExpression")
+      mergeObject(mine, before, now, path);
+    else if (
+      mine.type === "CallExpression" &&
+      now.type === "CallExpression" &&
+      calleeOf(mine) === calleeOf(now)
+    )
+      for (const at of now.arguments.keys()) mergeArgument(mine, before, now, at, path);
+    else if (mine.type === "Literal" && now.type === "Literal") {
+      put(mine.start, mine.end, unindented(now));
+      note("replace", path, now);
+    } else note("by-hand", path, now);
+  }
+
+  function mergeArgument(
+    mine: CallNode,
+    before: Node | undefined,
+    now: CallNode,
+    at: number,
+    path: Path,
+  ): void {
+    const [given, value] = [mine.arguments[at], now.arguments[at]];
+    const old = before?.type === "CallExpression" ? before.arguments[at] : undefined;
+    if (value === undefined || isSame(old, value)) return;
+    if (given !== undefined) return mergeValue(given, old, value, path);
+    const isNew = (each: ObjectNode["properties"][number]): each is PropertyNode =>
+      each.type === "Property" &&
+      !isSame(
+        old?.type === "ObjectExpression" ? base.property(old, keyOf(each) ?? "")?.value : undefined,
+        each.value,
+      );
+    const added = value.type === "ObjectExpression" ? value.properties.filter(isNew) : [];
+    if (added.length === 0) return;
+    for (const each of added) note("add", [...path, keyOf(each) ?? ""], each.value);
+    const code = `{\n${added.map((each) => `${withComments(each)},`.replaceAll(/^/gm, "  ")).join("\n")}\n}`;
+    const end = mine.arguments.at(-1)?.end ?? mine.end - 1;
+    put(end, end, `${mine.arguments.length > 0 ? ", " : ""}${code}`);
+  }
+
+  /** All generators take their options second. Operations that are written by hand stay as they are. */
+  function mergeOperations(given: Node, before: Node | undefined, now: Node): void {
+    const [mine, made] = [generatorIn(own, given), generatorIn(next, now)];
+    const old = before && generatorIn(base, before);
+    if (mine === undefined || made === undefined) return;
+    if (calleeOf(mine) === "routes" && calleeOf(made) === "routes")
+      mergeArgument(mine, old, made, 0, ["operations"]);
+    mergeArgument(mine, old, made, 1, ["operations"]);
+  }
+
+  const [mine, now] = [own.system(), next.system() as ObjectNode];
+  if (mine === undefined)
+    return {
+      text: versions.own,
+      changes: isSame(base.system(), now)
+        ? []
+        : [{ action: "by-hand", place: "system", code: unindented(now) }],
+    };
+  mergeObject(mine, base.system(), now, []);
+  const all = [
+    ...edits.values(),
+    ...[...additions].flatMap(([object, codes]) => insertions(own, object, [...codes.values()])),
+  ];
+  if (all.length === 0) return { text: versions.own, changes };
+  const edited = new Source(file, withEdits(written, all));
+  return { text: mark + withEdits(edited.text, declarationsFor(edited, own, next)), changes };
+}
+
+function generatorIn(source: Source, node: Node): CallNode | undefined {
+  const value = source.resolve(node);
+  if (GENERATORS.test(calleeOf(value) ?? "")) return value as CallNode;
+  const spreads =
+    value.type === "ObjectExpression" ? value.properties.filter((each) => each.type === "SpreadElement") : [];
+  return spreads.map(({ argument }) => generatorIn(source, argument)).find(Boolean);
+}
+
+/** Adds properties at the end of an object. One on a single line is broken up if they do not fit. */
+function insertions(own: Source, object: ObjectNode, codes: readonly string[]): Edit[] {
+  const { properties, start, end } = object;
+  const [first, last] = [properties[0], properties.at(-1)];
+  const tail = own.text.slice(0, end - 1).trimEnd().length;
+  const after = own.comments.reduce(
+    (text, comment) => text.replace(own.codeOf(comment), ""),
+    own.text.slice(last?.end ?? tail, tail),
+  );
+  const comma: Edit[] = last === undefined || after.includes(",") ? [] : [[last.end, last.end, ","]];
+  const isOneLine = !own.codeOf(object).includes("\n");
+  const line = ` ${codes.join(", ")} `;
+  const column = end - own.text.lastIndexOf("\n", start);
+  if (isOneLine && !line.includes("\n") && column + line.length <= WIDTH)
+    return [...comma, [tail, end - 1, line]];
+  const outer = own.indentAt(start);
+  const isBroken = first !== undefined && own.text.slice(start, first.start).includes("\n");
+  const indent = `\n${isBroken ? own.indentAt(first.start) : `${outer}  `}`;
+  const breaks = (isOneLine ? properties : []).map(({ start: at }): Edit => [
+    own.text.slice(0, at).trimEnd().length,
+    at,
+    indent,
+  ]);
+  const added = codes.map((code) => `\n${code},`.replaceAll("\n", indent)).join("");
+  return [...breaks, ...comma, [tail, end - 1, `${added}\n${outer}`]];
+}
+
+/** The imports and constants that the new code needs. Imports that only the replaced code has used are dropped. */
+function declarationsFor(edited: Source, before: Source, next: Source): Edit[] {
+  const [used, usedBefore] = [edited.usedNames(), before.usedNames()];
+  const isPackage = (node: Node | undefined): boolean =>
+    node?.type === "ImportDeclaration" && node.source.value === PACKAGE;
+  const [names, statements] = [new Set<string>(), new Set<Node>()];
+  for (const name of used) {
+    const declaration =
+      edited.declarations.has(name) || usedBefore.has(name) ? undefined : next.declarations.get(name);
+    if (declaration === undefined) continue;
+    if (isPackage(declaration)) names.add(name);
+    else statements.add(declaration);
+    for (const other of next.usedNames([declaration])) used.add(other);
+  }
+  const imports = edited.statements.filter((each) => each.type === "ImportDeclaration");
+  const { specifiers = [] } =
+    imports.find(
+      (each) =>
+        isPackage(each) && each.importKind !== "type" && each.specifiers[0]?.type === "ImportSpecifier",
+    ) ?? {};
+  const kept = specifiers
+    .filter(({ local }) => used.has(local.name) || !usedBefore.has(local.name))
+    .map((each) => edited.codeOf(each));
+  const list = [...kept, ...names].toSorted().join(", ");
+  const [first, last] = [specifiers[0], specifiers.at(-1)];
+  const lines = [...statements]
+    .toSorted((a, b) => a.start - b.start)
+    .map(
+      (each) =>
+        `${each.type === "ImportDeclaration" ? "" : "\n"}${next.codeOf({ start: next.commentsAbove(each).find(() => each.type !== "ImportDeclaration")?.start ?? each.start, end: each.end })}`,
+    );
+  if (first === undefined && names.size > 0) lines.unshift(`import { ${list} } from "${PACKAGE}";`);
+  const at = imports.at(-1)?.end ?? 0;
+  const isChanged = names.size > 0 || kept.length < specifiers.length;
+  return [
+    ...(first && last && isChanged ? [[first.start, last.end, list] as const] : []),
+    [at, at, lines.map((line) => `\n${line}`).join("")],
+  ];
+}
+
+/** New lines end as those of the text do. */
+function withEdits(text: string, edits: readonly Edit[]): string {
+  const lineEnd = text.includes("\r\n") ? "\r\n" : "\n";
+  let [result, done] = ["", 0];
+  for (const [start, end, code] of edits.toSorted((a, b) => a[0] - b[0])) {
+    result += text.slice(done, Math.max(done, start)) + code.replaceAll(/\r?\n/g, lineEnd);
+    done = Math.max(done, end);
+  }
+  return result + text.slice(done);
+}

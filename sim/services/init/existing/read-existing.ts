@@ -1,0 +1,165 @@
+/** A machine file that is there already, as a draft to go on from. It is evaluated, so it may be written in any way. */
+import { dirname, join, resolve } from "node:path";
+import { readEnvFile, readUserText } from "../../../engine/files/env-file.ts";
+import { forgetPrepared } from "../../backends/installed/installed-machine.ts";
+import { readDefinition } from "../../machine-file/service-definition.ts";
+import { environmentOf, locateProgram, textsOf } from "../../machine-file/service-machines.ts";
+import { servicesOf } from "../../machine-file/service-shape.ts";
+import type { Machine, ServiceProgram } from "../../machine-file/service-system.ts";
+import { forgetOwnCode } from "../../nodejs/program/module-code.ts";
+import type { Program } from "../../nodejs/program/program.ts";
+import { fieldsOf, listOf, textOf } from "../../workloads/openapi/json.ts";
+import { type Shape, tableOf } from "../../workloads/route-table.ts";
+import { type App, type Backend, type Draft, InitError, isFile, type Kind } from "../draft.ts";
+import { isDatabase } from "../kinds.ts";
+import { envFilesOf } from "../project/env-files.ts";
+import { findMigrations } from "../project/migrations.ts";
+
+/** What a machine file says about its generated operations. */
+export interface GivenOperations {
+  /** Of `routes()`. */
+  readonly table: Readonly<Record<string, Shape>> | undefined;
+  /** Of `openapi()`. */
+  readonly description: unknown;
+  readonly basePath: string | undefined;
+  readonly port: number | undefined;
+  readonly exclude: readonly string[];
+  readonly hasLogin: boolean;
+  /** Of `graphql()` and `trpc()`. */
+  readonly hasProcedures: boolean;
+}
+
+export interface Existing {
+  readonly text: string;
+  readonly program: Program;
+  readonly machines: Readonly<Record<string, Machine>>;
+  /** The draft as the file has it. What differs from this later is what `init` has found. */
+  readonly base: Draft;
+  /** Undefined for what `init` writes if it finds no route. */
+  readonly operations: GivenOperations | undefined;
+}
+
+/**
+ * @param file absolute
+ * @param project what the project's files say, if they can be read
+ * @throws SystemFileError, ProgramError, InitError
+ */
+export async function readExisting(
+  file: string,
+  project: Draft | undefined,
+): Promise<{ existing: Existing; draft: Draft }> {
+  const text = readUserText(file, file);
+  forgetOwnCode();
+  const { module, program } = await readDefinition(file);
+  const { machines, operations } = servicesOf(file, module);
+  const entries = Object.entries(machines);
+  const apps = entries.flatMap(([name, machine]) =>
+    "program" in machine ? appOf(file, text, name, machine, project) : [],
+  );
+  const [first, ...others] = apps;
+  if (first === undefined || first.name !== entries[0]?.[0])
+    throw new InitError(`${file}: the first machine is no program(), so there is nothing to explore`);
+  const backends = entries.flatMap(([name, machine]) =>
+    "program" in machine ? [] : backendOf(name, machine, project),
+  );
+  const base: Draft = { root: dirname(file), apps: [first, ...others], backends, notes: new Set() };
+  const draft = structuredClone(base);
+  // They may have failed before, for a reason that is gone.
+  const database = draft.backends.find(({ kind }) => isDatabase(kind));
+  const { schema, setup, server } = fieldsOf(Object.values(machines[database?.name ?? ""] ?? {})[0]);
+  if (
+    database !== undefined &&
+    (schema ?? setup) === undefined &&
+    (database.kind !== "postgres" || server !== undefined)
+  )
+    Object.assign(database, findMigrations(first.folder, database.kind));
+  for (const { name } of backends) forgetPrepared(file, name);
+  if (project?.questions !== undefined) draft.questions = project.questions;
+  return { existing: { text, program, machines, base, operations: operationsOf(operations) }, draft };
+}
+
+function appOf(
+  file: string,
+  text: string,
+  name: string,
+  machine: ServiceProgram,
+  project: Draft | undefined,
+): App {
+  const root = dirname(file);
+  const located = locateProgram(file, name, machine);
+  const folder = located.folder ?? dirname(located.file);
+  const envFiles = [machine.envFile ?? []].flat().map((each) => resolve(root, each));
+  const all = Object.entries(textsOf(machine.env ?? {}));
+  // A value that the file computes may come from anywhere, so it is not copied.
+  const computed = Object.fromEntries(all.filter(([, value]) => !text.includes(value)));
+  const env = Object.fromEntries(all.filter(([key]) => !(key in computed)));
+  const dotenv = join(folder, ".env");
+  const known = project?.apps.find((each) => each.name === name);
+  return {
+    name,
+    folder,
+    launch: {
+      program: machine.program.startsWith(".") ? located.file : machine.program,
+      args: machine.args ?? [],
+      env: {},
+    },
+    envFiles,
+    fromFiles: {
+      ...(isFile(dotenv) && readEnvFile(dotenv, dotenv)),
+      ...textsOf(environmentOf(file, name, { ...machine, env: computed })),
+    },
+    secrets: { ...envFilesOf(root, folder, envFiles, []).secrets, ...computed },
+    env,
+    fixed: { ...env },
+    computed: Object.keys(computed),
+    forward: { ...machine.forward },
+    expose: machine.expose === true,
+    aliases: known?.aliases ?? [],
+    healthPath: known?.healthPath,
+  };
+}
+
+function backendOf(name: string, machine: Machine, project: Draft | undefined): Backend {
+  // Of those that come with the simulator, only `cache()` has to know its name.
+  const [kind, given] = "named" in machine ? ["redis", {}] : (Object.entries(machine)[0] ?? []);
+  const { port, password, database, replicaSet, persistence, buckets, users, mailboxPort, routes } =
+    fieldsOf(given);
+  const settings = JSON.parse(
+    JSON.stringify({ port, password, database, replicaSet, persistence, buckets, users, mailboxPort }),
+  ) as Backend["settings"];
+  const known = project?.backends.find((each) => each.name === name);
+  return {
+    name,
+    kind: kind as Kind,
+    aliases: [...(known?.aliases ?? [])],
+    published: known?.published ?? [],
+    settings,
+    fixed: structuredClone(settings),
+    isGiven: true,
+    migrations: [],
+    seeds: [],
+    routes: new Set(Object.keys(fieldsOf(routes))),
+  };
+}
+
+function operationsOf(operations: object): GivenOperations | undefined {
+  const [, settings] = Object.entries(operations).find(([name]) => name.startsWith("$")) ?? [];
+  const { description, basePath, port, exclude, login, graphql, trpc } = fieldsOf(settings);
+  const table = tableOf(description);
+  if (
+    Object.keys(operations).length === 1 &&
+    (graphql ?? trpc) === undefined &&
+    login === undefined &&
+    Object.keys(table ?? {}).join() === "GET /"
+  )
+    return undefined;
+  return {
+    table,
+    description: table === undefined ? description : undefined,
+    basePath: basePath as string | undefined,
+    port: port as number | undefined,
+    exclude: listOf(exclude).map(textOf),
+    hasLogin: login !== undefined,
+    hasProcedures: (graphql ?? trpc) !== undefined,
+  };
+}

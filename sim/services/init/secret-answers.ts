@@ -1,0 +1,83 @@
+/** Keeps the secrets among the user's answers out of the machine file, in a file beside it that git ignores. */
+import { join } from "node:path";
+import { parseEnv } from "node:util";
+import { readUserText } from "../../engine/files/env-file.ts";
+import { writeSourceWhole } from "../../engine/files/write-file.ts";
+import { isSetting } from "../../engine/text/secret-names.ts";
+import { mapLeaves } from "../../engine/text/secrets.ts";
+import { mapFields } from "../workloads/openapi/json.ts";
+import type { Discovery } from "./discover.ts";
+import { InitError, isFile, type Variables } from "./draft.ts";
+import { secretReference, secretsFileOf } from "./machine-file.ts";
+import type { Login } from "./observe/find-login.ts";
+import type { Answers } from "./questions.ts";
+
+export const secretVariables = ({ env = {} }: Answers): Variables =>
+  Object.fromEntries(Object.entries(env).filter(([name, value]) => !isSetting(name, value)));
+
+/** @returns the discovery with references in place of the secrets, and those by their names */
+export function withoutSecrets(
+  discovery: Discovery,
+  answers: Answers,
+): { discovery: Discovery; secrets: Variables } {
+  const secrets: Variables = {};
+  function refer(name: string, value: string): string {
+    secrets[name] = value;
+    return secretReference(name);
+  }
+  const variables = secretVariables(answers);
+  const draft = structuredClone(discovery.draft);
+  for (const [name, value] of Object.entries(variables)) draft.apps[0].env[name] = refer(name, value);
+  const isOfVariable = (text: string): boolean =>
+    Object.values(variables).some((value) => text.includes(value));
+  for (const { settings } of draft.backends)
+    for (const [name, value] of Object.entries(variables))
+      if (settings.password === value) settings.password = refer(name, value);
+
+  function hidden({ settings, headers, isPrivate = false, ...rest }: Login): Login {
+    const inHeaders = (all: object, areAll: boolean): Variables =>
+      mapFields(all, (value, name) => {
+        const text = String(value);
+        const isSecret =
+          areAll ||
+          isOfVariable(text) ||
+          isOfVariable(Buffer.from(text.replace(/^Basic /, ""), "base64").toString());
+        return isSecret ? refer(`HEADER_${name.toUpperCase().replaceAll(/\W/g, "_")}`, text) : text;
+      });
+    if (settings === undefined)
+      return { ...rest, ...(headers && { headers: inHeaders(headers, isPrivate) }) };
+    // A password that was refused must not replace one that works.
+    if (rest.problem !== undefined && (isPrivate || settings.headers !== undefined)) return rest;
+    const { headers: fixed, ...others } = settings;
+    const plain = mapLeaves(others, (text, name) =>
+      /pass|pwd|secret/i.test(name) && (isPrivate || isOfVariable(text))
+        ? refer(`LOGIN_${isPrivate ? "" : "VARIABLE_"}PASSWORD`, text)
+        : text,
+    );
+    return { ...rest, settings: { ...plain, ...(fixed && { headers: inHeaders(fixed, true) }) } };
+  }
+  const { api } = discovery;
+  return {
+    discovery: { ...discovery, draft, api: api && { ...api, login: api.login && hidden(api.login) } },
+    secrets,
+  };
+}
+
+/** Adds them to those that are there. @param file the machine file, from `root` @throws InitError */
+export function keepSecrets(root: string, file: string, secrets: Variables): void {
+  if (Object.keys(secrets).length === 0) return;
+  const path = join(root, secretsFileOf(file));
+  const all = { ...(isFile(path) && parseEnv(readUserText(path, path))), ...secrets };
+  const lines = Object.entries(all).map(([name, value]) => {
+    const line = ["'", "`", '"', ""]
+      .map((quote) => `${name}=${quote}${value}${quote}\n`)
+      .find((each) => Reflect.get(parseEnv(each), name) === value);
+    if (line === undefined)
+      throw new InitError(
+        `${name} has all three kinds of quotes, which an env file cannot hold: use another value`,
+      );
+    return line;
+  });
+  writeSourceWhole(join(path, "../.gitignore"), "*\n");
+  writeSourceWhole(path, lines.join(""), 0o600);
+}

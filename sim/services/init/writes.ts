@@ -1,0 +1,50 @@
+/** How many of a service's writing operations work, and why the others do not. Signing in is not counted. */
+import { isWriteKind } from "../machine-file/tested/requests.ts";
+import type { Outcome } from "../workloads/generated-workload.ts";
+
+/** The first that fits a status. */
+const CAUSES = [
+  ["login", "the login is missing or not enough", (status) => status === 401 || status === 419],
+  ["rights", "forbidden to this account", (status) => status === 403],
+  ["not-found", "no id is known, or the path is wrong", (status) => [404, 405, 410].includes(status)],
+  ["rate-limit", "over a rate limit", (status) => status === 429],
+  ["no-answer", "no answer", (status) => status === 0],
+  ["server-error", "the service fails", (status) => status >= 500],
+  ["redirect", "redirected, as to a login page", (status) => status >= 300 && status < 400],
+  ["body", "the request is refused as it is", () => true],
+  ["excluded", "left out by exclude", () => false],
+] as const satisfies readonly (readonly [string, string, (status: number) => boolean])[];
+
+export type Cause = (typeof CAUSES)[number][0];
+export const CAUSE_NAMES = CAUSES.map(([name]) => name);
+
+export interface Writes {
+  readonly count: number;
+  readonly workedCount: number;
+  /** The most frequent first. */
+  readonly causes: {
+    readonly cause: Cause;
+    readonly summary: string;
+    readonly operations: { readonly label: string; readonly answer: string | null }[];
+  }[];
+}
+
+export function writesOf(outcomes: readonly Outcome[]): Writes {
+  const writes = outcomes.filter(({ label, isWrite }) => isWrite ?? isWriteKind(label));
+  const causeOf = ({ refusal, isExcluded }: Outcome): Cause | undefined =>
+    isExcluded === true ? "excluded" : refusal && CAUSES.find(([, , fits]) => fits(refusal.status))?.[0];
+  const causes = CAUSES.map(([cause, summary]) => ({
+    cause,
+    summary,
+    operations: writes
+      .filter((each) => causeOf(each) === cause)
+      .map(({ label, refusal }) => ({ label, answer: refusal?.text.replace(/,?"stack":".*/, "}") ?? null })),
+  }));
+  return {
+    count: writes.length,
+    workedCount: writes.filter((each) => causeOf(each) === undefined).length,
+    causes: causes
+      .filter(({ operations }) => operations.length > 0)
+      .toSorted((a, b) => b.operations.length - a.operations.length),
+  };
+}

@@ -1,0 +1,184 @@
+import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { format } from "prettier";
+import { expect, test } from "vitest";
+import { z } from "zod";
+import { initResultSchema } from "../../sim/services/init/result.ts";
+import { cli } from "../support/cli.ts";
+import { projectOf } from "../support/user-project.ts";
+
+/** Notes, behind whatever `guard` demands. */
+const serverOf = (guard: string, routes = ""): string => `const express = require("express");
+const app = express().use(express.json());
+const [notes, users] = [[], new Map()];
+${routes}
+app.use((q, r, next) => (${guard} ? next() : r.sendStatus(401)));
+app.get("/notes", (q, r) => r.json(notes));
+app.post("/notes", (q, r) => (typeof q.body.title === "string" ? r.json(notes.push(q.body)) : r.sendStatus(400)));
+app.listen(80);`;
+const BEARER = 'q.get("authorization") === "Bearer t-1"';
+const signIn = (test: string, answer = 'r.json({ token: "t-1" })'): string =>
+  `app.post("/login", (q, r) => { const { email, password } = q.body; ${test} ? ${answer} : r.sendStatus(401); });`;
+
+function project(files: Parameters<typeof projectOf>[0]) {
+  const cwd = projectOf({ "package.json": { name: "shop" }, ...files }, ".");
+  const path = join(cwd, "shop.sim.ts");
+  const text = (): string => readFileSync(path, "utf8");
+  async function init(...flags: string[]) {
+    const { code, stdout, stderr } = await cli(["init", "--json", ...flags], { cwd });
+    expect(stderr).toBe("");
+    return { code, stdout, ...initResultSchema.parse(JSON.parse(stdout)) };
+  }
+  return {
+    cwd,
+    init,
+    text,
+    edit: (from: string, to: string) => writeFileSync(path, text().replace(from, to)),
+  };
+}
+
+test("init asks for an account, keeps its password out of the file, and keeps edits", async () => {
+  const password = "it's-9#Secret";
+  const { cwd, init, text, edit } = project({
+    "server.js": serverOf(
+      BEARER,
+      signIn(`email === "ann@shop.example" && btoa(password) === "${btoa(password)}"`),
+    ),
+  });
+  const first = await init();
+  expect(first).toMatchObject({
+    code: 1,
+    status: "blocked",
+    isWritten: true,
+    writes: { count: 1, workedCount: 0 },
+  });
+  expect(first.question?.ways.map(({ flag }) => flag)).toEqual(["--account", "--header", "--curl", "--from"]);
+  expect(first.writes.causes).toMatchObject([{ cause: "login", operations: [{ label: "POST /notes" }] }]);
+  expect(await init("--account", "ann@shop.example:wrong-9Secret")).toMatchObject({
+    code: 1,
+    isWritten: false,
+  });
+
+  edit("  machines: {", "  // Mine.\n  machines: {");
+  const second = await init("--account", `ann@shop.example:${password}`);
+  expect(second).toMatchObject({ code: 0, status: "works", question: null, writes: { workedCount: 1 } });
+  expect(text()).toContain("// Mine.");
+  expect(text()).toContain('"POST /notes": { title: "string" }');
+  expect(text()).not.toContain("TODO");
+  expect(text() + second.stdout).not.toContain("9#Secret");
+  expect(readFileSync(join(cwd, ".cache-sim/.gitignore"), "utf8")).toBe("*\n");
+  expect(statSync(join(cwd, ".cache-sim/shop.env")).mode & 0o077).toBe(0);
+
+  edit('"GET /notes": null,', "");
+  const edited = text();
+  const shown = await init();
+  expect(shown).toMatchObject({ isWritten: false, next: "npx cache-sim init --write" });
+  expect(shown.changes).toEqual([{ action: "add", place: "operations.GET /notes", code: "null" }]);
+  expect(text()).toBe(edited);
+  expect(await init("--write")).toMatchObject({ code: 0, isWritten: true });
+  expect(text()).toContain('"GET /notes": null');
+
+  edit("ann@shop", "bob@shop");
+  const refused = await init("--write");
+  expect(refused).toMatchObject({ code: 1, status: "blocked", changes: [] });
+  expect(refused.question?.problem).toContain("login failed");
+});
+
+test("init goes on with a variable and a header, from a program that did not start", async () => {
+  const { init, text } = project({
+    "server.js": `if (btoa(process.env.LICENCE) !== "${btoa("L1c3nc3-77aa")}") throw new Error("no licence");
+      ${serverOf(`btoa(q.get("x-pass")) === "${btoa("k3y-4711-abcd")}"`)}`,
+  });
+  expect((await init()).question?.ways[0]?.flag).toBe("--env");
+  expect((await init("--env", "LICENCE=L1c3nc3-77aa")).question?.problem).toContain("No login works");
+  const last = await init("--header", "X-Pass: k3y-4711-abcd");
+  expect(last).toMatchObject({ code: 0, writes: { workedCount: 1 } });
+  expect(text() + last.stdout).not.toMatch(/L1c3nc3|4711/);
+});
+
+test("operations that are written by hand stay, and a refused one is not OK", async () => {
+  const own = `import { defineSystem, program } from "cache-sim/node";
+    export const system = defineSystem({
+      machines: { api: program("./server.js") },
+      operations: { add: { run: () => fetch("http://api/notes", { method: "POST" }) } },
+    });`;
+  const { init, text } = project({ "server.js": serverOf(BEARER), "shop.sim.ts": own });
+  expect(await init("--write")).toMatchObject({
+    code: 1,
+    writes: { count: 1, causes: [{ cause: "login" }] },
+  });
+  expect(text()).toBe(own);
+});
+
+const SIGN_UP = "(q, r) => { const { email, password } = q.body; users.set(email, password); r.json({}); }";
+const IS_USER = "users.has(email) && users.get(email) === password";
+
+test.each<[string, string, Record<string, string>]>([
+  [
+    "the administrator of a seed, with a token in a cookie",
+    "cookie: jwt=*",
+    {
+      "seeds/users.js": `const hashed = hashSync("seeded", 4);
+        module.exports = [{ email: "bob@a.example", password: hashed }, { email: "admin@a.example", password: hashed }];`,
+      "server.js": serverOf(
+        'q.get("cookie") === "jwt=admin@a.example"',
+        signIn(
+          'password === "seeded"',
+          "r.json({ tokens: { refresh: { token: 1 }, access: { token: email } } })",
+        ),
+      ),
+    },
+  ],
+  [
+    "an account from variables that are not set",
+    'ADMIN_EMAIL: "admin@example.com"',
+    {
+      "server.js": serverOf(
+        BEARER,
+        `const { ADMIN_EMAIL: a, ADMIN_PASSWORD: b } = process.env; ${signIn("a && email === a && password === b")}`,
+      ),
+    },
+  ],
+  [
+    "a key from the example, and not from .env",
+    '"x-shop-key": "example"',
+    {
+      ".env.example": "API_KEY=example",
+      ".env": "API_KEY=r3al-s3cr3t-k3y",
+      "server.js": serverOf('q.get("x-shop-key") === process.env.API_KEY'),
+    },
+  ],
+  [
+    "the first administrator",
+    'signUp: ["/create-admin"',
+    { "server.js": serverOf(BEARER, `app.post("/create-admin", ${SIGN_UP}); ${signIn(IS_USER)}`) },
+  ],
+  [
+    "a session with a CSRF token that changes at the login",
+    'csrf: "/csrf"',
+    {
+      "server.js": serverOf(
+        'q.get("cookie") === "sid=in"',
+        `app.get("/csrf", (q, r) => (q.get("cookie") ? r : r.cookie("sid", "out")).json({ csrfToken: q.get("cookie") ?? "sid=out" }));
+        app.post(/./, (q, r, next) => (q.get("cookie") && q.get("x-csrf-token") === q.get("cookie") ? next() : r.sendStatus(403)));
+        app.post("/register", ${SIGN_UP}); ${signIn(IS_USER, 'r.cookie("sid", "in").redirect("/")')}`,
+      ),
+    },
+  ],
+])("init logs in with %s", async (_, part, files) => {
+  const { init, text } = project(files);
+  expect(await init(), text()).toMatchObject({
+    code: 0,
+    writes: { causes: expect.not.arrayContaining([expect.objectContaining({ cause: "login" })]) as unknown },
+  });
+  expect(text()).toContain(part);
+  expect(text()).toContain('"POST /notes": { title: "string" }');
+});
+
+test("the schema of its JSON is published", async () => {
+  const { $schema, ...schema } = z.toJSONSchema(initResultSchema, { target: "draft-7" });
+  const published = JSON.stringify({ $schema, title: "A result of cache-sim init", ...schema });
+  await expect(await format(published, { parser: "json", printWidth: 110 })).toMatchFileSnapshot(
+    join(import.meta.dirname, "../../docs/schemas/init.schema.json"),
+  );
+});
