@@ -1,0 +1,45 @@
+/** What all formats of recordings are read into. It holds the real passwords and personal data, so it is never shown. */
+import type { RawResponse } from "../response-parts.ts";
+
+/** A field of a form. A file has its name in place of its content. */
+export type FormField = readonly [name: string, value: string | { readonly $file: string }];
+
+export interface RecordedRequest {
+  readonly method: string;
+  /** Absolute. */
+  readonly url: string;
+  /** With names in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** The text, or else the fields of a form. */
+  readonly body?: string | readonly FormField[] | undefined;
+  readonly response?: RawResponse | undefined;
+  /** What the browser took it for, such as `xhr` or `image`. */
+  readonly resourceType?: string | undefined;
+}
+
+const UNKNOWN_FIRST = 987_650_000_000_000;
+const UNKNOWN_COUNT_MAX = 1e6;
+
+/** Gives each variable that has no value a number of its own, which is valid in a URL, and in JSON with or without quotes. */
+export function createUnknowns(): (variable: string) => string {
+  const numbers = new Map<string, string>();
+  return (variable) => {
+    if (!numbers.has(variable)) numbers.set(variable, String(UNKNOWN_FIRST + numbers.size));
+    return numbers.get(variable) as string;
+  };
+}
+
+export const isUnknown = (value: unknown): boolean =>
+  Number(value) >= UNKNOWN_FIRST && Number(value) < UNKNOWN_FIRST + UNKNOWN_COUNT_MAX;
+
+/** Completes an address that has no scheme, or that has a variable for its host or port. Undefined if it is none. */
+export function absoluteUrl(address: string): string | undefined {
+  const [, scheme = "http", host = "", rest = ""] =
+    /^(?:(\w+):\/\/)?([^/?#]*)(.*)$/s.exec(address.trim()) ?? [];
+  const isKnown = host !== "" && !(host.match(/\d+/g) ?? []).some(isUnknown);
+  const url = `${isKnown && !isUnknown(scheme) ? scheme : "http"}://${isKnown ? host : "localhost"}${rest}`;
+  return URL.canParse(url) ? url : undefined;
+}
+
+export const basicAuthorization = (userAndPassword: string): string =>
+  `Basic ${Buffer.from(userAndPassword).toString("base64")}`;

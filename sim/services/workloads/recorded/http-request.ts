@@ -1,0 +1,104 @@
+/** A request as data, with its query and body decoded, so that each of its values can be replaced. */
+import { graphqlAccess } from "../../calls/procedure-calls.ts";
+import { type Fields, fieldsOf, type Id, isObject, textOf } from "../openapi/json.ts";
+
+export const ENCODINGS = ["json", "form", "multipart", "text"] as const;
+
+export interface HttpRequest {
+  readonly method: string;
+  /** Percent-encoded, and without the query. */
+  readonly path: string;
+  /** An array stands for a repeated name, and an object for its JSON. The same holds for forms. */
+  readonly query: Fields;
+  readonly headers: Fields;
+  readonly encoding?: (typeof ENCODINGS)[number] | undefined;
+  /** In `multipart`, a file is `{ $file: "file.png" }`. */
+  readonly body?: unknown;
+}
+
+export interface Place {
+  readonly part: "path" | "query" | "headers" | "body";
+  /** The names and indexes that lead to the value. */
+  readonly path: readonly string[];
+  /** Of the field. For a segment of the path, the last word before it. */
+  readonly name: string;
+  /** It is the name of a field, and not its value. */
+  readonly isKey?: boolean;
+}
+
+export type Change = (value: Id, place: Place) => unknown;
+
+/** Calls `change` for each text, number and field name, always in the same order. */
+export function mapValues(request: HttpRequest, change: Change): HttpRequest {
+  let word = "";
+  const segments = request.path.split("/").map((segment) => {
+    const changed = segment === "" ? "" : String(change(segment, { part: "path", path: [], name: word }));
+    if (changed === segment && !isGenerated(segment)) word = segment;
+    return changed;
+  });
+  const [query, headers, body] = (["query", "headers", "body"] as const).map((part) =>
+    mapData(request[part], { part, path: [], name: "" }, change),
+  );
+  return { ...request, path: segments.join("/"), query: fieldsOf(query), headers: fieldsOf(headers), body };
+}
+
+export function mapData(data: unknown, place: Place, change: Change): unknown {
+  if (typeof data === "string" || typeof data === "number") return change(data, place);
+  if (Array.isArray(data))
+    return data.map((item, at) => mapData(item, { ...place, path: [...place.path, String(at)] }, change));
+  if (!isObject(data)) return data;
+  return Object.fromEntries(
+    Object.entries(data).map(([key, value]) => {
+      // Forms write `note[title]` and `tags[]`.
+      const name = /([^[\]]+)(?:\]?\[\d*\]|\])*$/.exec(key)?.[1] ?? key;
+      return [
+        String(change(key, { ...place, isKey: true })),
+        mapData(value, { part: place.part, path: [...place.path, key], name }, change),
+      ];
+    }),
+  );
+}
+
+/** A number, a UUID, or another text that a program has made up. */
+export const isGenerated = (text: string): boolean =>
+  /^\d+$|\d{4}|^[\da-f]{8}-[\da-f]{4}-|(?:\d[A-Za-z]+){2}\d|(?:[a-z]{1,2}[A-Z]{1,3}){4}/.test(text) ||
+  /(?=[a-z]*\d[a-z\d]*[a-z])[a-z\d]{12}/i.test(text);
+
+/** Undefined for another request. One that is sent by its hash has only a name. */
+export function graphqlOf({ query, body }: HttpRequest): { name: string; isRead: boolean } | undefined {
+  const { query: document, operationName, extensions } = isObject(body) ? body : query;
+  const access = graphqlAccess(JSON.stringify({ query: document, operationName }));
+  if (access === undefined && !("persistedQuery" in fieldsOf(extensions))) return undefined;
+  const text = textOf(document).replaceAll(/#.*/g, "");
+  const name =
+    textOf(operationName) ||
+    (/(?:^|\})\s*(?:query|mutation)\s+(\w+)/.exec(text) ?? /\{\s*(?:\w+\s*:\s*)?(\w+)/.exec(text))?.[1];
+  return { name: name ?? "", isRead: access === "read" };
+}
+
+export const isRead = (request: HttpRequest): boolean =>
+  request.method === "GET" || request.method === "HEAD" || graphqlOf(request)?.isRead === true;
+
+/** Such as `PUT /notes/{id}`, or `POST /graphql createNote`. */
+export function labelOf(request: HttpRequest): string {
+  const path = request.path.replaceAll(/[^/]+/g, (segment) =>
+    segment.includes("{{") || isGenerated(segment) ? "{id}" : segment,
+  );
+  const graphql = graphqlOf(request);
+  return `${request.method} ${path}${graphql === undefined ? "" : ` ${graphql.name}`}`;
+}
+
+/** Undefined if it is no JSON. An integer that a number cannot hold becomes a text. */
+export function jsonOf(text: string): unknown {
+  const quoted = (token: string): string =>
+    token.startsWith('"') || Number.isSafeInteger(Number(token)) ? token : `"${token}"`;
+  try {
+    return JSON.parse(
+      /\d{16}/.test(text)
+        ? text.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.])-?\d{16,}(?![\d.eE])/g, quoted)
+        : text,
+    );
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,73 @@
+/** From a file to a script, and to the text that `init --from` writes for the repository. Nothing is sent anywhere. */
+import { WorkloadError } from "../generated-workload.ts";
+import { readRecording } from "./formats/read-recording.ts";
+import type { RecordedRequest } from "./formats/recorded-request.ts";
+import { parseScript, scriptText } from "./script/script-file.ts";
+import { Selector } from "./script/select-requests.ts";
+import { type Script, toScript } from "./script/to-script.ts";
+
+export interface ScriptOptions {
+  /** Stands for the recording in messages. */
+  readonly name: string;
+  /** The variables of the service. A password or key that one of them has is named after it. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** The recorded host of the service. Default: the one with the most kinds of writes. */
+  readonly host?: string | undefined;
+}
+
+/**
+ * @param source the path of a recording or of a file that `init` has written, or requests such as `parseCurl` returns
+ * @throws WorkloadError, which shows nothing of the content
+ */
+export async function readScript(
+  source: string | readonly RecordedRequest[],
+  { name, env = {}, host }: ScriptOptions,
+): Promise<Script> {
+  const selector = new Selector();
+  const text =
+    typeof source === "string"
+      ? await readRecording(source, name, selector.add)
+      : source.forEach(selector.add);
+  try {
+    const script =
+      text === undefined
+        ? toScript(selector.select(host), env)
+        : { steps: parseScript(text), variables: new Map(), notes: [] };
+    if (script.steps.every(({ isSignIn }) => isSignIn))
+      throw new WorkloadError(
+        ["it has no request to test besides signing in: record what a user does next", ...script.notes].join(
+          "; ",
+        ),
+      );
+    return script;
+  } catch (error) {
+    throw error instanceof WorkloadError ? new WorkloadError(`${name}: ${error.message}`) : error;
+  }
+}
+
+export interface RequestsFile {
+  /** YAML for `recorded("./requests.yaml")`, without the passwords, tokens and personal data of the recording. */
+  readonly text: string;
+  readonly requestCount: number;
+  /**
+   * The variables that the text names and the service lacks, such as `CACHE_SIM_USER` and `CACHE_SIM_PASSWORD` for an account
+   * that existed before, with their recorded values. `recorded()` reads them from `process.env`. Never write or print the values.
+   */
+  readonly variables: Readonly<Record<string, string>>;
+  /** What was left out, and why. */
+  readonly notes: readonly string[];
+}
+
+/** @throws WorkloadError, which shows nothing of the content */
+export async function requestsFileOf(
+  source: string | readonly RecordedRequest[],
+  options: ScriptOptions,
+): Promise<RequestsFile> {
+  const { steps, variables, notes } = await readScript(source, options);
+  return {
+    text: scriptText(steps),
+    requestCount: steps.length,
+    variables: Object.fromEntries([...variables].filter(([name]) => options.env?.[name] === undefined)),
+    notes,
+  };
+}

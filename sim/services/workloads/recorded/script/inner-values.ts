@@ -1,0 +1,60 @@
+/** Reaches the values inside of other values: in a GraphQL document, in a text that is JSON, and beside the fixed parts of a text. */
+import { unescape } from "node:querystring";
+import {
+  type Change,
+  graphqlOf,
+  type HttpRequest,
+  jsonOf,
+  mapData,
+  mapValues,
+  type Place,
+} from "../http-request.ts";
+
+/** A comment, a string, a number, the name of an argument, or white space. */
+const GRAPHQL_TOKEN = /#.*|"""[^]*?"""|"(?:[^"\\]|\\.)*"|(?<![\w$])-?\d+(?:\.\d+)?|(\w+)\s*:|\s+/g;
+
+/** As `mapValues`. What `change` returns for a number inside of a text is written without quotes. */
+export function mapInnerValues(request: HttpRequest, change: Change): HttpRequest {
+  const isGraphql = graphqlOf(request) !== undefined;
+
+  function inDocument(document: string, outer: Place): string {
+    let name = "";
+    return document
+      .replaceAll(GRAPHQL_TOKEN, (token: string, argument: string | undefined) => {
+        name = argument ?? name;
+        if (argument !== undefined) return token;
+        if (/^[#\s]/.test(token)) return " ";
+        const place = { ...outer, path: ["query", name], name };
+        if (!token.startsWith('"')) return String(change(Number(token), place));
+        const text = jsonOf(token);
+        return JSON.stringify(change(typeof text === "string" ? text : token.slice(3, -3), place));
+      })
+      .trim();
+  }
+
+  const inner: Change = (value, place) => {
+    if (typeof value === "number" || place.isKey === true) return change(value, place);
+    if (place.part === "path") {
+      const [, before, middle = "", after] =
+        /^(@?)(.+?)(\.(?:json|xml|html|csv|pdf|data)|:[A-Za-z]+)?$/s.exec(value) ?? [];
+      const changed = String(change(unescape(middle), place));
+      return changed === unescape(middle) ? value : `${before}${changed}${after ?? ""}`;
+    }
+    if (isGraphql && place.path.join() === "query") return inDocument(value, place);
+    const [, scheme, token = ""] =
+      (place.part === "headers" && /^(Bearer|Basic|Token|JWT|ApiKey|Api-Key) +(.+)$/i.exec(value)) || [];
+    if (scheme !== undefined) return `${scheme} ${String(change(token, place))}`;
+    const json = place.part !== "headers" && /^(?:[[{]|".*"$)/.test(value) ? jsonOf(value) : undefined;
+    return json === undefined ? change(value, place) : JSON.stringify(mapData(json, place, inner));
+  };
+  return mapValues(request, inner);
+}
+
+export function valuesOf(request: HttpRequest): { readonly text: string; readonly place: Place }[] {
+  const values: { text: string; place: Place }[] = [];
+  mapInnerValues(request, (value, place) => {
+    if (place.isKey !== true) values.push({ text: String(value), place });
+    return value;
+  });
+  return values;
+}

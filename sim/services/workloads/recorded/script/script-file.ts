@@ -1,0 +1,122 @@
+/** Writes a script as YAML, and reads it again after people have edited it. */
+import { Document, isMap, isScalar, parseDocument, visit } from "yaml";
+import { z } from "zod";
+import { didYouMean } from "../../../../engine/text/suggest.ts";
+import { settingsOf, WorkloadError } from "../../generated-workload.ts";
+import { ENCODINGS, labelOf } from "../http-request.ts";
+import { MAIN_ACCOUNT, placeholderOf, placeholdersIn, type Step, uniqueName } from "./script.ts";
+
+const HEADING = ` The requests of recorded(), in an order in which they work. Each user sends those of signIn first.
+ {{post-notes.body.id}} is a value from an earlier response, {{text}} is made up, and {{env.NAME}} is a variable.
+ See docs/simulator/recorded.md in the package cache-sim.`;
+
+const REQUEST = /^(GET|HEAD|POST|PUT|PATCH|DELETE) (\/[^\s?]*)(?:\?(\S*))?$/;
+
+const fields = z.record(z.string(), z.json());
+const entrySchema = z.strictObject({
+  name: z
+    .string()
+    .regex(/^[A-Za-z][\w-]{0,59}$/, "expected letters, digits and dashes")
+    .optional(),
+  request: z.string().regex(REQUEST, 'expected a method and a path without a host, such as "GET /notes"'),
+  as: z.string().regex(/^\w+$/, "expected a word").default(MAIN_ACCOUNT),
+  query: fields.default({}),
+  headers: z.record(z.string().regex(/^[\w.-]+$/), z.union([z.string(), z.number()])).default({}),
+  json: z.json().optional(),
+  form: fields.optional(),
+  multipart: fields.optional(),
+  text: z.string().optional(),
+  status: z.int().min(200).max(499).optional(),
+});
+const fileSchema = z.strictObject({
+  signIn: z.array(entrySchema).nullish(),
+  requests: z.array(entrySchema).nullish(),
+});
+
+export function scriptText(steps: readonly Step[]): string {
+  const entryOf = ({ name, method, path, account, query, headers, encoding, body, status }: Step) => ({
+    name,
+    request: `${method} ${path}`,
+    ...(account !== MAIN_ACCOUNT && { as: account }),
+    ...(Object.keys(query).length > 0 && { query }),
+    ...(Object.keys(headers).length > 0 && { headers }),
+    ...(encoding !== undefined && { [encoding]: body }),
+    status,
+  });
+  const [signIn, requests] = [true, false].map((wanted) =>
+    steps.filter(({ isSignIn }) => isSignIn === wanted).map(entryOf),
+  );
+  const document = new Document(
+    { ...(signIn?.length !== 0 && { signIn }), requests },
+    { aliasDuplicateObjects: false },
+  );
+  document.commentBefore = HEADING;
+  visit(document, {
+    Seq(_, list, parents) {
+      if (parents.length === 3)
+        for (const item of list.items.slice(1)) if (isMap(item)) item.spaceBefore = true;
+      list.flow = list.items.every((item) => isScalar(item));
+    },
+  });
+  return document.toString({ lineWidth: 0 });
+}
+
+/** @throws WorkloadError */
+export function parseScript(text: string): Step[] {
+  const document = parseDocument(text, { logLevel: "silent", stringKeys: true });
+  const [error] = document.errors;
+  if (error !== undefined) {
+    const line = error.linePos?.[0].line ?? 1;
+    const isBare = /[:-] +\{\{/.test(text.split("\n")[line - 1] ?? "");
+    const problem = isBare
+      ? 'a value that begins with {{ needs quotes, as in "{{text}}"'
+      : error.message.replace(/ at line \d.*/s, "");
+    throw new WorkloadError(`line ${line}: ${problem}`);
+  }
+  const { signIn, requests } = settingsOf(fileSchema, document.toJS());
+  const entries = [...(signIn ?? []), ...(requests ?? [])];
+  const taken = new Set(entries.flatMap(({ name }) => name ?? []));
+  const steps: Step[] = [];
+  for (const [at, entry] of entries.entries()) {
+    const [, method = "", path = "", search] = REQUEST.exec(entry.request) ?? [];
+    const [encoding, second] = ENCODINGS.filter((each) => entry[each] !== undefined);
+    const request = {
+      method,
+      path,
+      query: { ...Object.fromEntries(new URLSearchParams(search)), ...entry.query },
+      headers: Object.fromEntries(
+        Object.entries(entry.headers).map(([name, value]) => [name.toLowerCase(), value]),
+      ),
+      encoding,
+      body: encoding && entry[encoding],
+    };
+    const name = entry.name ?? uniqueName(labelOf(request), taken);
+    const earlier = steps.map((each) => each.name);
+    const problem = earlier.includes(name)
+      ? "two requests have this name"
+      : second !== undefined
+        ? `expected ${encoding} or ${second}, not both`
+        : encoding !== undefined && /^(?:GET|HEAD)$/.test(method)
+          ? `a ${method} has no body: use query`
+          : placeholdersIn(request)
+              .map((each) => problemOf(each, earlier))
+              .find(Boolean);
+    if (problem !== undefined) throw new WorkloadError(`${name}: ${problem}`);
+    steps.push({
+      ...request,
+      name,
+      account: entry.as,
+      isSignIn: at < (signIn?.length ?? 0),
+      status: entry.status,
+    });
+  }
+  return steps;
+}
+
+function problemOf(text: string, earlier: readonly string[]): string | undefined {
+  const found = placeholderOf(text);
+  if (found === undefined)
+    return `{{${text}}} is no placeholder: expected one such as {{text}}, {{env.NAME}} or {{post-notes.body.id}}`;
+  if (found.kind !== "link" || earlier.includes(found.step)) return undefined;
+  return `{{${text}}} names no earlier request${didYouMean(found.step, earlier)}`;
+}

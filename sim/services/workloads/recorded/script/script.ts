@@ -1,0 +1,118 @@
+/** A script is a recording with placeholders for its ids, secrets and personal data. It is what `init` writes, and what is replayed. */
+import type { HttpRequest } from "../http-request.ts";
+import type { Parts } from "../response-parts.ts";
+
+export interface Step extends HttpRequest {
+  /** By which links name it, such as `post-notes`. */
+  readonly name: string;
+  /** Whose cookies and tokens it is sent with. */
+  readonly account: string;
+  /** Each user sends these first. */
+  readonly isSignIn: boolean;
+  /** The recorded status, if it was no 2xx. */
+  readonly status?: number | undefined;
+}
+
+export const MAIN_ACCOUNT = "user";
+/** Somebody who never signs in. */
+export const VISITOR = "visitor";
+
+export const MADE_UP = [
+  "text",
+  "long-text",
+  "word",
+  "email",
+  "phone",
+  "url",
+  "uuid",
+  "token",
+  "password",
+] as const;
+
+interface Typed {
+  /** What the value is converted to. */
+  readonly as?: "text" | "number" | "encoded" | undefined;
+}
+
+/** `{{post-notes.body.id}}` */
+export interface Link extends Typed {
+  readonly kind: "link";
+  readonly step: string;
+  readonly path: readonly [keyof Parts, ...string[]];
+}
+
+/** `{{find.note.2=17}}`: a link that the replay looks for. Equal numbers were equal values, and 17 is tried too. */
+export interface Find extends Typed {
+  readonly kind: "find";
+  readonly name: string;
+  readonly number: string;
+  readonly fallback: string | undefined;
+}
+
+export type Placeholder =
+  | Link
+  | Find
+  /** `{{text}}`, or `{{like.AAA-000}}` for letters and digits in a pattern. */
+  | (Typed & { readonly kind: "made-up"; readonly form: (typeof MADE_UP)[number] | `like.${string}` })
+  /** `{{user.email}}` */
+  | (Typed & { readonly kind: "user"; readonly field: string })
+  /** `{{env.API_KEY}}` */
+  | (Typed & { readonly kind: "env"; readonly variable: string })
+  | (Typed & { readonly kind: "origin" });
+
+export const PLACEHOLDER = /\{\{([a-z][^{}\s]*)\}\}/gi;
+
+/** @param text without its braces. @returns undefined if it is none */
+export function placeholderOf(text: string): Placeholder | undefined {
+  const [, plain = "", type] = /^(.*?)(?:\|(text|number|encoded))?$/.exec(text) ?? [];
+  const as = type as Typed["as"];
+  const [first = "", second = "", ...rest] = plain.split(".");
+  if (plain === "origin") return { kind: "origin" };
+  if (MADE_UP.some((form) => form === plain) || (first === "like" && second !== ""))
+    return { kind: "made-up", form: plain as "text", as };
+  if (/^user\.(?:email|name|phone|password)$/.test(plain)) return { kind: "user", field: second, as };
+  if (/^env\.\w+$/.test(plain)) return { kind: "env", variable: second, as };
+  const [, name, number = "", fallback] = /^find\.([\w-]+)(?:\.(\d+))?(?:=(.+))?$/.exec(plain) ?? [];
+  if (name !== undefined) return { kind: "find", name, number: number || name, fallback, as };
+  if (second === "body" || second === "sent" || second === "href")
+    return { kind: "link", step: first, path: [second, ...rest], as };
+  const isNamed = second === "header" || second === "cookie" || second === "location" || second === "html";
+  return isNamed && rest.length > 0
+    ? { kind: "link", step: first, path: [second, rest.join(".")], as }
+    : undefined;
+}
+
+const contentOf = ({ path, query, headers, body }: HttpRequest): string =>
+  JSON.stringify([path, query, headers, body]);
+
+/** The texts between the braces. */
+export const placeholdersIn = (request: HttpRequest): string[] =>
+  [...contentOf(request).matchAll(PLACEHOLDER)].map(([, text = ""]) => text);
+
+/** The names of the steps that it links to. */
+export const sourcesOf = (request: HttpRequest): string[] =>
+  placeholdersIn(request)
+    .map(placeholderOf)
+    .flatMap((each) => (each?.kind === "link" ? each.step : []));
+
+export function withPlaceholders<T extends HttpRequest>(request: T, change: (text: string) => string): T {
+  const changed = contentOf(request).replaceAll(PLACEHOLDER, (_, text: string) => `{{${change(text)}}}`);
+  const [path, query, headers, body] = JSON.parse(changed) as [string, object, object, unknown];
+  return { ...request, path, query, headers, body: request.body === undefined ? undefined : body };
+}
+
+/** Such as `post-notes-id-comments`, with a number if the name is taken. */
+export function uniqueName(label: string, taken: Set<string>): string {
+  const words = label
+    .replace(/^\w+ \S+ (?=\w)/, "")
+    .replace(/^[A-Z]+(?= )/, (method) => method.toLowerCase());
+  const base = words
+    .replaceAll(/[^A-Za-z\d]+/g, "-")
+    .slice(0, 54)
+    .replaceAll(/^-|-$/g, "");
+  let name = base;
+  for (let count = 2; taken.has(name) || /^(?:user|env|find|like)$/.test(name); count++)
+    name = `${base}-${count}`;
+  taken.add(name);
+  return name;
+}

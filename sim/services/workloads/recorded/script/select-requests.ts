@@ -1,0 +1,192 @@
+/** Keeps the requests to the service, and decodes them. Assets, preflights and other hosts are dropped. */
+import { counted } from "../../../../engine/check/wording.ts";
+import { trpcStatus } from "../../../calls/procedure-calls.ts";
+import { noteOf, WorkloadError } from "../../generated-workload.ts";
+import { type Fields, fieldsOf, isObject } from "../../openapi/json.ts";
+import type { FormField, RecordedRequest } from "../formats/recorded-request.ts";
+import { graphqlOf, type HttpRequest, isRead, jsonOf, labelOf } from "../http-request.ts";
+import { type RawResponse, type Reply, replyOf } from "../response-parts.ts";
+
+export interface Exchange {
+  /** With all of its recorded headers. */
+  readonly request: HttpRequest;
+  readonly reply: Reply | undefined;
+}
+
+export interface Selection {
+  readonly host: string;
+  readonly exchanges: readonly Exchange[];
+  readonly notes: readonly string[];
+}
+
+interface Host {
+  readonly kept: { readonly request: HttpRequest; readonly response: RawResponse | undefined }[];
+  readonly counts: Map<string, number>;
+  score: number;
+  textLength: number;
+}
+
+const ASSET_TYPE =
+  /^(?:image|font|stylesheet|script|media|manifest|texttrack|websocket|eventsource|preflight|cspviolationreport)$/;
+const ASSET_MEDIA =
+  /^(?:image|font|audio|video)\/|^text\/(?:css|event-stream)|(?:java|ecma)script|wasm|font-|manifest/;
+const ASSET_PATH =
+  /\.(?:m?js|css|map|png|jpe?g|gif|webp|avif|svg|ico|woff2?|ttf|otf|eot|mp[34]|webm|wasm|webmanifest)$|^\/(?:@vite|@fs|_next\/(?:static|image|webpack-hmr)|__webpack_hmr|\.well-known\/appspecific)\b/;
+/** Polling in place of a WebSocket, and what a CDN adds. */
+const NOT_OF_THE_SERVICE = /\/(?:socket\.io|sockjs(?:-node)?|cdn-cgi)\//;
+
+/** Bounds for each host, so that memory does not grow with the recording. */
+const REPEATS_MAX = 50;
+const REQUESTS_MAX = 5000;
+const TEXT_LENGTH_MAX = 50_000_000;
+
+export class Selector {
+  private readonly hosts = new Map<string, Host>();
+  private assetCount = 0;
+  private count = 0;
+  private overCount = 0;
+
+  readonly add = (recorded: RecordedRequest): void => {
+    this.count++;
+    const url = new URL(recorded.url);
+    if (!isCall(recorded, url)) return void this.assetCount++;
+    const host: Host = this.hosts.get(url.host) ?? { kept: [], counts: new Map(), score: 0, textLength: 0 };
+    this.hosts.set(url.host, host);
+    for (const { request, response } of unbatched(decoded(recorded, url), recorded.response)) {
+      const label = labelOf(request);
+      const count = host.counts.get(label) ?? 0;
+      if (count >= REPEATS_MAX) continue;
+      if (host.kept.length === REQUESTS_MAX) return void this.overCount++;
+      host.counts.set(label, count + 1);
+      // A tracker gets many requests, but of few kinds.
+      if (count === 0) host.score += recorded.resourceType === "ping" ? 0 : isRead(request) ? 1 : 3;
+      const hasRoom = (host.textLength += response?.text?.length ?? 0) <= TEXT_LENGTH_MAX;
+      host.kept.push({
+        request,
+        response: response && (hasRoom ? response : { ...response, text: undefined }),
+      });
+    }
+  };
+
+  /** @param wanted the host of the service. Default: the one with the most kinds of writes @throws WorkloadError */
+  select(wanted: string | undefined): Selection {
+    const ranked = [...this.hosts].sort(([, a], [, b]) => b.score - a.score);
+    const names = ranked.map(([name]) => name);
+    const [host, found] =
+      ranked.find(([name]) => name === (wanted?.replaceAll(/^\w+:\/\/|\/.*/g, "") ?? name)) ?? [];
+    if (names.length === 0)
+      throw new WorkloadError(
+        this.count === 0 ? "it has no request" : "it has only assets, and no request to an API or a page",
+      );
+    if (host === undefined || found === undefined)
+      throw new WorkloadError(`it has no request to ${wanted}, but to ${names.join(", ")}`);
+    return {
+      host,
+      exchanges: found.kept.map(({ request, response }) => ({
+        request,
+        reply: response && replyOf(request, response),
+      })),
+      notes: [
+        ...noteOf(`took the requests to ${host}, and left out`, [
+          ...(this.assetCount > 0
+            ? [`${counted(this.assetCount, "request")} for assets, preflights or streams`]
+            : []),
+          ...(this.overCount > 0 ? [`all after the first ${REQUESTS_MAX}`] : []),
+          ...names.filter((name) => name !== host),
+        ]),
+      ],
+    };
+  }
+}
+
+function isCall({ method, response, resourceType = "", headers }: RecordedRequest, url: URL): boolean {
+  const type = response?.headers.findLast(([name]) => name === "content-type")?.[1] ?? "";
+  if (!/^https?:$/.test(url.protocol) || !/^(?:GET|POST|PUT|PATCH|DELETE)$/.test(method)) return false;
+  // The request that follows one of these redirects is the same again.
+  if ([101, 301, 307, 308].includes(response?.status ?? 0) || NOT_OF_THE_SERVICE.test(url.pathname))
+    return false;
+  if (method !== "GET") return true;
+  if (ASSET_TYPE.test(resourceType) || /^(?:image|font|style|script)$/.test(headers["sec-fetch-dest"] ?? ""))
+    return false;
+  return !ASSET_MEDIA.test(type) && (/json/.test(type) || !ASSET_PATH.test(url.pathname));
+}
+
+function decoded({ method, headers, body }: RecordedRequest, url: URL): HttpRequest {
+  const plain = { method, path: url.pathname, query: fieldsFrom([...url.searchParams]), headers };
+  if (body === undefined || method === "GET") return plain;
+  const type = headers["content-type"] ?? "";
+  if (type.startsWith("multipart/"))
+    return {
+      ...plain,
+      encoding: "multipart",
+      body: fieldsFrom(typeof body === "string" ? multipartFields(body) : body),
+    };
+  if (typeof body !== "string") return { ...plain, encoding: "form", body: fieldsFrom(body) };
+  const json = /json/.test(type) || /^\s*[[{]/.test(body) ? jsonOf(body) : undefined;
+  if (json !== undefined) return { ...plain, encoding: "json", body: json };
+  return /urlencoded/.test(type)
+    ? { ...plain, encoding: "form", body: fieldsFrom([...new URLSearchParams(body)]) }
+    : { ...plain, encoding: "text", body };
+}
+
+function fieldsFrom(pairs: readonly FormField[]): Fields {
+  const fields = new Map<string, unknown[]>();
+  for (const [name, value] of pairs) {
+    const json = typeof value === "string" && /^[[{]/.test(value) ? jsonOf(value) : undefined;
+    if (!fields.has(name)) fields.set(name, []);
+    fields.get(name)?.push(json ?? value);
+  }
+  return Object.fromEntries(
+    [...fields].map(([name, all]) => [name, all.length > 1 || Array.isArray(all[0]) ? all : all[0]]),
+  );
+}
+
+/** Browsers leave out the contents of files, and cmd loses the carriage returns, so a strict parser would refuse these. */
+function multipartFields(text: string): FormField[] {
+  const [boundary] = /^--\S+/m.exec(text) ?? [];
+  return (boundary === undefined ? [] : text.split(boundary)).flatMap((part): FormField[] => {
+    const [, head = "", value = ""] = /^\r?\n(.*?)\r?\n\r?\n(.*?)(?:\r?\n)?$/s.exec(part) ?? [];
+    const [name, file] = [/[; ]name="([^"]*)"/, /filename="([^"]*)"/].map((each) => each.exec(head)?.[1]);
+    return name === undefined || file === "" ? [] : [[name, file === undefined ? value : { $file: file }]];
+  });
+}
+
+/** Each call in a batch of tRPC or GraphQL becomes a request of its own. */
+function unbatched(request: HttpRequest, response: RawResponse | undefined): Host["kept"] {
+  const { path, body, query } = request;
+  const isTrpc = query["batch"] === "1" && (isObject(query["input"] ?? body) || /trpc/i.test(path));
+  const isGraphql =
+    Array.isArray(body) && body.length > 0 && body.every((each) => graphqlOf({ ...request, body: each }));
+  if (!isTrpc && !isGraphql) return [{ request, response }];
+  const results = jsonOf(response?.text ?? "");
+  const responseAt = (at: number): RawResponse | undefined => {
+    const result: unknown = Array.isArray(results) ? results[at] : undefined;
+    return (
+      response && {
+        ...response,
+        status: isTrpc ? trpcStatus(207, result) : response.status,
+        text: JSON.stringify(result),
+      }
+    );
+  };
+  if (isGraphql)
+    return body.map((each: unknown, at) => ({
+      request: { ...request, body: each },
+      response: responseAt(at),
+    }));
+  const { batch: _, input, ...others } = query;
+  const folder = path.slice(0, path.lastIndexOf("/") + 1);
+  return path
+    .slice(folder.length)
+    .split(/,|%2C/i)
+    .map((procedure, at) => {
+      const own = fieldsOf(input)[at];
+      const single = {
+        ...request,
+        path: folder + procedure,
+        query: own === undefined ? others : { ...others, input: isObject(own) ? own : JSON.stringify(own) },
+        ...(request.method !== "GET" && { encoding: "json" as const, body: fieldsOf(body)[at] }),
+      };
+      return { request: single, response: responseAt(at) };
+    });
+}

@@ -1,0 +1,278 @@
+/** Makes a short script of the requests to a service: with links, without repetitions, and with the sign-in apart. */
+import { noteOf } from "../../generated-workload.ts";
+import { textOf } from "../../openapi/json.ts";
+import { isRead, labelOf } from "../http-request.ts";
+import { isRefusal } from "../response-parts.ts";
+import { type Attributed, attribute } from "./accounts.ts";
+import { Linker } from "./infer-links.ts";
+import { valuesOf } from "./inner-values.ts";
+import { CSRF, isCredentialName } from "./offers.ts";
+import { placeholdersIn, sourcesOf, type Step, uniqueName, VISITOR, withPlaceholders } from "./script.ts";
+import type { Exchange, Selection } from "./select-requests.ts";
+import { PASSWORD } from "./stand-ins.ts";
+
+export interface Script {
+  readonly steps: readonly Step[];
+  /** The recorded value of each variable that the steps name. Empty if the recording has only a variable too. */
+  readonly variables: ReadonlyMap<string, string>;
+  readonly notes: readonly string[];
+}
+
+interface Draft {
+  step: Step;
+  readonly role: Attributed["role"];
+  readonly setsCookie: boolean;
+}
+
+const STEPS_MAX = 300;
+/** Of writes that differ only in their values. Others stay if a later request links to them. */
+const REPEATS_MAX = 2;
+
+export function toScript(selection: Selection, env: Readonly<Record<string, string>>): Script {
+  const isRefused = ({ request, reply }: Exchange): boolean =>
+    // A 401 may set the cookie that the login needs.
+    reply !== undefined &&
+    isRefusal(reply) &&
+    !(isRead(request) && reply.status < 500 && Object.keys(reply.parts.cookie ?? {}).length > 0);
+  const exchanges = attribute(withFormPages(selection.exchanges.filter((each) => !isRefused(each))));
+  const linker = new Linker(exchanges, { host: selection.host, env });
+  let drafts = exchanges.map((exchange, at): Draft => ({
+    step: linker.stepOf(exchange, `s${at}`),
+    role: exchange.role,
+    setsCookie: exchange.reply === undefined || Object.keys(exchange.reply.parts.cookie ?? {}).length > 0,
+  }));
+  markSignIn(drafts);
+  mergeAccounts(drafts);
+  drafts = withoutRepeatedSignIn(drafts);
+  const harmful = drafts.filter((each) => !each.step.isSignIn && endsSession(each, drafts));
+  const kept = withoutRepeats(
+    drafts.filter((each) => !harmful.includes(each)).map(({ step }) => step),
+    drafts,
+  );
+  const requests = kept.filter(({ isSignIn }) => !isSignIn);
+  const signIn = kept.filter(({ isSignIn }) => isSignIn);
+  const signUp = drafts.find(({ role, step }) => role === "sign-up" && step.isSignIn)?.step;
+  const steps = named([
+    ...signIn,
+    ...requests.slice(0, STEPS_MAX),
+    ...(signUp === undefined ? [] : asVisitor(signUp, signIn)),
+  ]);
+  const [labels, used] = [new Set(steps.map(labelOf)), new Set(steps.flatMap(placeholdersIn))];
+  const missing = (all: readonly string[]): string[] =>
+    [...new Set(all)].filter((label) => !labels.has(label));
+  // Their labels must be without personal data too.
+  const refused = selection.exchanges
+    .filter(isRefused)
+    .map((each) => linker.stepOf({ ...each, account: undefined, role: undefined }, "refused"));
+  return {
+    steps,
+    variables: new Map([...linker.variables].filter(([name]) => used.has(`env.${name}`))),
+    notes: [
+      ...selection.notes,
+      ...noteOf("left out, since they failed in the recording", missing(refused.map(labelOf))),
+      ...noteOf(
+        "left out, since they would lock the user out",
+        missing(harmful.map(({ step }) => labelOf(step))),
+      ),
+      ...noteOf(
+        `left out, beyond the limit of ${STEPS_MAX} requests`,
+        missing(requests.slice(STEPS_MAX).map(labelOf)),
+      ),
+    ],
+  };
+}
+
+/** Whoever copies only the request of a form leaves out the page that has its CSRF token. */
+function withFormPages(exchanges: readonly Exchange[]): Exchange[] {
+  return exchanges.flatMap((exchange, at) => {
+    const { request, reply } = exchange;
+    const before = exchanges[at - 1]?.request;
+    if (reply !== undefined || isRead(request) || (before !== undefined && isRead(before))) return exchange;
+    const token = valuesOf(request).find(({ place }) => CSRF.test(place.name) && place.part !== "path");
+    const referer = textOf(request.headers["referer"]);
+    if (token === undefined || !URL.canParse(referer)) return exchange;
+    const page = {
+      method: "GET",
+      path: new URL(referer).pathname,
+      query: {},
+      headers: { accept: "text/html" },
+    };
+    return [{ request: page, reply: undefined }, exchange];
+  });
+}
+
+/** The sign-in also has what gives it a cookie or a token, and what gives a token to the other requests. */
+function markSignIn(drafts: readonly Draft[]): void {
+  const byName = new Map(drafts.map((draft) => [draft.step.name, draft]));
+  function mark(draft: Draft | undefined, account?: string): void {
+    if (draft === undefined) return;
+    const { step } = draft;
+    draft.step = {
+      ...step,
+      isSignIn: true,
+      ...(account !== undefined && isRead(step) && !step.isSignIn && { account }),
+    };
+    for (const name of sourcesOf(step))
+      if (byName.get(name)?.step.isSignIn === false) mark(byName.get(name), draft.step.account);
+  }
+  for (const [at, draft] of drafts.entries()) {
+    const { step, role } = draft;
+    const before = drafts.slice(0, at);
+    if (role === "sign-up" || role === "login") {
+      const since = before.slice(before.findLastIndex((each) => !isRead(each.step)) + 1);
+      const findsCsrf = placeholdersIn(step).some((text) => text.startsWith("find.") && CSRF.test(text));
+      const isAlone = (each: Draft): boolean =>
+        sourcesOf(each.step).length === 0 && !each.step.path.includes("{{");
+      mark(
+        since.findLast(
+          (each) =>
+            isAlone(each) &&
+            (findsCsrf || (each.setsCookie && !before.some((other) => other.role !== undefined))),
+        ),
+        step.account,
+      );
+      // Between a sign-up and its first login, the recording must have had a reason to log out.
+      const own = before.filter((each) => each.step.account === step.account && each.role !== undefined);
+      if (role === "login" && own.length === 2 && own[0]?.role === "sign-up" && own[1]?.role === "logout")
+        mark(own[1]);
+      mark(draft);
+    }
+    const headers = Object.entries(step.headers).filter(
+      ([name]) => isCredentialName(name) && !CSRF.test(name),
+    );
+    for (const name of sourcesOf({
+      method: "GET",
+      path: "",
+      query: {},
+      headers: Object.fromEntries(headers),
+    })) {
+      const source = byName.get(name);
+      if (source !== undefined && sourcesOf(source.step).every((each) => byName.get(each)?.step.isSignIn))
+        mark(source);
+    }
+  }
+}
+
+/** Tests often sign up anew for each case. Accounts that have nothing to do with each other become one, so that their requests meet. */
+function mergeAccounts(drafts: readonly Draft[]): void {
+  const accountOf = new Map(drafts.map(({ step }) => [step.name, step.account]));
+  const meetings = new Set(
+    drafts.flatMap(({ step }) =>
+      sourcesOf(step).flatMap((name) => [
+        `${step.account} ${accountOf.get(name)}`,
+        `${accountOf.get(name)} ${step.account}`,
+      ]),
+    ),
+  );
+  const groups: { readonly form: string; readonly accounts: string[] }[] = [];
+  for (const { step } of drafts.filter(({ role }) => role === "sign-up")) {
+    // A role among its values makes another kind of account.
+    const form = formOf({ ...step, account: "", headers: {} });
+    const group = groups.find(
+      (each) =>
+        each.form === form && !each.accounts.some((other) => meetings.has(`${other} ${step.account}`)),
+    );
+    if (group === undefined) groups.push({ form, accounts: [step.account] });
+    else group.accounts.push(step.account);
+  }
+  for (const draft of drafts) {
+    const [account] = groups.find(({ accounts }) => accounts.includes(draft.step.account))?.accounts ?? [];
+    if (account !== undefined) draft.step = { ...draft.step, account };
+  }
+}
+
+const renamed = (step: Step, names: ReadonlyMap<string, string>): Step =>
+  withPlaceholders(step, (text) => text.replace(/^[\w-]+(?=\.)/, (name) => names.get(name) ?? name));
+
+/** An account signs up and logs in once. Links to a later time lead to the first. */
+function withoutRepeatedSignIn(drafts: readonly Draft[]): Draft[] {
+  const first = new Map<string, string>();
+  const aliases = new Map<string, string>();
+  return drafts.flatMap((draft) => {
+    const { name, account, isSignIn } = draft.step;
+    const key = `${account} ${labelOf(draft.step)}`;
+    if (!isSignIn || isRead(draft.step) || draft.role === undefined)
+      return { ...draft, step: renamed(draft.step, aliases) };
+    if (first.has(key)) aliases.set(name, first.get(key) as string);
+    else first.set(key, name);
+    return aliases.has(name) ? [] : { ...draft, step: renamed(draft.step, aliases) };
+  });
+}
+
+function endsSession({ step, role }: Draft, drafts: readonly Draft[]): boolean {
+  if (role === "logout") return true;
+  const label = labelOf(step);
+  if (isRead(step) || !drafts.some((each) => each.step.isSignIn && each.step.account === step.account))
+    return false;
+  const isOwn = (name: string): boolean =>
+    drafts.some(
+      (each) => each.step.name === name && each.step.isSignIn && each.step.account === step.account,
+    );
+  const isOfAccount =
+    /\/(?:me|self|account|user|profile)(?:\/delete)?$|(?:delete|close)\W?(?:me|account)$/i.test(label) ||
+    (/\/users\/\{id\}$/.test(label) &&
+      sourcesOf({ ...step, query: {}, headers: {}, body: undefined }).some(isOwn));
+  const values = valuesOf(step).filter(({ place }) => place.part === "body");
+  const hasPassword = values.some(
+    ({ place, text }) =>
+      PASSWORD.test(place.name) &&
+      text !== "" &&
+      (isOfAccount || PASSWORD.test(label) || /^(?:new|old|current)/i.test(place.name)),
+  );
+  return (
+    hasPassword ||
+    (isOfAccount && (/delete|close/i.test(label) || values.some(({ text }) => text === "{{email}}")))
+  );
+}
+
+/** Equal for requests that differ only in their texts, numbers and ids. */
+export function formOf(step: Step): string {
+  const values = valuesOf(step).filter(({ place }) => place.part === "body" || place.part === "query");
+  const fields = values.map(
+    ({ text, place }) =>
+      `${place.path.join(".").replaceAll(/\.\d+/g, "")}=${isRead(step) || /\{\{|\d/.test(text) ? "" : text}`,
+  );
+  const flags = isRead(step)
+    ? []
+    : (JSON.stringify(step.body ?? "").match(/"\w+":(?:true|false|null)/g) ?? []);
+  return JSON.stringify([step.account, labelOf(step), [...new Set([...fields, ...flags])].sort()]);
+}
+
+/** @param all also those that are left out, which stay only if a link needs them */
+function withoutRepeats(steps: readonly Step[], all: readonly Draft[]): Step[] {
+  const counts = new Map<string, number>();
+  const needed = new Set<string>();
+  for (const step of steps) {
+    // A second one matters if it is about something else, as when each of two orders is paid before its next step.
+    const form = `${step.isSignIn} ${formOf(step)}`;
+    counts.set(form, (counts.get(form) ?? 0) + 1);
+    const isWanted = step.isSignIn || (step.status ?? 0) < 400;
+    if (isWanted && (counts.get(form) as number) <= (isRead(step) ? 1 : REPEATS_MAX)) needed.add(step.name);
+  }
+  for (const { step } of all.toReversed())
+    if (needed.has(step.name)) for (const name of sourcesOf(step)) needed.add(name);
+  return all.map(({ step }) => step).filter(({ name }) => needed.has(name));
+}
+
+/** Signing up is an operation too, since two visitors may choose the same name at once. */
+function asVisitor(signUp: Step, signIn: readonly Step[]): Step[] {
+  const before = signIn.slice(
+    0,
+    signIn.findIndex(({ name }) => name === signUp.name),
+  );
+  if (!before.every(isRead)) return [];
+  const names = new Map([...before, signUp].map(({ name }) => [name, `${name}v`]));
+  const madeUp = (text: string): string => text.replace(/^user\.name/, "word").replace(/^user\./, "");
+  return [...before, signUp].map((step) => ({
+    ...withPlaceholders(renamed(step, names), madeUp),
+    name: `${step.name}v`,
+    account: VISITOR,
+    isSignIn: false,
+  }));
+}
+
+function named(steps: readonly Step[]): Step[] {
+  const taken = new Set<string>();
+  const names = new Map(steps.map((step) => [step.name, uniqueName(labelOf(step), taken)]));
+  return steps.map((step) => ({ ...renamed(step, names), name: names.get(step.name) as string }));
+}
