@@ -42,18 +42,33 @@ test("decorator metadata follows types into other files, and imports load where 
     "tsconfig.json":
       '{ "compilerOptions": { "experimentalDecorators": true, "emitDecoratorMetadata": true } }',
     "main.ts": `Reflect.metadata = (_, types) => () => console.log(types.map((type) => type.name).join());
-      import { Store, Level, Count, Ids, Settings } from "./all";
+      import { Store, Level, Count, Ids, Settings, Alias } from "./all";
       import { Declared } from "./declared";
-      @(() => {}) export class Main { constructor(private a: Store, b: Level, c: Count, d: Ids, e: Settings, f: Declared, g: Date) {} }`,
+      @(() => {}) export class Main { constructor(private a: Store, b: Level, c: Count, d: Ids, e: Settings, f: Declared, g: Date, h: Alias) {} }`,
     "all.ts": 'export * from "./parts";',
     "declared.d.ts": "export interface Declared {}",
     "parts.ts": `import { Main } from "./main";
       @(() => {}) export class Store { constructor(cycle: Main) {} }
       export enum Level { Low = "low", High = "high" } export enum Count { One }
-      export type Ids = string[]; export interface Settings {}`,
+      export type Ids = string[]; export interface Settings {}
+      export type Alias = Store & { a: 1 }; export const Alias = Store;`,
   });
-  expect(text).toBe("Object\nStore,String,Number,Array,Object,Object,Date\n");
+  expect(text).toBe("Object\nStore,String,Number,Array,Object,Object,Date,Store\n");
 });
+
+test.each(["import", "require"])(
+  "the frame of __decorate is in the decorated file, as with tsc (%s)",
+  async (way) => {
+    const text = await run({
+      "tsconfig.json": '{ "compilerOptions": { "experimentalDecorators": true } }',
+      "main.ts": `${way === "import" ? 'import { entity } from "./entity";' : 'const { entity } = require("./entity");'}
+      @entity class Book {}`,
+      "entity.ts":
+        "export const entity = () => console.log(/__decorate .*?(\\w+\\.\\w+):\\d/.exec(new Error().stack)[1]);",
+    });
+    expect(text).toBe("main.ts\n");
+  },
+);
 
 test("standard decorators are refused by name", async () => {
   await expect(run({ "main.ts": "\n@sealed class A {}" })).rejects.toThrow(

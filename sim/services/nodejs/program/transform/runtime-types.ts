@@ -81,6 +81,20 @@ function declare(found: Declarations, node: Node | null): string | undefined {
   return name;
 }
 
+/** `const A = B; type A = B & C` is a class under another name. A schema beside its inferred type is not. */
+function declareAliases(found: Declarations, statements: readonly Node[]): void {
+  const declared = statements.map((each) =>
+    each.type === "ExportNamedDeclaration" ? each.declaration : each,
+  );
+  for (const { id, init } of declared.flatMap((each) =>
+    each?.type === "VariableDeclaration" ? each.declarations : [],
+  )) {
+    const value = init?.type === "TSAsExpression" ? init.expression : init;
+    const isAlias = id.type === "Identifier" && value?.type === "Identifier";
+    if (isAlias && found.local.some(([name]) => name === id.name)) found.local.unshift([id.name, VALUE]);
+  }
+}
+
 function readStatement(found: Declarations, node: Node): void {
   if (node.type === "ImportDeclaration") {
     for (const each of node.specifiers)
@@ -116,6 +130,7 @@ function readDeclarations(file: string, text: string): Declarations {
     const { program } = parse(file, text, { sourceType: "unambiguous" });
     const found: Declarations = { local: [], exported: [], stars: [], uses: [] };
     for (const statement of program.body) readStatement(found, statement);
+    declareAliases(found, program.body);
     walk(
       program,
       (node) => void (node.type === "ClassBody" && found.uses.push(...node.body.flatMap(usesIn))),

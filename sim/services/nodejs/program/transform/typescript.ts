@@ -38,6 +38,25 @@ export function compileTypeScript(file: string, written: string): CompiledTypeSc
     const [problem] = errors.map(({ message }) => stripVTControlCharacters(message).split("\n")[0]);
     if (problem !== undefined) throw new SyntaxError(`${file}: ${problem}`);
     const { hasModuleSyntax } = oxc().parseSync(file, code, { lang: "js", sourceType: "unambiguous" }).module;
-    return { code, mappings: map?.mappings ?? "", hasModuleSyntax };
+    return { code: withOwnDecorate(code), mappings: map?.mappings ?? "", hasModuleSyntax };
   });
+}
+
+/** The line that the compiler adds, in an ES module and in a script. */
+const DECORATE_IMPORT =
+  /^(?:import (\w+) from |var (\w+) = require\()"@oxc-project\/runtime\/helpers\/decorate"\)?;$/m;
+/** The helper of tsc, on one line. */
+const DECORATE = `function __decorate(decorators, target, key, desc) {
+  var c = arguments.length, r = c < 3 ? target : desc === null ? desc = Object.getOwnPropertyDescriptor(target, key) : desc, d;
+  if (typeof Reflect === "object" && typeof Reflect.decorate === "function") r = Reflect.decorate(decorators, target, key, desc);
+  else for (var i = decorators.length - 1; i >= 0; i--) if (d = decorators[i]) r = (c < 3 ? d(r) : c > 3 ? d(target, key, r) : d(target, key)) || r;
+  return c > 3 && r && Object.defineProperty(target, key, r), r;
+}`.replaceAll(/\n */g, " ");
+
+/** tsc writes `__decorate` into each file, and MikroORM finds the file of an entity by that frame of the stack. */
+function withOwnDecorate(code: string): string {
+  return code.replace(
+    DECORATE_IMPORT,
+    (_, imported?: string, required?: string) => `var ${imported ?? required} = ${DECORATE};`,
+  );
 }
