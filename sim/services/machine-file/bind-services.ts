@@ -7,7 +7,7 @@ import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Assertion, Fact } from "../../engine/contract/program-reports.ts";
 import type { System, SystemEvent } from "../../engine/contract/system.ts";
 import { describePacket } from "../nodejs/datagrams/packet.ts";
-import { loadProgram, type Program } from "../nodejs/program/program.ts";
+import type { Program } from "../nodejs/program/program.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
 import { loadHttp } from "../backends/http/http-machine.ts";
 import { loadInstalled } from "../backends/installed/installed-machine.ts";
@@ -25,7 +25,7 @@ import { installedServerOf, setupStepsOf } from "./installed-servers.ts";
 import { readDefinition } from "./service-definition.ts";
 import { createServiceHost, type Deployment } from "./service-host.ts";
 import { createServicePrograms } from "./service-programs.ts";
-import { addressingOf, loadSettingsOf, machinesOf, type ServiceMachine } from "./service-machines.ts";
+import { loadMachineProgram, machinesOf, type ServiceMachine } from "./service-machines.ts";
 import { ownSystemFrom, servicesOf } from "./service-shape.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
 import type { Intent } from "./tested/tested.ts";
@@ -89,10 +89,9 @@ export async function loadPrograms(
   machines: readonly ServiceMachine[],
 ): Promise<Map<string, Program>> {
   const programs = new Map<string, Program>();
-  for (const { service, file: main, settings } of machines) {
-    if (main === null || programs.has(service)) continue;
-    const program = await loadProgram(main, loadSettingsOf(file, settings), settings.env);
-    programs.set(service, { ...program, addressing: addressingOf(settings) });
+  for (const machine of machines) {
+    if (machine.file === null || programs.has(machine.service)) continue;
+    programs.set(machine.service, await loadMachineProgram(file, machine.file, machine));
   }
   return programs;
 }

@@ -55,7 +55,8 @@ export function noteSystemSecrets(
     ...machines.flatMap(({ name, file: program }) => [name, program ?? ""]),
   ]);
   for (const { file: program, folder, settings } of machines) {
-    for (const name of [settings.envFile ?? []].flat()) noteRead(resolve(root, name));
+    for (const name of [settings, ...(settings.before ?? [])].flatMap(({ envFile = [] }) => envFile))
+      noteRead(resolve(root, name));
     // Most programs load it by themselves, also as real processes.
     if (program !== null) noteRead(join(folder ?? dirname(program), ".env"));
   }
@@ -65,7 +66,11 @@ export function noteSystemSecrets(
     ...Object.entries(system.variants ?? {}).map(([variant, { env }]) => [variant, env] as const),
     // A backend has its password among its settings.
     ...Object.entries(system.machines).map(
-      ([name, own]) => [name, "program" in own ? own.args : own] as const,
+      ([name, own]) =>
+        [
+          name,
+          "program" in own ? (own.before === undefined ? own.args : [own.args, own.before]) : own,
+        ] as const,
     ),
   ];
   const named = [

@@ -7,6 +7,8 @@ import { readEnvFile } from "../../engine/files/env-file.ts";
 import { type Addressing, createAddressing } from "../nodejs/net/addressing.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import type { LoadSettings } from "../nodejs/program/modules.ts";
+import { loadProgram, type Program } from "../nodejs/program/program.ts";
+import { type Step, withSteps } from "../nodejs/workers/steps.ts";
 import { adviceOnMissing } from "../nodejs/program/resolve/missing-module.ts";
 import { firstOf, resolveInProject } from "../nodejs/program/resolve/resolve.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
@@ -56,7 +58,7 @@ export function locateProgram(
   settings: ServiceProgram,
 ): { readonly file: string; readonly folder: string | null } {
   const { program, cwd } = settings;
-  const found = fileOf(program, resolve(file));
+  const found = fileOf(program, resolve(file), resolve(dirname(file), cwd ?? "."));
   if (found === null) {
     const advice = isPath(program)
       ? `there is no file ${resolve(dirname(file), program)}; paths start at the folder of this file`
@@ -94,6 +96,35 @@ export function environmentOf(
   }
 }
 
+/** With its steps and its folders. @param file of the system @throws ProgramError, SystemFileError */
+export async function loadMachineProgram(
+  file: string,
+  main: string,
+  { service, settings }: ServiceMachine,
+): Promise<Program> {
+  const loading = loadSettingsOf(file, settings);
+  const steps: Step[] = [];
+  for (const step of settings.before ?? []) {
+    const where = `${service}.before`;
+    const found = locateProgram(file, where, {
+      ...(settings.cwd !== undefined && { cwd: settings.cwd }),
+      ...step,
+    });
+    const env = textsOf(environmentOf(file, where, step));
+    const program = await loadProgram(found.file, loading, { ...settings.env, ...env });
+    steps.push({ program, args: step.args ?? [], env, folder: found.folder });
+  }
+  return {
+    ...withSteps(await loadProgram(main, loading, settings.env), steps),
+    addressing: addressingOf(settings),
+    folders: foldersOf(file, settings),
+  };
+}
+
+/** @param file of the system */
+export const foldersOf = (file: string, { folders = [] }: ServiceMachine["settings"]): string[] =>
+  folders.map((each) => resolve(dirname(file), each));
+
 export function addressingOf({ forward, expose }: ServiceMachine["settings"]): Addressing | undefined {
   return forward === undefined && expose !== true ? undefined : createAddressing(forward, expose);
 }
@@ -117,12 +148,18 @@ function isPath(program: string): boolean {
   return program.startsWith(".") || isAbsolute(program);
 }
 
-function fileOf(program: string, from: string): string | null {
+/** @param cwd is searched first for a command: in a workspace, each package has its own */
+function fileOf(program: string, from: string, cwd: string): string | null {
   if (isPath(program)) {
     const path = resolve(dirname(from), program);
     return existsSync(path) ? path : null;
   }
-  return installedCommand(program, dirname(from)) ?? ownCommand(program) ?? resolveInProject(program, from);
+  return (
+    installedCommand(program, cwd) ??
+    installedCommand(program, dirname(from)) ??
+    ownCommand(program) ??
+    resolveInProject(program, from)
+  );
 }
 
 /** What `npx` would start. */

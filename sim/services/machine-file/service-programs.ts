@@ -1,4 +1,5 @@
 /** Runs services as processes of this computer, each with the network of its machine. */
+import { existsSync } from "node:fs";
 import process from "node:process";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,7 +10,7 @@ import { builtModule } from "../../engine/files/package-files.ts";
 import type { InstalledServer } from "../backends/installed/installed-server.ts";
 import { findProgram } from "../backends/installed/software.ts";
 import type { Deployment } from "./service-host.ts";
-import { addressingOf, loadSettingsOf } from "./service-machines.ts";
+import { addressingOf, foldersOf, loadSettingsOf } from "./service-machines.ts";
 import type { Environment } from "./service-system.ts";
 
 /** @param servers those that the machines need */
@@ -31,6 +32,13 @@ export function createServicePrograms(
         return `${file}: failover works only in simulated runs: leave out replica`;
       if (machines.some(({ settings }) => addressingOf(settings) !== undefined))
         return `${file}: forward and expose work only in simulated runs: set the addresses in env`;
+      if (machines.some(({ settings }) => (settings.before ?? []).length > 0))
+        return `${file}: before works only in simulated runs: run these programs yourself, or in the setup of the database`;
+      const folder = machines
+        .flatMap(({ settings }) => foldersOf(file, settings))
+        .find((each) => !existsSync(each));
+      if (folder !== undefined)
+        return `${file}: folders are made only on simulated machines: create ${folder}`;
       try {
         for (const { software } of servers) findProgram(software);
         return null;

@@ -32,16 +32,27 @@ const hostPort = z.string().regex(/^[^\s/]+:\d{1,5}$/, 'expected a host and a po
 
 const count = z.int().min(1).max(MACHINES_MAX).optional();
 
-const programSchema = z.strictObject(
+const path = z.string().min(1).max(1024);
+
+const stepSchema = z.strictObject(
   {
-    program: z.string().min(1).max(1024),
-    count,
+    program: path,
     args: z.array(z.string()).optional(),
     env: environment.optional(),
     envFile: z.union([z.string(), z.array(z.string())], "expected a path, or a list of paths").optional(),
+    cwd: path.optional(),
+  },
+  { error: ({ code }) => (code === "invalid_type" ? 'expected program("./migrate.ts")' : undefined) },
+);
+
+const programSchema = z.strictObject(
+  {
+    ...stepSchema.shape,
+    count,
     forward: z.record(hostPort, hostPort).optional(),
     expose: z.boolean().optional(),
-    cwd: z.string().min(1).max(1024).optional(),
+    before: z.array(stepSchema).optional(),
+    folders: z.array(path).optional(),
     replace: z.record(z.string().min(1), z.string().min(1)).optional(),
     restart: z.enum(["always", "on-failure", "no"]).optional(),
   },
@@ -49,7 +60,7 @@ const programSchema = z.strictObject(
 );
 
 const setupProgram = programSchema
-  .omit({ count: true, restart: true })
+  .omit({ count: true, restart: true, before: true, folders: true })
   .extend({ real: z.boolean().optional() })
   .refine(
     ({ real, forward }) => real !== true || forward === undefined,

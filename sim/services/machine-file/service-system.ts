@@ -60,6 +60,13 @@ export interface ServiceProgram {
    * folder of the system's own file.
    */
   readonly replace?: Readonly<Record<string, string>>;
+  /**
+   * Programs that run on the machine before it, in order and at each start, as in `npm run migrate && npm start`. They have its
+   * `env`, `cwd`, `forward` and `replace`, and may have `args`, `env`, `envFile` and `cwd` of their own. If one fails, the start fails.
+   */
+  readonly before?: readonly ServiceProgram[];
+  /** Folders that exist on the machine from the start, such as the mount point of a volume. From the system's own file. */
+  readonly folders?: readonly string[];
   /** Whether it is started again when it has ended; `always` by default. */
   readonly restart?: Restart;
   /** Only in the `setup` of a server: runs it as a real process, for a tool that cannot run in the simulator. */

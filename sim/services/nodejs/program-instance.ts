@@ -29,6 +29,8 @@ export interface ProgramInstance {
   readonly addressing?: Addressing | undefined;
   /** Where the program is, and where it was started. */
   readonly homes: readonly string[];
+  /** Folders that the machine has from the start, though this computer may not. */
+  readonly folders: readonly string[];
   /** Where it works: paths begin here. It may go elsewhere. */
   folder: string;
   /** What others may not do with the files that it makes. */
@@ -67,6 +69,8 @@ export interface ChildOptions {
   readonly machine: MachineEnv;
   readonly isThread: boolean;
   readonly file: string;
+  /** Where it is started. Default: where the parent works. */
+  readonly folder?: string;
   /** CommonJS to run in place of the file. */
   readonly text?: string;
   /** Code of the simulator to run in place of the file. */

@@ -69,6 +69,7 @@ export function startInstance(
     env: child?.env ?? createEnvironment(env),
     addressing: child?.parent.addressing ?? program.addressing,
     homes: child?.parent.homes ?? [dirname(program.file), folder],
+    folders: child?.parent.folders ?? program.folders ?? [],
     folder,
     umask: UMASK,
     warn: (warning, ...rest) => process.emitWarning(warning, ...rest),
@@ -180,7 +181,7 @@ function optionsOfChild(parent: ProgramInstance, options: StartOptions, child: C
     ...options,
     program: { file, settings, start: child.start ?? start },
     args,
-    folder: parent.folder,
+    folder: child.folder ?? parent.folder,
     output: (stream, printed) => void (child.divert(stream, printed) || options.output(stream, printed)),
     ended(ending) {
       if (!child.isThread && ending.error !== undefined) options.workerFailed?.(ending);

@@ -44,15 +44,18 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
   function entryIn(folder: Folder, name: string, path: string): Entry | null {
     const entry = folder.entries.get(name);
     if (entry !== undefined) return entry === GONE ? null : entry;
-    const own = (folder.isOpen && path !== capturePath ? firstEntryAt(path) : null) ?? captureEntryAt(path);
+    const own = (folder.isOpen && path !== capturePath ? firstEntryAt(path) : null) ?? givenEntryAt(path);
     if (own !== null) folder.entries.set(name, own);
     return own;
   }
 
-  /** The capture file exists from the start, with the folders above it. */
-  function captureEntryAt(path: string): Entry | null {
+  /** The capture file and the machine's own folders exist from the start, with the folders above them. */
+  function givenEntryAt(path: string): Entry | null {
     if (path === capturePath) return new CaptureFile(tree.attributes(DEVICE_MODE, PROJECT_MS));
-    return capturePath.startsWith(path + sep) ? new Folder(false, tree.attributes(0o777, PROJECT_MS)) : null;
+    const isGiven =
+      capturePath.startsWith(path + sep) ||
+      instance.folders.some((each) => (each + sep).startsWith(path + sep));
+    return isGiven ? new Folder(false, tree.attributes(0o777, PROJECT_MS)) : null;
   }
 
   function firstEntryAt(path: string): Entry | null {

@@ -17,6 +17,8 @@ export interface Program {
   /** Its threads load their modules with the same. */
   readonly settings?: LoadSettings;
   readonly addressing?: Addressing | undefined;
+  /** Absolute. They exist on its machine from the start. */
+  readonly folders?: readonly string[] | undefined;
   /** @returns what it exports, when its modules are evaluated, top-level awaits included */
   start(modules: Modules): Promise<object>;
 }
