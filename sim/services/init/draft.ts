@@ -16,11 +16,13 @@ export interface Launch {
   readonly program: string;
   readonly args: readonly string[];
   readonly env: Readonly<Variables>;
+  /** Where it starts, absolute. By default the folder of its app. */
+  readonly cwd?: string;
 }
 
 export interface App {
   readonly name: string;
-  /** Where it starts, absolute. */
+  /** That of its package, absolute. */
   readonly folder: string;
   readonly launch: Launch;
   readonly envFiles: readonly string[];
@@ -39,6 +41,12 @@ export interface App {
   /** Its other names in Compose. */
   readonly aliases: readonly string[];
   readonly healthPath?: string | undefined;
+  readonly count?: number;
+  /** What runs on its machine before it, at each start. */
+  before?: readonly Launch[];
+  /** Absolute. Its machine has them from the start. */
+  readonly folders?: readonly string[];
+  readonly restart?: "no" | "on-failure" | undefined;
 }
 
 export type Kind = "postgres" | "mysql" | "mongodb" | "redis" | "smtp" | "s3" | "http";
@@ -56,6 +64,8 @@ export interface Backend {
     database?: string;
     replicaSet?: string;
     persistence?: string;
+    connectionsMax?: number;
+    config?: Variables;
     buckets?: string[];
     users?: Variables;
   };

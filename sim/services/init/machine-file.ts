@@ -97,7 +97,11 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
   ];
   const isShared = mayShare && Object.keys(shared).length > 0 && others.some(hasShared);
 
-  function programText({ program, ...own }: ServiceProgram): string {
+  function programText({ program, before, ...given }: ServiceProgram): string {
+    const steps = before?.map(
+      ({ program: step, ...its }) => new Code(call("program", quoted(step), literal(its))),
+    );
+    const own = { ...given, ...(steps && { before: steps }) };
     if (!isShared || !hasShared(own)) return call("program", quoted(program), literal(own));
     const rest = Object.entries(own).filter(
       ([name, value]) => !isDeepStrictEqual(value, Reflect.get(shared, name)),

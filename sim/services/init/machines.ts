@@ -23,8 +23,9 @@ export function settingsOf(
   const typed = Object.entries(env).map(
     ([name, value]) => [name, /^[1-9]\d{0,8}$/.test(value) ? Number(value) : value] as const,
   );
+  const { cwd = folder } = launch;
   return {
-    ...((folder !== root || folder !== dirname(launch.program)) && { cwd: pathFrom(root, folder) }),
+    ...((cwd !== root || cwd !== dirname(launch.program)) && { cwd: pathFrom(root, cwd) }),
     ...(file !== undefined && { envFile: others.length === 0 ? file : [file, ...others] }),
     ...(typed.length > 0 && { env: Object.fromEntries(typed) }),
     ...(Object.keys(forward).length > 0 && { forward }),
@@ -32,18 +33,43 @@ export function settingsOf(
   };
 }
 
-export function programOf(
-  draft: Draft,
-  app: App,
-  { program, args, env }: Launch = app.launch,
-): ServiceProgram {
-  const settings = settingsOf(draft, app);
-  const own = Object.entries(env).filter(([name]) => !(name in variablesOf(app)));
+/** What a launch has besides the settings of its app. Addresses and the mode stay those of the app. */
+function stepOf({ root }: Draft, app: App, launch: Launch): ServiceProgram {
+  const { program, args, env, cwd = app.folder } = launch;
+  const isOwn = (name: string): boolean =>
+    launch === app.launch || name === "NODE_ENV" || /HOST|PORT|UR[LI]$/.test(name)
+      ? !(name in variablesOf(app))
+      : env[name] !== variablesOf(app)[name];
+  const own = Object.entries(env).filter(([name]) => isOwn(name));
   return {
-    program: isAbsolute(program) ? pathFrom(draft.root, program) : program,
-    ...settings,
-    ...(own.length > 0 && { env: { ...settings.env, ...Object.fromEntries(own) } }),
+    program: isAbsolute(program) ? pathFrom(root, program) : program,
+    ...(cwd !== (app.launch.cwd ?? app.folder) && { cwd: pathFrom(root, cwd) }),
+    ...(own.length > 0 && { env: Object.fromEntries(own) }),
     ...(args.length > 0 && { args }),
+  };
+}
+
+/** @param launch another than its own, for the setup of a database */
+export function programOf(draft: Draft, app: App, launch: Launch = app.launch): ServiceProgram {
+  const { root } = draft;
+  const settings = settingsOf(draft, app);
+  const { program, env, ...others } = stepOf(draft, app, launch);
+  const own = {
+    program,
+    ...settings,
+    ...(env !== undefined && { env: { ...settings.env, ...env } }),
+    ...others,
+  };
+  if (launch !== app.launch) return own;
+  const { count = 1, before = [], folders = [], restart } = app;
+  return {
+    ...own,
+    ...(count > 1 && { count }),
+    ...(before.length > 0 && { before: before.map((each) => stepOf(draft, app, each)) }),
+    ...(folders.length > 0 && {
+      folders: folders.map((each) => (each.startsWith(`${root}/`) ? pathFrom(root, each) : each)),
+    }),
+    ...(restart !== undefined && { restart }),
   };
 }
 
@@ -77,13 +103,15 @@ export function backendCall(
       settings: settings.password === undefined ? {} : { password: settings.password },
     };
   const isPglite = kind === "postgres" && !isInstalled(postgresServer(draft.root, {}).software);
+  const { config, ...plain } = settings;
   const migration = migrations.find((each) => !isPglite || typeof each === "string") ?? [];
   const setup = isPglite ? [] : [...(typeof migration === "string" ? [] : migration), ...seeds];
   return {
     maker: kind,
     settings: {
       ...(kind === "postgres" && !isPglite && { server: "installed" }),
-      ...settings,
+      ...plain,
+      ...(config !== undefined && !isPglite && { config }),
       ...(typeof migration === "string" && { schema: pathFrom(draft.root, migration) }),
       ...(setup.length > 0 && { setup: setup.map((launch) => programOf(draft, draft.apps[0], launch)) }),
     },

@@ -1,62 +1,124 @@
 /** Reads the services of a Compose file: https://compose-spec.io. */
 import { existsSync, readdirSync } from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
-import { parse } from "yaml";
+import { dirname, join, posix, relative, resolve } from "node:path";
+import { isNode, parseDocument, visit } from "yaml";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
 import { InitError, isFile, type Variables } from "../draft.ts";
-import { splitCommands } from "./commands.ts";
+import type { Build, Mount } from "./dockerfile.ts";
 import type { MadeUpValues } from "./made-up-values.ts";
+import { wordsOf } from "./shell.ts";
 
-/** Paths are absolute. */
+/** Paths of this computer are absolute. */
 export interface ComposeService {
   readonly name: string;
   readonly aliases: readonly string[];
   readonly image: string;
-  readonly build:
-    { readonly context: string; readonly dockerfile: string; readonly target: string } | undefined;
+  readonly build: Build | undefined;
   readonly entrypoint: readonly string[] | undefined;
   readonly command: readonly string[] | undefined;
+  readonly workingDir: string | undefined;
   readonly environment: Variables;
   readonly envFiles: readonly string[];
   readonly ports: readonly { readonly published: number; readonly target: number }[];
-  readonly mounts: readonly { readonly source: string; readonly target: string }[];
+  /** Files and folders of the project, also as `secrets` and `configs`. */
+  readonly mounts: readonly Mount[];
+  /** The other mounts. Only one that services can share has a name. */
+  readonly volumes: readonly { readonly name: string; readonly target: string }[];
   /** The condition for each service that it waits for. */
   readonly dependsOn: Readonly<Record<string, string>>;
   readonly healthPath: string | undefined;
+  readonly profiles: readonly string[];
+  readonly replicas: number;
+  readonly restart: string;
+  /** Its attributes that may change what a program does, and are not read. */
+  readonly unread: readonly string[];
 }
 
 export interface Interpolation {
   readonly values: Readonly<Variables>;
+  /** Hears of each variable whose value is asked for. */
+  readonly used?: (name: string) => void;
   /** For a variable without value and default. */
   readonly missing: (name: string) => string;
 }
 
-const NAME = /^(?:docker-)?compose(?:[.-](override|dev|development|local))?\.ya?ml$/;
+const NAME = /^(?:docker-)?compose(?:[.-](.+))?\.ya?ml$/;
+/** Read here, or about images, logs, privileges and the host's network. */
+const KNOWN =
+  /^(?:x-.*|image|build|entrypoint|command|working_dir|environment|env_file|ports|expose|volumes|tmpfs|secrets|configs|depends_on|healthcheck|profiles|scale|deploy|restart|extends|links|networks|container_name|hostname|labels|annotations|logging|platform|pull_policy|develop|init|tty|stdin_open|attach|user|cap_add|cap_drop|security_opt|privileged|shm_size)$/;
+/** Lists the keys of a mapping that have the tag `!reset` or `!override`: they are not merged with those of earlier files. */
+const REPLACED = "!replaced";
 
-/** The main file, and its override or else its file for development. */
-export function findComposeFiles(root: string): string[] {
+/**
+ * The main file, and its override or else its file for development.
+ *
+ * @param named `COMPOSE_FILE`
+ * @returns also the files beside them that are not used
+ */
+export function findComposeFiles(root: string, named = ""): { files: string[]; others: string[] } {
+  const given = named
+    .split(":")
+    .map((name) => resolve(root, name))
+    .filter(isFile);
   for (const folder of [".", "docker", ".docker"].map((each) => join(root, each))) {
-    const names = existsSync(folder) && !isFile(folder) ? readdirSync(folder).toSorted() : [];
+    const names =
+      existsSync(folder) && !isFile(folder)
+        ? readdirSync(folder)
+            .toSorted()
+            .filter((name) => NAME.test(name))
+        : [];
     const withSuffix = (suffix: string): string[] =>
-      names.filter((name) => NAME.test(name) && (NAME.exec(name)?.[1] ?? "") === suffix).slice(0, 1);
+      names.filter((name) => (NAME.exec(name)?.[1] ?? "") === suffix).slice(0, 1);
     const found = [
       ...withSuffix(""),
       ...["override", "dev", "development", "local"].flatMap(withSuffix).slice(0, 1),
     ];
-    if (found.length > 0) return found.map((name) => join(folder, name));
+    const files = given.length > 0 ? given : found.map((name) => join(folder, name));
+    if (files.length > 0)
+      return {
+        files,
+        others: names.map((name) => join(folder, name)).filter((each) => !files.includes(each)),
+      };
   }
-  return [];
+  return { files: [], others: [] };
 }
 
-/** @param madeUp replaces the secrets of files that git ignores @throws InitError */
+function parsed(text: string): unknown {
+  // Every scalar stays as it was typed: `1.10` and `0123` are values of variables.
+  const document = parseDocument(text, {
+    schema: "failsafe",
+    customTags: ["null"],
+    merge: true,
+    logLevel: "error",
+  });
+  if (document.errors[0] !== undefined) throw document.errors[0];
+  visit(document, {
+    Map(_, map) {
+      const keysWith = (...tags: string[]): unknown[] =>
+        map.items
+          .filter(({ value }) => isNode(value) && tags.includes(value.tag ?? ""))
+          .map(({ key }) => String(key));
+      const replaced = keysWith("!reset", "!override");
+      for (const key of keysWith("!reset")) map.delete(key);
+      if (replaced.length > 0) map.set(REPLACED, document.createNode(replaced));
+    },
+  });
+  return document.toJS();
+}
+
+/**
+ * @param madeUp replaces the secrets of files that git ignores
+ * @returns also the included files that do not exist
+ * @throws InitError
+ */
 export function readCompose(
   files: readonly string[],
   root: string,
   variables: Interpolation,
   madeUp: MadeUpValues,
-): ComposeService[] {
+): { services: ComposeService[]; missing: string[] } {
   const ignored = new Map<string, boolean>();
   function isIgnored(file: string): boolean {
     if (!ignored.has(file)) ignored.set(file, ignoredAmong([file]).has(file));
@@ -68,13 +130,7 @@ export function readCompose(
     const name = relative(root, file);
     const text = readUserText(file, name);
     try {
-      // Every scalar stays as it was typed: `1.10` and `0123` are values of variables.
-      const document: unknown = parse(text, {
-        schema: "failsafe",
-        customTags: ["null"],
-        merge: true,
-        logLevel: "error",
-      });
+      const document = parsed(text);
       if (document !== null && !isObject(document)) throw new Error('expected a mapping with "services"');
       return fieldsOf(interpolated(document, variables));
     } catch (error) {
@@ -85,30 +141,69 @@ export function readCompose(
     if (outer.includes(place)) throw new InitError(`${relative(root, place)} includes or extends itself`);
     return [...outer, place];
   }
-  function serviceIn(file: string, name: string, outer: readonly string[]): Fields {
+  /** @param folder where its paths begin */
+  function serviceIn(file: string, folder: string, name: string, outer: readonly string[]): Fields {
     const own = fieldsOf(fieldsOf(documentOf(file)["services"])[name]);
-    const { service = own["extends"], file: other = file } = fieldsOf(own["extends"]);
+    const { service = own["extends"], file: written } = fieldsOf(own["extends"]);
+    const other = written === undefined ? file : resolve(folder, textOf(written));
     const base =
       typeof service === "string"
-        ? serviceIn(resolve(dirname(file), textOf(other)), service, enter(`${file}: ${name}`, outer))
+        ? serviceIn(
+            other,
+            other === file ? folder : dirname(other),
+            service,
+            enter(`${file}: ${name}`, outer),
+          )
         : {};
-    const fields = normalized(own, dirname(file));
+    const fields = normalized(own, folder);
     return merged(base, isIgnored(file) ? madeUp.inService(fields) : fields);
   }
-  function servicesIn(file: string, outer: readonly string[]): Fields {
-    const { include, services } = documentOf(file);
-    const included = listOf(include)
-      .flatMap((each) => fieldsOf(each)["path"] ?? each)
-      .map((path) => resolve(dirname(file), textOf(path)))
-      .filter(isFile);
-    return [
-      ...included.map((each) => servicesIn(each, enter(file, outer))),
-      mapFields(services, (_, name) => serviceIn(file, name, [])),
-    ].reduce(merged);
+  /** The paths of all its files begin at the folder of the first. */
+  function projectOf(
+    paths: readonly string[],
+    outer: readonly string[],
+    folder = dirname(paths[0] ?? root),
+  ): Fields {
+    const parts = paths.flatMap((file) => {
+      const document = documentOf(file);
+      const included = listOf(document["include"]).map((each) => {
+        const { path = each, project_directory: directory } = fieldsOf(each);
+        const named = [path].flat().map((one) => resolve(folder, textOf(one)));
+        for (const one of named.filter((one) => !isFile(one))) missing.push(relative(root, one));
+        return projectOf(
+          named.filter(isFile),
+          enter(file, outer),
+          directory === undefined ? undefined : resolve(folder, textOf(directory)),
+        );
+      });
+      const filesOf = (kind: string): Fields =>
+        mapFields(
+          document[kind],
+          (each) => fieldsOf(each)["file"] && resolve(folder, textOf(fieldsOf(each)["file"])),
+        );
+      const services = mapFields(document["services"], (each, name) =>
+        name === REPLACED ? each : serviceIn(file, folder, name, []),
+      );
+      return [...included, { services, secrets: filesOf("secrets"), configs: filesOf("configs") }];
+    });
+    return parts.reduce(merged, {});
   }
-  return Object.entries(files.map((file) => servicesIn(file, [])).reduce(merged, {})).map(([name, fields]) =>
-    serviceOf(name, fieldsOf(fields)),
+  const missing: string[] = [];
+  const project = fieldsOf(withoutMarks(projectOf(files, [])));
+  const services = Object.entries(fieldsOf(project["services"]));
+  const links = services.flatMap(([, fields]) =>
+    listOf(fieldsOf(fields)["links"]).map((each) => textOf(each).split(":")),
   );
+  return {
+    services: services.map(([name, fields]) => serviceOf(name, fieldsOf(fields), project, links)),
+    missing,
+  };
+}
+
+function withoutMarks(value: unknown): unknown {
+  if (!isObject(value)) return value;
+  const { [REPLACED]: _, ...others } = value;
+  return mapFields(others, withoutMarks);
 }
 
 const VARIABLE = /\$(?:\$|([A-Za-z_]\w*)|\{(\w+)(?:(:?)([-?+])((?:[^{}]|\{(?:[^{}]|\{[^{}]*\})*\})*))?\})/g;
@@ -124,6 +219,7 @@ function interpolated(value: unknown, variables: Interpolation, key = ""): unkno
     (...[whole, bare, braced, colon, operator, other]: (string | undefined)[]) => {
       if (whole === "$$") return "$";
       const name = bare ?? braced ?? "";
+      variables.used?.(name);
       const found = variables.values[name];
       const isSet = found !== undefined && (found !== "" || colon !== ":");
       if (operator === "+") return isSet ? String(interpolated(other, variables)) : "";
@@ -133,49 +229,98 @@ function interpolated(value: unknown, variables: Interpolation, key = ""): unkno
   );
 }
 
-function merged(base: Fields, over: Fields): Fields {
+function merged(earlier: Fields, over: Fields): Fields {
+  const replaced = listOf(over[REPLACED]);
+  const base = Object.fromEntries(Object.entries(earlier).filter(([name]) => !replaced.includes(name)));
   const own = mapFields(over, (value, name) => {
     if (isObject(value)) return merged(fieldsOf(base[name]), value);
-    return ["ports", "volumes", "env_file"].includes(name)
-      ? [...listOf(base[name]), ...listOf(value)]
-      : (value ?? base[name]);
+    const isJoined = Array.isArray(value) && !["command", "entrypoint", "test"].includes(name);
+    return isJoined ? [...new Set([...listOf(base[name]), ...value])] : (value ?? base[name]);
   });
   return { ...base, ...own };
 }
 
 /** In the long syntax, with absolute paths, so that files can be merged. */
 function normalized(service: Fields, folder: string): Fields {
-  const { build, environment, env_file, depends_on, volumes } = service;
+  const { build, environment, env_file, depends_on, networks, volumes, tmpfs } = service;
   const mapping = (value: unknown): Fields =>
     Array.isArray(value)
       ? (Object.fromEntries(value.map((each) => textOf(each).split(/=(.*)/s))) as Fields)
       : fieldsOf(value);
-  const context = typeof build === "string" ? build : fieldsOf(build)["context"];
+  const { context = typeof build === "string" ? build : undefined, args } = fieldsOf(build);
+  const mounts = listOf(volumes).map((each) => {
+    const parts = isObject(each) ? [each["source"], each["target"]].map(textOf) : textOf(each).split(":");
+    const [source = "", target = ""] = parts.length === 1 ? ["", ...parts] : parts;
+    const isOfProject =
+      source.startsWith(".") || (fieldsOf(each)["type"] === "bind" && !/^[/~]/.test(source));
+    return [
+      posix.resolve("/", target),
+      { source: isOfProject ? resolve(folder, source) : source, isOfProject },
+    ] as const;
+  });
   return {
     ...service,
-    build: build && { ...fieldsOf(build), folder, context: context && resolve(folder, textOf(context)) },
+    build: build && {
+      ...fieldsOf(build),
+      folder,
+      context: context && resolve(folder, textOf(context)),
+      args: mapping(args),
+    },
     environment: mapping(environment),
     depends_on: mapping(depends_on),
+    networks: mapping(networks),
     env_file: [env_file ?? []].flat().map((each) => resolve(folder, textOf(fieldsOf(each)["path"] ?? each))),
-    volumes: listOf(volumes).flatMap((each) => {
-      const [source = "", target = ""] = isObject(each)
-        ? [each["source"], each["target"]].map(textOf)
-        : textOf(each).split(":");
-      return source.startsWith(".") ? [{ source: resolve(folder, source), target }] : [];
-    }),
+    tmpfs: [tmpfs ?? []].flat(),
+    volumes: Object.fromEntries(mounts),
   };
 }
 
-function serviceOf(name: string, service: Fields): ComposeService {
-  const { image, build, entrypoint, command, environment, ports, healthcheck, networks } = service;
-  const { folder, context = folder, dockerfile = "Dockerfile", target } = fieldsOf(build);
+const textsIn = (fields: unknown): Variables =>
+  Object.fromEntries(
+    Object.entries(fieldsOf(fields)).filter(
+      (entry): entry is [string, string] => typeof entry[1] === "string",
+    ),
+  );
+
+/** @param links a service and another name for it, of all services */
+function serviceOf(
+  name: string,
+  service: Fields,
+  project: Fields,
+  links: readonly string[][],
+): ComposeService {
+  const { image, build, entrypoint, command, environment, ports, healthcheck, networks, deploy } = service;
+  const {
+    folder,
+    context = folder,
+    dockerfile = "Dockerfile",
+    target,
+    args,
+    dockerfile_inline,
+  } = fieldsOf(build);
   const words = (value: unknown): string[] | undefined => {
     if (typeof value !== "string") return Array.isArray(value) ? value.map(textOf) : undefined;
-    const [first = [], ...others] = splitCommands(value.replaceAll(/\n(?=\s*-)/g, " "));
-    return others.length === 0 ? first : ["sh", "-c", value];
+    return wordsOf(value) ?? ["sh", "-c", value];
   };
-  const aliases = Object.values(fieldsOf(networks)).flatMap((each) => listOf(fieldsOf(each)["aliases"]));
+  const aliases = [
+    ...Object.values(fieldsOf(networks)).flatMap((each) => listOf(fieldsOf(each)["aliases"])),
+    ...links.flatMap(([linked, alias]) => (linked === name ? alias : [])),
+  ];
   const test = [fieldsOf(healthcheck)["test"]].flat().map(textOf).join(" ");
+  const volumes = Object.entries(fieldsOf(service["volumes"])).map(([path, each]) => ({
+    ...(each as { source: string; isOfProject: boolean }),
+    target: path,
+  }));
+  const files = Object.entries({ secrets: "/run/secrets", configs: "/" }).flatMap(([kind, place]) =>
+    listOf(service[kind]).map((each) => {
+      const { source = each, target: path = source } = fieldsOf(each);
+      return {
+        source: textOf(fieldsOf(project[kind])[textOf(source)]),
+        target: posix.resolve(place, textOf(path)),
+      };
+    }),
+  );
+  const replicas = Number(fieldsOf(deploy)["replicas"] ?? service["scale"] ?? 1);
   return {
     name,
     aliases: [name, service["container_name"], service["hostname"], ...aliases]
@@ -187,16 +332,14 @@ function serviceOf(name: string, service: Fields): ComposeService {
           context: textOf(context),
           dockerfile: resolve(textOf(context), textOf(dockerfile)),
           target: textOf(target),
+          args: textsIn(args),
         }
       : undefined,
     entrypoint: words(entrypoint),
     command: words(command),
-    environment: Object.fromEntries(
-      Object.entries(fieldsOf(environment)).filter(
-        (entry): entry is [string, string] => typeof entry[1] === "string",
-      ),
-    ),
-    envFiles: service["env_file"] as string[],
+    workingDir: textOf(service["working_dir"]) || undefined,
+    environment: textsIn(environment),
+    envFiles: listOf(service["env_file"]).map(textOf),
     ports: listOf(ports).map((each) => {
       const parts = isObject(each) ? [each["published"], each["target"]] : textOf(each).split(":");
       return {
@@ -204,8 +347,29 @@ function serviceOf(name: string, service: Fields): ComposeService {
         target: Number.parseInt(textOf(parts.at(-1))),
       };
     }),
-    mounts: service["volumes"] as ComposeService["mounts"],
+    mounts: [
+      ...volumes.filter(({ isOfProject }) => isOfProject),
+      ...files.filter(({ source }) => source !== ""),
+    ].map(({ source, target: path }) => ({ source, target: path })),
+    volumes: [
+      ...volumes
+        .filter(({ isOfProject }) => !isOfProject)
+        .map(({ source, target: path }) => ({ name: source, target: path })),
+      ...listOf(service["tmpfs"]).map((each) => ({ name: "", target: textOf(each).replace(/:.*/, "") })),
+    ],
     dependsOn: mapFields(service["depends_on"], (each) => textOf(fieldsOf(each)["condition"])),
     healthPath: /(?:localhost|127\.0\.0\.1|0\.0\.0\.0)[^/\s]*(\/[\w./-]*)/.exec(test)?.[1],
+    profiles: listOf(service["profiles"]).map(textOf),
+    replicas: Number.isInteger(replicas) && replicas >= 0 ? replicas : 1,
+    restart: textOf(fieldsOf(fieldsOf(deploy)["restart_policy"])["condition"] ?? service["restart"]),
+    unread: [
+      ...Object.keys(service).filter((key) => !KNOWN.test(key)),
+      ...Object.keys(fieldsOf(deploy))
+        .filter((key) => key === "resources")
+        .map((key) => `deploy.${key}`),
+      ...(Number.isInteger(replicas) ? [] : ["its number of replicas, which is not a number"]),
+      ...(dockerfile_inline === undefined ? [] : ["dockerfile_inline"]),
+      ...files.filter(({ source }) => source === "").map(({ target: path }) => path),
+    ],
   };
 }

@@ -1,7 +1,15 @@
-/** The command and the variables of the image that a Dockerfile builds. */
+/** The image that a Dockerfile builds: its command, its variables, and where its files come from. */
+import { existsSync, readdirSync } from "node:fs";
+import { basename, dirname, join, posix } from "node:path";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { isFile, type Variables } from "../draft.ts";
-import { splitCommands } from "./commands.ts";
+import { expandedWords, matches, runScript, UNKNOWN } from "./shell.ts";
+
+/** A file or folder of this computer, and its path in a container. */
+export interface Mount {
+  readonly source: string;
+  readonly target: string;
+}
 
 export interface Image {
   /** The image that it starts from. */
@@ -9,45 +17,140 @@ export interface Image {
   entrypoint: readonly string[];
   command: readonly string[];
   env: Variables;
+  workdir: string;
+  /** In the order of `COPY`. A source may not exist, if the image builds it. */
+  copies: Mount[];
+  /** Those of `VOLUME` and `RUN mkdir`. */
+  folders: string[];
 }
 
-/** Empty if there is no such file. @param target a stage; by default the last */
-export function readDockerfile(file: string, target = ""): Image {
+export interface Build {
+  readonly context: string;
+  readonly dockerfile: string;
+  /** A stage; "" for the last. */
+  readonly target: string;
+  readonly args: Readonly<Variables>;
+}
+
+/** Where a path of a container is on this computer, or would be after a build. Later mounts hide earlier ones. */
+export function hostPathOf(mounts: readonly Mount[], path: string): string | undefined {
+  const paths = mounts
+    .toReversed()
+    .filter(({ target }) => target === "/" || `${path}/`.startsWith(`${target}/`))
+    .map(({ source, target }) => join(source, posix.relative(target, path)));
+  return paths.find(existsSync) ?? paths[0];
+}
+
+/** Empty if there is no such file. */
+export function readDockerfile({ context, dockerfile, target, args }: Build): Image {
   const stages = new Map<string, Image>();
   const from = (base: string): Image =>
-    structuredClone(stages.get(base.toLowerCase())) ?? { base, entrypoint: [], command: [], env: {} };
+    structuredClone(stages.get(base.toLowerCase())) ?? {
+      base,
+      entrypoint: [],
+      command: [],
+      env: {},
+      workdir: "/",
+      copies: [],
+      folders: [],
+    };
   let image = from("");
-  const text = isFile(file) ? readUserText(file, file) : "";
-  for (const line of text
-    .replaceAll(/^\s*#.*\n/gm, "")
-    .replaceAll(/\\[ \t]*\n/g, " ")
-    .split("\n")) {
-    const [, written = "", rest = ""] = /^\s*(\w+)\s+(.*)$/.exec(line) ?? [];
-    const instruction = written.toUpperCase();
-    const words = splitCommands(rest).flat();
+  let [count, hasOwnCommand] = [0, false];
+  const declared: Variables = {};
+  const inImage = (path: string): string => posix.resolve(image.workdir, path);
+
+  function copy(words: readonly string[]): void {
+    const stage = words.flatMap((word) => /^--from=(.*)/.exec(word)?.[1] ?? [])[0];
+    const paths = words.filter((word) => !word.startsWith("--"));
+    const to = paths.pop() ?? "";
+    for (const path of paths) {
+      const source =
+        stage === undefined
+          ? join(context, path)
+          : hostPathOf(stages.get(stage.toLowerCase())?.copies ?? [], posix.resolve("/", path));
+      for (const each of source === undefined ? [] : filesLike(source)) {
+        const isInto =
+          isFile(each) && (/(?:^|\/)\.?$/.test(to) || paths.length > 1 || inImage(to) === image.workdir);
+        // A package is where its package.json is, even if its folders are copied one by one.
+        if (isInto && basename(each) === "package.json")
+          image.copies.push({ source: dirname(each), target: inImage(to) });
+        image.copies.push({
+          source: each.replace(/\/$/, ""),
+          target: isInto ? posix.join(inImage(to), basename(each)) : inImage(to),
+        });
+      }
+    }
+  }
+
+  for (const [instruction, rest] of instructionsOf(
+    isFile(dockerfile) ? readUserText(dockerfile, dockerfile) : "",
+  )) {
+    const variables = { ...declared, ...image.env };
+    const words = jsonWords(rest) ?? expandedWords(rest, variables);
+    const command = jsonWords(rest) ?? ["sh", "-c", rest];
     if (instruction === "FROM") {
       const [base = "", , stage] = words.filter((word) => !word.startsWith("--"));
-      image = from(base);
-      if (stage !== undefined) stages.set(stage.toLowerCase(), image);
-    } else if (instruction === "CMD") image.command = wordsOf(rest);
-    else if (instruction === "ENTRYPOINT") image.entrypoint = wordsOf(rest);
-    else if (instruction === "ENV") {
-      for (const pair of words[0]?.includes("=") === true
-        ? words
-        : [`${words[0]}=${words.slice(1).join(" ")}`]) {
-        // Build arguments and paths in the image mean nothing here.
-        const [, name, value = ""] = /^(\w+)=(?!\/)([^$]*)$/.exec(pair) ?? [];
-        if (name !== undefined) image.env[name] = value;
+      [image, hasOwnCommand] = [from(base), false];
+      for (const name of [String(count++), stage?.toLowerCase() ?? []].flat()) stages.set(name, image);
+    } else if (instruction === "CMD") [image.command, hasOwnCommand] = [command, true];
+    else if (instruction === "ENTRYPOINT")
+      Object.assign(image, { entrypoint: command }, !hasOwnCommand && { command: [] });
+    else if (instruction === "WORKDIR") image.workdir = inImage(words.join(" "));
+    else if (instruction === "VOLUME") image.folders.push(...words.map(inImage));
+    else if (instruction === "COPY" || instruction === "ADD") copy(words);
+    else if (instruction === "RUN") image.folders.push(...foldersMadeBy(rest, variables).map(inImage));
+    else if (instruction === "ARG") {
+      for (const [name = "", value] of words.map((word) => word.split(/=(.*)/s))) {
+        const given = args[name] ?? value;
+        if (given !== undefined) declared[name] = given;
+      }
+    } else if (instruction === "ENV") {
+      const pairs = words[0]?.includes("=") === true ? words : [`${words[0]}=${words.slice(1).join(" ")}`];
+      for (const [name = "", value = ""] of pairs.map((pair) => pair.split(/=(.*)/s))) {
+        // A build argument that nobody gives leaves its variable to the env files.
+        if (!value.includes(UNKNOWN) && (value !== "" || !rest.includes("$"))) image.env[name] = value;
       }
     }
   }
   return stages.get(target.toLowerCase()) ?? image;
 }
 
-function wordsOf(text: string): string[] {
+/** Without comments and here-documents. */
+function instructionsOf(text: string): (readonly [string, string])[] {
+  return text
+    .replaceAll(/^\s*#.*\n/gm, "")
+    .replaceAll(/\\[ \t]*\n/g, " ")
+    .replaceAll(/^.*<<-?["']?(\w+)["']?.*\n(?:.*\n)*?\s*\1$/gm, "")
+    .split("\n")
+    .map((line) => /^\s*(\w+)\s+(.*)$/.exec(line) ?? [])
+    .map(([, instruction = "", rest = ""]) => [instruction.toUpperCase(), rest] as const);
+}
+
+function jsonWords(text: string): string[] | undefined {
   try {
     return (JSON.parse(text) as unknown[]).map(String);
   } catch {
-    return ["sh", "-c", text];
+    return undefined;
   }
+}
+
+function filesLike(path: string): string[] {
+  if (!/[*?]/.test(basename(path))) return [path];
+  const names = existsSync(dirname(path)) ? readdirSync(dirname(path)) : [];
+  return names.filter((name) => matches(basename(path), name)).map((name) => join(dirname(path), name));
+}
+
+function foldersMadeBy(command: string, variables: Variables): string[] {
+  const folders: string[] = [];
+  runScript(
+    command,
+    { folder: "", variables, env: {}, envFiles: [], args: [] },
+    {
+      run: ([name, ...rest]) =>
+        void (name === "mkdir" && folders.push(...rest.filter((each) => !/^-|^\d+$|[\0{]/.test(each)))),
+      inBackground: (work) => work(),
+      exists: () => false,
+    },
+  );
+  return folders;
 }

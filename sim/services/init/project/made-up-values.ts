@@ -19,12 +19,13 @@ export class MadeUpValues {
 
   /** @param service as `normalized` in `compose.ts` returns it */
   inService(service: Fields): Fields {
-    const { environment, command, entrypoint } = service;
+    const { environment, command, entrypoint, build } = service;
+    const inVariables = (variables: unknown): Fields =>
+      mapFields(variables, (value, name) => (typeof value === "string" ? this.inValue(name, value) : value));
     return {
       ...service,
-      environment: mapFields(environment, (value, name) =>
-        typeof value === "string" ? this.inValue(name, value) : value,
-      ),
+      environment: inVariables(environment),
+      build: build && { ...fieldsOf(build), args: inVariables(fieldsOf(build)["args"]) },
       command: this.inCommand(command),
       entrypoint: this.inCommand(entrypoint),
     };

@@ -1,6 +1,7 @@
 /** What `package.json` says. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { parse } from "yaml";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { packageFolders } from "../../nodejs/program/resolve/packages.ts";
 import { fieldsOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
@@ -10,9 +11,11 @@ import { isDatabase, kindBy } from "../kinds.ts";
 export interface Manifest {
   /** Without its scope. */
   readonly name: string;
+  readonly wholeName: string;
   readonly main: string;
   readonly scripts: ReadonlyMap<string, string>;
   readonly dependencies: readonly string[];
+  readonly devDependencies: readonly string[];
   readonly hasSupertest: boolean;
   /** The first for which it has a client. */
   readonly database: Kind | undefined;
@@ -28,14 +31,26 @@ export function readJson(file: string): Readonly<Record<string, unknown>> {
   }
 }
 
+/** Null if there is no such file. */
+export function readYaml(file: string): unknown {
+  const text = isFile(file) ? readUserText(file, file) : "";
+  try {
+    return parse(text, { logLevel: "error" });
+  } catch (error) {
+    throw new InitError(`${file}: ${(error as Error).message.replace(/:?\n.*/s, "")}`);
+  }
+}
+
 export function readManifest(folder: string): Manifest {
   const { name, main, scripts, dependencies, devDependencies } = readJson(join(folder, "package.json"));
   const packages = Object.keys(fieldsOf(dependencies));
   return {
     name: textOf(name).replace(/^@[^/]*\//, ""),
+    wholeName: textOf(name),
     main: textOf(main),
     scripts: new Map(Object.entries(mapFields(scripts, textOf))),
     dependencies: packages,
+    devDependencies: Object.keys(fieldsOf(devDependencies)),
     hasSupertest: "supertest" in fieldsOf(devDependencies),
     database: packages.map((each) => kindBy("client", each)).find(isDatabase),
   };

@@ -1,40 +1,24 @@
-/** The first draft, from Compose, the Dockerfile, `package.json` and env files. */
+/** The first draft, from Compose, the Dockerfile, `package.json` and env files. What it does not take over, it lists in the notes. */
+import { existsSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { addBackend, connectVariables } from "../addresses.ts";
-import {
-  type App,
-  type Draft,
-  freeName,
-  InitError,
-  isFile,
-  type Kind,
-  type Launch,
-  variablesOf,
-} from "../draft.ts";
-import { isDatabase, isServer, kindBy } from "../kinds.ts";
-import { placeholder } from "../placeholders.ts";
+import { type App, type Draft, freeName, isFile, pathFrom, variablesOf } from "../draft.ts";
+import { isDatabase, isServer } from "../kinds.ts";
 import type { Answers } from "../questions.ts";
-import { type FoundLaunch, launchesOf } from "./commands.ts";
-import { type ComposeService, findComposeFiles, readCompose } from "./compose.ts";
-import { type Image, readDockerfile } from "./dockerfile.ts";
+import { type FoundLaunch, TOOLS } from "./commands.ts";
+import type { ComposeService } from "./compose.ts";
+import { containerOf, diskOf, imageVariables, kindOf, startedIn } from "./container.ts";
 import { envFilesOf } from "./env-files.ts";
-import { MadeUpValues } from "./made-up-values.ts";
-import { readManifest } from "./manifest.ts";
 import { hasSql } from "./migrations.ts";
+import { preparationsOf } from "./preparations.ts";
+import { applyServerFlags } from "./server-flags.ts";
+import { readServices } from "./services.ts";
+import { UNKNOWN } from "./shell.ts";
+import { findStarts, namesOf, placeIn, type Search, type Start } from "./starts.ts";
 
-const START_SCRIPTS = ["start", "start:prod", "serve", "dev", "start:dev"];
-const USUAL_FILES = ["server", "src/server", "src/main", ".", "src/index", "app", "src/app"];
-/** What many programs are called, and none is known by. */
-const NAMELESS = /^(?:index|main|server|app|start|bin|www|src|service)$/;
-const FRONT_ENDS = /^(?:react-dom|vue|svelte|@angular\/core)$/;
-
-/** A program of the project, before it has a name and variables. */
-interface Start {
-  readonly folder: string;
-  readonly launch: Launch;
-  readonly service?: ComposeService | undefined;
-  readonly name?: string;
-}
+/** More machines find no other races, and each makes runs slower. */
+const COUNT_MAX = 5;
 
 /**
  * @param entry the program that clients call, absolute. By default it is looked for
@@ -44,61 +28,52 @@ interface Start {
 export function readProject(
   root: string,
   entry?: string,
-  _answers: Answers = {},
+  answers: Answers = {},
 ): { draft: Draft; file: string; read: string[] } {
-  const composeFiles = findComposeFiles(root);
-  const unset = { values: {}, missing: () => "" };
-  const hosts = readCompose(composeFiles, root, unset, new MadeUpValues()).map(({ name }) => name);
-  const { fromFiles, secrets } = envFilesOf(root, root, [], hosts);
-  const values = Object.fromEntries(Object.entries(fromFiles).filter(([name]) => !(name in secrets)));
-  const madeUp = new MadeUpValues();
-  madeUp.publicText = Object.values(values).join("\n");
-  function missing(name: string): string {
-    const value = placeholder(name, readManifest(root).database);
-    madeUp.publicText += `\n${value}`;
-    return value;
-  }
-  const services = readCompose(composeFiles, root, { values: { PWD: ".", ...values }, missing }, madeUp);
-  const jobs = services.filter(
-    ({ name }) =>
-      /migrat|seed|(?:^|[-_])(?:tests?|e2e)$/.test(name) ||
-      services.some(({ dependsOn }) => dependsOn[name] === "service_completed_successfully"),
-  );
-  const lasting = services.filter((each) => !jobs.includes(each));
-  const starts = startsOf(root, lasting, entry);
-  const name = nameOf(starts[0], root);
-  const apps: App[] = [];
-  for (const start of starts)
-    apps.push(appOf(root, start, freeName(start.service?.name ?? start.name ?? name, apps), hosts));
-  const draft: Draft = { root, apps: apps as Draft["apps"], backends: [], notes: new Set() };
-  if (madeUp.names.size > 0)
-    draft.notes.add(
-      `made up, because git ignores the Compose file that sets them: ${[...madeUp.names].join(", ")}. A program that needs a real value can get it through envFile`,
+  const notes = new Set<string>();
+  const { files, hosts, lasting, jobs } = readServices(root, answers, notes);
+  const known = new Map<string, ReturnType<typeof envFilesOf>>();
+  const variablesIn: Search["variablesIn"] = (folder, { image, service }) => {
+    const named = service?.envFiles ?? [];
+    const { fromFiles, secrets } = memoized(known, [folder, ...named].join("\n"), () =>
+      envFilesOf(root, existsSync(folder) ? folder : root, named, hosts),
     );
-  const needed = new Set(starts.flatMap(({ service }) => Object.keys(service?.dependsOn ?? {})));
-  for (const service of lasting)
-    if (
-      !starts.some(
-        (start) =>
-          start.service === service || (kindOf(service) === undefined && start.folder === folderOf(service)),
-      )
-    )
-      addService(draft, service, needed.has(service.name));
-  connectVariables(draft);
-  const setup = jobs.flatMap((job) =>
-    folderOf(job) === starts[0].folder && !/test|e2e/.test(job.name) ? launchesIn(starts[0].folder, job) : [],
-  );
-  const database = draft.backends.find(({ kind }) => isDatabase(kind));
-  if (database !== undefined && setup.length > 0) {
-    if (jobs.every((job) => job.name.includes("seed"))) database.seeds = setup;
-    else {
-      database.migrations.unshift(setup);
-      database.seeds = [];
-    }
+    const values = Object.entries(fromFiles).map(
+      ([name, value]) => [name, name in secrets && value !== "" ? UNKNOWN : value] as const,
+    );
+    return { ...image.env, ...Object.fromEntries(values), ...service?.environment };
+  };
+  const search = { root, answers, variablesIn, notes };
+  const starts = findStarts(search, lasting, entry);
+  const [name = "service"] = namesOf(starts[0], root);
+  const apps: App[] = [];
+  for (const start of starts) {
+    const isFirstOfService = starts.find(({ container }) => container === start.container) === start;
+    const own = namesOf(start, root);
+    const wanted =
+      (isFirstOfService ? start.container.service?.name : undefined) ??
+      start.launch.name ??
+      own.find((each) => !apps.some((app) => app.name === each)) ??
+      name;
+    apps.push(appOf(search, start, freeName(wanted, apps), hosts, isFirstOfService));
   }
+  const draft: Draft = {
+    root,
+    apps: apps as Draft["apps"],
+    backends: [],
+    notes,
+    questions: preparationsOf(root, apps),
+  };
+  const needed = new Set(starts.flatMap(({ container }) => Object.keys(container.service?.dependsOn ?? {})));
+  const programs = new Set(starts.flatMap(({ container, repeats }) => [container.service, ...repeats]));
+  for (const service of lasting)
+    if (!programs.has(service)) addService(draft, service, needed.has(service.name));
+  connectVariables(draft);
+  addSteps(draft, search, starts, jobs);
+  noteSharing(draft, starts);
   const read = [
-    ...composeFiles,
-    ...starts.flatMap(({ folder, service }) => [dockerfileOf(folder, service), join(folder, "package.json")]),
+    ...files,
+    ...starts.flatMap(({ folder, container }) => [container.dockerfile, join(folder, "package.json")]),
     ...apps.flatMap(({ envFiles }) => envFiles),
   ];
   return {
@@ -108,139 +83,159 @@ export function readProject(
   };
 }
 
-function startsOf(
-  root: string,
-  services: readonly ComposeService[],
-  entry: string | undefined,
-): [Start, ...Start[]] {
-  const rank = ({ service }: Start): number =>
-    (service?.ports.length === 0 ? 1 : 0) + (/worker|consumer|cron/.test(service?.name ?? "") ? 2 : 0);
-  const built = services
-    .flatMap((service): Start[] => {
-      const folder = kindOf(service) === undefined ? folderOf(service) : undefined;
-      if (
-        folder === undefined ||
-        (folder !== root && readManifest(folder).dependencies.some((each) => FRONT_ENDS.test(each)))
-      )
-        return [];
-      const launch =
-        launchIn(folder, service) ??
-        (entry?.startsWith(folder) === true ? { program: entry, args: [], env: {} } : undefined);
-      return launch === undefined ? [] : [{ folder, launch, service }];
-    })
-    .toSorted((a, b) => rank(a) - rank(b));
-  const folder = entry === undefined ? root : startFolder(entry, root);
-  const main =
-    entry === undefined
-      ? built[0]
-      : (built.find(({ launch }) => launch.program === entry) ??
-        built.find((each) => each.folder === folder));
-  const usual = main?.launch ?? launchIn(folder);
-  const launch =
-    entry === undefined || usual?.program === entry ? usual : { program: entry, args: [], env: {} };
-  if (launch === undefined)
-    throw new InitError(
-      `found no Node.js service in ${root}: no Compose file, Dockerfile or "start" script leads to one. Name its file, as in "cache-sim init service ./src/server.ts", or see cache-sim init --help`,
-    );
-  const first = { folder, ...main, launch };
-  // The same program again is another way to run it, such as for development, unless a variable gives it another role.
-  const others = built.filter(
-    (each) =>
-      each !== main &&
-      (each.launch.program !== launch.program ||
-        each.launch.args.join() !== launch.args.join() ||
-        each.service?.ports.length === 0),
-  );
-  const workers = [...readManifest(first.folder).scripts.keys()]
-    .filter((script) => others.length === 0 && /^(?:start:|dev:)?workers?(?::start|:dev)?$/.test(script))
-    .flatMap((script) => launchesOf(["npm", "run", script], first.folder).slice(-1))
-    .map((worker): Start => ({
-      folder: first.folder,
-      launch: { ...worker, env: { ...worker.env, ...main?.service?.environment } },
-      name: "worker",
-    }));
-  return [first, ...others, ...workers.slice(0, 1)];
+function noteLeftOut(notes: Set<string>, owner: string, items: readonly string[]): void {
+  if (items.length > 0) notes.add(`left out of ${owner}: ${[...new Set(items)].join("; ")}`);
 }
 
-const dockerfileOf = (folder: string, service?: ComposeService): string =>
-  service?.build?.dockerfile ?? join(folder, "Dockerfile");
-const imageOf = (folder: string, service?: ComposeService): Image =>
-  readDockerfile(dockerfileOf(folder, service), service?.build?.target);
-const shortName = (image: string): string => basename(image).replace(/[:@].*/, "");
-
-function kindOf(service: ComposeService): Kind | undefined {
-  const names = service.build === undefined ? [service.image] : [imageOf("", service).base, service.name];
-  return names.map((name) => kindBy("image", shortName(name))).find(Boolean);
-}
-
-/** The package that a service builds or mounts. */
-function folderOf({ build, image, mounts }: ComposeService): string | undefined {
-  const folders =
-    build === undefined
-      ? mounts.filter(() => shortName(image) === "node").map(({ source }) => source)
-      : [dirname(build.dockerfile), build.context];
-  return folders.find((folder) => isFile(join(folder, "package.json")));
-}
-
-function launchesIn(folder: string, service?: ComposeService): FoundLaunch[] {
-  const image = imageOf(folder, service);
-  const command = service?.command ?? (service?.entrypoint === undefined ? image.command : []);
-  const whole = launchesOf([...(service?.entrypoint ?? image.entrypoint), ...command], folder);
-  return whole.length > 0 ? whole : launchesOf(command, folder);
-}
-
-/** A script that runs the same source without a build has the right options for it. */
-function launchIn(folder: string, service?: ComposeService): Launch | undefined {
-  const own = launchesIn(folder, service);
-  if (
-    own.length === 0 &&
-    service !== undefined &&
-    /^(?:nginx|caddy|httpd|python|golang)$/.test(shortName(imageOf(folder, service).base))
-  )
-    return undefined;
-  const all = [own, ...START_SCRIPTS.map((script) => launchesOf(["npm", "run", script], folder))].flatMap(
-    (launches) => launches.slice(-1),
-  );
-  const [first] = all;
-  if (first === undefined) return USUAL_FILES.flatMap((file) => launchesOf(["node", file], folder))[0];
-  return (
-    all.find(
-      ({ program, args, isBuilt }) =>
-        program === first.program && args.join() === first.args.join() && !isBuilt,
-    ) ?? first
-  );
-}
-
+/** @param isFirst of the programs of its container */
 function appOf(
-  root: string,
-  { folder, launch, service }: Start,
+  { root, notes }: Search,
+  start: Start,
   name: string,
   hosts: readonly string[],
+  isFirst: boolean,
 ): App {
-  const files = envFilesOf(root, folder, service?.envFiles ?? [], hosts);
+  const { folder, launch, steps, container, started, count } = start;
+  const { service } = container;
+  // What Compose sets is there before a command loads a file, and stays.
+  const named = [...[...steps, launch].flatMap(({ envFiles }) => envFiles), ...(service?.envFiles ?? [])];
+  const files = envFilesOf(root, folder, named, hosts);
   const { NODE_ENV, ...inline } = launch.env;
   // The files are written for one NODE_ENV. Another often asks for TLS, or hides the API's description.
   const defaults = Object.entries({
-    ...imageOf(folder, service).env,
+    ...imageVariables(container),
     ...(NODE_ENV !== undefined && { NODE_ENV }),
   }).filter(([key]) => !(key in files.fromFiles));
-  const given = Object.entries({ ...service?.environment, ...inline }).filter(
+  const paths = Object.entries(files.fromFiles).filter(
+    ([key, value]) => !(key in files.secrets) && /^(?:file:)?\//.test(value),
+  );
+  const disk = diskOf(container, launch.cwd, {
+    ...Object.fromEntries([...defaults, ...paths]),
+    ...service?.environment,
+    ...inline,
+  });
+  const env = Object.entries(disk.env).filter(
     ([key, value]) => key in files.secrets || files.fromFiles[key] !== value,
   );
-  const app = {
+  const absent = named.filter(
+    (file) =>
+      !isFile(file) &&
+      !(basename(file) === ".env" && files.envFiles.some((each) => dirname(each) === dirname(file))),
+  );
+  const isCommand = (text: string): boolean => !isFile(launch.program) && text.startsWith(launch.program);
+  noteLeftOut(notes, name, [
+    ...(isFirst
+      ? [...started.leftOut.filter((each) => !isCommand(each)), ...(service?.unread ?? []), ...disk.leftOut]
+      : []),
+    ...absent.map((file) => `${relative(root, file)}, which does not exist`),
+    ...(count > COUNT_MAX ? [`${count - COUNT_MAX} of its ${count} replicas`] : []),
+  ]);
+  const restart = /^(?:no|none)$/.test(service?.restart ?? "")
+    ? "no"
+    : service?.restart.startsWith("on-failure") === true
+      ? "on-failure"
+      : undefined;
+  return {
     name,
     folder,
     launch,
     ...files,
-    env: Object.fromEntries([...defaults, ...given]),
+    env: Object.fromEntries(env),
     forward: {},
     expose: false,
+    aliases: isFirst ? [service, ...start.repeats].flatMap((each) => each?.aliases ?? []) : [],
+    healthPath: service?.healthPath,
+    count: Math.min(count, COUNT_MAX),
+    folders: [...new Set([...disk.folders, ...started.folders])],
+    restart,
   };
-  return { ...app, aliases: service?.aliases ?? [], healthPath: service?.healthPath };
+}
+
+/** Migrations and seeds of a database server run once, in its setup. Other steps run on the machine of their program. */
+function addSteps(
+  draft: Draft,
+  search: Search,
+  starts: readonly [Start, ...Start[]],
+  jobs: readonly ComposeService[],
+): void {
+  const { root, apps, backends, notes } = draft;
+  const database = backends.find(({ kind }) => isDatabase(kind));
+  const textOf = ({ program, args }: FoundLaunch): string =>
+    [isFile(program) ? relative(root, program) : program, ...args].join(" ");
+  const isSeed = (launch: FoundLaunch): boolean => /seed/i.test(textOf(launch));
+  const setup: FoundLaunch[] = [];
+  let hasMigration = false;
+  for (const job of jobs) {
+    const container = containerOf(root, job);
+    const started =
+      kindOf(job) === undefined
+        ? startedIn(container, (folder) => placeIn(search, container, folder))
+        : undefined;
+    const launches = (started?.launches ?? []).map((each) => ({
+      ...each,
+      env: { ...job.environment, ...each.env },
+    }));
+    if (launches.length === 0)
+      notes.add(
+        `the job ${job.name} is left out: ${started?.leftOut.length ? started.leftOut.join("; ") : "it runs no program of the project"}`,
+      );
+    else noteLeftOut(notes, `the job ${job.name}`, started?.leftOut ?? []);
+    if (database === undefined) apps[0].before = [...(apps[0].before ?? []), ...launches];
+    else setup.push(...launches);
+    hasMigration ||= launches.length > 0 && !job.name.includes("seed");
+  }
+  for (const [at, { steps }] of starts.entries()) {
+    const app = apps[at] as App;
+    const moved = steps.filter(
+      (each) =>
+        database !== undefined &&
+        (TOOLS.test(each.program) || /migrat|seed|schema|\bdb\b|database/i.test(textOf(each))),
+    );
+    app.before = [...(app.before ?? []), ...steps.filter((each) => !moved.includes(each))];
+    setup.push(...moved.filter((each) => !setup.some((other) => textOf(other) === textOf(each))));
+    hasMigration ||= !moved.every(isSeed);
+    if (moved.length > 0)
+      notes.add(
+        `${moved.map(textOf).join(" and ")} runs once, in the setup of ${database?.name}. To run it at each start of ${app.name}, add it to "before"`,
+      );
+  }
+  if (database === undefined || setup.length === 0) return;
+  if (hasMigration) database.migrations.unshift(setup);
+  // Without seeds of its own, a system still needs the accounts of the project's.
+  if (!hasMigration) database.seeds = setup;
+  else if (jobs.length > 0 || setup.some(isSeed)) database.seeds = [];
+}
+
+/** Each simulated machine has a disk and a localhost of its own. */
+function noteSharing({ root, apps, notes }: Draft, starts: readonly Start[]): void {
+  const machinesOf = (isAmong: (start: Start) => boolean): App[] =>
+    apps.filter((_, at) => isAmong(starts[at] as Start));
+  const names = (some: readonly App[]): string =>
+    some.map(({ name, count = 1 }) => (count > 1 ? `the ${count} machines of ${name}` : name)).join(" and ");
+  for (const { started, container } of starts) {
+    const together = machinesOf((each) => each.started === started);
+    if (together.length > 1 || started.launches.some(({ count = 1 }) => count > 1))
+      notes.add(`${names(together)} share a disk and localhost in the project, but not in the simulator`);
+    const volumes = (start: Pick<Start, "container">): string[] => [
+      ...(start.container.service?.volumes ?? [])
+        .filter(({ target }) => !/node_modules|\.sock$|^\/etc\//.test(target))
+        .map(({ name }) => name),
+      ...(start.container.service?.mounts ?? [])
+        .filter(({ source }) => !existsSync(source))
+        .map(({ source }) => pathFrom(root, source)),
+    ];
+    for (const volume of volumes({ container }).filter(Boolean)) {
+      const users = machinesOf((each) => volumes(each).includes(volume));
+      if (users.length > 1 || users.some(({ count = 1 }) => count > 1))
+        notes.add(
+          `${names(users)} share the volume ${volume} in the project, but each simulated machine has its own disk`,
+        );
+    }
+  }
 }
 
 function addService(draft: Draft, service: ComposeService, isNeeded: boolean): void {
-  const { name, image, aliases, ports, environment, command = [], mounts } = service;
+  const { name, image, aliases, ports, environment, mounts, replicas } = service;
   const kind = kindOf(service);
   const backend = addBackend(
     draft,
@@ -250,8 +245,6 @@ function addService(draft: Draft, service: ComposeService, isNeeded: boolean): v
   );
   const { settings } = backend;
   backend.aliases.push(...aliases);
-  const option = (wanted: string): string | undefined =>
-    new RegExp(`--${wanted}[ =]["']?([^\\s"'$]+)`).exec(command.join(" "))?.[1];
   const port = ports[0]?.target;
   if (kind === undefined) {
     backend.standsFor = image === "" ? "an image that runs no Node.js service" : `the image ${image}`;
@@ -261,36 +254,24 @@ function addService(draft: Draft, service: ComposeService, isNeeded: boolean): v
     );
     if (!isNeeded && !isNamed) backend.leftOut = "no program was seen to use it";
   } else if (!isServer(kind)) settings.port = kind === "s3" ? 9000 : 1025;
-  const [password, replicaSet] = [option("requirepass") ?? environment["REDIS_PASSWORD"], option("replSet")];
-  if (kind === "redis" && password) settings.password = password;
-  if (kind === "redis" && option("appendonly") === "yes")
-    settings.persistence = option("appendfsync") === "always" ? "always" : "everysec";
   const { MONGO_INITDB_ROOT_USERNAME: user, MONGO_INITDB_ROOT_PASSWORD: secret } = environment;
   if (user && secret) backend.users = { [user]: secret };
-  if (kind === "mongodb" && replicaSet !== undefined) settings.replicaSet = replicaSet;
-  backend.migrations.push(
-    ...mounts
-      .filter(({ source, target }) => target.startsWith("/docker-entrypoint-initdb.d") && hasSql(source))
-      .map(({ source }) => source),
+  const scripts = mounts
+    .filter(({ target }) => target.startsWith("/docker-entrypoint-initdb.d"))
+    .toSorted((a, b) => (a.target < b.target ? -1 : 1))
+    .map(({ source }) => source);
+  const schema = scripts.find(hasSql);
+  const unused = scripts.filter(
+    (each) =>
+      each !== schema ||
+      backend.migrations.some(
+        (other) => other !== schema && !(typeof other === "string" && dirname(other) === schema),
+      ),
   );
-}
-
-/** The name of the program, or else that of its package or of its folder. */
-function nameOf({ launch: { program }, folder }: Start, root: string): string {
-  const own = isFile(program) ? basename(program).replace(/\.[cm]?[jt]sx?$/, "") : "";
-  const names = [own, readManifest(folder).name, basename(dirname(program)), basename(root)];
-  return (
-    names
-      .map((name) => freeName(name.replaceAll(".", "-").slice(0, 40), []))
-      .find((name) => !NAMELESS.test(name)) ?? "service"
-  );
-}
-
-/** Where `npm start` starts it. Programs of others are started anywhere. */
-function startFolder(path: string, root: string): string {
-  if (/^\.\.|\bnode_modules\b/.test(relative(root, path))) return dirname(path);
-  let folder = dirname(path);
-  while (folder !== root && folder !== dirname(folder) && !isFile(join(folder, "package.json")))
-    folder = dirname(folder);
-  return folder;
+  if (schema !== undefined) backend.migrations.push(schema);
+  noteLeftOut(draft.notes, backend.name, [
+    ...applyServerFlags(backend, service),
+    ...unused.map((each) => relative(draft.root, each)),
+    ...(isServer(kind) && replicas > 1 ? [`${replicas - 1} of its ${replicas} replicas`] : []),
+  ]);
 }

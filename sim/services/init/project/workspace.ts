@@ -1,0 +1,140 @@
+/** The packages of a workspace of npm, pnpm, Yarn or Lerna, and the commands of its package manager. */
+import { readdirSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { fieldsOf, listOf, textOf } from "../../workloads/openapi/json.ts";
+import { isFile } from "../draft.ts";
+import { readJson, readManifest, readYaml } from "./manifest.ts";
+import { matches } from "./shell.ts";
+
+export interface Workspace {
+  readonly root: string;
+  /** The folder of each, by its whole name. */
+  readonly packages: ReadonlyMap<string, string>;
+}
+
+const DEPTH_MAX = 5;
+
+function patternsOf(root: string): string[] {
+  const { workspaces } = readJson(join(root, "package.json"));
+  return [
+    fieldsOf(readYaml(join(root, "pnpm-workspace.yaml")))["packages"],
+    fieldsOf(workspaces)["packages"] ?? workspaces,
+    readJson(join(root, "lerna.json"))["packages"],
+  ]
+    .flatMap(listOf)
+    .map((each) => textOf(each).replaceAll(/(?<=^!?)\.\/|\/$/g, ""));
+}
+
+function foldersAt(folder: string, [part, ...rest]: readonly string[], depth = 0): string[] {
+  if (part === undefined) return isFile(join(folder, "package.json")) ? [folder] : [];
+  if (!/[*?]/.test(part)) return foldersAt(join(folder, part), rest, depth);
+  const inside = foldersIn(folder).filter((each) => matches(part, basename(each)));
+  if (part !== "**") return inside.flatMap((each) => foldersAt(each, rest, depth));
+  const deeper =
+    depth < DEPTH_MAX ? inside.flatMap((each) => foldersAt(each, [part, ...rest], depth + 1)) : [];
+  return [...foldersAt(folder, rest, depth), ...deeper];
+}
+
+function foldersIn(folder: string): string[] {
+  try {
+    return readdirSync(folder, { withFileTypes: true })
+      .filter((entry) => entry.isDirectory() && !/^\.|^(?:node_modules|dist)$/.test(entry.name))
+      .map(({ name }) => join(folder, name))
+      .toSorted();
+  } catch {
+    return [];
+  }
+}
+
+/** The one that a folder is in. Without one, it has no packages. */
+export function workspaceOf(folder: string): Workspace {
+  for (let root = folder; ; root = dirname(root)) {
+    const patterns = patternsOf(root);
+    const isExcluded = (each: string): boolean =>
+      patterns.some(
+        (pattern) =>
+          pattern.startsWith("!") &&
+          ["", "/"].some((end) => matches(pattern.slice(1), relative(root, each) + end, "/")),
+      );
+    const folders = patterns
+      .flatMap((pattern) => (pattern.startsWith("!") ? [] : foldersAt(root, pattern.split("/"))))
+      .filter((each) => each !== root && !isExcluded(each));
+    if (
+      patterns.length > 0 &&
+      (root === folder || folders.some((each) => `${folder}/`.startsWith(`${each}/`)))
+    )
+      return {
+        root,
+        packages: new Map(folders.map((each) => [readManifest(each).wholeName || basename(each), each])),
+      };
+    if (root === dirname(root)) return { root: folder, packages: new Map() };
+  }
+}
+
+/** Those of its workspace, or else those in its own folders, such as `backend` and `frontend`. */
+export function packagesBelow(root: string): Workspace {
+  const declared = [...workspaceOf(root).packages].filter(([, folder]) => folder.startsWith(`${root}/`));
+  const inside = foldersAt(root, ["*"]).filter(
+    (each) => !/^(?:build|out|docs?|tests?|e2e|examples?)$/.test(basename(each)),
+  );
+  return {
+    root,
+    packages: new Map(
+      declared.length > 0
+        ? declared
+        : inside.map((each) => [readManifest(each).wholeName || basename(each), each]),
+    ),
+  };
+}
+
+/** @param filters names, folders or patterns of them, as `--filter` and `--workspace` take them. None selects all */
+export function selectPackages({ root, packages }: Workspace, filters: readonly string[]): string[] {
+  function isSelected(filter: string, name: string, folder: string): boolean {
+    const plain = filter.replaceAll(/^!|^\.{3}\^?|\^?\.{3}$|[{}]/g, "");
+    return (
+      [name, name.replace(/^@[^/]*\//, "")].some((each) => matches(plain, each)) ||
+      matches(resolve(root, plain), folder, "/")
+    );
+  }
+  const wanted = filters.filter((filter) => !filter.startsWith("!"));
+  return [...packages]
+    .filter(([name, folder]) => wanted.length === 0 || wanted.some((each) => isSelected(each, name, folder)))
+    .filter(
+      ([name, folder]) => !filters.some((each) => each.startsWith("!") && isSelected(each, name, folder)),
+    )
+    .map(([, folder]) => folder);
+}
+
+/** The command that runs a script of the package in `folder`, as it is typed in `from`. */
+export function scriptCommand(from: string, folder: string, script: string): string {
+  const { root } = workspaceOf(folder);
+  const has = (name: string): boolean => isFile(join(root, name));
+  const declared = /^(?:pnpm|yarn)/.exec(textOf(readJson(join(root, "package.json"))["packageManager"]))?.[0];
+  const manager =
+    declared ??
+    (has("pnpm-lock.yaml") || has("pnpm-workspace.yaml") ? "pnpm" : has("yarn.lock") ? "yarn" : "npm");
+  return commandIn(from, folder, `${manager} run ${script}`);
+}
+
+export function commandIn(from: string, folder: string, command: string): string {
+  const path = relative(from, folder);
+  return path === ""
+    ? command
+    : `(cd ${/^[\w@./-]+$/.test(path) ? path : JSON.stringify(path)} && ${command})`;
+}
+
+/** The packages of the workspace that a package depends on, each after its own dependencies. */
+export function siblingsOf(folder: string): string[] {
+  const { packages } = workspaceOf(folder);
+  const [seen, sorted] = [new Set([folder]), [] as string[]];
+  function visit(from: string): void {
+    for (const other of readManifest(from).dependencies.flatMap((name) => packages.get(name) ?? [])) {
+      if (seen.has(other)) continue;
+      seen.add(other);
+      visit(other);
+      sorted.push(other);
+    }
+  }
+  visit(folder);
+  return sorted;
+}

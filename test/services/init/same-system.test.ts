@@ -1,0 +1,278 @@
+/** The draft is the project's system, or its notes say how it differs. */
+import { describe, expect, test } from "vitest";
+import { backendCall, programOf } from "../../../sim/services/init/machines.ts";
+import { readProject } from "../../../sim/services/init/project/read-project.ts";
+import { type Answers, BlockedError } from "../../../sim/services/init/questions.ts";
+import { projectOf } from "../../support/user-project.ts";
+
+type Files = Parameters<typeof projectOf>[0];
+
+const SERVER = "require('node:http').createServer().listen(80);";
+const APP = {
+  "package.json": { name: "shop", scripts: { start: "node api.js" } },
+  Dockerfile: 'FROM node\nWORKDIR /app\nCOPY . .\nCMD ["npm", "start"]\n',
+  "api.js": SERVER,
+  "jobs.js": "",
+  "migrate.js": "",
+};
+
+function read(files: Files, answers: Answers = {}) {
+  const { draft } = readProject(projectOf(files), undefined, answers);
+  return {
+    programs: Object.fromEntries(draft.apps.map((app) => [app.name, programOf(draft, app)])),
+    backends: Object.fromEntries(draft.backends.map((each) => [each.name, each])),
+    setupOf: (at: number) =>
+      draft.backends.slice(at, at + 1).flatMap((each) => backendCall(draft, each).settings.setup ?? []),
+    notes: [...draft.notes].join("\n"),
+    questions: draft.questions,
+  };
+}
+
+function questionOf(files: Files, answers: Answers = {}) {
+  try {
+    return read(files, answers).questions?.[0];
+  } catch (error) {
+    if (error instanceof BlockedError) return error.question;
+    throw error;
+  }
+}
+
+describe("Compose", () => {
+  test("replicas, profiles, volumes and secrets", () => {
+    const files = {
+      ...APP,
+      "key.txt": "",
+      "other.json": "",
+      "compose.prod.yaml": "",
+      "compose.yaml": `
+services:
+  api:
+    build: .
+    image: shop-api
+    deploy: { replicas: 3 }
+    restart: on-failure:3
+    extra_hosts: ["a:10.1.1.1"]
+    secrets: [key]
+    environment: { KEY_FILE: /run/secrets/key, UPLOADS: /app/uploads/new, PREFIX: /app/v1 }
+    volumes: [".:/app", /app/node_modules, "files:/app/uploads", "state:/var/lib/shop", "./other.json:/etc/shop.json"]
+  jobs: { image: shop-api, command: node jobs.js, scale: 2, volumes: ["files:/data"] }
+  idle: { build: ., command: node jobs.js --idle, scale: 0 }
+  debug: { build: ., command: node jobs.js --debug, profiles: [tools] }
+secrets: { key: { file: ./key.txt } }
+`,
+    };
+    const { programs, notes } = read(files);
+    expect(programs).toEqual({
+      api: {
+        program: "./api.js",
+        count: 3,
+        restart: "on-failure",
+        env: { KEY_FILE: "./key.txt", UPLOADS: "./uploads/new", PREFIX: "/app/v1" },
+        folders: ["./uploads", "/var/lib/shop"],
+      },
+      jobs: { program: "./jobs.js", count: 2, folders: ["/data"] },
+    });
+    for (const part of [
+      "not read: compose.prod.yaml",
+      "idle is left out: it has no replicas",
+      "debug is left out: its profile",
+      "left out of api: extra_hosts; the mount of other.json at /etc/shop.json",
+      "the 3 machines of api and the 2 machines of jobs share the volume files",
+    ])
+      expect(notes).toContain(part);
+    expect(Object.keys(read(files, { env: { COMPOSE_PROFILES: "tools" } }).programs)).toEqual([
+      "api",
+      "debug",
+      "jobs",
+    ]);
+  });
+
+  test("an override resets and replaces", () => {
+    const { programs, backends } = read({
+      ...APP,
+      "compose.yaml":
+        "services:\n  api: { build: ., command: node jobs.js, environment: { A: a, B: b }, volumes: [x:/x] }\n  kv: { image: redis }",
+      "compose.override.yaml":
+        "services:\n  api:\n    command: !reset null\n    environment: { A: !reset null }\n    volumes: !override [y:/y]\n  kv: !reset null",
+    });
+    expect([programs, backends]).toEqual([
+      { api: { program: "./api.js", env: { B: "b" }, folders: ["/y"] } },
+      {},
+    ]);
+  });
+
+  test("two services that are the same are replicas", () => {
+    const compose =
+      "services: { api1: { build: ., ports: ['81:80'] }, api2: { build: ., ports: ['82:80'] } }";
+    expect(read({ ...APP, "compose.yaml": compose }).programs).toEqual({
+      api1: { program: "./api.js", count: 2 },
+    });
+  });
+
+  test("the stages of a Dockerfile lead back to the sources", () => {
+    const { programs } = read({
+      "package.json": { workspaces: ["apps/*"] },
+      "apps/api/package.json": {},
+      "apps/api/src/main.ts": "",
+      "docker/Dockerfile": `ARG APP=none
+FROM node AS build
+WORKDIR /repo
+COPY . .
+RUN npm run build
+FROM node
+ARG APP
+WORKDIR /srv
+COPY --from=build /repo/apps/\${APP}/dist .
+RUN mkdir -p /data/mail && chown node /data
+ENV MAIL_DIR=/data/mail PATH=/srv/bin:$PATH
+CMD node main.js`,
+      "compose.yaml":
+        "services: { api: { build: { context: ., dockerfile: docker/Dockerfile, args: [APP=api] } } }",
+    });
+    expect(programs).toEqual({
+      api: {
+        program: "./apps/api/src/main.ts",
+        cwd: "./apps/api",
+        env: { MAIL_DIR: "/data/mail" },
+        folders: ["/data/mail"],
+      },
+    });
+  });
+
+  test("servers keep their settings", () => {
+    const { backends, notes } = read({
+      ...APP,
+      "redis.conf": "# ours\nmaxmemory 10mb\nsave 60 1\nsave 10 100 \nbind 0.0.0.0\nloadmodule /a.so\n",
+      "compose.yaml": `
+services:
+  kv:
+    image: redis
+    environment: { PASSWORD: sesame }
+    volumes: [./redis.conf:/etc/redis.conf]
+    command: sh -c 'exec redis-server /etc/redis.conf --maxmemory-policy allkeys-lru --requirepass "$$PASSWORD"'
+  db: { image: postgres, command: -c max_connections=20 -c "default_transaction_isolation=repeatable read" --ssl=on }
+  my: { image: mysql, command: --transaction_isolation=READ-COMMITTED --default-authentication-plugin=x }
+`,
+    });
+    expect(Object.values(backends).map(({ settings }) => settings)).toEqual([
+      {
+        password: "sesame",
+        config: { maxmemory: "10mb", save: "60 1 10 100", "maxmemory-policy": "allkeys-lru" },
+      },
+      { connectionsMax: 20, config: { default_transaction_isolation: "repeatable read" } },
+      { config: { "transaction-isolation": "READ-COMMITTED" } },
+    ]);
+    expect(notes).toBe(
+      "left out of kv: loadmodule\nleft out of db: ssl\nleft out of my: default-authentication-plugin",
+    );
+  });
+});
+
+describe("a step before the start", () => {
+  const files = {
+    ...APP,
+    ".env.example": "MIGRATING=no",
+    Dockerfile: "FROM node\nCMD MIGRATING=yes node migrate.js && node jobs.js && npm start",
+  };
+
+  test("runs on the machine", () => {
+    expect(read(files).programs["api"]?.before).toEqual([
+      { program: "./migrate.js", env: { MIGRATING: "yes" } },
+      { program: "./jobs.js" },
+    ]);
+  });
+
+  test("is the setup of a database server, if it migrates", () => {
+    const { programs, setupOf, notes } = read({
+      ...files,
+      "compose.yaml": "services: { api: { build: . }, db: { image: mysql } }",
+    });
+    expect(programs["api"]?.before).toEqual([{ program: "./jobs.js" }]);
+    expect(setupOf(0)).toEqual([
+      { program: "./migrate.js", envFile: "./.env.example", env: { MIGRATING: "yes" } },
+    ]);
+    expect(notes).toContain("migrate.js runs once, in the setup of db");
+  });
+});
+
+test("of programs that start together, clients call the one that listens", () => {
+  const { programs } = read({
+    "package.json": { scripts: { start: "node a.js & node b.js" } },
+    "a.js": "",
+    "b.js": SERVER,
+  });
+  expect(Object.keys(programs)).toEqual(["b", "a"]);
+});
+
+describe("a workspace", () => {
+  const service = (name: string, dependencies = {}): Files => ({
+    [`apps/${name}/package.json`]: { name: `@x/${name}`, scripts: { start: "node server.js" }, dependencies },
+    [`apps/${name}/server.js`]: SERVER,
+  });
+  const ROOT = {
+    "package.json": {},
+    "pnpm-workspace.yaml": "packages: [apps/*, 'libs/**']",
+    ...service("web", { vue: "3" }),
+  };
+
+  test("asks which of several services, and takes the answer", () => {
+    const files = { ...ROOT, ...service("admin"), ...service("api") };
+    expect(questionOf(files)).toMatchObject({ ways: ["package"], choices: ["apps/admin", "apps/api"] });
+    expect(questionOf(files, { package: "apo" })?.problem).toContain('"apo" is not');
+    for (const name of ["api", "@x/api", "./apps/api"])
+      expect(read(files, { package: name }).programs).toEqual({
+        api: { program: "./apps/api/server.js", cwd: "./apps/api" },
+      });
+  });
+
+  test("names the builds that its service needs, in order", () => {
+    const library = (name: string, dependencies = {}) => ({
+      name,
+      main: "dist/index.js",
+      scripts: { build: "tsc" },
+      dependencies,
+    });
+    const files = {
+      ...ROOT,
+      ...service("api", { db: "*" }),
+      "libs/db/package.json": library("db", { log: "*" }),
+      "libs/a/log/package.json": library("log"),
+    };
+    expect(questionOf(files)?.choices).toEqual([
+      "(cd libs/a/log && pnpm run build) && (cd libs/db && pnpm run build)",
+    ]);
+  });
+});
+
+test.each<[string, Files]>([
+  [
+    "yarn run build",
+    { "package.json": { scripts: { start: "node dist/all.js", build: "webpack" } }, "yarn.lock": "" },
+  ],
+  [
+    "npm run codegen",
+    {
+      "package.json": { scripts: { start: "tsx a.ts", codegen: "tsoa routes" } },
+      "a.ts": 'import "./routes";',
+    },
+  ],
+  [
+    "cp config.ts.example config.ts",
+    {
+      "package.json": { scripts: { start: "tsx a.ts" } },
+      "a.ts": 'import "./config";',
+      "config.ts.example": "",
+    },
+  ],
+  [
+    "npx prisma generate",
+    {
+      ...APP,
+      "package.json": { scripts: { start: "node api.js" }, dependencies: { "@prisma/client": "7" } },
+      "node_modules/@prisma/client/package.json": { version: "7.0.0" },
+      "prisma/schema.prisma": 'generator client {\n provider = "prisma-client"\n output = "../generated"\n}',
+    },
+  ],
+])("asks for %s", (command, files) => {
+  expect(questionOf(files)).toMatchObject({ ways: ["build"], choices: [command] });
+});
