@@ -37,7 +37,7 @@ export type OpenapiCheck = (typeof OPENAPI_CHECKS)[number];
 export type GeneratedOperations = Readonly<Record<`$${string}`, never>>;
 
 /**
- * Operations and checks from an OpenAPI 3 description: see `docs/simulator/openapi.md`.
+ * Operations and checks from a description in OpenAPI 3 or Swagger 2: see `docs/simulator/openapi.md`.
  *
  * @param description a YAML or JSON file, relative to the machine file; the description itself; or the request with which the
  *   first service serves it, such as `GET /docs-json`

@@ -44,7 +44,7 @@ describe("a description", () => {
 
   test.each([
     ["", "is not OpenAPI 3"],
-    ['swagger: "2.0"', "is Swagger 2"],
+    ['swagger: "1.2"', "is not OpenAPI 3 or Swagger 2"],
     ["openapi: 3.0.0\na: [1\nb: 2", "at line 3"],
     ['openapi: 3.0.0\na: { $ref: "#/nothing" }', "#/nothing"],
     ["openapi: 3.0.0\na: { $ref: other.yaml }", "cannot read other.yaml"],

@@ -54,7 +54,8 @@ function meaningOf({ name, isWrite, returns }: Procedure): Meaning {
     .filter((word) => !FILLER.test(word) && !(isWrite && VERBS.some(([test]) => test.test(word))));
   const namespace = stemOf(outer.replace(/(?<=.)(?:Router|Mutations?|Query|Queries)$/, ""));
   return {
-    verb: isWrite ? verb : undefined,
+    // `removeTagFromNote` deletes neither.
+    verb: isWrite && !(verb === "delete" && words.includes("from")) ? verb : undefined,
     noun,
     subject: stemOf(noun.join("")) || namespace,
     namespace,

@@ -8,6 +8,7 @@ import { parse } from "yaml";
 import { WorkloadError } from "../generated-workload.ts";
 import { type Fields, fieldsOf } from "./json.ts";
 import { type Description, REMOTE, resolveReferences } from "./references.ts";
+import { fromSwagger, withKeywordsOf3 } from "./swagger.ts";
 
 /**
  * @param source a path, the description itself, or the bytes that a service has sent
@@ -31,16 +32,17 @@ export function readDescription(source: string | object, machineFile: string): D
     const file = unescape(new URL(url).pathname);
     return isServed || (isOptional && !existsSync(file)) ? undefined : readFile(file, relative(folder, file));
   }
-  return resolveReferences(root, { root: pathToFileURL(path).href, read }, name);
+  const files = { root: pathToFileURL(path).href, read };
+  if (root["openapi"] !== undefined) return resolveReferences(root, files, name);
+  const resolved = resolveReferences(withKeywordsOf3(root), files, name);
+  return { ...resolved, document: fromSwagger(resolved.document) };
 }
 
 function requireVersion({ openapi, swagger }: Fields, name: string): void {
-  if (/^3(?:\.|$)/.test(String(openapi))) return;
-  throw new WorkloadError(
-    swagger === undefined
-      ? `${name} is not OpenAPI 3: expected a field such as "openapi: 3.1.0"`
-      : `${name} is Swagger 2: convert it to OpenAPI 3, for example with swagger2openapi`,
-  );
+  if (!/^3(?:\.|$)/.test(String(openapi)) && (openapi !== undefined || !/^2(?:\.|$)/.test(String(swagger))))
+    throw new WorkloadError(
+      `${name} is not OpenAPI 3 or Swagger 2: expected a field such as "openapi: 3.1.0"`,
+    );
 }
 
 function readFile(path: string, name: string): unknown {

@@ -58,7 +58,7 @@ function kindOf(parent: Kind, key: string, value: unknown): Kind {
   if (parent === "schema")
     return SUBSCHEMAS.has(key) ? "schema" : SUBSCHEMA_MAPS.has(key) || key === SUBTYPES ? "schemas" : "data";
   if (key === "schema") return "schema";
-  return /^(?:components|description|example|value|x-.*)$/.test(key) ? "data" : "object";
+  return /^(?:components|definitions|description|example|value|x-.*)$/.test(key) ? "data" : "object";
 }
 
 /** @throws WorkloadError */

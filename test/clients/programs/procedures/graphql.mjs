@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import { GraphQLError, NoSchemaIntrospectionCustomRule } from "graphql";
 import { createSchema, createYoga } from "graphql-yoga";
-import { accounts, addTask, all, get, insert, remove, update } from "./store.mjs";
+import { accounts, addProject, addTask, all, get, removeTask, updateProject } from "./store.mjs";
 
 const typeDefs = `
   enum Colour { RED GREEN }
@@ -29,8 +29,10 @@ const typeDefs = `
 function refuse(code) {
   throw new GraphQLError("Refused", { extensions: { code } });
 }
-const guarded = (resolve) => (_, input, { request }) =>
-  accounts.of(request.headers.get("authorization")) ? resolve(input) : refuse("UNAUTHENTICATED");
+const guarded =
+  (resolve) =>
+  (_, input, { request }) =>
+    accounts.of(request.headers.get("authorization")) ? resolve(input) : refuse("UNAUTHENTICATED");
 
 const resolvers = {
   TaskResult: { __resolveType: ({ id }) => (id ? "Task" : "FullError") },
@@ -44,14 +46,18 @@ const resolvers = {
     signUp: (_, { input }) => accounts.signUp(input) || refuse("CONFLICT"),
     login: (_, { input }) => ({ token: accounts.logIn(input) ?? refuse("UNAUTHENTICATED") }),
     logout: () => true,
-    createProject: guarded(({ input }) => ({ project: insert("projects", input) })),
-    updateProject: guarded(({ id, input }) => update("projects", id, input)),
+    createProject: guarded(({ input }) => ({ project: addProject(input) })),
+    updateProject: guarded(({ id, input }) => updateProject(id, input)),
     addTaskToProject: guarded(async (input) =>
-      get("projects", input.projectId) ? ((await addTask(input)) ?? { message: "Full" }) : refuse("NOT_FOUND"),
+      get("projects", input.projectId)
+        ? ((await addTask(input)) ?? { message: "Full" })
+        : refuse("NOT_FOUND"),
     ),
-    deleteTask: guarded(({ id }) => remove("tasks", id)),
+    deleteTask: guarded(({ id }) => removeTask(id)),
   },
 };
 
-const plugins = [{ onValidate: ({ addValidationRule }) => addValidationRule(NoSchemaIntrospectionCustomRule) }];
+const plugins = [
+  { onValidate: ({ addValidationRule }) => addValidationRule(NoSchemaIntrospectionCustomRule) },
+];
 createServer(createYoga({ schema: createSchema({ typeDefs, resolvers }), plugins })).listen(80);

@@ -1,30 +1,40 @@
-// Projects with tasks. A project takes three tasks, which is checked before the write and so can race.
-import { randomUUID } from "node:crypto";
+// Projects with tasks, in memory or in a file. A project takes three tasks, which is checked before the write and so can race.
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 
-const [users, sessions] = [new Map(), new Map()];
-const tables = { projects: new Map(), tasks: new Map() };
-let lastId = 0;
+const { DATABASE } = process.env;
+const memory = { lastId: 0, users: {}, projects: {}, tasks: {} };
+const load = () =>
+  DATABASE === undefined
+    ? memory
+    : existsSync(DATABASE)
+      ? JSON.parse(readFileSync(DATABASE))
+      : structuredClone(memory);
+function change(work) {
+  const state = load();
+  const result = work(state);
+  if (DATABASE !== undefined) writeFileSync(DATABASE, JSON.stringify(state));
+  return result;
+}
+const insert = (table, row) =>
+  change((state) => (state[table][++state.lastId] = { ...row, id: state.lastId }));
 
 export const accounts = {
-  signUp: ({ email, password }) => !users.has(email) && Boolean(users.set(email, password)),
-  logIn({ email, password }) {
-    if (!users.has(email) || users.get(email) !== password) return null;
-    const token = randomUUID();
-    sessions.set(token, email);
-    return token;
-  },
-  of: (authorization) => sessions.get(authorization?.replace("Bearer ", "")),
+  signUp: ({ email, password }) =>
+    !load().users[email] && change(({ users }) => Boolean((users[email] = password))),
+  logIn: ({ email, password }) => (load().users[email] === password ? btoa(email) : null),
+  of: (authorization) => authorization?.startsWith("Bearer ") && atob(authorization.slice(7)),
 };
 
-export const all = (table) => [...tables[table].values()];
-export const get = (table, id) => tables[table].get(Number(id)) ?? null;
-export const remove = (table, id) => tables[table].delete(Number(id));
-export const update = (table, id, fields) => get(table, id) && Object.assign(get(table, id), fields);
-export const insert = (table, fields) => tables[table].set(++lastId, { ...fields, id: lastId }).get(lastId);
+export const all = (table) => Object.values(load()[table]);
+export const get = (table, id) => load()[table][id] ?? null;
+export const addProject = (fields) => insert("projects", fields);
+export const removeTask = (id) => get("tasks", id) !== null && change(({ tasks }) => delete tasks[id]);
+export const updateProject = (id, fields) =>
+  get("projects", id) && change(({ projects }) => Object.assign(projects[id], fields));
 
-export async function addTask(fields) {
-  const count = all("tasks").filter(({ projectId }) => projectId === fields.projectId).length;
-  await delay(5);
-  return count < 3 ? insert("tasks", fields) : null;
+export async function addTask({ projectId, title }) {
+  const count = all("tasks").filter((task) => task.projectId === projectId).length;
+  await delay(20);
+  return count < 3 ? insert("tasks", { projectId, title }) : null;
 }

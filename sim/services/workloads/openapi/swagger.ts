@@ -1,0 +1,77 @@
+/** Rewrites a description in Swagger 2.0 as OpenAPI 3.0, as far as requests and checks use it. */
+import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "./json.ts";
+
+const STYLES: Fields = { ssv: "spaceDelimited", pipes: "pipeDelimited" };
+const FORM = /form-data|urlencoded/;
+
+/** Before references are resolved. Its schemas differ from those of 3.0 in two keywords. */
+export function withKeywordsOf3(root: Fields): Fields {
+  const copy = JSON.parse(JSON.stringify(root), (_, value: unknown): unknown => {
+    const { discriminator, "x-nullable": nullable } = fieldsOf(value);
+    if (typeof discriminator !== "string" && nullable !== true) return value;
+    return {
+      ...fieldsOf(value),
+      ...(nullable === true && { nullable }),
+      ...(typeof discriminator === "string" && { discriminator: { propertyName: discriminator } }),
+    };
+  }) as Fields;
+  return { ...copy, openapi: "3.0.3", components: { schemas: copy["definitions"] } };
+}
+
+/** After references are resolved. */
+export function fromSwagger(document: Fields): Fields {
+  const paths = mapFields(document["paths"], (item) => {
+    const { parameters: shared, ...operations } = fieldsOf(item);
+    return mapFields(operations, (operation) => operationOf(fieldsOf(operation), listOf(shared), document));
+  });
+  return { servers: [{ url: textOf(document["basePath"]) }], paths };
+}
+
+function operationOf(operation: Fields, shared: readonly unknown[], document: Fields): Fields {
+  const all = [...shared, ...listOf(operation["parameters"])].map(fieldsOf);
+  const [consumes = [], produces = []] = ["consumes", "produces"].map((name) =>
+    listOf(operation[name] ?? document[name]).map(String),
+  );
+  const contentOf = (types: readonly string[], media: Fields): Fields =>
+    Object.fromEntries((types.length > 0 ? types : ["application/json"]).map((type) => [type, media]));
+  const body = all.findLast((each) => each["in"] === "body");
+  const fields = all.filter((each) => each["in"] === "formData");
+  return {
+    operationId: operation["operationId"],
+    parameters: all
+      .filter((each) => each["in"] !== "body" && each["in"] !== "formData")
+      .map((each) => ({ ...each, ...styleOf(each), schema: schemaOf(each) })),
+    requestBody: {
+      content: body ? contentOf(consumes, { schema: body["schema"] }) : formContent(fields, consumes),
+    },
+    responses: mapFields(operation["responses"], (response) => {
+      const { schema } = fieldsOf(response);
+      return isObject(schema) && schema["type"] !== "file"
+        ? { content: contentOf(produces, { schema }) }
+        : {};
+    }),
+  };
+}
+
+function formContent(fields: readonly Fields[], consumes: readonly string[]): Fields {
+  if (fields.length === 0) return {};
+  const type = fields.some((each) => each["type"] === "file")
+    ? "multipart/form-data"
+    : (consumes.find((each) => FORM.test(each)) ?? "application/x-www-form-urlencoded");
+  const byName = (change: (field: Fields) => Fields): Fields =>
+    Object.fromEntries(fields.map((each) => [textOf(each["name"]), change(each)]));
+  const required = fields.filter((each) => each["required"] === true).map(({ name }) => name);
+  return {
+    [type]: { schema: { type: "object", properties: byName(schemaOf), required }, encoding: byName(styleOf) },
+  };
+}
+
+/** A parameter has the keywords of its schema itself. */
+function schemaOf({ required: _, schema, ...keywords }: Fields): Fields {
+  return keywords["type"] === "file" ? { type: "string", format: "binary" } : fieldsOf(schema ?? keywords);
+}
+
+function styleOf({ type, collectionFormat }: Fields): Fields {
+  if (type !== "array") return {};
+  return { style: STYLES[textOf(collectionFormat)] ?? "form", explode: collectionFormat === "multi" };
+}
