@@ -77,7 +77,10 @@ export function findingOf(
       ({ from, activity }) => from === CLIENTS && activity === operation,
     )?.request;
     const [path] = [...(sent?.access?.reads ?? []), ...(sent?.access?.writes ?? [])];
-    return sent?.protocol === "http" ? `${sent.kind.split(" ")[0]} ${path}` : wording.labelOf(request.f);
+    const label = wording.labelOf(request.f);
+    // All operations of GraphQL have one path.
+    const hasPath = sent?.protocol === "http" && !/^(?:query|mutation) /.test(label);
+    return hasPath ? `${sent.kind.split(" ")[0]} ${path}` : label;
   };
   const difference = "difference" in verdict && verdict.kind !== "stale-read" ? verdict.difference : null;
   const name = pairName(answers.map(({ request }) => wording.labelOf(request.f)));

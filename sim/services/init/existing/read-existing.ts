@@ -26,7 +26,7 @@ export interface GivenOperations {
   readonly exclude: readonly string[];
   readonly hasLogin: boolean;
   /** Of `graphql()` and `trpc()`. */
-  readonly hasProcedures: boolean;
+  readonly procedurePath: string | undefined;
 }
 
 export interface Existing {
@@ -160,6 +160,6 @@ function operationsOf(operations: object): GivenOperations | undefined {
     port: port as number | undefined,
     exclude: listOf(exclude).map(textOf),
     hasLogin: login !== undefined,
-    hasProcedures: (graphql ?? trpc) !== undefined,
+    procedurePath: (fieldsOf(graphql)["path"] ?? trpc) as string | undefined,
   };
 }

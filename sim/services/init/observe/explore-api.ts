@@ -46,7 +46,12 @@ export async function exploreApi(caller: Caller, { healthPath, given, ...leads }
   const own = given?.table ?? {};
   const basePath = given?.table === undefined ? "" : (given.basePath ?? "");
   async function list() {
-    const operations = await asGiven(caller, await findOperations(caller, leads), given, leads);
+    const operations = await asGiven(
+      caller,
+      await findOperations(caller, leads, given?.procedurePath),
+      given,
+      leads,
+    );
     const { description, procedures, registered } = operations;
     const isUnknown = (description ?? procedures) === undefined && registered.length === 0;
     const table = { ...own };

@@ -1,6 +1,6 @@
 /** Finds where the operations of a running program are listed: in a description, a GraphQL schema, a tRPC router, or its framework. */
 import type { Ask } from "../../workloads/openapi/served-description.ts";
-import { type Caller, TIMEOUT_MS } from "./caller.ts";
+import type { Caller } from "./caller.ts";
 import { ABOUT_DOCS, chooseDescription, type Description, servedDescription } from "./descriptions.ts";
 import type { Frameworks, Registered } from "./frameworks.ts";
 import { findProcedureApi, type ProcedureApi } from "./procedure-apis.ts";
@@ -26,17 +26,16 @@ interface Leads {
   readonly notes: Set<string>;
 }
 
-export async function findOperations(caller: Caller, leads: Leads): Promise<Operations> {
+/** @param chosen the path of the GraphQL or tRPC API that the machine file has already */
+export async function findOperations(caller: Caller, leads: Leads, chosen?: string): Promise<Operations> {
   const { file, descriptions, paths, notes } = leads;
-  const { url, client } = caller;
   let wasRefused = false;
   const ask: Ask = async (target, body) => {
     try {
-      const response = await client.fetch(url + target, {
+      const response = await caller.fetch(caller.url + target, {
         headers: { ...caller.credentials, ...(body && { "content-type": "application/json" }) },
         ...(body && { method: "POST", body: JSON.stringify(body) }),
         redirect: "manual",
-        signal: client.timeout(TIMEOUT_MS),
       });
       const { status, headers } = response;
       wasRefused ||= [302, 401, 403].includes(status);
@@ -47,9 +46,12 @@ export async function findOperations(caller: Caller, leads: Leads): Promise<Oper
     }
   };
   const frameworks = leads.frameworks();
-  const api = await findProcedureApi(ask, { ...leads, frameworks });
+  const api = await findProcedureApi(ask, { ...leads, frameworks, chosen });
   const all = frameworks.routes().filter(({ path }) => !isServing(api, path));
-  const served = await servedDescription(ask, frameworks, paths, file, notes);
+  // Each guess counts against a rate limit.
+  const hasOthers =
+    api === undefined || all.filter(({ method }) => method !== "GET").length > api.routes.length;
+  const served = hasOthers ? await servedDescription(ask, frameworks, paths, file, notes) : [];
   // `/docs` may also be a collection.
   const registered = all.filter(
     ({ path }) =>
@@ -60,7 +62,7 @@ export async function findOperations(caller: Caller, leads: Leads): Promise<Oper
         )),
   );
   const description = chooseDescription([...served, ...descriptions], registered, notes);
-  if (api === undefined || (description?.routes.length ?? 0) <= api.routes.length)
+  if (api === undefined || chosen !== undefined || (description?.routes.length ?? 0) <= api.routes.length)
     return { description: api ? undefined : description, procedures: api, registered, wasRefused };
   notes.add(`${api.path} is not called: give ${api.maker}("${api.path}") a machine file of its own`);
   return { description, procedures: undefined, registered, wasRefused };

@@ -13,9 +13,9 @@ export async function asGiven(
   { file, notes }: { readonly file: string; readonly notes: Set<string> },
 ): Promise<Operations> {
   if (given === undefined || (given.table ?? given.description) === undefined) return found;
-  const { description, basePath, hasProcedures } = given;
+  const { description, basePath, procedurePath } = given;
   if (description === undefined)
-    return { ...found, description, procedures: hasProcedures ? found.procedures : undefined };
+    return { ...found, description, procedures: procedurePath === undefined ? undefined : found.procedures };
   const source = typeof description === "string" ? description : "the description";
   const served = source.startsWith("GET /") ? await caller.get(source.slice("GET ".length)) : undefined;
   const [read = found.description] = tryDescription(

@@ -26,6 +26,8 @@ interface Leads {
   readonly paths: readonly string[];
   readonly usesGraphql: boolean;
   readonly frameworks: Frameworks;
+  /** The path that the machine file has already. */
+  readonly chosen: string | undefined;
   readonly notes: Set<string>;
 }
 
@@ -50,7 +52,10 @@ export async function findProcedureApi(ask: Ask, leads: Leads): Promise<Procedur
     ...(await trpcApis(ask, leads)),
     ...(leads.usesGraphql ? await graphqlApis(ask, leads) : []),
   ];
-  const [largest, ...others] = found.toSorted((a, b) => b.routes.length - a.routes.length);
+  const [largest, ...others] = found.toSorted(
+    (a, b) =>
+      Number(b.path === leads.chosen) - Number(a.path === leads.chosen) || b.routes.length - a.routes.length,
+  );
   const labelsOf = ({ routes }: ProcedureApi): string => routes.map(({ label }) => label).join();
   // A server may answer at any path.
   for (const other of others.filter((each) => largest && labelsOf(each) !== labelsOf(largest)))
@@ -60,13 +65,13 @@ export async function findProcedureApi(ask: Ask, leads: Leads): Promise<Procedur
   return largest;
 }
 
-async function trpcApis(ask: Ask, { frameworks, paths, notes }: Leads): Promise<ProcedureApi[]> {
+async function trpcApis(ask: Ask, { frameworks, paths, notes, chosen }: Leads): Promise<ProcedureApi[]> {
   if (frameworks.router.root() === undefined) return [];
   const candidates = [...frameworks.mounts(), ...paths].map((path) =>
     path.replace(/(?<=.)\/(?:[:*].*)?$/, ""),
   );
   const named = candidates.filter((path) => /trpc/i.test(path));
-  for (const path of new Set([...named, ...TRPC_PATHS, ...candidates])) {
+  for (const path of new Set([chosen ?? [], named, TRPC_PATHS, candidates].flat())) {
     if (!(await isMountedAt(ask, path))) continue;
     try {
       const { procedures } = await trpcProcedures(ask, path, frameworks.router);
@@ -81,14 +86,17 @@ async function trpcApis(ask: Ask, { frameworks, paths, notes }: Leads): Promise<
   return [];
 }
 
-async function graphqlApis(ask: Ask, { file, frameworks, paths, notes }: Leads): Promise<ProcedureApi[]> {
+async function graphqlApis(
+  ask: Ask,
+  { file, frameworks, paths, notes, chosen }: Leads,
+): Promise<ProcedureApi[]> {
   const posts = frameworks.routes().filter(({ method }) => method === "POST");
   const mounts = frameworks.mounts().filter((path) => !/[:*]/.test(path));
   const named = [...mounts, ...posts.map(({ path }) => path), ...paths].filter((path) =>
     /graphql|gql/i.test(path),
   );
   const found: ProcedureApi[] = [];
-  for (const path of new Set([...named, ...GRAPHQL_PATHS, ...mounts])) {
+  for (const path of new Set([chosen ?? [], named, GRAPHQL_PATHS, mounts].flat())) {
     const { text } = await ask(path, { query: "{ __typename }" });
     const hasErrors = /^\{\s*"(?:errors|data)"/.test(text) && /graphql|gql/i.test(path);
     if (!hasErrors && !/^\{\s*"data"\s*:\s*\{\s*"__typename"/.test(text)) continue;

@@ -68,7 +68,7 @@ export async function askForSchema(ask: Ask, path: string, watch: SchemaWatch): 
   const served = introspected(jsonOf(text));
   if (served !== undefined) return served;
   // Most servers refuse introspection in production.
-  const own = introspected(await watch.introspect(() => ask(path, { query: "{ __typename }" })));
+  const own = introspected(await watch.introspect((document) => ask(path, { query: document })));
   if (own !== undefined) return own;
   throw new WorkloadError(
     `the introspection of ${path} got HTTP ${status} ${shortened(text, ANSWER_LENGTH_MAX)}: check the path, or name a file with the option schema`,

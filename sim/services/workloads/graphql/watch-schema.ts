@@ -4,7 +4,7 @@ import { onCall, type Watch, watchPackage } from "../watch-package.ts";
 
 export interface SchemaWatch extends Watch {
   /** The introspection of the schema that the program uses during a request. Undefined if it uses none. */
-  introspect(request: () => Promise<unknown>): Promise<unknown>;
+  introspect(send: (query: string) => Promise<unknown>): Promise<unknown>;
 }
 
 interface Graphql {
@@ -14,6 +14,7 @@ interface Graphql {
 
 export function watchSchema(): SchemaWatch {
   let last: (() => unknown) | undefined;
+  let count = 0;
   return {
     start: (modules: Modules, file: string) =>
       watchPackage(modules, file, "graphql", (exports) => {
@@ -22,9 +23,10 @@ export function watchSchema(): SchemaWatch {
           last = () => graphql.introspectionFromSchema(schema);
         });
       }),
-    async introspect(request) {
+    async introspect(send) {
       last = undefined;
-      await request();
+      // A server validates each document only once.
+      await send(`query Schema${++count} { __typename }`);
       const read = last as (() => unknown) | undefined;
       return read && (JSON.parse(JSON.stringify(read())) as unknown);
     },
