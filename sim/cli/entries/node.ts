@@ -67,6 +67,8 @@ export {
   openapi,
   type OpenapiCheck,
   type OpenapiSettings,
+  recorded,
+  type RecordedSettings,
   tests,
   type TestsSettings,
 } from "../../services/workloads/declarations.ts";

@@ -37,19 +37,23 @@ export async function bindGenerated(
   { onBaseline, onWorkload }: BindListeners,
 ): Promise<System> {
   const { file } = deployment;
-  const { $openapi, $tests, ...own } = services.operations;
+  const { $openapi, $tests, $recorded, ...own } = services.operations;
   let workload: GeneratedWorkload;
   const startups = new Map<string, number>();
   try {
     if ($openapi && $tests)
       throw new WorkloadError("expected openapi() or tests(), not both: use two machine files");
-    const context = contextOf(services, deployment, assemble, $openapi ?? $tests ?? {}, {
+    if ($recorded && ($openapi ?? $tests))
+      throw new WorkloadError("expected recorded() without openapi() or tests(): use two machine files");
+    const context = contextOf(services, deployment, assemble, $openapi ?? $tests ?? $recorded ?? {}, {
       startups,
       onBaseline,
     });
     workload = $tests
       ? await (await import("../workloads/tests/load-tests.ts")).loadTests($tests, context)
-      : await (await import("../workloads/openapi/load-openapi.ts")).loadOpenapi($openapi, context);
+      : $recorded
+        ? await (await import("../workloads/recorded/load-recorded.ts")).loadRecorded($recorded, context)
+        : await (await import("../workloads/openapi/load-openapi.ts")).loadOpenapi($openapi, context);
     const taken = Object.keys(own).find((f) => Object.hasOwn(workload.operations, f));
     if (taken !== undefined)
       throw new WorkloadError(`"${taken}" is also a generated operation: choose another name`);

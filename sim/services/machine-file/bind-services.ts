@@ -75,7 +75,7 @@ export async function bindServices(file: string, listeners: BindListeners = {}):
     variants: services.variants ?? {},
   };
   noteFileSecrets();
-  if (!["$openapi", "$tests"].some((key) => key in services.operations))
+  if (!["$openapi", "$tests", "$recorded"].some((key) => key in services.operations))
     return withPairFinder(services, {
       ...assemble(services, deployment),
       startupMs: createStartupTimer(services, deployment, assemble),

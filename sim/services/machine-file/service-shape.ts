@@ -197,7 +197,11 @@ const systemSchema = z.looseObject({
     .record(hostName, machineSchema)
     .refine((machines) => Object.keys(machines).length > 0, "expected at least one machine"),
   operations: z
-    .object({ $openapi: z.looseObject({}).optional(), $tests: z.looseObject({}).optional() })
+    .object({
+      $openapi: z.looseObject({}).optional(),
+      $tests: z.looseObject({}).optional(),
+      $recorded: z.looseObject({}).optional(),
+    })
     .catchall(z.looseObject({ run: aFunction })),
   checks: z
     .record(

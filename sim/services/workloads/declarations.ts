@@ -67,3 +67,36 @@ export interface TestsSettings {
 export function tests(files: string | readonly string[], settings: TestsSettings = {}): GeneratedOperations {
   return { $tests: { ...settings, files: [files].flat() } as never };
 }
+
+export const RECORDED_CHECKS = ["created-stays-readable", "deleted-stays-deleted", "no-lasting-5xx"] as const;
+
+export interface RecordedSettings {
+  /** The recorded host of the service, such as `api.example.com`. Default: the one with the most kinds of writes. */
+  readonly host?: string;
+  /** Default: `PORT` in the `env` of the first service, or else 80. */
+  readonly port?: number;
+  /** What stands before each recorded path, such as `/api`. */
+  readonly basePath?: string;
+  /** Values for `{{env.NAME}}`. Default: those in the `env` of the first service, and then those of the command. */
+  readonly variables?: Readonly<Record<string, string | undefined>>;
+  /** Replaces the recorded sign-in. It is the same as for `openapi()`. */
+  readonly login?: OpenapiSettings["login"];
+  /** Requests to leave out, by name or as `POST /exports`. A `*` stands for any text. */
+  readonly exclude?: readonly string[];
+  /** Checks to leave out. */
+  readonly skip?: readonly (typeof RECORDED_CHECKS)[number][];
+}
+
+/**
+ * Operations and checks from recorded requests: see `docs/simulator/recorded.md`. Nothing is sent to the recorded host.
+ *
+ * @param source a file, relative to the machine file: HAR, `curl` commands, a Postman collection, or what `init --from` has
+ *   written. Or `tests(FILES)`, for the requests that they send
+ */
+export function recorded(
+  source: string | GeneratedOperations,
+  settings: RecordedSettings = {},
+): GeneratedOperations {
+  const { port } = (Object(source) as { readonly $tests?: TestsSettings }).$tests ?? {};
+  return { $recorded: { port, ...settings, source } as never };
+}

@@ -1,8 +1,8 @@
 /** The last operation of a run: reads what was created and deleted, and then calls each operation once more. */
 import { isSecretName } from "../../../engine/text/secret-names.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
-import type { OpenapiCheck } from "../declarations.ts";
 import type { WorkloadCall } from "../generated-workload.ts";
+import type { Problem } from "../problem-invariants.ts";
 import type { Baseline } from "./baseline.ts";
 import { answerText, type Created, type Exchange, isFailure, isSuccess } from "./exchange.ts";
 import { expectationsOf } from "./expectations.ts";
@@ -11,17 +11,6 @@ import { leavesOf } from "./json.ts";
 import { lostEntries } from "./lists.ts";
 import { isMissing, logIn, read, readBack, type Reader, type Reading, retried, send } from "./read-back.ts";
 import type { Session } from "./session.ts";
-
-/** Part of an operation's output, from which an invariant makes a violation. */
-export interface Problem {
-  readonly check: OpenapiCheck;
-  /** The label of the route. A run reports one problem of each check for it. */
-  readonly route: string;
-  readonly summary: string;
-  readonly note: string;
-  /** The earlier operations that prove it. */
-  readonly operations: readonly string[];
-}
 
 interface Checked {
   reads: number;

@@ -1,7 +1,6 @@
 /** Makes the workload and the invariants of `openapi()`. Only systems that use it load this module. */
 import { z } from "zod";
 import type { Data } from "../../../engine/contract/history.ts";
-import type { Invariant, Violation } from "../../../engine/contract/invariant.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { didYouMean } from "../../../engine/text/suggest.ts";
 import { OPENAPI_CHECKS, type OpenapiCheck } from "../declarations.ts";
@@ -14,11 +13,12 @@ import {
   type WorkloadContext,
   WorkloadError,
 } from "../generated-workload.ts";
+import { invariantOf } from "../problem-invariants.ts";
 import { type Baseline, measureBaseline } from "./baseline.ts";
 import { answerText, isFailure } from "./exchange.ts";
-import { finalCheck, type Problem, schemaProblems, TIMEOUT_MS_MIN, TIMEOUTS } from "./final-check.ts";
+import { finalCheck, schemaProblems, TIMEOUT_MS_MIN, TIMEOUTS } from "./final-check.ts";
 import { drawInput, shrinkInput } from "./inputs.ts";
-import { fieldsOf, listOf } from "./json.ts";
+import { fieldsOf } from "./json.ts";
 import { loadRoutes } from "./load-routes.ts";
 import { FINAL_CHECK, type Route, withCreations } from "./routes.ts";
 import { createSchemaCheck, responseSchemas } from "./schema-check.ts";
@@ -44,13 +44,6 @@ const settingsSchema = z.strictObject({
   values: z.record(z.string(), z.array(z.json()).min(1)).default({}),
   skip: z.array(z.enum(OPENAPI_CHECKS)).default([]),
 });
-
-const SUMMARIES: Readonly<Record<OpenapiCheck, string>> = {
-  "created-stays-readable": "What was created with a 2xx can be read after the faults.",
-  "deleted-stays-deleted": "What was deleted with a 2xx cannot be read after the faults.",
-  "no-lasting-5xx": "Operations that work without faults work again after them.",
-  "responses-fit-schema": "JSON responses below 500 fit their schemas.",
-};
 
 const CREATION_WEIGHT = 4;
 /** Each thread makes about 12 requests for each operation before its first run, and each run makes one. */
@@ -174,23 +167,4 @@ function without(routes: readonly Route[], patterns: readonly string[]): Route[]
     for (const route of found) excluded.add(route);
   }
   return routes.filter((route) => !excluded.has(route));
-}
-
-function invariantOf(name: OpenapiCheck): Invariant {
-  return {
-    name,
-    summary: SUMMARIES[name],
-    check({ history }) {
-      const violations = new Map<string, Violation>();
-      for (const operation of history) {
-        for (const problem of listOf(fieldsOf(operation.output)["problems"])) {
-          const { check, route, summary, note, operations } = fieldsOf(problem) as unknown as Problem;
-          if (check !== name || violations.has(route)) continue;
-          const proof = [...history.filter(({ id }) => operations.includes(id)), operation];
-          violations.set(route, { invariant: name, key: null, summary, operations: proof, notes: [note] });
-        }
-      }
-      return [...violations.values()];
-    },
-  };
 }

@@ -27,7 +27,7 @@ export interface Failure extends TestResult {
 /** Before each attempt. The first may meet broken connections, or clean up for the next. */
 const PAUSES_MS = [0, 2000, 8000];
 /** The networks of scenarios are slower than the loopback for which tests are written. */
-const TIMEOUT_MS = 15_000;
+export const TIMEOUT_MS = 15_000;
 const INTERRUPTIONS_MAX = 6;
 
 /** @throws WorkloadError */
@@ -85,7 +85,7 @@ export async function measureBaseline(
  *
  * @throws WorkloadError
  */
-async function firstRun(client: Client, given: TestFile, options: Target & FileOptions) {
+export async function firstRun(client: Client, given: TestFile, options: Target & FileOptions) {
   const attempt = async (file: TestFile) => {
     const { tests, error, env } = await runFile(client, file, { ...options, failsAlone: true });
     return { file, tests, env, problem: error ?? problemOf(tests, options) };

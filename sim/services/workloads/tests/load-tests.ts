@@ -33,10 +33,10 @@ const RUN_TESTS = "run-tests";
 const FINAL_TESTS = "final-tests";
 const FINAL_DEADLINE_MS = 3_600_000;
 
-/** @throws WorkloadError or ProgramError */
-export async function loadTests(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {
+/** @param given the settings of `tests()` @throws WorkloadError or ProgramError */
+export function testFilesOf(given: unknown, context: WorkloadContext) {
   const settings = settingsOf(settingsSchema, given);
-  const { machines, port, variants, loading } = context;
+  const { port, loading } = context;
   function pathOf(name: string): string {
     const path = resolve(dirname(context.file), name);
     requireFile(path);
@@ -63,6 +63,14 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
     const env = { SERVICE_URL: service.origin, ...serviceEnv, BASE_URL: service.origin, ...settings.env };
     return { service, serviceEnv, env };
   }
+  return { files, targetOf };
+}
+
+/** @throws WorkloadError or ProgramError */
+export async function loadTests(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {
+  const { machines, variants } = context;
+  const { files, targetOf } = testFilesOf(given, context);
+  const names = files.map(({ name }) => name);
   const baselines = new Map<string, Baseline>();
   for (const variant of variants)
     baselines.set(
@@ -74,7 +82,7 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
 
   return {
     operations: {
-      [RUN_TESTS]: { weight: 1, input: (draw) => draw.pick("file", settings.files) },
+      [RUN_TESTS]: { weight: 1, input: (draw) => draw.pick("file", names) },
       [FINAL_TESTS]: { weight: 0 },
     },
     invariants: [testsPassAgain],

@@ -1,12 +1,16 @@
 /** Sends what tests request with `fetch` and supertest to the simulated service, and watches it. */
 import type { Modules } from "../../nodejs/program/modules.ts";
 import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
+import type { RecordedRequest } from "../recorded/formats/recorded-request.ts";
+import { fetchExchange, supertestExchange } from "./exchanges.ts";
 import { requireFrom } from "./runner-modules.ts";
 
 export interface RequestWatch {
   /** The run without faults imitates interruptions: `drop` does not send the request, and `lose` withholds its response. */
   sending(method: string): "send" | "drop" | "lose";
   answered(request: string, status: number | undefined): void;
+  /** Gets each request to the service that was answered, with its response. */
+  readonly onExchange?: ((exchange: RecordedRequest) => void) | undefined;
 }
 
 type Callback = (error: unknown, response?: { readonly status: number }) => void;
@@ -38,7 +42,10 @@ export function routeRequests(modules: Modules, file: string, service: URL, watc
     if (fate === "drop") throw interruption();
     let response: Response | undefined;
     try {
-      response = await fetch(request === undefined ? url : new own.Request(url, request), init);
+      const target = request === undefined ? url : new own.Request(url, request);
+      if (watch.onExchange === undefined || url.origin !== service.origin)
+        response = await fetch(target, init);
+      else response = await fetchExchange(fetch, new own.Request(target, init), watch.onExchange);
     } finally {
       watch.answered(`${method} ${url.pathname}`, response?.status);
     }
@@ -59,8 +66,11 @@ export function routeRequests(modules: Modules, file: string, service: URL, watc
       own.setImmediate(() => callback?.(interruption()));
       return this;
     }
+    const exchangeOf = supertestExchange(this, service);
     return end.call(this, (error, response) => {
       watch.answered(`${this.method} ${url.pathname}`, response?.status);
+      if (response !== undefined && (isLocal(url) || url.origin === service.origin))
+        watch.onExchange?.(exchangeOf(response));
       if (fate === "lose") callback?.(interruption());
       else callback?.call(this, error, response);
     });

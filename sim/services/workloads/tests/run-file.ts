@@ -8,7 +8,7 @@ import { startChild } from "../../nodejs/workers/child.ts";
 import { createThreadMachine } from "../../nodejs/workers/thread-timers.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import type { Client } from "../generated-workload.ts";
-import { routeRequests } from "./route-requests.ts";
+import { type RequestWatch, routeRequests } from "./route-requests.ts";
 import { runSuite } from "./run-suite.ts";
 import { projectOf, readConfig, type RunnerConfig } from "./runner-config.ts";
 import { addCommonNames, runnerModules } from "./runner-modules.ts";
@@ -38,6 +38,7 @@ export interface FileOptions {
   readonly stopsAt?: (result: TestResult, index: number) => boolean;
   /** Leaves data behind, as faults do: each test is cut off after so many writes, and nothing is deleted or cleaned up. */
   readonly interruptsAfter?: number;
+  readonly onExchange?: RequestWatch["onExchange"];
 }
 
 export interface TestResult {
@@ -181,6 +182,7 @@ async function runTests(
       if (isInTest && method !== "GET") writes++;
       return writes === interruptsAfter ? "lose" : "send";
     },
+    onExchange: options.onExchange,
     answered: (request, status) => void answers.push(`${request}: ${status ?? "no answer"}`),
   });
   for (const each of [...setup, path])

@@ -187,7 +187,8 @@ export class Linker {
     );
     const [name = `CACHE_SIM_${suffix.toUpperCase().replaceAll(/\W/g, "_")}`] =
       own.find(([each]) => !/^(?:DB|DATABASE|PG|POSTGRES|MYSQL|REDIS|SMTP)/.test(each)) ?? [];
-    if (!this.variables.has(name)) this.variables.set(name, isUnknown(value) ? "" : value);
+    // An earlier one may have been mistyped, or have expired.
+    this.variables.set(name, isUnknown(value) ? "" : value);
     return `{{env.${name}}}`;
   }
 

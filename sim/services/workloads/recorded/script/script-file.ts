@@ -58,7 +58,7 @@ export function scriptText(steps: readonly Step[]): string {
       list.flow = list.items.every((item) => isScalar(item));
     },
   });
-  return document.toString({ lineWidth: 0 });
+  return document.toString({ lineWidth: 0 }).replace(/(?<!\n)\nrequests:/, "\n\nrequests:");
 }
 
 /** @throws WorkloadError */

@@ -6,6 +6,7 @@ import { type Fields, fieldsOf, isObject } from "../../openapi/json.ts";
 import type { FormField, RecordedRequest } from "../formats/recorded-request.ts";
 import { graphqlOf, type HttpRequest, isRead, jsonOf, labelOf } from "../http-request.ts";
 import { type RawResponse, type Reply, replyOf } from "../response-parts.ts";
+import { fieldsOfForm } from "./missing-bodies.ts";
 
 export interface Exchange {
   /** With all of its recorded headers. */
@@ -52,7 +53,10 @@ export class Selector {
     if (!isCall(recorded, url)) return void this.assetCount++;
     const host: Host = this.hosts.get(url.host) ?? { kept: [], counts: new Map(), score: 0, textLength: 0 };
     this.hosts.set(url.host, host);
-    for (const { request, response } of unbatched(decoded(recorded, url), recorded.response)) {
+    for (const { request, response } of unbatched(
+      decoded(withFormFields(recorded, url, host), url),
+      recorded.response,
+    )) {
       const label = labelOf(request);
       const count = host.counts.get(label) ?? 0;
       if (count >= REPEATS_MAX) continue;
@@ -92,7 +96,7 @@ export class Selector {
             ? [`${counted(this.assetCount, "request")} for assets, preflights or streams`]
             : []),
           ...(this.overCount > 0 ? [`all after the first ${REQUESTS_MAX}`] : []),
-          ...names.filter((name) => name !== host),
+          ...names.flatMap((name) => (name === host ? [] : `those to ${name}`)),
         ]),
       ],
     };
@@ -109,6 +113,17 @@ function isCall({ method, response, resourceType = "", headers }: RecordedReques
   if (ASSET_TYPE.test(resourceType) || /^(?:image|font|style|script)$/.test(headers["sec-fetch-dest"] ?? ""))
     return false;
   return !ASSET_MEDIA.test(type) && (/json/.test(type) || !ASSET_PATH.test(url.pathname));
+}
+
+function withFormFields(recorded: RecordedRequest, { pathname }: URL, { kept }: Host): RecordedRequest {
+  if (recorded.body !== undefined || recorded.headers["content-type"]?.startsWith("multipart/") !== true)
+    return recorded;
+  const page = kept.findLast(({ response }) => response?.text?.includes("multipart/form-data"));
+  // Without a page, this is the usual name.
+  const body = (page && fieldsOfForm(page.response?.text ?? "", page.request.path, pathname)) ?? [
+    ["file", { $file: "file.png" }],
+  ];
+  return { ...recorded, body };
 }
 
 function decoded({ method, headers, body }: RecordedRequest, url: URL): HttpRequest {

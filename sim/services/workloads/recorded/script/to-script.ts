@@ -1,5 +1,6 @@
 /** Makes a short script of the requests to a service: with links, without repetitions, and with the sign-in apart. */
 import { noteOf } from "../../generated-workload.ts";
+import { LOGIN_PAGE } from "../../login-visit.ts";
 import { textOf } from "../../openapi/json.ts";
 import { isRead, labelOf } from "../http-request.ts";
 import { isRefusal } from "../response-parts.ts";
@@ -29,11 +30,6 @@ const STEPS_MAX = 300;
 const REPEATS_MAX = 2;
 
 export function toScript(selection: Selection, env: Readonly<Record<string, string>>): Script {
-  const isRefused = ({ request, reply }: Exchange): boolean =>
-    // A 401 may set the cookie that the login needs.
-    reply !== undefined &&
-    isRefusal(reply) &&
-    !(isRead(request) && reply.status < 500 && Object.keys(reply.parts.cookie ?? {}).length > 0);
   const exchanges = attribute(withFormPages(selection.exchanges.filter((each) => !isRefused(each))));
   const linker = new Linker(exchanges, { host: selection.host, env });
   let drafts = exchanges.map((exchange, at): Draft => ({
@@ -80,6 +76,17 @@ export function toScript(selection: Selection, env: Readonly<Record<string, stri
       ),
     ],
   };
+}
+
+function isRefused({ request, reply }: Exchange): boolean {
+  if (reply === undefined) return false;
+  // A 401 may set the cookie that the login needs.
+  if (isRead(request) && reply.status < 500 && Object.keys(reply.parts.cookie ?? {}).length > 0) return false;
+  // A wrong password leads back to the login.
+  return (
+    isRefusal(reply) ||
+    (!isRead(request) && LOGIN_PAGE.test(request.path) && LOGIN_PAGE.test(reply.redirect ?? ""))
+  );
 }
 
 /** Whoever copies only the request of a form leaves out the page that has its CSRF token. */
@@ -246,7 +253,8 @@ function withoutRepeats(steps: readonly Step[], all: readonly Draft[]): Step[] {
     // A second one matters if it is about something else, as when each of two orders is paid before its next step.
     const form = `${step.isSignIn} ${formOf(step)}`;
     counts.set(form, (counts.get(form) ?? 0) + 1);
-    const isWanted = step.isSignIn || (step.status ?? 0) < 400;
+    const isWanted =
+      step.isSignIn || ((step.status ?? 0) < 400 && !(isRead(step) && LOGIN_PAGE.test(step.path)));
     if (isWanted && (counts.get(form) as number) <= (isRead(step) ? 1 : REPEATS_MAX)) needed.add(step.name);
   }
   for (const { step } of all.toReversed())

@@ -1,0 +1,266 @@
+/** Makes the workload and the invariants of `recorded()`. Only systems that use it load this module. */
+import { dirname, resolve } from "node:path";
+import { z } from "zod";
+import type { Draw } from "../../../engine/kernel/draw.ts";
+import { givenSecrets } from "../../../engine/text/secrets.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
+import { didYouMean } from "../../../engine/text/suggest.ts";
+import { RECORDED_CHECKS } from "../declarations.ts";
+import {
+  type GeneratedWorkload,
+  listed,
+  noteOf,
+  notesOf,
+  type Outcome,
+  settingsOf,
+  withFinalOperation,
+  type WorkloadContext,
+  WorkloadError,
+} from "../generated-workload.ts";
+import { fieldsOf } from "../openapi/json.ts";
+import { FINAL_CHECK } from "../openapi/routes.ts";
+import { invariantOf } from "../problem-invariants.ts";
+import { isRead, labelOf } from "./http-request.ts";
+import { readScript } from "./read-script.ts";
+import { type Baseline, measureBaseline } from "./replay/baseline.ts";
+import { finalCheck, TIMEOUT_MS_MIN, TIMEOUTS } from "./replay/final-check.ts";
+import { type Log, Player } from "./replay/player.ts";
+import { isDeletion, linksTo } from "./replay/sources.ts";
+import type { Template } from "./replay/template.ts";
+import { createRecordedRequests, createTrialClient } from "./replay/trial-requests.ts";
+import { isFailure, namesNewAccount, newUserState, type Sent, User, type UserState } from "./replay/user.ts";
+import { placeholdersIn, type Step, VISITOR } from "./script/script.ts";
+import { formOf } from "./script/to-script.ts";
+
+const settingsSchema = z.strictObject({
+  source: z.union(
+    [z.string().min(1), z.object({ $tests: z.looseObject({}) })],
+    "expected a file, or tests()",
+  ),
+  host: z.string().min(1).optional(),
+  port: z.int().min(1).max(65_535).optional(),
+  basePath: z
+    .string()
+    .regex(/^(?:\/[^?#]*)?$/, 'expected a path, such as "/api"')
+    .default(""),
+  variables: z.record(z.string(), z.string().optional()).default({}),
+  login: z.custom((value) => typeof value === "function", "expected a function").optional(),
+  exclude: z.array(z.string()).default([]),
+  skip: z.array(z.enum(RECORDED_CHECKS)).default([]),
+});
+
+const CREATION_WEIGHT = 4;
+const ANSWER_LENGTH_MAX = 100;
+
+/** Steps that differ only in their values are one operation, under the name of the first. */
+type Operations = ReadonlyMap<string, readonly [Step, ...Step[]]>;
+
+/** @throws WorkloadError or ProgramError */
+export async function loadRecorded(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {
+  const { source, host, basePath, exclude, skip, login, variables } = settingsOf(settingsSchema, given);
+  const { machines, port, variants } = context;
+  const isFile = typeof source === "string";
+  const script = await readScript(
+    isFile
+      ? resolve(dirname(context.file), source)
+      : await (await import("./formats/of-tests.ts")).requestsOfTests(source.$tests, context),
+    { name: isFile ? source : "the requests of the tests", env: context.envOf(variants[0]), host },
+  );
+  const all = script.steps.map((step) => ({ ...step, path: basePath.replace(/\/$/, "") + step.path }));
+  const excluded = new Set(exclude.flatMap((pattern) => matching(all, pattern)));
+  const steps = all.filter((step) => !excluded.has(step) && !(step.isSignIn && login !== undefined));
+  const operations = operationsOf(steps);
+  if (operations.size === 0) throw new WorkloadError("there is no operation to call: check exclude");
+
+  const named = [
+    ...new Set(steps.flatMap(placeholdersIn).flatMap((text) => /^env\.(\w+)/.exec(text)?.[1] ?? [])),
+  ];
+  const baselines = new Map<string, Baseline>();
+  for (const variant of variants) {
+    const env = context.envOf(variant);
+    const values = new Map<string, string>();
+    for (const name of named.flatMap((each) => [each, `${each}_2`])) {
+      const value = variables[name] || env[name] || process.env[name] || script.variables.get(name);
+      if (!value) continue;
+      values.set(name, value);
+      if (value !== env[name]) givenSecrets.add(value);
+    }
+    const service = { machines, port, variable: (name: string) => values.get(name) };
+    baselines.set(
+      variant,
+      await context.withoutFaults(variant, (client) =>
+        measureBaseline(client, steps, service, originsOf(env, port)),
+      ),
+    );
+  }
+
+  const first = baselines.get(variants[0]) as Baseline;
+  const templates = templatesOf(operations, first);
+  const unset = named.filter((name) => first.service.variable(name) === undefined);
+  const weightOf = (template: Template): number =>
+    !template.isRead && !isDeletion(template) && linksTo(template, first.service).length > 0
+      ? CREATION_WEIGHT
+      : 1;
+  return {
+    operations: {
+      ...Object.fromEntries(
+        [...templates].map(([f, template]) => [
+          f,
+          { weight: weightOf(template), input: (draw: Draw) => ({ seed: draw.int("seed", 0, 1e9) }) },
+        ]),
+      ),
+      [FINAL_CHECK]: { weight: 0 },
+    },
+    outcomes: [
+      ...[...first.refused].flatMap(([step, sent]) => (step.isSignIn ? outcomeOf(step, sent) : [])),
+      ...[...operations.values()].map((same) => outcomeOf(same[0], refusalOf(same, first))),
+      ...[...new Set([...excluded].map(labelOf))].map((label) => ({ label, isExcluded: true })),
+    ],
+    invariants: RECORDED_CHECKS.filter((name) => !skip.includes(name)).map(invariantOf),
+    idleChecks(variant) {
+      const { durable, deleting, healthy } = baselines.get(variant) as Baseline;
+      const judged = {
+        "created-stays-readable": durable,
+        "deleted-stays-deleted": deleting,
+        "no-lasting-5xx": healthy,
+      };
+      return RECORDED_CHECKS.filter((name) => judged[name].size === 0);
+    },
+    notes: [
+      ...notesOf(
+        new Map(
+          [...baselines].map(([variant, baseline]) => [variant, { notes: notesOn(operations, baseline) }]),
+        ),
+      ),
+      ...noteOf("set these variables, which the requests need", unset),
+      ...script.notes,
+    ],
+    trials: {
+      labels: new Map(steps.map((step) => [step.name, labelOf(step)])),
+      createSource: () =>
+        Promise.resolve(createRecordedRequests(first.service, templates, login !== undefined)),
+      start: (client) => createTrialClient(first.service, templates, client),
+    },
+    planning: {
+      complete: (plan) =>
+        withFinalOperation(
+          plan,
+          FINAL_CHECK,
+          machines[0],
+          TIMEOUTS * Math.max(TIMEOUT_MS_MIN, 5 * Math.ceil(plan.deadlineMs)),
+        ),
+    },
+    start(client, variant, _plan, memory: { state?: UserState; log?: Log }) {
+      const baseline = baselines.get(variant) as Baseline;
+      const own = templatesOf(operations, baseline);
+      const user = new User(baseline.service, client, 1, (memory.state ??= newUserState()));
+      const player = new Player(user, (memory.log ??= { played: [], time: 0 }));
+      return async (call) => {
+        const template = own.get(call.f);
+        if (template === undefined) return finalCheck(player, baseline, call);
+        const caller = { id: call.id, machine: call.machine, signal: () => call.signal };
+        const refused = user.state.isSignedIn ? undefined : await user.signIn(caller);
+        if (refused !== undefined) throw new Error(`login failed: ${described(refused)}`);
+        const sent = await player.perform(template, caller, Number(fieldsOf(call.input)["seed"] ?? 0));
+        if (isFailure(sent)) throw new Error(sent.refusal);
+        if (sent.template !== template) return { skipped: `it needs ${described(sent)}` };
+        return {
+          status: sent.reply.status,
+          body: sent.parts.body,
+          request: { path: sent.request.path, values: sent.input },
+        };
+      };
+    },
+  };
+}
+
+function matching(steps: readonly Step[], pattern: string): Step[] {
+  const namesOf = (step: Step): string[] => [labelOf(step), step.name];
+  const test = new RegExp(
+    `^${pattern
+      .replaceAll(/\/:\w+|\/\{\w+\}/g, "/{id}")
+      .replaceAll(/[^\w*]/g, "\\$&")
+      .replaceAll("*", ".*")}$`,
+  );
+  const found = steps.filter((step) => namesOf(step).some((name) => test.test(name)));
+  if (found.length > 0) return found;
+  throw new WorkloadError(
+    `exclude: no request matches "${pattern}"${didYouMean(pattern, steps.flatMap(namesOf))}`,
+  );
+}
+
+function operationsOf(steps: readonly Step[]): Operations {
+  const byForm = new Map<string, [Step, ...Step[]]>();
+  for (const step of steps) {
+    // These are there for a cookie or a token.
+    if (step.isSignIn || (step.status ?? 0) >= 400 || (step.account === VISITOR && isRead(step))) continue;
+    const form = formOf(step);
+    if (byForm.get(form)?.push(step) === undefined) byForm.set(form, [step]);
+  }
+  return new Map([...byForm.values()].map((same) => [same[0].name, same]));
+}
+
+/** Of each operation, the first step that works. */
+function templatesOf(operations: Operations, { service, refused }: Baseline): Map<string, Template> {
+  const best = (same: readonly [Step, ...Step[]]): Step => same.find((step) => !refused.has(step)) ?? same[0];
+  return new Map([...operations].map(([f, same]) => [f, service.templates.get(best(same).name) as Template]));
+}
+
+/** Undefined if one of them works. */
+const refusalOf = (same: readonly [Step, ...Step[]], { refused }: Baseline): Sent | undefined =>
+  same.every((step) => refused.has(step)) ? refused.get(same[0]) : undefined;
+
+function outcomeOf(step: Step, sent: Sent | undefined): Outcome {
+  const isWrite = !isRead(step) && !step.isSignIn && step.account !== VISITOR;
+  return {
+    label: labelOf(step),
+    isWrite,
+    ...(sent && { refusal: { status: sent.reply.status, text: sent.refusal ?? "" } }),
+  };
+}
+
+/** Those that a check of the `Origin` header may allow. */
+function originsOf(env: Readonly<Record<string, string>>, port: number): string[] {
+  const named = Object.entries(env).flatMap(([name, value]) =>
+    /ORIGIN|(?:APP|BASE|PUBLIC|SITE|AUTH|FRONTEND|CLIENT|WEB)_?UR[LI]/.test(name) ? value.split(",") : [],
+  );
+  return [
+    ...new Set(
+      [...named, `http://localhost:${port}`].flatMap((url) =>
+        /^https?:/.test(url) && URL.canParse(url) ? new URL(url).origin : [],
+      ),
+    ),
+  ];
+}
+
+function described({ template, refusal = "" }: Sent): string {
+  const guessed = template.slots.filter(
+    ({ content, place }) => content.kind === "literal" && content.isGuess === true && place.name !== "origin",
+  );
+  const names = [...new Set(guessed.map(({ place }) => (place.part === "path" ? "its id" : place.name)))];
+  const cause = names.length === 0 ? "" : `; no earlier response has ${names.join(", ")}`;
+  return `${template.label} (${shortened(refusal, ANSWER_LENGTH_MAX)}${cause})`;
+}
+
+function notesOn(operations: Operations, baseline: Baseline): string[] {
+  const { service, refused, durable, deleting, secondSignIn } = baseline;
+  const failed = [...operations.values()].flatMap((same) => refusalOf(same, baseline) ?? []);
+  const signIn = [...refused].flatMap(([step, sent]) => (step.isSignIn ? sent : []));
+  const isExisting = signIn.some(({ template }) => !template.isRead && !namesNewAccount(template));
+  const labels = (names: Iterable<string>): string =>
+    listed([...new Set([...names].map((name) => service.templates.get(name)?.label ?? name))]) || "nothing";
+  return [
+    `without faults, ${operations.size - failed.length} of ${operations.size} operations succeed`,
+    ...noteOf(
+      isExisting
+        ? "the login fails (the account must exist in the simulated database: seed it, or record its sign-up too)"
+        : "the sign-in fails",
+      signIn.map(described),
+    ),
+    ...noteOf("refused in the replay", failed.map(described)),
+    ...(secondSignIn === undefined
+      ? []
+      : [`a second sign-in fails at ${secondSignIn}; exclude requests that change the account`]),
+    `checked for loss: ${durable.size === 0 ? "nothing" : `what ${labels(durable.keys())} creates`}; for return after deletion: ${labels(deleting)}`,
+  ];
+}

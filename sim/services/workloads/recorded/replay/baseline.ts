@@ -1,0 +1,163 @@
+/** Replays a script without faults. Only what holds then is demanded after faults, and the rest is reported to the user. */
+import type { Client } from "../../generated-workload.ts";
+import { waitUntilListening } from "../../listening.ts";
+import { nounsOf } from "../script/offers.ts";
+import type { Step } from "../script/script.ts";
+import { LinkFinder } from "./find-links.ts";
+import { learnLinks } from "./learn-links.ts";
+import { type Known, type Played, Player } from "./player.ts";
+import { playAbout, readerOf, type Sight, sightOf } from "./read-back.ts";
+import { isDeletion, linksTo, sourcesOf } from "./sources.ts";
+import type { Template } from "./template.ts";
+import { type Caller, isFailure, type Sent, type Service, User } from "./user.ts";
+
+export interface Baseline {
+  /** With the links that work. */
+  readonly service: Service;
+  readonly refused: ReadonlyMap<Step, Sent>;
+  /** The steps that have worked, and have never failed since. */
+  readonly healthy: ReadonlySet<string>;
+  /** By the step that creates a resource: what its reader shows later, in a new session. */
+  readonly durable: ReadonlyMap<string, Sight>;
+  /** The steps after which the reader no longer shows it. */
+  readonly deleting: ReadonlySet<string>;
+  /** Why the sign-in does not work a second time. */
+  readonly secondSignIn: string | undefined;
+}
+
+const TIMEOUT_MS = 10_000;
+/** Longer than the shipped scenarios for services, so that what expires in those does so here. */
+const WAIT_MS = 30_000;
+const NEEDS_MAX = 4;
+
+/** @param origins see `LinkFinder` */
+export async function measureBaseline(
+  client: Client,
+  steps: readonly Step[],
+  given: Omit<Service, "templates">,
+  origins: readonly string[],
+): Promise<Baseline> {
+  const templates = new Map<string, Template>();
+  const service = { ...given, templates };
+  const user = new User(service, client);
+  const player = new Player(user);
+  const caller: Caller = {
+    id: "baseline",
+    machine: service.machines[0],
+    signal: () => client.timeout(TIMEOUT_MS),
+  };
+  await user.callLogin(caller);
+  const refused = await learnLinks(steps, { player, finder: new LinkFinder(origins), templates, caller });
+  const working = (): Template[] =>
+    [...templates.values()].filter(({ step, isRefused }) => !step.isSignIn && isRefused !== true);
+
+  const witnesses: Played[] = [];
+  for (const template of working()) {
+    if (template.isRead ? linksTo(template, service).length === 0 : isDeletion(template)) continue;
+    const { learned, witness } = await learnToRepeat(template, working(), player, caller);
+    templates.set(template.step.name, learned);
+    if (witness !== undefined && readerOf(learned, service) !== undefined) witnesses.push(witness);
+    await waitUntilListening(client, caller.machine, service.port);
+  }
+
+  const healthy = new Set(working().map(({ step }) => step.name));
+  const known: Known = new Map();
+  for (const template of working()) {
+    const isReady = sourcesOf(template, service).every(({ step }) => known.has(step.name));
+    const sent = isReady ? await player.play(template, known, caller) : undefined;
+    if (sent === undefined || isFailure(sent)) healthy.delete(template.step.name);
+    else if (sent.refusal === undefined) known.set(template.step.name, sent);
+    if (sent?.reply.status === 0) await waitUntilListening(client, caller.machine, service.port);
+  }
+
+  const deletions: [deletion: Played, resource: Played][] = [];
+  for (const template of working().filter(isDeletion)) {
+    const creation = sourcesOf(template, service).findLast(({ isRead }) => !isRead);
+    if (creation === undefined || readerOf(creation, service) === undefined) continue;
+    const resource = await player.playAnew(creation, caller);
+    if (resource.refusal === undefined)
+      deletions.push([await playAbout(player, template, resource, caller), resource]);
+  }
+
+  if (witnesses.length > 0) await client.sleep(WAIT_MS);
+  const second = user.canLogIn ? await user.signIn(caller) : undefined;
+  const see = async (resource: Played): Promise<Sight> =>
+    sightOf(
+      await playAbout(player, readerOf(resource.template, service) as Template, resource, caller),
+      resource,
+    );
+  const durable = new Map<string, Sight>();
+  for (const witness of witnesses) {
+    const sight = await see(witness);
+    if (sight === "shown" || sight === "other") durable.set(witness.template.step.name, sight);
+  }
+  const deleting = new Set<string>();
+  for (const [deletion, resource] of deletions) {
+    const isTold = deletion.refusal === undefined && durable.get(resource.template.step.name) === "shown";
+    if (isTold && (await see(resource)) === "missing") deleting.add(deletion.template.step.name);
+  }
+  return {
+    service,
+    refused,
+    healthy,
+    durable,
+    deleting,
+    secondSignIn: second && `${second.template.label} (${second.refusal})`,
+  };
+}
+
+/** Finds out what it takes to send a step again: other names, writes before it, or new resources. */
+async function learnToRepeat(
+  template: Template,
+  all: readonly Template[],
+  player: Player,
+  caller: Caller,
+): Promise<{ learned: Template; witness?: Played }> {
+  const { service } = player.user;
+  const before = all.slice(
+    0,
+    all.findIndex(({ step }) => step.name === template.step.name),
+  );
+  const sources = new Set(sourcesOf(template, service).map(({ step }) => step.name));
+  const writes = before.filter(
+    (each) =>
+      !each.isRead && !isDeletion(each) && !sources.has(each.step.name) && each.kind !== template.kind,
+  );
+  if (template.isRead) {
+    // After a form, the id of the new resource is only in a list.
+    const nouns = [
+      ...nounsOf(template.step),
+      ...linksTo(template, service).flatMap(({ path }) =>
+        nounsOf({ ...template.step, path: `/${path[1]}`, body: undefined }),
+      ),
+    ];
+    const creation = writes.findLast(
+      (each) =>
+        linksTo(each, service).length === 0 &&
+        !each.label.endsWith("{id}") &&
+        nounsOf(each.step).some((noun) => nouns.includes(noun)),
+    );
+    return { learned: creation === undefined ? template : { ...template, needs: [creation.step.name] } };
+  }
+  const hasKeys = template.slots.some(
+    ({ content }) =>
+      content.kind === "literal" && typeof content.value === "string" && content.isGuess !== true,
+  );
+  const withKeys = (each: Template): Template[] =>
+    hasKeys && each.variesKeys !== true ? [each, { ...each, variesKeys: true }] : [each];
+  const withNeeds = writes
+    .slice(-NEEDS_MAX)
+    .map((_, at) => ({ ...template, needs: writes.slice(-at - 1).map(({ step }) => step.name) }));
+  for (const learned of [template, ...withNeeds].flatMap(withKeys)) {
+    const witness = await player.playAnew(learned, caller);
+    if (witness.refusal !== undefined) continue;
+    if (linksTo(template, service).length === 0) return { learned };
+    for (const again of withKeys(learned)) {
+      const known: Known = new Map(witness.sources);
+      if ((await player.playAnew(again, caller, known)).refusal === undefined)
+        return { learned: again, witness };
+    }
+    return { learned: { ...learned, isOnce: true }, witness };
+  }
+  return { learned: template };
+}

@@ -1,0 +1,147 @@
+/** What a slot may be filled with, judging by the responses of a replay. The service then decides. */
+import { plainName } from "../../openapi/json.ts";
+import {
+  CSRF,
+  fitOf,
+  ID_NAME,
+  isCredentialName,
+  isIdOffer,
+  JWT,
+  KEY_NAME,
+  type Offer,
+  offersOf,
+  ROLE,
+  sharesKind,
+  VERSION,
+} from "../script/offers.ts";
+import type { Link, Step } from "../script/script.ts";
+import { locate } from "./inputs.ts";
+import type { Content, Slot } from "./template.ts";
+import type { Sent } from "./user.ts";
+
+const CANDIDATES_MAX = 3;
+/** An offer of the right kind of resource. */
+const GOOD_FIT = 4;
+
+export class LinkFinder {
+  /** By the names of their steps. */
+  private readonly accepted = new Map<string, { readonly sent: Sent; readonly offers: readonly Offer[] }>();
+  /** The link that each recorded value has turned out to be. */
+  private readonly found = new Map<string, string>();
+  private readonly origins: Content[];
+
+  /** @param origins that the service may trust besides its own */
+  constructor(origins: readonly string[]) {
+    this.origins = [
+      { kind: "origin" },
+      ...[...origins, ""].map((value) => ({ kind: "literal", value, isGuess: true }) as const),
+    ];
+  }
+
+  /** @param recorded the slots as the script has them */
+  accept(sent: Sent, recorded: readonly Slot[]): void {
+    const { step, slots } = sent.template;
+    this.accepted.delete(step.name);
+    this.accepted.set(step.name, { sent, offers: offersOf(step, sent.reply.parts) });
+    for (const { key, content } of recorded) {
+      const chosen = slots.find((slot) => slot.key === key)?.content as Content;
+      if (content.kind === "find" && chosen.kind === "link") this.found.set(content.number, textOf(chosen));
+      if (content.kind === "origin")
+        this.origins.unshift(...this.origins.splice(this.origins.indexOf(chosen), 1));
+    }
+  }
+
+  /** The likeliest first. There is always one. */
+  candidates(slot: Slot, step: Step): Content[] {
+    const { content, place } = slot;
+    if (content.kind === "origin") return [...this.origins];
+    if (content.kind !== "find" && content.kind !== "link") return [content];
+    const source = content.kind === "link" ? this.accepted.get(content.step)?.sent : undefined;
+    const own =
+      content.kind === "link" && source !== undefined && locate(source.reply.parts, content) ? [content] : [];
+    const fallback = content.kind === "find" ? content.fallback : undefined;
+    const ranked = [...this.accepted.values()]
+      .filter(
+        ({ sent }) =>
+          sent.template.step.name !== step.name && (sent.template.step.isSignIn || !step.isSignIn),
+      )
+      // Of equals, the latest.
+      .flatMap(({ offers }, at) =>
+        offers.map((offer) => ({ offer, score: this.scoreOf(slot, step, offer) + at / 1000 })),
+      )
+      .filter(({ score }) => score >= 1)
+      .sort((a, b) => b.score - a.score);
+    const isSecret = CSRF.test(place.name) || isCredentialName(place.name);
+    const seen = new Set<unknown>(own.map((link) => source && locate(source.reply.parts, link)?.value));
+    const distinct = ranked
+      .filter(({ offer }) => !seen.has(offer.value) && seen.add(offer.value))
+      .slice(0, CANDIDATES_MAX);
+    const linkOf = ({ offer }: { offer: Offer }): Link => ({
+      kind: "link",
+      step: offer.step.name,
+      path: offer.path,
+      as: content.as,
+    });
+    const namesResource =
+      place.part === "path" || ID_NAME.test(place.name) || ROLE.test(place.name) || VERSION.test(place.name);
+    // Seed data begins at 1.
+    const guess: Content =
+      isSecret || namesResource
+        ? { kind: "literal", value: isSecret ? "" : (fallback ?? 1), as: content.as, isGuess: true }
+        : { kind: "made-up", form: "word" };
+    const good = distinct.filter(({ score }) => score >= GOOD_FIT);
+    const weak = distinct.filter((each) => !good.includes(each));
+    return [
+      ...own,
+      ...good.map(linkOf),
+      ...(fallback === undefined
+        ? [...weak.map(linkOf), ...(own.length + distinct.length === 0 ? [guess] : [])]
+        : [guess, ...weak.map(linkOf)]),
+    ];
+  }
+
+  /** Below 1 for what does not fit at all. */
+  private scoreOf({ place, content }: Slot, step: Step, offer: Offer): number {
+    const { name, path, value } = offer;
+    const isAlike = plainName(name) === plainName(place.name);
+    const isOfAccount = offer.step.account === step.account;
+    if (place.part !== "path" && CSRF.test(place.name)) {
+      const isToken =
+        CSRF.test(name) || (CSRF.test(offer.step.path) && path[0] === "body" && String(value).length > 8);
+      // The cookie `_csrf` holds the secret from which tokens are made.
+      const wantsCookie = /^x-xsrf/.test(place.name) && name !== "_csrf";
+      return isToken && isOfAccount && path[0] !== "sent"
+        ? GOOD_FIT + Number((path[0] === "cookie") === wantsCookie)
+        : 0;
+    }
+    if (place.part !== "path" && isCredentialName(place.name)) {
+      const isToken =
+        (JWT.test(String(value)) || isCredentialName(name)) && !CSRF.test(name) && path[0] !== "sent";
+      const isWanted = /refresh/i.test(path.join()) === /refresh/i.test(place.name);
+      const bonus =
+        Number(isAlike) +
+        Number(/access/i.test(path.join())) +
+        Number(offer.step.isSignIn) -
+        2 * Number(path[0] === "cookie");
+      return isToken && (isOfAccount || !offer.step.isSignIn) ? GOOD_FIT * Number(isWanted) + 2 + bonus : 0;
+    }
+    const isOfKind = sharesKind(place, step, offer);
+    if (place.part !== "path" && VERSION.test(place.name))
+      return VERSION.test(name) && path[0] !== "sent"
+        ? GOOD_FIT + Number(isAlike || (name === "etag" && place.part === "headers"))
+        : 0;
+    if (path[0] === "header" || path[0] === "cookie" || CSRF.test(name)) return 0;
+    const isOpen = place.part === "path" || ROLE.test(place.name) || /^_?ids?$/i.test(place.name);
+    if (!(isIdOffer(offer) ? isOfKind || isOpen || isAlike : isAlike || (isOfKind && KEY_NAME.test(name))))
+      return 0;
+    const score =
+      fitOf(place, step, offer) + Number(isAlike) + Number(name === "slug") - Number(!isOfAccount) / 2;
+    if (content.kind !== "find") return score;
+    const text = textOf({ step: offer.step.name, path });
+    if (this.found.get(content.number) === text && (isOfKind || isOpen)) return score + GOOD_FIT;
+    const isTaken = [...this.found.values()].includes(text);
+    return score + 1.5 * Number(String(value) === content.fallback) - Number(isTaken) / 2;
+  }
+}
+
+const textOf = ({ step, path }: Pick<Link, "step" | "path">): string => [step, ...path].join(".");

@@ -1,0 +1,99 @@
+/** Fills the slots of a template: with made-up values, and with those of earlier responses. */
+import type { Data } from "../../../../engine/contract/history.ts";
+import { createDraw } from "../../../../engine/kernel/draw.ts";
+import { isId } from "../../openapi/json.ts";
+import type { Parts } from "../response-parts.ts";
+import type { Link, Step } from "../script/script.ts";
+import { AMOUNT, type Input, isToken, type Slot, type Template } from "./template.ts";
+
+/** It fits the usual rules for passwords. */
+export const MADE_UP_PASSWORD = "vK7!rq2-Zm9x#Tb4";
+
+const [LETTERS, DIGITS] = ["bcdfghjklmnprstvz", "123456789"];
+const ALPHABETS: Readonly<Record<string, string>> = {
+  a: LETTERS,
+  A: LETTERS.toUpperCase(),
+  0: DIGITS,
+  x: `${DIGITS}abcdef`,
+  e: "aeiou",
+};
+const WORD = "aeaeaeaea";
+/** Each letter is drawn from its alphabet, and the rest stays. */
+const FORMS: Readonly<Record<string, readonly [before: string, pattern: string, after?: string]>> = {
+  word: ["", WORD],
+  text: ["", `Aeae ${WORD}`],
+  "long-text": ["", `Aeae ${WORD} aeae ${WORD} aeae ${WORD}`],
+  email: ["", WORD, "@example.com"],
+  phone: ["+1202", "5550000"],
+  url: ["https://example.com/", WORD],
+  uuid: ["", "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx"],
+  token: ["", "x".repeat(32)],
+};
+
+/** Equal seeds give equal values. */
+export function madeUp(form: string, seed: string): string {
+  const [before, pattern, after = ""] = FORMS[form] ?? ["", form.slice("like.".length)];
+  const draw = createDraw(seed);
+  const drawn = pattern.replaceAll(/./g, (sign, at: number) => {
+    const alphabet = ALPHABETS[sign] ?? sign;
+    return alphabet.charAt(draw.at(at).int("letter", 0, alphabet.length - 1));
+  });
+  return before + drawn + after;
+}
+
+export interface Filling {
+  readonly seed: string | number;
+  /** Replaces the recorded amounts and quantities. */
+  readonly amount?: number | undefined;
+  /** Added to the other numbers. */
+  readonly offset?: number;
+  readonly stepOf: (name: string) => Step | undefined;
+  readonly linked: (link: Link) => Data | undefined;
+}
+
+/** Without what only the sender knows: its tokens, its account and the variables. */
+export function inputOf(
+  { slots, kind, variesKeys }: Template,
+  { seed, amount, offset = 0, stepOf, linked }: Filling,
+): Input {
+  function valueOf(slot: Slot): Data | undefined {
+    const { content, key, place } = slot;
+    const own = `${kind} ${key} ${seed}`;
+    if (content.kind === "link")
+      return isToken(slot, stepOf(content.step)) ? undefined : (linked(content) ?? null);
+    if (content.kind === "made-up")
+      return content.form === "password" ? undefined : madeUp(content.form, own);
+    if (content.kind !== "literal") return undefined;
+    const { value } = content;
+    // A guessed id stays as it is.
+    if (content.isGuess === true) return value;
+    if (AMOUNT.test(place.name) && amount !== undefined)
+      return typeof value === "number" ? amount : String(amount);
+    if (typeof value === "number") return value + offset;
+    return variesKeys === true && !AMOUNT.test(place.name)
+      ? value + madeUp(/[a-z]/.test(value) ? "like.aaaa" : "like.AAAA", own)
+      : value;
+  }
+  return Object.fromEntries(
+    slots.flatMap((slot) => (valueOf(slot) === undefined ? [] : [[slot.key, valueOf(slot) as Data]])),
+  );
+}
+
+/**
+ * Where a response has the value of a link. A list may be shorter than it was in the recording.
+ *
+ * @param shift moves on by so many items in the outermost list that has several
+ */
+export function locate(parts: Parts, { path }: Link, shift = 0): { path: string[]; value: Data } | undefined {
+  const found: string[] = [];
+  let [value, left]: [unknown, number] = [parts, shift];
+  for (const name of path) {
+    const length = Array.isArray(value) ? value.length : 0;
+    const key = length > 0 ? String((Number(name) + left) % length) : name;
+    if (length > 1) left = 0;
+    if (typeof value !== "object" || value === null || !Object.hasOwn(value, key)) return undefined;
+    value = Reflect.get(value, key);
+    found.push(key);
+  }
+  return isId(value) || typeof value === "boolean" ? { path: found, value } : undefined;
+}

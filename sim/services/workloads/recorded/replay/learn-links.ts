@@ -1,0 +1,145 @@
+/** Replays a script once, in its order, and repairs the links that do not work against a new database. */
+import { waitUntilListening } from "../../listening.ts";
+import { CSRF, isCredentialName } from "../script/offers.ts";
+import { type Step, VISITOR } from "../script/script.ts";
+import type { LinkFinder } from "./find-links.ts";
+import type { Known, Played, Player } from "./player.ts";
+import { isDeletion, sourcesOf } from "./sources.ts";
+import { type Content, linksOf, type Slot, type Template, templateOf } from "./template.ts";
+import { type Caller, isUnauthorized, type Sent } from "./user.ts";
+
+const ATTEMPTS_MAX = 12;
+
+export interface Learning {
+  readonly player: Player;
+  readonly finder: LinkFinder;
+  /** The service's own: it is filled here. */
+  readonly templates: Map<string, Template>;
+  readonly caller: Caller;
+}
+
+/** @returns the answer to each step that has not worked. Those of the sign-in are left out of the templates */
+export async function learnLinks(
+  steps: readonly Step[],
+  { player, finder, templates, caller }: Learning,
+): Promise<Map<Step, Sent>> {
+  const { user } = player;
+  const known: Known = new Map();
+  const refused = new Map<Step, Sent>();
+  /** Chrome leaves `Authorization` out of the HAR files that it exports. */
+  const needBearer = new Set<string>();
+  const history: Sent[] = [];
+
+  function* attemptsOf(
+    step: Step,
+    last: () => Sent,
+  ): Generator<{ template: Template; recorded: Template; isAnew?: boolean }> {
+    const mayAddBearer = step.account !== VISITOR && !("authorization" in step.headers);
+    const withBearer = templateOf({
+      ...step,
+      headers: { ...step.headers, authorization: "Bearer {{find.token}}" },
+    });
+    let recorded = mayAddBearer && needBearer.has(step.account) ? withBearer : templateOf(step);
+    let best = bestOf(recorded);
+    yield { template: best, recorded };
+    if (
+      mayAddBearer &&
+      recorded !== withBearer &&
+      isRejected(last()) &&
+      linksOf(bestOf(withBearer)).length > linksOf(best).length
+    ) {
+      yield { template: bestOf(withBearer), recorded: withBearer };
+      if (!isRejected(last())) [recorded, best] = [withBearer, bestOf(withBearer)];
+    }
+    const isAboutAccess = ({ content, place }: Slot): boolean =>
+      content.kind === "origin" || CSRF.test(place.name) || isCredentialName(place.name);
+    const wasRejected = isRejected(last());
+    // Its resource may be deleted by now, or in another state.
+    if (!wasRejected && sourcesOf(best, user.service).length > 0)
+      yield { template: best, recorded, isAnew: true };
+    if (
+      !wasRejected &&
+      best.slots.some(
+        ({ content }) =>
+          content.kind === "literal" && typeof content.value === "string" && content.isGuess !== true,
+      )
+    )
+      yield { template: { ...best, variesKeys: true }, recorded };
+    const slots = recorded.slots.filter(
+      (slot) => wasRejected || last().reply.status >= 500 || !isAboutAccess(slot),
+    );
+    for (const slot of slots.toSorted((a, b) => Number(isAboutAccess(b)) - Number(isAboutAccess(a))))
+      for (const content of finder.candidates(slot, step).slice(1))
+        yield { template: withContent(best, slot, content), recorded };
+  }
+
+  function bestOf(template: Template): Template {
+    const taken = new Map<string, string>();
+    const slots = template.slots.map((slot) => {
+      const all = finder.candidates(slot, template.step);
+      const { content } = slot;
+      // Two different ids of one request, as in a transfer, are two resources.
+      const isFree = (each: Content): boolean =>
+        content.kind !== "find" || (taken.get(JSON.stringify(each)) ?? content.number) === content.number;
+      const chosen = all.find(isFree) ?? (all[0] as Content);
+      if (content.kind === "find" && chosen.kind === "link")
+        taken.set(JSON.stringify(chosen), content.number);
+      return { ...slot, content: chosen };
+    });
+    return { ...template, slots };
+  }
+
+  async function learn(step: Step): Promise<void> {
+    const answers: Sent[] = [];
+    for (const { template, recorded, isAnew } of attemptsOf(step, () => answers.at(-1) as Sent)) {
+      templates.delete(step.name);
+      templates.set(step.name, template);
+      user.catchUp(template, history);
+      const sent = step.isSignIn
+        ? await user.sendToSignIn(template, caller)
+        : isAnew
+          ? await player.playAnew(template, caller)
+          : await player.play(template, known, caller);
+      history.push(sent);
+      if (sent.reply.status === 0) await waitUntilListening(user.client, caller.machine, user.service.port);
+      await user.client.sleep(1);
+      if (sent.refusal === undefined) {
+        if (recorded.step !== step) needBearer.add(step.account);
+        if (!step.isSignIn) known.set(step.name, sent as Played);
+        finder.accept(sent, recorded.slots);
+        return void refused.delete(step);
+      }
+      if (answers.push(sent) === ATTEMPTS_MAX || sent.reply.status === 429) break;
+    }
+    const telling = answers.find((each) => !isRejected(each)) ?? (answers[0] as Sent);
+    refused.set(step, telling);
+    if (step.isSignIn) templates.delete(step.name);
+    else templates.set(step.name, { ...telling.template, isRefused: true });
+  }
+
+  for (const step of steps) await learn(step);
+  // What existed before the recording may be created later in it.
+  const isLinked = ({ name }: Step): boolean =>
+    [...templates.values()].some((each) => linksOf(each).some(({ content }) => content.step === name));
+  const links = (template: Template | undefined): number =>
+    template === undefined ? 0 : linksOf(template).length;
+  const again = steps.filter((step) => {
+    const [now, better] = [templates.get(step.name), bestOf(templateOf(step))];
+    return !step.isSignIn && !isLinked(step) && (refused.has(step) || links(better) > links(now));
+  });
+  for (const step of again.toSorted(
+    (a, b) => Number(isDeletion(templateOf(a))) - Number(isDeletion(templateOf(b))),
+  )) {
+    const worked = refused.has(step) ? undefined : templates.get(step.name);
+    await learn(step);
+    if (worked !== undefined && refused.delete(step)) templates.set(step.name, worked);
+  }
+  return refused;
+}
+
+const isRejected = (sent: Sent): boolean => isUnauthorized(sent) || [403, 419].includes(sent.reply.status);
+
+const withContent = (template: Template, { key }: Slot, content: Content): Template => ({
+  ...template,
+  slots: template.slots.map((slot) => (slot.key === key ? { ...slot, content } : slot)),
+});

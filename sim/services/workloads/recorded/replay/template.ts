@@ -1,0 +1,190 @@
+/** A step that is ready to be sent: its slots are the places whose values differ from one request to the next. */
+import type { Data } from "../../../../engine/contract/history.ts";
+import { type Fields, fieldsOf, type Id, isId, isObject } from "../../openapi/json.ts";
+import { type HttpRequest, isRead, labelOf, mapValues, type Place } from "../http-request.ts";
+import { CSRF, ID_NAME, isCredentialName, KEY_NAME, VERSION } from "../script/offers.ts";
+import { type Link, PLACEHOLDER, type Placeholder, placeholderOf, type Step } from "../script/script.ts";
+
+export type Content =
+  | Placeholder
+  | { readonly kind: "literal"; readonly value: Id; readonly as?: Link["as"]; readonly isGuess?: boolean };
+
+export interface Slot {
+  /** Its name in the input of an operation. */
+  readonly key: string;
+  readonly place: Place;
+  readonly content: Content;
+}
+
+export interface Template {
+  readonly step: Step;
+  readonly label: string;
+  /** Steps of one kind give resources that can take each other's place. */
+  readonly kind: string;
+  readonly isRead: boolean;
+  readonly slots: readonly Slot[];
+  /** Its constant names and codes get a suffix, since the service refuses them a second time. */
+  readonly variesKeys?: boolean;
+  /** Writes that must come before it, though it has no link to them, as filling a cart before the checkout. */
+  readonly needs?: readonly string[];
+  /** It works only once for the resources that it names. */
+  readonly isOnce?: boolean;
+  /** It has never worked without faults. */
+  readonly isRefused?: boolean;
+}
+
+/** The values of the slots by their keys. `$omit` lists fields of the body that are left out. */
+export type Input = Readonly<Record<string, Data>>;
+
+export const AMOUNT = /^(?:amount|quantity|qty|count|seats|units|points|credits)(?:_?cents)?$/i;
+
+function visit(step: Step, fill: (content: Content, place: Place) => unknown): HttpRequest {
+  const isWrite = !isRead(step);
+  return mapValues(step, (value, place) => {
+    const { name, part, isKey } = place;
+    if (typeof value === "number" || !value.includes("{{")) {
+      const mayVary =
+        typeof value === "number" || /^\d+$/.test(value)
+          ? !ID_NAME.test(name) && !VERSION.test(name) && (typeof value === "number" || AMOUNT.test(name))
+          : value !== "" &&
+            (KEY_NAME.test(name) || name === "id") &&
+            !/^(?:operationName|sha256Hash|__typename)$/.test(name);
+      return isWrite && part === "body" && isKey !== true && mayVary
+        ? fill({ kind: "literal", value }, place)
+        : value;
+    }
+    const whole =
+      part !== "path" && /^\{\{[^{}]+\}\}$/.test(value) ? placeholderOf(value.slice(2, -2)) : undefined;
+    if (whole !== undefined) return fill(whole, isKey === true ? { ...place, name: "id" } : place);
+    return value.replaceAll(PLACEHOLDER, (all, text: string, at: number) => {
+      const content = placeholderOf(text);
+      if (content === undefined) return all;
+      // In a GraphQL document, or in a text that is JSON.
+      const inner = /(\w+)"?\s*:\s*\[?\s*"?$/.exec(value.slice(Math.max(0, at - 80), at))?.[1];
+      const filled = String(
+        fill(content, inner === undefined || part === "path" ? place : { part, path: [inner], name: inner }),
+      );
+      return part === "path"
+        ? encodeURIComponent(filled)
+        : inner === undefined
+          ? filled
+          : JSON.stringify(filled).slice(1, -1);
+    });
+  });
+}
+
+export function templateOf(step: Step): Template {
+  const slots: Slot[] = [];
+  const counts = new Map<string, number>();
+  visit(step, (content, place) => {
+    const name = place.part === "path" ? "id" : place.name || "value";
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+    slots.push({ key: counts.get(name) === 1 ? name : `${name} ${counts.get(name)}`, place, content });
+    return "";
+  });
+  const label = labelOf(step);
+  return { step, label, kind: `${step.account} ${label}`, isRead: isRead(step), slots };
+}
+
+/** @param valueOf gives `""` for a header that is to be left out */
+export function filled(
+  { step, slots }: Template,
+  input: Input,
+  valueOf: (slot: Slot) => unknown,
+): HttpRequest {
+  let at = 0;
+  const request = visit(step, () => {
+    const slot = slots[at++] as Slot;
+    return converted(valueOf(slot), slot.content.as);
+  });
+  const omitted = [input["$omit"] ?? []].flat();
+  if (omitted.length === 0) return request;
+  return {
+    ...request,
+    body: Object.fromEntries(
+      Object.entries(fieldsOf(request.body)).filter(([name]) => !omitted.includes(name)),
+    ),
+  };
+}
+
+function converted(value: unknown, as: Link["as"]): unknown {
+  if (!isId(value) || as === undefined) return value;
+  if (as === "number") return /^-?\d{1,15}$/.test(String(value)) ? Number(value) : value;
+  return as === "text" ? String(value) : encodeURIComponent(value);
+}
+
+export const linksOf = ({ slots }: Template): (Slot & { readonly content: Link })[] =>
+  slots.filter((slot): slot is Slot & { readonly content: Link } => slot.content.kind === "link");
+
+/** A token of the session. The newest one is sent, as a browser would. */
+export const isToken = ({ place: { part, name } }: Slot, source: Step | undefined): boolean =>
+  part !== "path" &&
+  (CSRF.test(name) || (isCredentialName(name) && (part === "headers" || source?.isSignIn === true)));
+
+const BOUNDARY = "simulated-form-boundary";
+/** One transparent pixel. */
+const PNG =
+  "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNkYPhfDwAChwGA60e6kgAAAABJRU5ErkJggg==";
+const FILE_TYPES: Fields = { pdf: "application/pdf", csv: "text/csv", json: "application/json" };
+
+const pairsOf = (fields: unknown): [string, unknown][] =>
+  Object.entries(fieldsOf(fields)).flatMap(([name, value]) =>
+    (Array.isArray(value) ? value : [value]).map((each): [string, unknown] => [name, each]),
+  );
+const plain = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
+const formOf = (fields: unknown): string =>
+  pairsOf(fields)
+    .map((pair) => pair.map((each) => encodeURIComponent(plain(each))).join("="))
+    .join("&");
+
+export function encoded({ path, query, headers, encoding, body }: HttpRequest) {
+  const types = {
+    json: "application/json",
+    form: "application/x-www-form-urlencoded",
+    text: "text/plain",
+    multipart: `multipart/form-data; boundary=${BOUNDARY}`,
+  };
+  const named = Object.entries(headers).map(
+    ([name, value]) => [name, plain(value).replace(/^(\w+ )(?=\1)/, "")] as const,
+  );
+  return {
+    target: Object.keys(query).length === 0 ? path : `${path}?${formOf(query)}`,
+    headers: {
+      accept: "application/json, */*;q=0.5",
+      ...(encoding !== undefined && { "content-type": types[encoding] }),
+      ...Object.fromEntries(named.filter(([, value]) => !/^(?:\w+ )?$/.test(value))),
+    } as Record<string, string>,
+    body:
+      encoding === undefined || body === undefined
+        ? null
+        : encoding === "multipart"
+          ? multipartOf(body)
+          : encoding === "form"
+            ? formOf(body)
+            : encoding === "json"
+              ? JSON.stringify(body)
+              : plain(body),
+  };
+}
+
+/** The content of a file is made up. */
+function multipartOf(fields: unknown): Uint8Array<ArrayBuffer> {
+  const parts = pairsOf(fields).flatMap(([name, value]) => {
+    const head = `--${BOUNDARY}\r\nContent-Disposition: form-data; name=${JSON.stringify(name)}`;
+    if (!isObject(value) || typeof value["$file"] !== "string") return [`${head}\r\n\r\n${plain(value)}\r\n`];
+    const extension = value["$file"].replace(/^.*\./, "");
+    const [file, type, content] = /^(?:png|jpe?g|gif|webp)$/.test(extension)
+      ? ["file.png", "image/png", Buffer.from(PNG, "base64")]
+      : [
+          value["$file"],
+          FILE_TYPES[extension] ?? "text/plain",
+          extension === "json" ? "{}" : extension === "pdf" ? "%PDF-1.4\n%%EOF\n" : "text\n",
+        ];
+    return [
+      `${head}; filename=${JSON.stringify(file)}\r\nContent-Type: ${plain(type)}\r\n\r\n`,
+      content,
+      "\r\n",
+    ];
+  });
+  return new Uint8Array(Buffer.concat([...parts, `--${BOUNDARY}--\r\n`].map((part) => Buffer.from(part))));
+}

@@ -1,0 +1,240 @@
+/** The requests of trials from a script: two users, two resources of each kind, and values that repeat. */
+import type { Data } from "../../../../engine/contract/history.ts";
+import type { Client, WorkloadCall } from "../../generated-workload.ts";
+import { fieldsOf, isObject } from "../../openapi/json.ts";
+import {
+  type Accepted,
+  LOG_IN,
+  referenceTo,
+  type RequestChoice,
+  type RequestSource,
+  type TrialRequest,
+  USUAL_CHOICE,
+} from "../../request-source.ts";
+import type { Parts } from "../response-parts.ts";
+import { ID_NAME, VERSION } from "../script/offers.ts";
+import { type Link, VISITOR } from "../script/script.ts";
+import { inputOf, locate } from "./inputs.ts";
+import { inherited, linksTo, type Resource, shiftOf, sourcesOf } from "./sources.ts";
+import { type Input, isToken, linksOf, type Template } from "./template.ts";
+import { isFailure, namesNewAccount, type Service, User } from "./user.ts";
+
+interface Prepared extends Resource {
+  /** Of its request in the setup. */
+  readonly id: string;
+  readonly owner: number;
+  /** It was made for another resource of the setup, which may have used it up. */
+  readonly isSpare: boolean;
+}
+
+/** The values of the setup, which no trial uses. */
+const SETUP_VALUES = 1000;
+/** Small amounts reach limits soon. The second style has the recorded ones. */
+const STYLE_COUNT = 2;
+
+const linkText = ({ step, path }: Link): string => [step, ...path].join(".");
+
+/** @param operations the template of each operation */
+export function createRecordedRequests(
+  service: Service,
+  operations: ReadonlyMap<string, Template>,
+  hasLogin: boolean,
+): RequestSource {
+  const prepared: Prepared[] = [];
+  const logins = new Map<number, string>();
+  const all = [...service.templates.values()];
+  const stepOf = (name: string) => service.templates.get(name)?.step;
+  const givesOnlyTokens = (source: Template): boolean => linksTo(source, service).length === 0;
+
+  function chooseSources(
+    template: Template,
+    { user, owner, resource }: RequestChoice,
+  ): Map<string, Prepared> {
+    const chosen = new Map<string, Prepared>();
+    for (const source of sourcesOf(template, service).toReversed()) {
+      const ofKind = prepared.filter((each) => each.template.kind === source.kind && !each.isSpare);
+      const own = ofKind.filter((each) => each.owner === (givesOnlyTokens(source) ? user : owner));
+      const list = [...own, ...ofKind.filter((each) => !own.includes(each))];
+      // The second resource of a kind in one request is not the first.
+      const count = sourcesOf(template, service)
+        .filter(({ kind }) => kind === source.kind)
+        .indexOf(source);
+      const found =
+        inherited(source, chosen, service) ??
+        list[(resource + count) % Math.min(Math.max(2, count + 1), list.length)];
+      if (found !== undefined) chosen.set(source.step.name, found);
+    }
+    return chosen;
+  }
+
+  function requestOf(
+    f: string,
+    template: Template,
+    choice: RequestChoice,
+    sources: ReadonlyMap<string, Prepared>,
+  ): TrialRequest {
+    const isSetup = choice.values >= SETUP_VALUES;
+    const hasText = template.slots.some(({ content }) => content.kind === "made-up");
+    const input: Record<string, Data> = {
+      ...inputOf(template, {
+        seed: choice.values,
+        amount: isSetup || choice.style > 0 ? undefined : choice.amount,
+        offset: isSetup || hasText || choice.style > 0 ? 0 : choice.values,
+        stepOf,
+        linked(link) {
+          const source = sources.get(link.step);
+          if (source !== undefined)
+            return referenceTo(source.id, locate(source.parts, link, source.shift)?.path ?? link.path);
+          const login = stepOf(link.step)?.isSignIn === true ? logins.get(choice.owner) : undefined;
+          return login && referenceTo(login, ["given", linkText(link)]);
+        },
+      }),
+    };
+    // The setup of a finding has only what its requests refer to.
+    const pages = linksOf(template).flatMap((slot) =>
+      isToken(slot, undefined) ? (sources.get(slot.content.step) ?? []) : [],
+    );
+    if (pages.length > 0) input["$after"] = pages.map(({ id }) => referenceTo(id, ["status"]));
+    if (choice.half !== undefined)
+      input["$omit"] = optionalFields(template).filter((_, at) => at % 2 !== choice.half);
+    return { f, key: "k1", input, ...(choice.user === 2 && { user: 2 }) };
+  }
+
+  async function prepare(keep: (request: TrialRequest) => Promise<Accepted | null>): Promise<number> {
+    let count = 0;
+    async function create(
+      template: Template,
+      choice: RequestChoice,
+      known: Map<string, Prepared>,
+      isSpare: boolean,
+    ): Promise<Prepared | undefined> {
+      const needs = (template.needs ?? []).flatMap((name) => service.templates.get(name) ?? []);
+      const shared = chooseSources(template, choice);
+      for (const source of [...sourcesOf(template, service), ...needs]) {
+        const { name } = source.step;
+        if (known.has(name)) continue;
+        const isUsedUp = (template.isOnce === true && !givesOnlyTokens(source)) || needs.includes(source);
+        const found = (isUsedUp ? await create(source, choice, known, true) : undefined) ?? shared.get(name);
+        if (found !== undefined) known.set(name, found);
+      }
+      const sources = new Map(
+        [...known].filter(([name]) => linksOf(template).some(({ content }) => content.step === name)),
+      );
+      const accepted = await keep(
+        requestOf(template.step.name, template, { ...choice, values: SETUP_VALUES + count++ }, sources),
+      );
+      if (accepted === null) return undefined;
+      const parts = fieldsOf(accepted.output) as Parts;
+      const made = {
+        template,
+        parts,
+        sources,
+        shift: shiftOf(template, parts, prepared, service),
+        id: accepted.id,
+        owner: choice.user,
+        isSpare,
+      };
+      prepared.push(made);
+      return made;
+    }
+
+    let userCount = 1;
+    for (const user of hasLogin || all.some(({ step }) => step.isSignIn) ? ([1, 2] as const) : []) {
+      const accepted = await keep({ f: LOG_IN, key: "k1", user });
+      if (accepted === null) break;
+      logins.set(user, accepted.id);
+      userCount = user;
+      if (fieldsOf(accepted.output)["knowsUsers"] !== true) break;
+    }
+    const needed = new Set(operations.values());
+    for (const template of needed) for (const source of sourcesOf(template, service)) needed.add(source);
+    const names = new Set(
+      [...needed].flatMap((template) => sourcesOf(template, service).map(({ step }) => step.name)),
+    );
+    // One step stands for its kind. A list that follows a creation has what others look for.
+    const linked = all.filter(({ step }) => names.has(step.name));
+    const firstOf = ({ kind }: Template): Template | undefined =>
+      linked.find((each) => each.kind === kind && each.isRead && each.needs !== undefined) ??
+      linked.find((each) => each.kind === kind);
+    for (const template of linked.filter((each) => each === firstOf(each))) {
+      const made = (change: Partial<RequestChoice>) =>
+        create(template, { ...USUAL_CHOICE, ...change }, new Map(), false);
+      if ((await made({})) === undefined) continue;
+      // If a user may have only one, the second user keeps room for it.
+      const hasSecond = givesOnlyTokens(template) || (await made({ resource: 1 })) !== undefined;
+      if (hasSecond && userCount === 2 && template.step.account !== VISITOR)
+        await made({ user: 2, owner: 2 });
+    }
+    return userCount;
+  }
+
+  return {
+    operations: [...operations].sort(([, a], [, b]) => Number(b.isRead) - Number(a.isRead)).map(([f]) => f),
+    styleCount: STYLE_COUNT,
+    prepare,
+    request(f, choice) {
+      const template = operations.get(f) as Template;
+      const canHalve = /^(?:PATCH|PUT)$/.test(template.step.method) && optionalFields(template).length > 1;
+      if (choice.resource === 2 || (choice.half !== undefined && !canHalve)) return null;
+      if (template.step.account === VISITOR && (choice.user === 2 || choice.owner === 2)) return null;
+      return requestOf(f, template, choice, chooseSources(template, choice));
+    },
+  };
+}
+
+/** The fields of a body, without its ids and versions. */
+const optionalFields = ({ step: { body }, slots }: Template): string[] =>
+  Object.keys(isObject(body) ? body : {}).filter(
+    (name) =>
+      !ID_NAME.test(name) &&
+      !VERSION.test(name) &&
+      !slots.some((slot) => slot.place.name === name && isToken(slot, undefined)),
+  );
+
+/** Sends the requests of trials as they are, each as its user. Unlike other clients it never signs in again by itself. */
+export function createTrialClient(
+  service: Service,
+  operations: ReadonlyMap<string, Template>,
+  client: Client,
+): (call: WorkloadCall) => Promise<unknown> {
+  const users = new Map<number, User>();
+  const signIn = [...service.templates.values()].filter(({ step }) => step.isSignIn);
+  const hasSecondAccount = ({ slots }: Template): boolean =>
+    slots.some(
+      ({ content }) => content.kind === "env" && service.variable(`${content.variable}_2`) !== undefined,
+    );
+
+  return async ({ f, id, input, machine, signal, user: number = 1 }) => {
+    const caller = { id, machine, signal: () => signal };
+    if (f === LOG_IN || !users.has(number)) users.set(number, new User(service, client, number));
+    const user = users.get(number) as User;
+    if (f === LOG_IN) {
+      const refused = await user.signIn(caller);
+      if (refused !== undefined) throw new Error(refused.refusal);
+      const links = signIn.flatMap((template) => linksTo(template, service));
+      return {
+        status: 200,
+        body: {},
+        account: signIn.some(namesNewAccount) ? [user.identity("email"), user.identity("name")] : [],
+        knowsUsers:
+          user.hasOwnLogin || signIn.some((each) => namesNewAccount(each) || hasSecondAccount(each)),
+        given: Object.fromEntries(links.map((link) => [linkText(link), user.linked(link)])),
+      };
+    }
+    const isSetup = id.startsWith("setup#");
+    const template = operations.get(f) ?? service.templates.get(f);
+    if (template === undefined) throw new Error(`the recording has no request "${f}"`);
+    // The stored state is put back after a trial, so the session must not move on either.
+    const sent = await user.send(template, fieldsOf(input) as Input, caller, isSetup);
+    if (isFailure(sent)) throw new Error(sent.refusal);
+    const { status, parts } = sent.reply;
+    const linked = Object.fromEntries(
+      linksTo(template, service).map(({ path: [part] }) => [part, parts[part]]),
+    );
+    return {
+      ...linked,
+      status,
+      body: sent.refusal !== undefined && status < 400 ? { error: sent.refusal } : parts.body,
+    };
+  };
+}

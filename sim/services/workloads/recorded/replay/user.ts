@@ -1,0 +1,345 @@
+/** One user of the service, with the cookies and tokens of each of its accounts. Requests go only to simulated machines. */
+import { unescape } from "node:querystring";
+import { shortened } from "../../../../engine/text/shortened.ts";
+import type { OpenapiSettings } from "../../declarations.ts";
+import type { Client } from "../../generated-workload.ts";
+import { LOGIN_PAGE } from "../../login-visit.ts";
+import { fieldsOf, textOf } from "../../openapi/json.ts";
+import type { HttpRequest } from "../http-request.ts";
+import { cookiesIn, isRefusal, type Reply, replyOf } from "../response-parts.ts";
+import { type Link, MAIN_ACCOUNT, type Step, VISITOR } from "../script/script.ts";
+import { PASSWORD } from "../script/stand-ins.ts";
+import { inputOf, locate, MADE_UP_PASSWORD } from "./inputs.ts";
+import { encoded, filled, type Input, isToken, linksOf, type Slot, type Template } from "./template.ts";
+
+/** What all runs share. */
+export interface Service {
+  readonly machines: readonly [string, ...string[]];
+  readonly port: number;
+  /** Undefined if it is not set. */
+  readonly variable: (name: string) => string | undefined;
+  /** By the names of their steps, in an order in which they work. */
+  readonly templates: ReadonlyMap<string, Template>;
+}
+
+export interface Caller {
+  /** Of the operation. */
+  readonly id: string;
+  readonly machine: string;
+  /** For each request. */
+  readonly signal: () => AbortSignal;
+}
+
+export interface Sent {
+  readonly template: Template;
+  readonly operation: string;
+  readonly input: Input;
+  readonly request: HttpRequest;
+  readonly reply: Reply;
+  /** Such as `HTTP 404 no such note`. Undefined if it was accepted. */
+  readonly refusal: string | undefined;
+}
+
+interface Session {
+  readonly cookies: Map<string, string>;
+  readonly tokens: Map<string, unknown>;
+}
+
+/** It outlasts a crash of the clients' machine. */
+export interface UserState {
+  /** Tells its account from those that were given up, and how many names were tried. */
+  generation: number;
+  attempts: number;
+  sessions: Map<string, Session>;
+  /** The requests of the sign-in, by the names of their steps. */
+  signedIn: Map<string, Sent>;
+  /** What the function `login` has returned. */
+  headers: Readonly<Record<string, string>>;
+  isSignedIn: boolean;
+}
+
+export const newUserState = (): UserState => ({
+  generation: 0,
+  attempts: 0,
+  sessions: new Map(),
+  signedIn: new Map(),
+  headers: {},
+  isSignedIn: false,
+});
+
+export const isFailure = ({ reply: { status } }: Sent): boolean => status === 0 || status >= 500;
+export const isUnauthorized = ({ reply: { status, redirect = "" }, refusal }: Sent): boolean =>
+  refusal !== undefined && (status === 401 || LOGIN_PAGE.test(redirect));
+
+const ANSWER_LENGTH_MAX = 300;
+
+export class User {
+  readonly service: Service;
+  readonly client: Client;
+  readonly state: UserState;
+  /** Whether the function `login` has asked which user it is for. */
+  hasOwnLogin = false;
+  private readonly number: number;
+  private readonly login: OpenapiSettings["login"];
+  private signingIn: Promise<Sent | undefined> | undefined;
+
+  constructor(service: Service, client: Client, number = 1, state = newUserState()) {
+    [this.service, this.client, this.number, this.state] = [service, client, number, state];
+    this.login = (client.declared as { readonly $recorded: OpenapiSettings }).$recorded.login;
+  }
+
+  readonly stepOf = (name: string): Step | undefined => this.service.templates.get(name)?.step;
+
+  get signInSteps(): Template[] {
+    return [...this.service.templates.values()].filter(({ step }) => step.isSignIn);
+  }
+
+  /** False if the recording only signs up, so that a new session needs a new account. */
+  get canLogIn(): boolean {
+    const writes = this.signInSteps.filter(({ isRead, step }) => !isRead && step.account === MAIN_ACCOUNT);
+    return !writes.some(namesNewAccount) || writes.some((each) => this.isLogin(each));
+  }
+
+  /** Begins a new session. If that fails, the old one stays. @returns the request that has failed */
+  signIn(caller: Caller): Promise<Sent | undefined> {
+    return (this.signingIn ??= this.signInAnew(caller).finally(() => (this.signingIn = undefined)));
+  }
+
+  private async signInAnew(caller: Caller): Promise<Sent | undefined> {
+    const { state } = this;
+    // Other operations go on with the old session meanwhile.
+    const attempt = async (generation: number): Promise<Sent | undefined> => {
+      const signedIn = generation === state.generation ? state.signedIn : new Map<string, Sent>();
+      const next = new User(this.service, this.client, this.number, {
+        ...newUserState(),
+        generation,
+        signedIn,
+      });
+      await next.callLogin(caller);
+      this.hasOwnLogin = next.hasOwnLogin;
+      for (const template of this.signInSteps) {
+        const sent = await next.sendToSignIn(template, caller);
+        // Some services answer 500 to a name that is taken.
+        const isDown = isFailure(sent) && sent.reply.status !== 500;
+        if (sent.refusal !== undefined && (isDown || !next.canDoWithout(template))) return sent;
+      }
+      Object.assign(state, next.state, { isSignedIn: true, attempts: state.attempts });
+      return undefined;
+    };
+    const refused = await attempt(state.generation);
+    if (
+      refused === undefined ||
+      !namesNewAccount(refused.template) ||
+      (isFailure(refused) && this.isLogin(refused.template))
+    )
+      return refused;
+    // The account may exist, though the answer to its sign-up was lost.
+    return attempt(++state.attempts);
+  }
+
+  async callLogin({ machine, signal }: Caller): Promise<void> {
+    const asked = (): number => {
+      this.hasOwnLogin = true;
+      return this.number;
+    };
+    const headers = await this.login?.({
+      url: this.originOf(machine),
+      signal: signal(),
+      fetch: this.client.fetch,
+      get user() {
+        return asked();
+      },
+    });
+    this.state.headers = Object.fromEntries(
+      Object.entries(headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]),
+    );
+  }
+
+  async sendToSignIn(template: Template, caller: Caller): Promise<Sent> {
+    const { generation, signedIn } = this.state;
+    const seed = `user ${this.number} ${generation}`;
+    const sent = await this.send(
+      template,
+      inputOf(template, { seed, stepOf: this.stepOf, linked: this.linked }),
+      caller,
+    );
+    if (sent.refusal === undefined) signedIn.set(template.step.name, sent);
+    return sent;
+  }
+
+  /** The value of a link to the sign-in, such as the user's id. */
+  readonly linked = (link: Link) =>
+    locate(this.state.signedIn.get(link.step)?.reply.parts ?? {}, link)?.value;
+
+  /** A sign-up is refused the second time. That does no harm if a login follows. */
+  private canDoWithout({ step, isRead }: Template): boolean {
+    const all = this.signInSteps;
+    const later = all.slice(all.findIndex((each) => each.step.name === step.name) + 1);
+    const isLinked = [...this.service.templates.values()].some((each) =>
+      linksOf(each).some(({ content }) => content.step === step.name),
+    );
+    return (
+      (isRead || later.some((each) => this.isLogin(each))) &&
+      (this.state.signedIn.has(step.name) || !isLinked)
+    );
+  }
+
+  /** Of an account's requests with its name or password, the first signs up, unless the account existed before. */
+  private isLogin({ step, slots }: Template): boolean {
+    if (!step.isSignIn) return false;
+    const signUp = this.signInSteps.find(
+      (each) => each.step.account === step.account && namesNewAccount(each),
+    );
+    const namesAccount = slots.some(
+      ({ place, content }) => content.kind === "user" || PASSWORD.test(place.name),
+    );
+    return namesAccount && signUp?.step.name !== step.name;
+  }
+
+  /** @param keepsSession false leaves cookies and tokens as they are, whatever the response sets */
+  async send(template: Template, input: Input, caller: Caller, keepsSession = true): Promise<Sent> {
+    const { step } = template;
+    const session = this.sessionOf(step.account);
+    const request = filled(template, input, (slot) =>
+      slot.key in input ? input[slot.key] : this.ownValue(slot, step, caller),
+    );
+    const { target, headers, body } = encoded(request);
+    const given = step.account === VISITOR ? {} : this.state.headers;
+    const cookie = [headers["cookie"], given["cookie"], ...[...session.cookies].map((pair) => pair.join("="))]
+      .filter(Boolean)
+      .join("; ");
+    let reply: Reply;
+    try {
+      const response = await this.client.fetch(this.originOf(caller.machine) + target, {
+        method: request.method,
+        headers: { ...headers, ...given, ...(cookie !== "" && { cookie }) },
+        body,
+        redirect: "manual",
+        signal: caller.signal(),
+      });
+      if (response.headers.get("content-type")?.startsWith("text/event-stream") === true)
+        await response.body?.cancel();
+      const raw = {
+        status: response.status,
+        headers: [...response.headers],
+        text: response.bodyUsed ? "" : await response.text(),
+      };
+      reply = replyOf(request, raw);
+      // A visitor who signs up stays a visitor.
+      if (keepsSession && (step.account !== VISITOR || template.isRead)) {
+        for (const [name, value] of cookiesIn(raw.headers)) {
+          if (value === "") session.cookies.delete(name);
+          else session.cookies.set(name, value);
+        }
+        this.noteTokens(template, reply, this.service.templates.values());
+      }
+    } catch (error) {
+      const { cause, message = error } = fieldsOf(error);
+      reply = { status: 0, parts: { body: textOf(fieldsOf(cause)["code"]) || String(message) } };
+    }
+    return {
+      template,
+      operation: caller.id,
+      input,
+      request,
+      reply,
+      refusal: this.refusalOf(template, reply),
+    };
+  }
+
+  private refusalOf(template: Template, reply: Reply): string | undefined {
+    const { step, isRead } = template;
+    const { status, redirect, parts } = reply;
+    const answer = (): string =>
+      shortened(
+        (typeof parts.body === "string" ? parts.body : JSON.stringify(parts.body ?? "")).replaceAll(
+          /\s+/g,
+          " ",
+        ),
+        ANSWER_LENGTH_MAX,
+      );
+    if (status === 0) return `no answer (${answer()})`;
+    if (isRefusal(reply))
+      return status >= 400 && status === step.status ? undefined : `HTTP ${status} ${answer()}`.trim();
+    // A new user is often sent to the login.
+    const mayGoToLogin = step.account === VISITOR || (step.isSignIn && !this.isLogin(template));
+    if ([301, 307, 308].includes(status) || (LOGIN_PAGE.test(redirect ?? "") && !mayGoToLogin))
+      return `HTTP ${status} to ${redirect}`;
+    const isFormAgain =
+      !isRead && status === 200 && parts.html !== undefined && (step.status === 302 || step.status === 303);
+    return isFormAgain ? `HTTP 200 in place of a redirect: ${answer()}` : undefined;
+  }
+
+  private originOf(machine: string): string {
+    return new URL(`http://${machine}:${this.service.port}`).origin;
+  }
+
+  private sessionOf(account: string): Session {
+    const { sessions } = this.state;
+    if (!sessions.has(account)) sessions.set(account, { cookies: new Map(), tokens: new Map() });
+    return sessions.get(account) as Session;
+  }
+
+  /** Any page or header may renew a token. One in a body is renewed only by the same request, or by the sign-in. */
+  private tokenKey({ step, path }: Link): string {
+    const source = this.service.templates.get(step);
+    return `${path[0] === "body" && source?.step.isSignIn === false ? source.label : ""} ${path.join(".")}`;
+  }
+
+  /** A link that is found later takes its token from responses that have come already. */
+  catchUp(template: Template, earlier: readonly Sent[]): void {
+    for (const sent of earlier) this.noteTokens(sent.template, sent.reply, [template]);
+  }
+
+  private noteTokens({ step, label, isRead }: Template, { parts }: Reply, users: Iterable<Template>): void {
+    if (step.account === VISITOR && !isRead) return;
+    const { tokens } = this.sessionOf(step.account);
+    for (const template of users) {
+      for (const slot of linksOf(template)) {
+        const source = this.service.templates.get(slot.content.step);
+        const mayRenew =
+          slot.content.path[0] !== "body" ||
+          source?.label === label ||
+          (step.isSignIn && source?.step.isSignIn === true);
+        const value =
+          mayRenew && isToken(slot, source?.step) ? locate(parts, slot.content)?.value : undefined;
+        if (value !== undefined) tokens.set(this.tokenKey(slot.content), value);
+      }
+    }
+  }
+
+  /** Such as `tester1@example.com`. */
+  identity(field: string, account = MAIN_ACCOUNT): string {
+    const { generation } = this.state;
+    const name = `tester${this.number}${account === MAIN_ACCOUNT ? "" : account}x${generation}`;
+    if (field === "phone")
+      return `+1202${this.number}${account.length % 10}${String(generation % 100_000).padStart(5, "0")}`;
+    return field === "password" ? MADE_UP_PASSWORD : field === "email" ? `${name}@example.com` : name;
+  }
+
+  private ownValue({ content }: Slot, step: Step, caller: Caller): unknown {
+    const { variable } = this.service;
+    if (content.kind === "user") return this.identity(content.field, step.account);
+    if (content.kind === "origin") return this.originOf(caller.machine);
+    if (content.kind === "made-up") return MADE_UP_PASSWORD;
+    if (content.kind === "env")
+      return (
+        (this.number === 2 ? variable(`${content.variable}_2`) : undefined) ??
+        variable(content.variable) ??
+        ""
+      );
+    if (content.kind !== "link") return "";
+    const [part, name = ""] = content.path;
+    const sessions = [step.account, this.stepOf(content.step)?.account ?? step.account].map((account) =>
+      this.sessionOf(account),
+    );
+    const values = sessions.map(({ cookies, tokens }) =>
+      part === "cookie" ? unescape(cookies.get(name) ?? "") : tokens.get(this.tokenKey(content)),
+    );
+    return values.find(Boolean) ?? this.linked(content) ?? "";
+  }
+}
+
+/** A sign-up, or the login that follows one. */
+export const namesNewAccount = ({ step, slots }: Template): boolean =>
+  step.isSignIn && slots.some(({ content }) => content.kind === "user");

@@ -1,0 +1,44 @@
+/** Chromium does not tell Playwright the body of a form that has a file. The page with the form has its fields. */
+import { Parser } from "htmlparser2";
+import type { FormField } from "../formats/recorded-request.ts";
+
+const SAMPLES: Readonly<Record<string, string>> = {
+  email: "somebody@example.com",
+  url: "https://example.com/",
+  number: "1",
+  date: "2027-01-01",
+};
+
+/** @param pagePath where the page is from. @returns undefined if it has no form that is sent to the path */
+export function fieldsOfForm(page: string, pagePath: string, path: string): FormField[] | undefined {
+  const base = `http://service${pagePath}`;
+  let found: FormField[] | undefined;
+  let isInside = false;
+  new Parser({
+    onopentag(tag, { action = "", enctype = "", name, type = "", value, accept = "image" }) {
+      if (
+        tag === "form" &&
+        found === undefined &&
+        enctype.startsWith("multipart") &&
+        URL.canParse(action, base)
+      )
+        isInside = new URL(action, base).pathname === path;
+      if (
+        !isInside ||
+        !/^(?:input|textarea)$/.test(tag) ||
+        name === undefined ||
+        /^(?:checkbox|submit)$/.test(type)
+      )
+        return;
+      const file = /image|png|jpe?g/.test(accept)
+        ? "file.png"
+        : `file.${/(?:pdf|csv|json)\b/.exec(accept)?.[0] ?? "txt"}`;
+      (found ??= []).push([
+        name,
+        type === "file" ? { $file: file } : (value ?? SAMPLES[type] ?? `Some ${name}`),
+      ]);
+    },
+    onclosetag: (tag) => void (isInside &&= tag !== "form"),
+  }).end(page);
+  return found;
+}

@@ -1,0 +1,60 @@
+/** Writes down a request of a test, with its response, for `recorded(tests(...))`. */
+import { fieldsOf, listOf, textOf } from "../openapi/json.ts";
+import type { RecordedRequest } from "../recorded/formats/recorded-request.ts";
+
+export async function fetchExchange(
+  send: typeof fetch,
+  request: Request,
+  onExchange: (exchange: RecordedRequest) => void,
+): Promise<Response> {
+  const body = (await request.clone().text()) || undefined;
+  const response = await send(request);
+  // A stream of events never ends.
+  const isStream = response.headers.get("content-type")?.startsWith("text/event-stream") === true;
+  onExchange({
+    method: request.method,
+    url: request.url,
+    headers: Object.fromEntries(request.headers),
+    body,
+    response: {
+      status: response.status,
+      headers: [...response.headers],
+      text: isStream ? undefined : await response.clone().text(),
+    },
+  });
+  return response;
+}
+
+/** supertest has no public way to read a request, so this uses the fields of superagent. */
+export function supertestExchange(test: object, service: URL): (response: object) => RecordedRequest {
+  const { method, _data: data, _formData: form } = fieldsOf(test);
+  // form-data empties its list while it sends. A function in it stands for the end of a part.
+  const parts = listOf(fieldsOf(form)["_streams"]).map((part) =>
+    typeof part === "function" ? "\r\n" : textOf(part),
+  );
+  return (response) => {
+    const { status, headers, text } = fieldsOf(response);
+    const sent = fieldsOf(test)["req"] as { readonly path: string; getHeaders(): object };
+    const requestHeaders = Object.fromEntries(pairsOf(sent.getHeaders()));
+    const isForm = typeof data === "object" && /urlencoded/.test(requestHeaders["content-type"] ?? "");
+    return {
+      method: textOf(method),
+      url: service.origin + sent.path,
+      headers: requestHeaders,
+      body:
+        form !== undefined
+          ? parts.join("")
+          : isForm
+            ? pairsOf(data)
+            : typeof data === "string"
+              ? data
+              : JSON.stringify(data),
+      response: { status: Number(status), headers: pairsOf(headers), text: textOf(text) },
+    };
+  };
+}
+
+const pairsOf = (fields: unknown): [string, string][] =>
+  Object.entries(fieldsOf(fields)).flatMap(([name, value]) =>
+    [value].flat().map((each): [string, string] => [name, String(each)]),
+  );
