@@ -75,10 +75,14 @@ async function initService(
       if (flags.json) printLines(stdout, [JSON.stringify(mapLeaves(result, plain), null, 2)]);
       return code;
     }
-    // The file has what these have given. An account and a header may work only together.
-    const done = result.file === null ? {} : { build: undefined, curl: undefined, from: undefined };
-    answers = { ...answers, ...done, ...given, env: { ...answers.env, ...given.env } };
+    answers = withAnswer(answers, given, result.file !== null);
   }
+}
+
+/** An account and a header may work only together, so earlier answers stay, unless the machine file has all that they give. */
+function withAnswer(earlier: Answers, given: Answers, hasFile: boolean): Answers {
+  const used = hasFile ? { build: undefined, curl: undefined, from: undefined } : {};
+  return { ...earlier, ...used, ...given, env: { ...earlier.env, ...given.env } };
 }
 
 async function goOn(conversation: Conversation, answers: Answers): Promise<Round> {

@@ -70,10 +70,10 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
   {
     name: "so does one that the code names, if it sounds like a mail host",
     apply({ draft, boot: { record }, app, seen }) {
-      const connected = [...seen.targets.values()].map(({ host }) => host);
+      const connected = new Set([...seen.targets.values()].map(({ host }) => host));
       for (const { text } of record.unreachable ?? []) {
         const [, host] = /"([\w.-]*(?:smtp|mail)[\w.-]*)"/.exec(text) ?? [];
-        if (host === undefined || !text.startsWith(`${app.name} `) || connected.includes(host)) continue;
+        if (host === undefined || !text.startsWith(`${app.name} `) || connected.has(host)) continue;
         if (!Object.values(variablesOf(app)).includes(host))
           connectTarget(draft, app, { host, port: 587, kind: "smtp" });
       }

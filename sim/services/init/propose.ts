@@ -43,7 +43,7 @@ export async function propose(request: Request): Promise<Proposal> {
   const { root, answers, cache, onBoot } = request;
   const { file, project, read } = locate(request);
   const path = join(root, file);
-  const { existing, draft = project as Draft } = isFile(path) ? await readExisting(path, project) : {};
+  const { existing, draft } = isFile(path) ? await readExisting(path, project) : { existing: undefined, draft: project as Draft };
   const [app] = draft.apps;
   requireInstalled(app.folder);
   givenSecrets.note(draft.apps.map(({ secrets }) => secrets));

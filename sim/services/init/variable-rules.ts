@@ -55,6 +55,11 @@ const RULES: readonly VariableRule[] = [
     name: "the key for clients, if no login works",
     applies: ({ name, lacksLogin, isWanted }) => lacksLogin && isWanted && KEY_VARIABLE.test(name),
   },
+  {
+    name: "the switch for TLS, which a simulated database has refused",
+    applies: ({ name, kind, said }) => isServer(kind) && /(?:SSL|TLS)(?:_ENABLED?)?$/.test(name) && /does not support (?:SSL|secure)/.test(said),
+    value: () => "false",
+  },
   { name: "an error names it", applies: ({ isNamed }) => isNamed },
   {
     name: "the address of a server that was not reached",
