@@ -132,7 +132,8 @@ function attemptsByOperation(history: readonly Operation[], requests: readonly C
       const writes = own.filter(({ purpose }) => purpose === "write");
       const main = writes.length > 0 ? writes : own.slice(-1);
       const hasResult = hasSucceeded(operation);
-      const hasWorked = hasResult && (main.length === 0 || main.some((each) => each.hasSucceeded || hasSignedUp(each)));
+      const hasWorked =
+        hasResult && (main.length === 0 || main.some((each) => each.hasSucceeded || hasSignedUp(each)));
       return { name: operation.f ?? operation.kind, isWrite: writes.length > 0, hasResult, hasWorked };
     });
 }

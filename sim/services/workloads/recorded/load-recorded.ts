@@ -238,7 +238,7 @@ function described({ template, refusal = "" }: Sent): string {
     ({ content, place }) => content.kind === "literal" && content.isGuess === true && place.name !== "origin",
   );
   const names = [...new Set(guessed.map(({ place }) => (place.part === "path" ? "its id" : place.name)))];
-  const cause = names.length === 0 ? "" : `; no earlier response has ${names.join(", ")}`;
+  const cause = names.length === 0 ? "" : `; no link found for ${names.join(", ")}`;
   return `${template.label} (${shortened(refusal, ANSWER_LENGTH_MAX)}${cause})`;
 }
 

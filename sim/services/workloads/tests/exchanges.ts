@@ -42,7 +42,7 @@ export function supertestExchange(test: object, service: URL): (response: object
       url: service.origin + sent.path,
       headers: requestHeaders,
       body:
-        form !== undefined
+        parts.length > 0
           ? parts.join("")
           : isForm
             ? pairsOf(data)

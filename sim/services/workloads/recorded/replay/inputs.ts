@@ -22,7 +22,7 @@ const WORD = "aeaeaeaea";
 const FORMS: Readonly<Record<string, readonly [before: string, pattern: string, after?: string]>> = {
   word: ["", WORD],
   text: ["", `Aeae ${WORD}`],
-  "long-text": ["", `Aeae ${WORD} aeae ${WORD} aeae ${WORD}`],
+
   email: ["", WORD, "@example.com"],
   phone: ["+1202", "5550000"],
   url: ["https://example.com/", WORD],
@@ -32,7 +32,15 @@ const FORMS: Readonly<Record<string, readonly [before: string, pattern: string, 
 
 /** Equal seeds give equal values. */
 export function madeUp(form: string, seed: string): string {
-  const [before, pattern, after = ""] = FORMS[form] ?? ["", form.slice("like.".length)];
+  const [, name = "", rest = ""] = /^(\w+)\.?(.*)$/.exec(form) ?? [];
+  const [before, usual, after = ""] = FORMS[name] ?? ["", rest];
+  const pattern =
+    name === "like" || rest === ""
+      ? usual
+      : ""
+          .padEnd(Number(rest), usual)
+          .replace(/ $/, "a")
+          .replaceAll(/(?<=.)A/g, " ");
   const draw = createDraw(seed);
   const drawn = pattern.replaceAll(/./g, (sign, at: number) => {
     const alphabet = ALPHABETS[sign] ?? sign;

@@ -1,4 +1,5 @@
 /** Replays a script once, in its order, and repairs the links that do not work against a new database. */
+import { isDeepStrictEqual } from "node:util";
 import { waitUntilListening } from "../../listening.ts";
 import { CSRF, isCredentialName } from "../script/offers.ts";
 import { type Step, VISITOR } from "../script/script.ts";
@@ -8,7 +9,7 @@ import { isDeletion, sourcesOf } from "./sources.ts";
 import { type Content, linksOf, type Slot, type Template, templateOf } from "./template.ts";
 import { type Caller, isUnauthorized, type Sent } from "./user.ts";
 
-const ATTEMPTS_MAX = 12;
+const ATTEMPTS_MAX = 16;
 
 export interface Learning {
   readonly player: Player;
@@ -68,15 +69,25 @@ export async function learnLinks(
     const slots = recorded.slots.filter(
       (slot) => wasRejected || last().reply.status >= 500 || !isAboutAccess(slot),
     );
-    for (const slot of slots.toSorted((a, b) => Number(isAboutAccess(b)) - Number(isAboutAccess(a))))
-      for (const content of finder.candidates(slot, step).slice(1))
-        yield { template: withContent(best, slot, content), recorded };
+    const linked = bestOf(recorded, true);
+    // Recorded ids that a new database does not have fail together.
+    for (const base of isDeepStrictEqual(linked, best) ? [best] : [linked, best]) {
+      if (base !== best) yield { template: base, recorded };
+      for (const slot of slots.toSorted((a, b) => Number(isAboutAccess(b)) - Number(isAboutAccess(a)))) {
+        const tried = base.slots.find(({ key }) => key === slot.key)?.content;
+        for (const content of finder.candidates(slot, step))
+          if (!isDeepStrictEqual(content, tried))
+            yield { template: withContent(base, slot, content), recorded };
+      }
+    }
   }
 
-  function bestOf(template: Template): Template {
+  /** @param prefersLinks even a doubtful one, to the recorded id */
+  function bestOf(template: Template, prefersLinks = false): Template {
     const taken = new Map<string, string>();
     const slots = template.slots.map((slot) => {
       const all = finder.candidates(slot, template.step);
+      if (prefersLinks) all.sort((a, b) => Number(b.kind === "link") - Number(a.kind === "link"));
       const { content } = slot;
       // Two different ids of one request, as in a transfer, are two resources.
       const isFree = (each: Content): boolean =>
@@ -139,7 +150,14 @@ export async function learnLinks(
 
 const isRejected = (sent: Sent): boolean => isUnauthorized(sent) || [403, 419].includes(sent.reply.status);
 
-const withContent = (template: Template, { key }: Slot, content: Content): Template => ({
-  ...template,
-  slots: template.slots.map((slot) => (slot.key === key ? { ...slot, content } : slot)),
-});
+/** If another slot has this link, the two change places, as the ends of a transfer may have to. */
+function withContent(template: Template, { key }: Slot, content: Content): Template {
+  const former = template.slots.find((slot) => slot.key === key)?.content as Content;
+  const isTaken = (slot: Slot): boolean =>
+    content.kind === "link" && isDeepStrictEqual(slot.content, content);
+  const slots = template.slots.map((slot) => ({
+    ...slot,
+    content: slot.key === key ? content : isTaken(slot) ? former : slot.content,
+  }));
+  return { ...template, slots };
+}

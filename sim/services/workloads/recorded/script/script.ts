@@ -17,17 +17,7 @@ export const MAIN_ACCOUNT = "user";
 /** Somebody who never signs in. */
 export const VISITOR = "visitor";
 
-export const MADE_UP = [
-  "text",
-  "long-text",
-  "word",
-  "email",
-  "phone",
-  "url",
-  "uuid",
-  "token",
-  "password",
-] as const;
+const MADE_UP = ["text", "word", "email", "phone", "url", "uuid", "token", "password"] as const;
 
 interface Typed {
   /** What the value is converted to. */
@@ -52,8 +42,8 @@ export interface Find extends Typed {
 export type Placeholder =
   | Link
   | Find
-  /** `{{text}}`, or `{{like.AAA-000}}` for letters and digits in a pattern. */
-  | (Typed & { readonly kind: "made-up"; readonly form: (typeof MADE_UP)[number] | `like.${string}` })
+  /** `{{email}}`, `{{text.20}}` for so many characters, or `{{like.AAA-000}}` for letters and digits in a pattern. */
+  | (Typed & { readonly kind: "made-up"; readonly form: string })
   /** `{{user.email}}` */
   | (Typed & { readonly kind: "user"; readonly field: string })
   /** `{{env.API_KEY}}` */
@@ -68,8 +58,8 @@ export function placeholderOf(text: string): Placeholder | undefined {
   const as = type as Typed["as"];
   const [first = "", second = "", ...rest] = plain.split(".");
   if (plain === "origin") return { kind: "origin" };
-  if (MADE_UP.some((form) => form === plain) || (first === "like" && second !== ""))
-    return { kind: "made-up", form: plain as "text", as };
+  if (MADE_UP.some((form) => form === plain) || /^(?:like\..+|(?:text|word)\.[1-9]\d{0,3})$/.test(plain))
+    return { kind: "made-up", form: plain, as };
   if (/^user\.(?:email|name|phone|password)$/.test(plain)) return { kind: "user", field: second, as };
   if (/^env\.\w+$/.test(plain)) return { kind: "env", variable: second, as };
   const [, name, number = "", fallback] = /^find\.([\w-]+)(?:\.(\d+))?(?:=(.+))?$/.exec(plain) ?? [];

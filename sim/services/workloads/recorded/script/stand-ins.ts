@@ -118,9 +118,15 @@ const RULES: readonly (readonly [
       !isRandom(text),
     KEEP,
   ],
-  [({ text }) => /\s/.test(text) && /\p{L}/u.test(text) && text.length >= 30, "{{long-text}}"],
-  [({ text }) => /\s/.test(text) && /\p{L}/u.test(text), "{{text}}"],
-  [({ text }) => /^\p{L}\p{Ll}{2,}$/u.test(text), "{{word}}"],
+
+  [
+    ({ text }) => /\s/.test(text) && /\p{L}/u.test(text),
+    ({ text }) => `{{text.${Math.min(200, Math.max(8, text.length))}}}`,
+  ],
+  [
+    ({ text }) => /^\p{L}\p{Ll}{2,}$/u.test(text),
+    ({ text }) => (text.length > 9 ? `{{word.${Math.min(200, text.length)}}}` : "{{word}}"),
+  ],
   [() => true, like],
 ];
 
