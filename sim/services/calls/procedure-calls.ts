@@ -45,6 +45,8 @@ const BY_CODE: Rules = [
 const BY_MESSAGE: Rules = [
   // What servers put in the place of an error that they hide.
   [/unexpected error|internal (?:server )?error|something went wrong/i, 500],
+  // A query whose result is not nullable has found nothing.
+  [/^Cannot return null for non-nullable field Query\./, 404],
   // Errors of the network, of a database, and of JavaScript.
   [/\bE(?:CONN\w+|PIPE|NOTFOUND|TIMEDOUT|AI_AGAIN|IO|NOSPC)\b|socket|fetch failed|timed? ?out/i, 500],
   [/connect(?:ion)?\b|database|deadlock|serializ|violates|constraint|SQLITE_|E11000|prisma|relation "/i, 500],
@@ -84,9 +86,14 @@ const hasValue = (value: unknown): boolean =>
 
 /** Many schemas return a refusal as the result: a member of a union, or a payload with `userErrors`. */
 function refusalStatus(result: unknown): number | undefined {
-  const { __typename: type, errorCode, message } = fieldsOf(result);
+  if (Array.isArray(result)) {
+    const statuses = result.map(refusalStatus);
+    return statuses.includes(undefined) ? undefined : statuses[0];
+  }
+  const { __typename: type, errorCode, message, result: outcome } = fieldsOf(result);
   const isError =
     (typeof type === "string" && /(?:Error|Problem|Failure)$/.test(type)) ||
+    (typeof outcome === "string" && /^(?:NOT_[A-Z]+ED|FAIL(?:ED|URE)|ERROR)$/.test(outcome)) ||
     (typeof errorCode === "string" && typeof message === "string");
   if (!isErrorBody(result) && (!isError || "id" in fieldsOf(result))) return undefined;
   return statusBy(BY_CODE, String(errorCode ?? type)) ?? 400;

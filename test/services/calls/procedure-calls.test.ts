@@ -27,6 +27,7 @@ test.each([
   [{ data: { add: { note: { id: 1 }, userErrors: [] } } }, 200],
   [{ data: { add: { note: null, userErrors: [{ message: "Too long" }] } } }, 400],
   [{ data: { add: { __typename: "InsufficientStockError", quantityAvailable: 0 } } }, 400],
+  [{ data: { remove: [{ result: "NOT_DELETED" }] } }, 400],
   [failed("No"), 400],
   [failed("No", { code: "UNAUTHENTICATED" }), 401],
   [failed("No", { code: "ENTITY_NOT_FOUND" }), 404],

@@ -58,8 +58,14 @@ export async function servedDescription(
   const paths = [...[...own, ...texts].filter(isLikely), ...USUAL_PATHS, ...others.slice(0, OTHERS_MAX)];
   for (const path of new Set(paths.filter((each) => !/:|\.js$|(?:log|sign)[-_]?out/i.test(each)))) {
     const found = await findDescription(ask, path);
-    if ("description" in found)
-      return tryDescription(`GET ${found.path}`, Buffer.from(found.description), file, notes);
+    if (!("description" in found)) continue;
+    // A script may get the description only when its page is asked for.
+    return tryDescription(
+      `GET ${found.path.endsWith(".js") ? path : found.path}`,
+      Buffer.from(found.description),
+      file,
+      notes,
+    );
   }
   return [];
 }

@@ -150,7 +150,10 @@ export function watchFrameworks(
   return {
     ready: allOf([
       ...HONO_ROUTERS.map((name) => watchPackage(modules, file, name, watchHono)),
-      watchPackage(modules, file, "@adonisjs/core/http", watchAdonis),
+      watchPackage(modules, file, "@adonisjs/core/http", (exports) => {
+        watchAdonis(exports);
+        watchAdonisInput(exports);
+      }),
       router.start(modules, file),
       schema.start(modules, file),
     ]),
@@ -166,6 +169,18 @@ export function watchFrameworks(
     router,
     schema,
   };
+}
+
+/** AdonisJS copies the body before a handler reads it. */
+function watchAdonisInput(exports: unknown): void {
+  const { Request, HttpRequest = Request } = exports as Record<string, { prototype: object }>;
+  const note = (request: { all(): object }, names: string | string[]): void =>
+    noteMissing(
+      [names]
+        .flat()
+        .flatMap((property) => (property.startsWith("_") || property in request.all() ? [] : { property })),
+    );
+  for (const method of ["input", "only"]) onCall(HttpRequest?.prototype, method, note);
 }
 
 function watchValidator(exports: unknown): void {

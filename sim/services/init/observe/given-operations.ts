@@ -1,4 +1,5 @@
 /** Relates the operations of the user's machine file to what a program serves. */
+import { findDescription } from "../../workloads/openapi/served-description.ts";
 import type { GivenOperations } from "../existing/read-existing.ts";
 import type { Caller } from "./caller.ts";
 import { tryDescription } from "./descriptions.ts";
@@ -17,10 +18,14 @@ export async function asGiven(
   if (description === undefined)
     return { ...found, description, procedures: procedurePath === undefined ? undefined : found.procedures };
   const source = typeof description === "string" ? description : "the description";
-  const served = source.startsWith("GET /") ? await caller.get(source.slice("GET ".length)) : undefined;
+  const served = source.startsWith("GET /")
+    ? await findDescription((path) => caller.get(path), source.slice("GET ".length))
+    : undefined;
   const [read = found.description] = tryDescription(
     source,
-    served ? Buffer.from(served.text) : (description as string),
+    served
+      ? Buffer.from("description" in served ? served.description : served.text)
+      : (description as string),
     file,
     notes,
   );

@@ -21,6 +21,7 @@ import {
 import { graphqlStatus } from "../../calls/procedure-calls.ts";
 import { type Fields, fieldsOf } from "../openapi/json.ts";
 import type { Procedure } from "../openapi/procedures.ts";
+import { FREQUENCY } from "../openapi/schema-keywords.ts";
 
 type Field = GraphQLField<unknown, unknown>;
 type Argument = GraphQLArgument | GraphQLInputField;
@@ -28,7 +29,8 @@ type Argument = GraphQLArgument | GraphQLInputField;
 /** By the name of a scalar. A schema does not say what a custom one takes. */
 const SCALARS: readonly (readonly [RegExp, Fields])[] = [
   [/^ID$/, { type: "string", format: "int64" }],
-  [/^String$/, { type: "string" }],
+  // One input often serves creations and updates, so even a name is optional in it.
+  [/^String$/, { type: "string", [FREQUENCY]: 9 }],
   [/^Boolean$/, { type: "boolean" }],
   [/^Float$|Int$|^(?:long|money|decimal|numeric|float\d?|(?:big|small)int)$|Float$/i, { type: "integer" }],
   [/date.?time|timestamp/i, { type: "string", format: "date-time" }],
@@ -66,9 +68,17 @@ export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedur
       const type = getNamedType(each.type);
       return isNeeded(each) || isInputObjectType(type) || isEnumType(type) || scalarSchema(type);
     });
+    // An optional `id` would name a row to overwrite.
     return {
       type: "object",
-      properties: Object.fromEntries(sent.map(({ name, type }) => [name, inputSchema(type)])),
+      properties: Object.fromEntries(
+        sent.map(({ name, type }) => [
+          name,
+          ID_FIELD.test(name) && isLeafType(type)
+            ? { ...inputSchema(type), [FREQUENCY]: 0 }
+            : inputSchema(type),
+        ]),
+      ),
       required: sent.filter(isNeeded).map(({ name }) => name),
     };
   }

@@ -180,7 +180,8 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
         if (!isObject(value)) return value;
         return mapFields(value, (field, name) => {
           if (fixed.has(name)) return field;
-          const isSelf = name === "id" && label === "" && isChange;
+          // Also in a list of changes.
+          const isSelf = name === "id" && /^(?:(?:\/input)?\/\d+)?$/.test(label) && isChange;
           const noun = REFERENCE.exec(name)?.[1];
           const inner = { allOf: parts.map(({ properties }) => fieldsOf(properties)[name]) };
           if (noun === undefined && !isSelf) return withIds(field, inner, `${label}/${name}`);

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import fc, { type Arbitrary } from "fast-check";
 import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "./json.ts";
 import { numberArbitrary, numberOr, textArbitrary } from "./scalar-arbitraries.ts";
-import { isMarked, partsOf, SUBTYPES } from "./schema-keywords.ts";
+import { FREQUENCY, isMarked, partsOf, SUBTYPES } from "./schema-keywords.ts";
 
 export interface Generation {
   /** The user's, by the name of a field. */
@@ -13,7 +13,7 @@ export interface Generation {
   readonly numbersFrom: number;
   /** How many numbers there are to choose from. Default: 100. */
   readonly numberCount?: number;
-  /** Leaves out all fields that are not required. */
+  /** Leaves out optional fields, unless they have a frequency. */
   readonly isMinimal?: boolean;
 }
 
@@ -146,17 +146,17 @@ function objectArbitrary(schema: Fields, how: Generation, depth: number): Arbitr
   );
   const needed = new Set(required);
   for (const name of names) if (needed.size < numberOr(schema["minProperties"], 0)) needed.add(name);
+  // Many descriptions do not say what is required.
+  const usual = required.length === 0 && names.length <= 8 ? 9 : 5;
+  const weightOf = (name: string): number =>
+    numberOr(fieldsOf(properties[name])[FREQUENCY], how.isMinimal ? 0 : usual);
   return recordOf(
     names
-      .filter((name) => needed.has(name) || (depth < DEPTH.optional && how.isMinimal !== true))
+      .filter((name) => needed.has(name) || (depth < DEPTH.optional && weightOf(name) > 0))
       .map((name) => {
         // Built when it is drawn: schemas that refer to each other have too many paths.
         const value = fc.constant(null).chain(() => schemaArbitrary(properties[name], name, how, depth + 1));
-        // Many descriptions do not say what is required.
-        return [
-          name,
-          needed.has(name) ? value : sometimes(value, required.length === 0 && names.length <= 8 ? 9 : 5),
-        ];
+        return [name, needed.has(name) ? value : sometimes(value, weightOf(name))];
       }),
   );
 }

@@ -13,6 +13,9 @@ export const SUBSCHEMA_MAPS = setOf("properties patternProperties dependentSchem
 /** Set beside a `discriminator` when references are resolved: the schema for each value of its field. */
 export const SUBTYPES = "x-subtypes";
 
+/** In how many of 10 requests an optional field is sent. */
+export const FREQUENCY = "x-frequency";
+
 const TYPES: ReadonlySet<unknown> = setOf("null boolean integer number string array object");
 const isSchema = (value: unknown): boolean => isObject(value) || typeof value === "boolean";
 const areSchemas = (value: unknown): boolean => listOf(value).length > 0 && listOf(value).every(isSchema);
