@@ -51,12 +51,12 @@ export function watchPackage(
     }
   }
   const [imported, required] = [pathOf("import"), pathOf("require")];
-  const { createRequire } = modules.builtIn("module") as ModuleClass;
+  const Module = modules.builtIn("module") as ModuleClass;
   const loads = [
     imported === null ? undefined : modules.import(pathToFileURL(imported).href),
     required === null || required === imported
       ? undefined
-      : Promise.resolve().then((): unknown => createRequire(file)(required)),
+      : Promise.resolve().then((): unknown => Module.createRequire(file)(required)),
   ];
   return allOf(loads.map((load) => load?.then(patch).catch(() => {})));
 }

@@ -128,7 +128,7 @@ function exactJson(value: unknown, schema: unknown): string {
   const text = JSON.stringify(value);
   if (!/"-?\d{16}/.test(text)) return text;
   const marked = mapLeaves(value, schema, (leaf, schemas) => {
-    const types = schemas.flatMap(({ type }) => type ?? []).join();
+    const types = schemas.flatMap(({ type }) => [type].flat().map(textOf)).join();
     const isNumber = LONG_INTEGER.test(textOf(leaf)) && /integer|number/.test(types) && !/string/.test(types);
     return isNumber ? `\0${textOf(leaf)}` : leaf;
   });

@@ -57,11 +57,11 @@ function tagsOf(parts: readonly Fields[]): Fields[] {
     const field = textOf(fieldsOf(part["discriminator"])["propertyName"]);
     if (field === "") return [];
     const own = merged(parts.flatMap(({ properties }) => partsOf(fieldsOf(properties)[field])));
-    const [value] = [...parts.filter((each) => each !== part), part]
+    const value = [...parts.filter((each) => each !== part), part]
       .flatMap((each) => Object.entries(fieldsOf(part[SUBTYPES])).filter(([, subtype]) => subtype === each))
       .map(([key]) => key)
       // The subtype knows better than the name of its schema.
-      .filter((key) => !("const" in own) && listOf(own["enum"] ?? [key]).includes(key));
+      .find((key) => !("const" in own) && listOf(own["enum"] ?? [key]).includes(key));
     return { required: [field], properties: value === undefined ? {} : { [field]: { const: value } } };
   });
 }

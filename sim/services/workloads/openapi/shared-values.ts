@@ -10,7 +10,7 @@ const FREE_TEXT = /pass|body|text|content|description|comment|message|note|bio|s
 /** The first body with the identifying fields of the second. Undefined if it has none, or no other text that could collide. */
 export function withOtherNames(first: unknown, second: unknown): unknown {
   const fields = Object.entries(fieldsOf(first));
-  const [[envelope = "", inner] = []] = fields;
+  const [envelope, inner] = fields[0] ?? [""];
   if (fields.length === 1 && isObject(inner)) {
     const changed = withOtherNames(inner, fieldsOf(second)[envelope]);
     return changed && { [envelope]: changed };

@@ -67,7 +67,8 @@ function formContent(fields: readonly Fields[], consumes: readonly string[]): Fi
 }
 
 /** A parameter has the keywords of its schema itself. */
-function schemaOf({ required: _, schema, ...keywords }: Fields): Fields {
+function schemaOf(parameter: Fields): Fields {
+  const { required: _, schema, ...keywords } = parameter;
   return keywords["type"] === "file" ? { type: "string", format: "binary" } : fieldsOf(schema ?? keywords);
 }
 

@@ -60,7 +60,7 @@ export async function trpcProcedures(
           const sent = hasSuperjson ? superjsonOf(value, input) : value;
           const target = `${prefix}/${name}`;
           // Version 11 refuses a POST without JSON.
-          if (isWrite) return { target, body: (sent ?? {}) as object };
+          if (isWrite) return { target, body: sent ?? {} };
           return {
             target:
               value === undefined ? target : `${target}?input=${encodeURIComponent(JSON.stringify(sent))}`,
@@ -118,7 +118,7 @@ function superjsonOf(value: unknown, schema: unknown): object {
     const type = schemas.map((each) => each[NATIVE_TYPE]).find(Boolean);
     if (type === undefined || leaf === null) return leaf;
     types.set(names.map((name) => name.replaceAll(".", "\\.")).join("."), [type]);
-    return String(leaf);
+    return typeof leaf === "number" ? String(leaf) : leaf;
   });
   return types.size === 0 ? { json } : { json, meta: { values: types.get("") ?? Object.fromEntries(types) } };
 }
