@@ -110,6 +110,37 @@ test("operations that are written by hand stay, and a refused one is not OK", as
   expect(text()).toBe(own);
 });
 
+const SEEDED = signIn(`btoa(password) === "${btoa("Rec0rded-pw")}"`);
+const SIGN_IN = `curl https://shop.invalid/login --json '{"email":"ann@shop.example","password":"Rec0rded-pw"}'`;
+
+test("a build command and two curl lines give the program, its login and a body", async () => {
+  const { init, text } = project({
+    "config.example.js": "",
+    "server.js": `require("./config"); ${serverOf(BEARER, SEEDED).replace('typeof q.body.title === "string"', 'q.body.kind === "MEMO"')}`,
+  });
+  const [copy = ""] = (await init()).question?.choices ?? [];
+  expect(copy).toBe("cp config.example.js config.js");
+  expect((await init("--build", copy, "--curl", SIGN_IN)).writes.causes).toMatchObject([{ cause: "body" }]);
+  const note = `curl https://shop.invalid/notes -H 'authorization: Bearer 3xp1r3d' --json '{"kind":"MEMO","author":"Ann Smith"}'`;
+  expect(await init("--curl", note)).toMatchObject({ code: 0, writes: { workedCount: 1 } });
+  expect(text()).toContain('"POST /notes": { kind: "MEMO", author: "string" }');
+  expect(text()).not.toMatch(/Rec0rded|3xp1r3d/);
+});
+
+test("a recording becomes the operations, without its password", async () => {
+  const { cwd, init, text } = project({
+    "server.js": serverOf(BEARER, SEEDED),
+    "session.sh": `${SIGN_IN}\ncurl https://shop.invalid/notes -H "authorization: Bearer $TOKEN" --json '{"title":"Call Ann"}'`,
+  });
+  const { stdout, ...result } = await init("--from", "session.sh");
+  expect(result).toMatchObject({ code: 0, writes: { count: 1, workedCount: 1 } });
+  expect(text()).toContain('recorded("./shop.requests.yaml"');
+  expect(text() + stdout + readFileSync(join(cwd, "shop.requests.yaml"), "utf8")).not.toMatch(
+    /Rec0rded|ann@/,
+  );
+  expect(await init()).toMatchObject({ code: 0, changes: [] });
+});
+
 const SIGN_UP = "(q, r) => { const { email, password } = q.body; users.set(email, password); r.json({}); }";
 const IS_USER = "users.has(email) && users.get(email) === password";
 

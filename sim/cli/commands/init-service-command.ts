@@ -1,4 +1,5 @@
 /** `init` and `init service`: writes or extends the machine file of the project in this folder, tries it, and asks for what blocks. */
+import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, dirname, extname, join, relative, resolve, sep } from "node:path";
 import { stripVTControlCharacters } from "node:util";
@@ -30,6 +31,7 @@ import { answersOf, type Terminal, terminalOf } from "./init-ways.ts";
 import { writeNew } from "./write-skeleton.ts";
 
 const LINE_LENGTH_MAX = 1200;
+const BUILD_LINES_MAX = 30;
 
 interface Conversation {
   readonly context: CliContext;
@@ -88,6 +90,7 @@ function withAnswer(earlier: Answers, given: Answers, hasFile: boolean): Answers
 async function goOn(conversation: Conversation, answers: Answers): Promise<Round> {
   const { context, flags, program, root, terminal, print } = conversation;
   const cwd = context.process.cwd();
+  if (answers.build !== undefined) build(conversation, answers.build);
   const status = createStatusLine(context.process.stderr);
   let proposal: Proposal;
   try {
@@ -151,6 +154,26 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   };
 }
 
+/** The only thing that `init` runs outside the simulator. Its output stays out of stdout, which may be JSON. */
+function build({ context, root, print }: Conversation, command: string): void {
+  print([`Running ${command}`]);
+  const { env, stderr } = context.process;
+  const ended = spawnSync(command, {
+    shell: true,
+    cwd: root,
+    env,
+    encoding: "utf8",
+    input: "",
+    maxBuffer: Infinity,
+  });
+  if (ended.status === 0) return;
+  printLines(
+    stderr,
+    `${ended.stdout}${ended.stderr}`.trimEnd().split("\n").slice(-BUILD_LINES_MAX).map(visible),
+  );
+  throw new UsageError(`--build: the command ended with ${ended.signal ?? `code ${ended.status}`}`);
+}
+
 const NOTHING: InitResult = {
   kind: "cache-sim-init",
   version: 1,
@@ -168,13 +191,14 @@ const NOTHING: InitResult = {
 
 async function write(
   { context, root }: Conversation,
-  { file, before, text, secrets }: Proposal,
+  { file, before, text, secrets, requests }: Proposal,
 ): Promise<void> {
   const path = join(root, file);
   if (before !== undefined && readUserText(path, file) !== before)
     throw new UsageError(`${file} has changed while init ran, so it is left alone: run this again`);
   try {
     keepSecrets(root, file, secrets);
+    if (requests !== undefined) writeSourceWhole(join(root, requests.file), requests.text);
     if (before !== undefined && text !== before) writeSourceWhole(path, text);
   } catch (error) {
     throw error instanceof InitError ? error : new UsageError(writeProblem(file, error));

@@ -1,6 +1,7 @@
 /** What `init` has found, as text. */
 import { counted } from "../../campaign/report/text/units.ts";
 import { shortened } from "../../engine/text/shortened.ts";
+import type { Change } from "../../services/init/existing/merge.ts";
 import { backendCall, programOf } from "../../services/init/machines.ts";
 import type { Proposal } from "../../services/init/propose.ts";
 import type { InitResult } from "../../services/init/result.ts";
@@ -12,6 +13,7 @@ const HEADINGS = {
 };
 const SIGNS = { add: "+", replace: "~", "by-hand": "!" };
 const NAMED_MAX = 4;
+const CHANGE_LINES_MAX = 20;
 const ANSWER_LENGTH_MAX = 140;
 
 const items = (lines: readonly string[]): string[] => lines.map((line) => `  - ${line}`);
@@ -27,13 +29,23 @@ export function summaryOf({ file, read, discovery: { draft, api } }: Proposal): 
           `${backend.name} (${backend.isGiven === true ? backend.kind : backendCall(draft, backend).maker})`,
       ),
   ];
-  const source = api?.description === undefined ? "" : ` from ${api.description.source}`;
+  const from =
+    api?.recorded === undefined ? api?.description?.source : (api.recorded.source ?? "its recording");
+  const source = from === undefined ? "" : ` from ${from}`;
   const routes = api === undefined ? "" : `: ${counted(api.count, "route")}${source} on port ${api.port}`;
   return [
     ...(read.length === 0 ? [] : [`Read ${read.join(", ")}.`]),
     `${file} runs ${programOf(draft, first).program} on a simulated machine${routes}.`,
     ...(machines.length === 0 ? [] : [`Other machines: ${machines.join(", ")}.`]),
   ];
+}
+
+function changeLines({ action, place, code }: Change): string[] {
+  const lines = `${place}: ${code}`.split("\n");
+  const rest = lines.length - CHANGE_LINES_MAX;
+  const shown =
+    rest > 1 ? [...lines.slice(0, CHANGE_LINES_MAX), `  and ${rest} more lines, which --json has`] : lines;
+  return shown.map((line) => `  ${SIGNS[action]} ${line}`);
 }
 
 /** What is known before the file is tried. */
@@ -49,9 +61,7 @@ export function proposalLines(proposal: Proposal, willWrite: boolean): string[] 
       : `${willWrite ? "Changes" : "It would make these changes"} to ${file}${byHand}:`;
   return [
     ...summaryOf(proposal),
-    ...(before === undefined
-      ? []
-      : ["", heading, ...changes.map(({ action, place, code }) => `  ${SIGNS[action]} ${place}: ${code}`)]),
+    ...(before === undefined ? [] : ["", heading, ...changes.flatMap(changeLines)]),
     ...(notes.size === 0 ? [] : ["", "To check:", ...items([...notes])]),
     "",
   ];

@@ -76,7 +76,7 @@ export const INIT_WAYS = {
   curl: text("CURL", "A curl command that works"),
   from: text("FILE", "A recording: HAR, curl or Postman"),
   env: repeatable(text("NAME=VALUE", "A variable for the program")),
-  build: text("COMMAND", "A command that prepares the program"),
+  build: text("COMMAND", "A build command, which init runs"),
   package: text("NAME", "The package of the workspace"),
 };
 

@@ -9,17 +9,19 @@ import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
 import type { OpenapiSettings } from "../workloads/declarations.ts";
 import type { Client } from "../workloads/generated-workload.ts";
-import { accountsInSeeds, accountsInVariables, keysInVariables } from "./known-accounts.ts";
+import { accountsInSeeds, accountsInVariables, publicVariables } from "./known-accounts.ts";
 import type { LoginLeads } from "./observe/find-login.ts";
+import type { ExampleRequest } from "./example-request.ts";
+import { type Recording, replayRecording } from "./observe/replay-recording.ts";
 import { amend } from "./amend.ts";
-import { type Draft, isFixed, pathFrom, variablesOf } from "./draft.ts";
+import { type Draft, isFixed, pathFrom, startVariables, variablesOf } from "./draft.ts";
 import { backendCall } from "./machines.ts";
 import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
 import { withBodyReads } from "./observe/body-reads.ts";
 import { type Boot, boot, type Setting } from "./observe/boot.ts";
 import { createCaller } from "./observe/caller.ts";
 import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
-import { type Api, exploreApi } from "./observe/explore-api.ts";
+import { type Api, exploreApi, waitUntilReady } from "./observe/explore-api.ts";
 import type { Frameworks } from "./observe/frameworks.ts";
 import { readManifest } from "./project/manifest.ts";
 
@@ -54,8 +56,12 @@ export async function discover(
   }
 }
 
-/** What the answers say about logging in. */
-export type Answered = Pick<LoginLeads, "account" | "headers" | "signIn">;
+/** The answers, as the exploration takes them. */
+export interface Answered extends Pick<LoginLeads, "account" | "headers" | "likelyHeaders" | "signIn"> {
+  readonly example: ExampleRequest | undefined;
+  /** The path is absolute. */
+  readonly recording: { readonly path: string; readonly hasSignIn: boolean } | undefined;
+}
 
 async function bootUntilSettled(
   draft: Draft,
@@ -89,7 +95,7 @@ async function bootUntilSettled(
         isPrivate: !accounts.some(({ password }) => password === account.password),
       },
       accounts,
-      keys: keysInVariables(draft.apps[0]),
+      variables: publicVariables(draft.apps[0]),
       texts,
       mailbox: mail && `${mail.name}:${mail.settings.mailboxPort}`,
     };
@@ -111,8 +117,20 @@ async function bootUntilSettled(
           frameworks: () => seen.frameworks as Frameworks,
           login: loginLeads(client),
           given: existing?.operations,
+          example: answered.example,
         };
-        return { ...(await exploreApi(createCaller(client, name, port, reads), leads)), port };
+        const caller = createCaller(client, name, port, reads);
+        const { recording } = answered;
+        const { $recorded } = client.declared as { readonly $recorded?: Recording["settings"] };
+        const settings = recording === undefined ? $recorded : { source: recording.path };
+        if (typeof settings?.source !== "string") return { ...(await exploreApi(caller, leads)), port };
+        // Exploring would create the accounts that a recording signs up.
+        const needsLogin = recording?.hasSignIn === false || answered.headers !== undefined;
+        const { login } = needsLogin ? await exploreApi(caller, leads) : { login: undefined };
+        await waitUntilReady(caller, healthPath);
+        const env = startVariables(draft.apps[0]);
+        const replayed = { settings, isGiven: recording === undefined, file, machine: name, port, env };
+        return { ...(await replayRecording(caller, replayed, leads.login, login)), port };
       });
       const before = structuredClone(draft);
       amend(draft, booted);

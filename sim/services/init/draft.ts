@@ -1,6 +1,7 @@
 /** What `init` knows of a system so far. It starts from the project's files, and each boot corrects it. */
 import { statSync } from "node:fs";
 import { relative, sep } from "node:path";
+import { readEnvFile } from "../../engine/files/env-file.ts";
 import type { Question } from "./questions.ts";
 
 /** The message says what is wrong with the project, and what to do. */
@@ -98,6 +99,9 @@ export interface Draft {
 }
 
 export const variablesOf = ({ fromFiles, env }: App): Variables => ({ ...fromFiles, ...env });
+/** Without those of a `.env` that only the program loads. */
+export const startVariables = ({ envFiles, env }: App): Variables =>
+  Object.assign({}, ...envFiles.map((file) => readEnvFile(file, file)), env) as Variables;
 export const isSecret = ({ secrets, env }: App, name: string): boolean => name in secrets && !(name in env);
 
 /** Whether only the user may change a variable. */

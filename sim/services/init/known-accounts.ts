@@ -22,7 +22,7 @@ const PASSWORD_VARIABLE = /(?:PASS(?:WORD)?|PWD)$/;
 export const KEY_VARIABLE =
   /^(?:(?:APP|ADMIN|SERVICE|INTERNAL|MASTER|SECRET|STATIC|X)_)?(?:(?:API|AUTH|ACCESS|BEARER|ADMIN|MASTER)_?)(?:KEY|TOKEN|SECRET)S?$/;
 
-const publicVariables = (app: App): Record<string, string> =>
+export const publicVariables = (app: App): Record<string, string> =>
   Object.fromEntries(
     Object.entries(variablesOf(app)).filter(([name, value]) => value !== "" && !isSecret(app, name)),
   );
@@ -40,13 +40,6 @@ export function accountsInVariables(app: App): KnownAccount[] {
       ? { email: "admin@example.com", name: "admin", password }
       : { email, name, password };
   });
-}
-
-/** By the name of their variable. Of a list, the first. */
-export function keysInVariables(app: App): (readonly [variable: string, key: string])[] {
-  return Object.entries(publicVariables(app))
-    .filter(([name]) => KEY_VARIABLE.test(name))
-    .map(([name, value]) => [name, value.split(",")[0] ?? ""]);
 }
 
 const SOURCE = /\.(?:[cm]?[jt]s|sql|json)$/;

@@ -155,11 +155,11 @@ function operationsText(
   call: (maker: string, ...args: string[]) => string,
 ): string {
   const usualPort = Number(variablesOf(draft.apps[0])["PORT"] ?? 80);
-  const { description, procedures, table = {}, login, exclude = [], port = usualPort } = api ?? {};
+  const { description, procedures, recorded, table = {}, login, exclude = [], port = usualPort } = api ?? {};
   const steps = entriesOf(login?.settings ?? {}).map(oneLine);
   const loginText =
     login?.settings === undefined
-      ? login?.headers && `login: () => (${literal(login.headers)})`
+      ? (login?.code ?? (login?.headers && `login: () => (${literal(login.headers)})`))
       : `login: ${call("passwordLogin", steps.length > 1 ? block(steps) : oneLine(block(steps)))}`;
   const requests = entriesOf(table).map((each) =>
     each.replaceAll(/(?<=\/)[^/"]+/g, (part) =>
@@ -170,6 +170,7 @@ function operationsText(
     ...entriesOf({
       ...(port !== usualPort && { port }),
       ...(description?.basePath !== undefined && { basePath: description.basePath }),
+      ...(Object.keys(recorded?.variables ?? {}).length > 0 && { variables: recorded?.variables }),
       ...(procedures?.schema !== undefined && { schema: procedures.schema }),
       ...(procedures !== undefined && requests.length > 0 && { routes: new Code(block(requests)) }),
     }),
@@ -182,6 +183,8 @@ function operationsText(
           `// These could lock the clients out, or delete all that is to be checked.\nexclude: ${literal(exclude)}`,
         ]),
   ]);
+  if (recorded !== undefined)
+    return `operations: ${call("recorded", quoted(recorded.source ?? ""), options)}`;
   if (procedures !== undefined)
     return `operations: ${call(procedures.maker, quoted(procedures.path), options)}`;
   if (description !== undefined) return `operations: ${call("openapi", quoted(description.source), options)}`;

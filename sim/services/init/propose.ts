@@ -1,10 +1,14 @@
 /** Explores a project, from its machine file if it has one, and returns what that file would become. Nothing is written. */
 import { readdirSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
+import { readUserText } from "../../engine/files/env-file.ts";
 import { givenSecrets } from "../../engine/text/secrets.ts";
+import { forgetOwnCode } from "../nodejs/program/module-code.ts";
+import { WorkloadError } from "../workloads/generated-workload.ts";
+import type * as Readers from "../workloads/recorded/read-script.ts";
 import { type Answered, discover, type Discovery } from "./discover.ts";
-import { type Draft, InitError, isFile, type Variables } from "./draft.ts";
-import { type Change, merge } from "./existing/merge.ts";
+import { type Draft, InitError, isFile, startVariables, type Variables } from "./draft.ts";
+import { type Change, loginCodeOf, merge } from "./existing/merge.ts";
 import { type Existing, readExisting } from "./existing/read-existing.ts";
 import { machineFile } from "./machine-file.ts";
 import type { CacheMaker } from "./observe/boot.ts";
@@ -36,34 +40,51 @@ export interface Proposal {
   readonly changes: readonly Change[];
   /** What the text refers to, for `keepSecrets`. */
   readonly secrets: Variables;
+  /** What it refers to besides: a recording without its secrets, beside the machine file. */
+  readonly requests: { readonly file: string; readonly text: string } | undefined;
 }
 
 /** @throws InitError, BlockedError, UnreadableError; SystemFileError and ProgramError for a machine file that cannot be read */
 export async function propose(request: Request): Promise<Proposal> {
   const { root, answers, cache, onBoot } = request;
+  forgetOwnCode();
+  const answered = await answeredIn(answers);
   const { file, project, read } = locate(request);
   const path = join(root, file);
-  const { existing, draft } = isFile(path) ? await readExisting(path, project) : { existing: undefined, draft: project as Draft };
+  const { existing, draft } = isFile(path)
+    ? await readExisting(path, project)
+    : { existing: undefined, draft: project as Draft };
+  // After a build, the project may start with another file.
+  if (answers.build !== undefined && project !== undefined)
+    draft.apps[0] = {
+      ...draft.apps[0],
+      launch: { ...draft.apps[0].launch, program: project.apps[0].launch.program },
+    };
   const [app] = draft.apps;
   requireInstalled(app.folder);
   givenSecrets.note(draft.apps.map(({ secrets }) => secrets));
-  for (const value of Object.values({ ...secretVariables(answers), ...answers.header }))
+  const headers = { ...answered.headers, ...answered.likelyHeaders };
+  givenSecrets.note(headers);
+  for (const value of Object.values({ ...secretVariables(answers), ...answered.headers }))
     givenSecrets.add(value);
-  givenSecrets.note(answers.header);
-  if (answers.account !== undefined) givenSecrets.add(answers.account.password);
+  if (answered.account !== undefined) givenSecrets.add(answered.account.password);
   app.fixed = { ...app.fixed, ...answers.env };
   Object.assign(app.env, answers.env);
 
-  const discovery = await discover(draft, { file: path, cache, existing }, answeredIn(answers), onBoot);
-  const { discovery: plain, secrets } = withoutSecrets(discovery, answers);
+  const found = await discover(draft, { file: path, cache, existing }, answered, onBoot);
+  const { discovery, requests, variables } = await withRecording(found, answers.from, file, existing);
+  const { discovery: plain, secrets } = withoutSecrets(discovery, answers, variables);
   const written =
-    existing === undefined ? { text: machineFile(file, plain), changes: [] } : merged(file, existing, plain);
+    existing === undefined
+      ? { text: machineFile(file, plain), changes: [] }
+      : merged(file, existing, plain, requests !== undefined);
   return {
     file,
     read: existing === undefined ? read : [file],
     discovery,
     before: existing?.text,
     secrets,
+    requests,
     ...written,
   };
 }
@@ -96,14 +117,78 @@ function locate({ root, file, entry, answers }: Request): {
   }
 }
 
-function answeredIn({ account, header }: Answers): Answered {
+/** Mistakes in them show before anything boots. */
+async function answeredIn({ account, header, curl, from }: Answers): Promise<Answered> {
+  const example = curl === undefined ? undefined : (await import("./example-request.ts")).exampleOf(curl);
+  const { signIn } = example ?? {};
+  const named = account && {
+    [account.user.includes("@") ? "email" : "name"]: account.user,
+    password: account.password,
+  };
+  const script =
+    from === undefined ? undefined : await readOrSay(({ readScript }) => readScript(from, { name: from }));
+  // The cookies and tokens that went with a sign-in are of another session.
+  const likely = Object.entries(example?.headers ?? {}).filter(
+    ([name]) => !signIn || !/cookie|[cx]srf/.test(name),
+  );
   return {
-    account: account && {
-      [account.user.includes("@") ? "email" : "name"]: account.user,
-      password: account.password,
-    },
+    account: signIn?.account ?? named,
     headers: header,
-    signIn: undefined,
+    likelyHeaders: likely.length === 0 ? undefined : Object.fromEntries(likely),
+    signIn,
+    example,
+    recording: script && {
+      path: resolve(from ?? ""),
+      hasSignIn: script.steps.some(({ isSignIn }) => isSignIn),
+    },
+  };
+}
+
+/** Only `--from` loads the readers of recordings. */
+async function readOrSay<T>(read: (readers: typeof Readers) => Promise<T>): Promise<T> {
+  try {
+    return await read(await import("../workloads/recorded/read-script.ts"));
+  } catch (error) {
+    throw error instanceof WorkloadError ? new InitError(`--from ${error.message}`) : error;
+  }
+}
+
+/** Makes a recording the operations. It never replaces another file of requests. */
+async function withRecording(
+  discovery: Discovery,
+  from: string | undefined,
+  machineFileName: string,
+  existing: Existing | undefined,
+): Promise<Pick<Proposal, "discovery" | "requests"> & { variables?: Readonly<Variables> }> {
+  const { draft, api } = discovery;
+  if (from !== undefined && api === undefined)
+    draft.notes.add(`${from} is not used yet: name it again once the program starts`);
+  if (from === undefined || api?.recorded === undefined) return { discovery, requests: undefined };
+  const env = startVariables(draft.apps[0]);
+  const { text, variables, notes } = await readOrSay(({ requestsFileOf }) =>
+    requestsFileOf(from, { name: from, env }),
+  );
+  for (const note of notes) draft.notes.add(`${from}: ${note}`);
+  const stem = machineFileName.replace(/(?:\.sim)?\.\w+$/, "");
+  const isTaken = (path: string): boolean => isFile(path) && readUserText(path, path) !== text;
+  let file = `${stem}.requests.yaml`;
+  for (let count = 2; isTaken(join(draft.root, file)); count++) file = `${stem}.requests-${count}.yaml`;
+  const { login } = api;
+  const isOwn =
+    existing !== undefined &&
+    login !== undefined &&
+    (login.settings ?? login.headers ?? login.problem) === undefined;
+  return {
+    discovery: {
+      ...discovery,
+      api: {
+        ...api,
+        recorded: { ...api.recorded, source: `./${file}` },
+        login: isOwn ? { ...login, code: loginCodeOf(machineFileName, existing.text) } : login,
+      },
+    },
+    requests: { file, text },
+    variables: Object.fromEntries(Object.entries(variables).filter(([, value]) => value !== "")),
   };
 }
 
@@ -111,18 +196,26 @@ function merged(
   file: string,
   { text, base, operations }: Existing,
   discovery: Discovery,
+  hasNewRecording: boolean,
 ): Pick<Proposal, "text" | "changes"> {
   const { api } = discovery;
   const { table = api?.table ?? {}, exclude = [] } = operations ?? {};
   const before = {
     draft: base,
     problem: undefined,
-    api: api && operations && { ...api, table, exclude, login: undefined },
+    api: api &&
+      operations && {
+        ...api,
+        table,
+        exclude,
+        login: undefined,
+        ...(api.recorded && { recorded: { variables: {}, isPrivate: false } }),
+      },
   };
   return merge(file, {
     own: text,
     base: machineFile(file, before, false),
     next: machineFile(file, discovery, false),
-    replacesOperations: operations === undefined && api !== undefined && api.count > 0,
+    replacesOperations: hasNewRecording || (operations === undefined && api !== undefined && api.count > 0),
   });
 }

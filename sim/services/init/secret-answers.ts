@@ -15,16 +15,23 @@ import type { Answers } from "./questions.ts";
 export const secretVariables = ({ env = {} }: Answers): Variables =>
   Object.fromEntries(Object.entries(env).filter(([name, value]) => !isSetting(name, value)));
 
-/** @returns the discovery with references in place of the secrets, and those by their names */
+/**
+ * @param ofRecording the accounts and keys that a recording needs
+ * @returns the discovery with references in place of the secrets, and those by their names
+ */
 export function withoutSecrets(
   discovery: Discovery,
   answers: Answers,
+  ofRecording: Readonly<Variables> = {},
 ): { discovery: Discovery; secrets: Variables } {
   const secrets: Variables = {};
   function refer(name: string, value: string): string {
     secrets[name] = value;
     return secretReference(name);
   }
+  /** A body may have several, such as the secret of an OAuth client. */
+  const freeName = (name: string, value: string): string =>
+    (secrets[name] ?? value) === value ? name : freeName(`${name}_2`, value);
   const variables = secretVariables(answers);
   const draft = structuredClone(discovery.draft);
   for (const [name, value] of Object.entries(variables)) draft.apps[0].env[name] = refer(name, value);
@@ -50,15 +57,32 @@ export function withoutSecrets(
     if (rest.problem !== undefined && (isPrivate || settings.headers !== undefined)) return rest;
     const { headers: fixed, ...others } = settings;
     const plain = mapLeaves(others, (text, name) =>
-      /pass|pwd|secret/i.test(name) && (isPrivate || isOfVariable(text))
-        ? refer(`LOGIN_${isPrivate ? "" : "VARIABLE_"}PASSWORD`, text)
+      /pass|pwd|secret|token|key$/i.test(name) && text !== "*" && (isPrivate || isOfVariable(text))
+        ? refer(freeName("LOGIN_PASSWORD", text), text)
         : text,
     );
     return { ...rest, settings: { ...plain, ...(fixed && { headers: inHeaders(fixed, true) }) } };
   }
   const { api } = discovery;
+  const recorded = api?.recorded && {
+    ...api.recorded,
+    variables: {
+      ...mapFields(ofRecording, (value, name) =>
+        name in (api.recorded?.variables ?? {}) ? "" : refer(name, String(value)),
+      ),
+      ...mapFields(api.recorded.variables, (value, name) =>
+        name.endsWith("PASSWORD") && (api.recorded?.isPrivate === true || isOfVariable(String(value)))
+          ? refer(name, String(value))
+          : String(value),
+      ),
+    },
+  };
   return {
-    discovery: { ...discovery, draft, api: api && { ...api, login: api.login && hidden(api.login) } },
+    discovery: {
+      ...discovery,
+      draft,
+      api: api && { ...api, ...(recorded && { recorded }), login: api.login && hidden(api.login) },
+    },
     secrets,
   };
 }

@@ -57,7 +57,10 @@ const RULES: readonly VariableRule[] = [
   },
   {
     name: "the switch for TLS, which a simulated database has refused",
-    applies: ({ name, kind, said }) => isServer(kind) && /(?:SSL|TLS)(?:_ENABLED?)?$/.test(name) && /does not support (?:SSL|secure)/.test(said),
+    applies: ({ name, kind, said }) =>
+      isServer(kind) &&
+      /(?:SSL|TLS)(?:_ENABLED?)?$/.test(name) &&
+      /does not support (?:SSL|secure)/.test(said),
     value: () => "false",
   },
   { name: "an error names it", applies: ({ isNamed }) => isNamed },
@@ -138,7 +141,7 @@ export function fillVariables(
   // Joi and Ajv check a copy of the variables, so their reads are not seen.
   const demanded = [
     ...said.matchAll(
-      /"([A-Z][A-Z\d_]+)\\?" is (?:required|not allowed to be empty)|property '?([A-Z][A-Z\d_]+)/g,
+      /"([A-Z][A-Z\d_]+)\\?" is (?:required|not allowed to be empty)|(?:property '?|environment variables?:? \\?["']?|"path": ?\[\s*")([A-Z][A-Z\d_]+)/g,
     ),
   ].map(([, a, b]) => a ?? b ?? "");
   const lacksLogin = isFirst && result?.login?.problem !== undefined;

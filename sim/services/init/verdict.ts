@@ -72,6 +72,7 @@ export function verdictOf({ draft, api, problem }: Discovery, proof: Proof, writ
 const EXAMPLE = /\.(?:example|sample|template|dist)(?=\.\w+$|$)/;
 
 function whyNotStarted({ root, apps: [app], questions = [] }: Draft, problem: string): Question {
+  if (questions[0] !== undefined) return questions[0];
   const copies = findNamed(app.folder, EXAMPLE)
     .map((example) => [example, `${dirname(example)}/${basename(example).replace(EXAMPLE, "")}`] as const)
     .filter(
@@ -95,10 +96,8 @@ function whyNotStarted({ root, apps: [app], questions = [] }: Draft, problem: st
     /Cannot find (?:module|package)|Could not resolve|there is no (?:module|file)|generate|bindings/.test(
       problem,
     );
-  return (
-    questions[0] ?? {
-      problem: "The program does not start",
-      ways: isUnbuilt ? ["build", "env"] : ["env", "build"],
-    }
-  );
+  return {
+    problem: "The program does not start",
+    ways: isUnbuilt ? ["build", "env"] : ["env", "build"],
+  };
 }

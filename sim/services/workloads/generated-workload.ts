@@ -65,6 +65,8 @@ export interface Outcome {
   readonly isWrite?: boolean;
   /** Left out if it has succeeded at least once. Status 0 is no answer. */
   readonly refusal?: { readonly status: number; readonly text: string };
+  /** It is a step of a recorded sign-in, which is listed only if it was refused. */
+  readonly isSignIn?: boolean;
   /** The machine file leaves it out. */
   readonly isExcluded?: boolean;
 }

@@ -40,6 +40,34 @@ test("a nested body is learned from Zod", async () => {
   });
 });
 
+test("the issues of Zod give bounds, the choices in a list, and a field called body", async () => {
+  const schema = z.object({
+    body: z.string(),
+    cents: z.int().min(500),
+    rights: z.array(z.enum(["a:read", "a:write"])).min(1),
+    type: z.enum(["made", "changed"]),
+    data: z.object({ id: z.string(), plan: z.enum(["monthly", "yearly"]) }),
+  });
+  const { shape } = await learn((body) => schema.safeParse({ ...(body as object) }).error?.issues);
+  expect(shape).toEqual({
+    body: "string",
+    cents: 500,
+    rights: ["a:read|a:write"],
+    type: "made|changed",
+    data: { id: "string", plan: "monthly|yearly" },
+  });
+});
+
+test("optional fields are left out if the program names only its first complaint", async () => {
+  const { shape } = await learn((body) => {
+    const { expiry, target, domain } = body as Record<string, unknown>;
+    if (target === undefined) return "Target is missing.";
+    if (!URL.canParse(target as string)) return "URL is not valid.";
+    return (expiry ?? domain) === undefined ? null : "Invalid value";
+  });
+  expect(shape).toEqual({ target: "url" });
+});
+
 test("a validator that checks a copy names the fields", async () => {
   const check = new Ajv().compile({
     type: "object",

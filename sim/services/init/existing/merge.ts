@@ -77,7 +77,7 @@ export function merge(file: string, versions: Versions): { text: string; changes
       else if (found === undefined) add(mine, property, inner, old);
       else if (isOperations) mergeOperations(found.value, old, property.value);
       else if (
-        (path[0] === "operations" && key !== "routes") ||
+        (path[0] === "operations" && key !== "routes" && key !== "variables") ||
         !/^(?:Object|Call|Array)Expression$/.test(property.value.type)
       ) {
         const isData = [...own.usedNames([found.value])].every(
@@ -178,6 +178,23 @@ export function merge(file: string, versions: Versions): { text: string; changes
   if (all.length === 0) return { text: versions.own, changes };
   const edited = new Source(file, withEdits(written, all));
   return { text: mark + withEdits(edited.text, declarationsFor(edited, own, next)), changes };
+}
+
+/** The property `login` of a machine file, as it is written. */
+export function loginCodeOf(file: string, text: string): string | undefined {
+  const source = new Source(file, text);
+  const system = source.system();
+  const operations = system && source.property(system, "operations");
+  const given = operations && generatorIn(source, operations.value)?.arguments[1];
+  const options = given && source.resolve(given);
+  const login = options?.type === "ObjectExpression" ? source.property(options, "login") : undefined;
+  return (
+    login &&
+    source
+      .codeOf(login)
+      .replaceAll(`\n${source.indentAt(login.start)}`, "\n")
+      .replaceAll("\r", "")
+  );
 }
 
 function generatorIn(source: Source, node: Node): CallNode | undefined {

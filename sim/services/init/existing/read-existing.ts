@@ -6,7 +6,6 @@ import { readDefinition } from "../../machine-file/service-definition.ts";
 import { environmentOf, locateProgram, textsOf } from "../../machine-file/service-machines.ts";
 import { servicesOf } from "../../machine-file/service-shape.ts";
 import type { Machine, ServiceProgram } from "../../machine-file/service-system.ts";
-import { forgetOwnCode } from "../../nodejs/program/module-code.ts";
 import type { Program } from "../../nodejs/program/program.ts";
 import { fieldsOf, listOf, textOf } from "../../workloads/openapi/json.ts";
 import { type Shape, tableOf } from "../../workloads/route-table.ts";
@@ -49,7 +48,6 @@ export async function readExisting(
   project: Draft | undefined,
 ): Promise<{ existing: Existing; draft: Draft }> {
   const text = readUserText(file, file);
-  forgetOwnCode();
   const { module, program } = await readDefinition(file);
   const { machines, operations } = servicesOf(file, module);
   const entries = Object.entries(machines);

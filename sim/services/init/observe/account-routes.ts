@@ -42,6 +42,10 @@ const targetOf = (route: Route): string => (route.procedure === undefined ? full
 export const routeAt = (request: string): Route => routesOf(descriptionOf({ [request]: null }))[0] as Route;
 export const isAboutAccounts = ({ path }: Route): boolean =>
   [...SIGN_IN, ...SET_UP, ...SIGN_UP].some((pattern) => pattern.test(path));
+/** A body with only a user and a password signs in, unless the path says otherwise. */
+export const signsIn = (path: string, body: object): boolean =>
+  SIGN_IN.some((pattern) => pattern.test(path)) ||
+  (leavesOf(body).length <= 2 && ![...SET_UP, ...SIGN_UP, /password/i].some((pattern) => pattern.test(path)));
 export const hasPassword = (body: unknown): boolean =>
   leavesOf(body).some(([name]) => /pass|pwd/i.test(name));
 

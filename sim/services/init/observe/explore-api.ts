@@ -4,6 +4,8 @@ import { matching } from "../../workloads/openapi/load-openapi.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import { type Route, routesOf, SLOT, withCreations } from "../../workloads/openapi/routes.ts";
 import { descriptionOf, type Shape } from "../../workloads/route-table.ts";
+import type { Variables } from "../draft.ts";
+import type { ExampleRequest } from "../example-request.ts";
 import type { GivenOperations } from "../existing/read-existing.ts";
 import { changesAccount, routeAt } from "./account-routes.ts";
 import type { Caller } from "./caller.ts";
@@ -11,7 +13,7 @@ import type { Description } from "./descriptions.ts";
 import { findLogin, type Login, type LoginLeads } from "./find-login.ts";
 import { findOperations } from "./find-operations.ts";
 import type { Frameworks, Registered } from "./frameworks.ts";
-import { asGiven, below, isSameRoute } from "./given-operations.ts";
+import { asGiven, below, isSameRoute, routeFor } from "./given-operations.ts";
 import { type Answer, isAccepted, learnBody, shapeOf } from "./learn-body.ts";
 import type { ProcedureApi } from "./procedure-apis.ts";
 
@@ -20,6 +22,12 @@ export interface Api {
   readonly procedures: ProcedureApi | undefined;
   /** For `routes()`, if there is no description. */
   readonly table: Readonly<Record<string, Shape>>;
+  /** For `recorded()`: its file, and the values that it needs. `isPrivate` is about the password among them. */
+  readonly recorded?: {
+    readonly source?: string;
+    readonly variables: Readonly<Variables>;
+    readonly isPrivate: boolean;
+  };
   readonly login: Login | undefined;
   readonly exclude: readonly string[];
   readonly count: number;
@@ -39,12 +47,20 @@ export interface Leads {
   readonly login: LoginLeads;
   /** What the machine file has already. */
   readonly given: GivenOperations | undefined;
+  readonly example: ExampleRequest | undefined;
 }
 
-export async function exploreApi(caller: Caller, { healthPath, given, ...leads }: Leads): Promise<Api> {
-  await waitUntil(caller.client, async () => !isUnavailable((await caller.get(healthPath ?? "/")).status));
+export const waitUntilReady = (caller: Caller, healthPath = "/"): Promise<boolean> =>
+  waitUntil(caller.client, async () => !isUnavailable((await caller.get(healthPath)).status));
+
+export async function exploreApi(
+  caller: Caller,
+  { healthPath, given, example, ...leads }: Leads,
+): Promise<Api> {
+  await waitUntilReady(caller, healthPath);
   const own = given?.table ?? {};
   const basePath = given?.table === undefined ? "" : (given.basePath ?? "");
+  const written = new Set(Object.keys(own).filter((request) => JSON.stringify(own[request]) !== "{}"));
   async function list() {
     const operations = await asGiven(
       caller,
@@ -58,6 +74,15 @@ export async function exploreApi(caller: Caller, { healthPath, given, ...leads }
     for (const route of below(basePath, isUnknown ? await tryPaths(caller, leads.paths) : registered))
       if (!Object.keys(own).some((request) => isSameRoute(request, requestOf(route))))
         table[requestOf(route)] = route.method.startsWith("P") ? shapeOf(route.schema?.body) : null;
+    if (example !== undefined && example.signIn === undefined) {
+      const request = routeFor(example.request.replace(` ${basePath}`, " "), Object.keys(table));
+      if (example.shape !== null || !(request in table)) table[request] = example.shape;
+      written.add(request);
+      if (description !== undefined && example.shape !== null)
+        leads.notes.add(
+          `only the headers of the curl line are used, since bodies come from ${description.source}: see values in docs/simulator/openapi.md`,
+        );
+    }
     const listed = routesOf(descriptionOf(table)).map((route) => ({ ...route, basePath }));
     const routes = withCreations([...(description?.routes ?? listed), ...(procedures?.routes ?? [])]);
     const unwanted = given?.exclude.flatMap((pattern) => matching(routes, pattern)) ?? [];
@@ -95,7 +120,7 @@ export async function exploreApi(caller: Caller, { healthPath, given, ...leads }
       Object.keys(table).find((each) => each.split("?")[0] === route.label.replaceAll(SLOT, ":$1")) ?? "";
     const start = table[request] ?? null;
     if (description !== undefined || start === null) return caller.call(route);
-    const isWritten = request in own && JSON.stringify(own[request]) !== "{}";
+    const isWritten = written.has(request);
     const asWritten = isWritten ? await caller.call(route, start) : undefined;
     if (asWritten !== undefined && isAccepted(asWritten)) return asWritten;
     // An update that reads no field by name usually takes those of the creation.

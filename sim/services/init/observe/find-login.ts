@@ -4,10 +4,10 @@ import type { OpenapiSettings } from "../../workloads/declarations.ts";
 import { createLoginVisit, LOGIN_PAGE } from "../../workloads/login-visit.ts";
 import { fieldsOf, isObject, mapFields } from "../../workloads/openapi/json.ts";
 import { loginFetch } from "../../workloads/openapi/login-fetch.ts";
-import type { Route } from "../../workloads/openapi/routes.ts";
+import { type Route, SLOT } from "../../workloads/openapi/routes.ts";
 import { credentialsOf } from "../../workloads/openapi/session.ts";
 import { passwordLogin, type PasswordLoginSettings, withToken } from "../../workloads/password-login.ts";
-import type { KnownAccount } from "../known-accounts.ts";
+import { KEY_VARIABLE, type KnownAccount } from "../known-accounts.ts";
 import {
   asAccount,
   changesAccount,
@@ -35,6 +35,8 @@ export interface Login {
   readonly headers?: Headers;
   /** Whether the password or the headers must not reach the machine file. */
   readonly isPrivate?: boolean | undefined;
+  /** The machine file's own, as it is written there, for operations that take the place of its present ones. */
+  readonly code?: string | undefined;
   /** Why it does not work yet. */
   readonly problem?: string;
   /** Whether the service has refused it, or all guarded routes have refused what it returns. */
@@ -50,9 +52,11 @@ export interface LoginLeads {
   readonly account: KnownAccount | undefined;
   readonly headers: Headers | undefined;
   readonly signIn: SignIn | undefined;
+  /** Those of a request that has worked elsewhere, which may have expired. */
+  readonly likelyHeaders: Headers | undefined;
   /** What the project names. */
   readonly accounts: readonly KnownAccount[];
-  readonly keys: readonly (readonly [variable: string, key: string])[];
+  readonly variables: Headers;
   /** The string literals of the program. */
   readonly texts: readonly string[];
   /** The host and port at which mails can be read. */
@@ -127,9 +131,10 @@ export async function findLogin(
   caller: Caller,
   routes: readonly Route[],
   all: readonly Route[],
-  leads: LoginLeads,
+  given: LoginLeads,
 ): Promise<Login | undefined> {
   const guards = await findGuards(caller, routes);
+  const leads = await withHeaders({ caller, routes: all, leads: given, guards, tried: [] });
   const search: Search = { caller, routes: all, leads, guards, tried: [] };
   const isAnswered = (leads.account ?? leads.headers ?? leads.signIn) !== undefined;
   if (leads.own !== undefined && !isAnswered) await tryOwn(search, leads.own);
@@ -161,6 +166,30 @@ export async function findLogin(
   return guards.length === 0
     ? undefined
     : { problem: `${problem}, and no route for signing in was found`, ...facts };
+}
+
+/** Adds the likely headers if they help, and the names of those that browsers are allowed to send. */
+async function withHeaders(search: Search): Promise<LoginLeads> {
+  const { caller, leads, guards } = search;
+  const { likelyHeaders, headers, texts } = leads;
+  const [route] = guards.map((each) => each.route);
+  const isUseful =
+    likelyHeaders !== undefined && (await rate(search, {}, { ...headers, ...likelyHeaders })).score > 0;
+  const preflight = {
+    method: "OPTIONS",
+    headers: { origin: caller.url, "access-control-request-method": "POST" },
+  };
+  const answer =
+    route &&
+    (await caller
+      .fetch(caller.url + fullPath(route).replaceAll(SLOT, "1"), preflight)
+      .catch(() => undefined));
+  const allowed = answer?.headers.get("access-control-allow-headers")?.split(/\s*,\s*/) ?? [];
+  return {
+    ...leads,
+    texts: [...texts, ...allowed],
+    ...(isUseful && { headers: { ...headers, ...likelyHeaders } }),
+  };
 }
 
 /** Of equals, the first. */
@@ -219,9 +248,27 @@ const headersIn = (texts: readonly string[]): string[] =>
     .filter((text) => /^x(?:-[a-z]+)*-(?:key|token|secret|auth)$/i.test(text) && !/[cx]srf/i.test(text))
     .map((name) => `${name.toLowerCase()}: *`);
 
+/** `x-shop-application-id` is named after `APP_ID`. */
+function isNamedAfter(header: string, variable: string): boolean {
+  const words = variable.toLowerCase().split("_");
+  const ends = header.toLowerCase().split("-").slice(-words.length);
+  return words.length > 1 && words.every((word, at) => ends[at]?.startsWith(word));
+}
+
 async function tryKeys(search: Search): Promise<void> {
-  const { keys, texts } = search.leads;
-  for (const [variable, key] of search.guards.length === 0 ? [] : keys) {
+  const { texts } = search.leads;
+  const variables = search.guards.length === 0 ? [] : Object.entries(search.leads.variables);
+  // A program may want several at once.
+  const all = texts
+    .filter((text) => /^x(?:-[a-z]+)*-(?:key|token|secret|id)$/i.test(text))
+    .flatMap((header) =>
+      variables
+        .filter(([name]) => isNamedAfter(header, name))
+        .map(([, value]) => [header.toLowerCase(), value] as const),
+    );
+  if (all.length > 0) await rate(search, { headers: Object.fromEntries(all) }, Object.fromEntries(all));
+  for (const [variable, list] of variables.filter(([name]) => KEY_VARIABLE.test(name))) {
+    const [key] = list.split(",");
     const named = `x-${variable.toLowerCase().replaceAll("_", "-").replace(/^x-/, "")}: *`;
     for (const header of new Set([...headersIn(texts), ...KEY_HEADERS, named])) {
       const headers = withToken({}, key, header);

@@ -38,6 +38,16 @@ const patternOf = (request: string): string => request.replace(/\/?(?:\?.*)?$/, 
 /** Whatever their parameters are called. @param one such as `GET /notes/:id` */
 export const isSameRoute = (one: string, other: string): boolean => patternOf(one) === patternOf(other);
 
+/** The route that serves a request, such as `PUT /notes/:slug` for `PUT /notes/first`, or else the request itself. */
+export function routeFor(request: string, routes: readonly string[]): string {
+  const parts = patternOf(request).split("/");
+  const serves = (route: string): boolean => {
+    const own = patternOf(route).split("/");
+    return own.length === parts.length && own.every((part, at) => part === ":" || part === parts[at]);
+  };
+  return routes.find((route) => isSameRoute(route, request)) ?? routes.find(serves) ?? request;
+}
+
 /** The routes under a path, without it. */
 export function below(basePath: string, routes: readonly Registered[]): Registered[] {
   const prefix = basePath.replace(/\/$/, "");

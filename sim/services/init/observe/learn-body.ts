@@ -2,6 +2,7 @@
 import { fieldsOf, isObject, listOf, mapFields, plainName, textOf } from "../../workloads/openapi/json.ts";
 import { partsOf } from "../../workloads/openapi/schema-keywords.ts";
 import { FORMATS, type Shape } from "../../workloads/route-table.ts";
+import { demandsIn } from "./validator-issues.ts";
 
 export interface Answer {
   /** 0 without one. */
@@ -26,6 +27,7 @@ const COMPLAINTS = [
   /(?:required property|null value in column) ["'](\w+)/g,
   /"(?:param|path|field|property)":\[?"([a-z][\w.]*)"/g,
   /\b[A-Z]\w*\.(\w+) cannot be null/g,
+  /"([a-z]\w*) is required|\bmissing (?:field:? )?"?(?!or\b|required|field|param)([a-z]\w*)/g,
 ];
 const CHOICES =
   /(?:one of(?: the following values)?:?|enum value\. Expected) \[?((?:["']?[\w-]+["']?(?:, ?| ?\| ?))+["']?[\w-]+)/g;
@@ -69,7 +71,7 @@ function withField(
   field: Shape | undefined,
 ): Shape | undefined {
   if (name === undefined) return field;
-  if (Array.isArray(shape)) return [withField(shape[0] as Shape, rest, field) ?? {}];
+  if (Array.isArray(shape) || name === "0") return [withField(listOf(shape)[0] as Shape, rest, field) ?? {}];
   const fields = { ...fieldsOf(shape), [name]: withField(fieldsOf(shape)[name] as Shape, rest, field) };
   return Object.fromEntries(Object.entries(fields).filter(([, each]) => each !== undefined)) as Shape;
 }
@@ -106,20 +108,25 @@ const camelCase = (words: string): string =>
     .replace(/^./, (first) => first.toLowerCase())
     .replaceAll(/ (.)/g, (_, first: string) => first.toUpperCase());
 
-export async function learnBody(
-  start: Shape,
-  ask: (body: Shape) => Promise<Answer>,
-): Promise<{ shape: Shape; answer: Answer }> {
+interface Attempt {
+  readonly shape: Shape;
+  readonly answer: Answer;
+}
+
+export async function learnBody(start: Shape, ask: (body: Shape) => Promise<Answer>): Promise<Attempt> {
   let requests = 0;
   const attempt = async (shape: Shape = {}) => (requests++, { shape, answer: await ask(shape) });
   const known = new Set(pathsIn(start));
   const varied = new Set<string>();
+  const demandedBefore = new Set<string>();
 
   function missingIn(answer: Answer): string[] {
     const names = new Set([...known, ...answer.reads].map(lastName).map(plainName));
     const named = (isAboutBody(answer) ? COMPLAINTS : [])
       .flatMap((pattern) =>
-        [...plain(answer).matchAll(pattern)].map(([, path = ""]) => camelCase(path.replace(/^body\./, ""))),
+        [...plain(answer).matchAll(pattern)].map(([, one, path = one ?? ""]) =>
+          camelCase(path.replace(/^body\./, "")),
+        ),
       )
       .filter(
         (path) => !names.has(plainName(lastName(path))) && !/^(?:body|value|params|query)\b/.test(path),
@@ -130,6 +137,29 @@ export async function learnBody(
     );
   }
 
+  /** Undefined if the answer demands nothing new. */
+  function asDemanded({ shape, answer }: Attempt): Shape | undefined {
+    let demanded: Shape | undefined = shape;
+    for (const { path: whole, shape: field } of isAboutBody(answer) ? demandsIn(answer.text) : []) {
+      // A middleware may validate all parts of a request at once.
+      const isPart =
+        whole.length > 1 &&
+        /^(?:body|params|query)$/.test(whole[0] ?? "") &&
+        !isObject(fieldsOf(shape)[whole[0] ?? ""]);
+      if (isPart && whole[0] !== "body") continue;
+      const path = isPart ? whole.slice(1) : whole;
+      const name = path.join(".");
+      const isPassword = guess(name) === PASSWORD && typeof field === "string";
+      demanded = withField(demanded, path, isPassword ? PASSWORD : field);
+      known.add(name);
+      if (typeof field !== "object") varied.add(name);
+    }
+    const key = JSON.stringify(demanded);
+    if (key === JSON.stringify(shape) || demandedBefore.has(key)) return undefined;
+    demandedBefore.add(key);
+    return demanded;
+  }
+
   let now = await attempt(start);
   let accepted: typeof now | undefined;
   for (;;) {
@@ -137,6 +167,11 @@ export async function learnBody(
     if (isAccepted(answer)) accepted = now;
     const missing = missingIn(answer);
     if (requests >= REQUESTS_MAX) break;
+    const demanded = asDemanded(now);
+    if (demanded !== undefined) {
+      now = await attempt(demanded);
+      continue;
+    }
     if (missing.length > 0) {
       for (const path of missing) known.add(path);
       now = await attempt(missing.reduce<Shape | undefined>((all, path) => withMissing(all, path), shape));
@@ -177,7 +212,57 @@ export async function learnBody(
       }
     }
   }
-  return accepted ?? now;
+  return accepted ?? (await withFewestFields(now, ask)) ?? now;
+}
+
+const REQUIRED_MAX = 6;
+
+/**
+ * For a program that names only its first complaint, and in words of its own. Optional fields may be what it refuses, so this
+ * begins with none, and adds one whenever that changes the answer.
+ */
+async function withFewestFields(
+  { shape: full, answer }: Attempt,
+  ask: (body: Shape) => Promise<Answer>,
+): Promise<Attempt | undefined> {
+  if (![400, 422].includes(answer.status)) return undefined;
+  const [only, ...others] = Object.keys(fieldsOf(full));
+  const outer = only !== undefined && others.length === 0 && isObject(fieldsOf(full)[only]) ? [only] : [];
+  const open = new Map(Object.entries(fieldsOf(outer.length === 0 ? full : fieldsOf(full)[only ?? ""])));
+  if (open.size === 0) return undefined;
+  const attempt = async (shape: Shape = {}): Promise<Attempt> => ({ shape, answer: await ask(shape) });
+  // Without the values that it quotes.
+  const saidIn = (each: Attempt): string => plain(each.answer).replaceAll(/\d+|\b[a-z]{8}\b/g, "");
+  let now = await attempt(withField({}, outer, {}));
+  for (let count = 0; count < REQUIRED_MAX && !isAccepted(now.answer); count++) {
+    const before = now;
+    const rank = (name: string): number => (mentions(before.answer, name) ? 0 : 1);
+    for (const name of [...open.keys()].toSorted((a, b) => rank(a) - rank(b))) {
+      const withValue = (field: unknown) =>
+        attempt(withField(before.shape, [...outer, name], field as Shape));
+      const first = await withValue(open.get(name));
+      if (saidIn(first) === saidIn(before) && rank(name) > 0) continue;
+      open.delete(name);
+      const tried = [first];
+      for (const field of ["string", "url", "email", "integer", "boolean", "date-time"])
+        if (!tried.some((each) => isAccepted(each.answer))) tried.push(await withValue(field));
+      // Most values are wrong in the same way, and the right one leads to another complaint.
+      const rarity = (each: Attempt): number =>
+        tried.filter((other) => saidIn(other) === saidIn(each)).length;
+      const [next = before] = tried
+        .filter(
+          (each) => each.answer.status !== 0 && each.answer.status < 500 && saidIn(each) !== saidIn(before),
+        )
+        .toSorted(
+          (a, b) =>
+            Number(mentions(a.answer, name)) - Number(mentions(b.answer, name)) || rarity(a) - rarity(b),
+        );
+      now = tried.find((each) => isAccepted(each.answer)) ?? next;
+      if (now !== before) break;
+    }
+    if (now === before) break;
+  }
+  return isAccepted(now.answer) ? now : undefined;
 }
 
 /** The required part of a JSON schema, or all of it if nothing is required. */

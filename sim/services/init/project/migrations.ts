@@ -50,7 +50,10 @@ export function findMigrations(folder: string, kind: Kind): Pick<Backend, "migra
       ...(own.length === 0 && usual !== undefined ? [launchesOf(usual.migrate, folder)] : own),
       ...sql.slice(0, 1),
     ],
-    seeds: scripts(/seed/)[0] ?? launchesOf(usual?.seed ?? "", folder),
+    seeds:
+      scripts(/seed/)[0] ??
+      scripts(/^(?:data|db):(?:import|load|populate|fill)$/)[0] ??
+      launchesOf(usual?.seed ?? "", folder),
   };
 }
 

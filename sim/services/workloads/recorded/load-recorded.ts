@@ -112,7 +112,9 @@ export async function loadRecorded(given: unknown, context: WorkloadContext): Pr
       [FINAL_CHECK]: { weight: 0 },
     },
     outcomes: [
-      ...[...first.refused].flatMap(([step, sent]) => (step.isSignIn ? outcomeOf(step, sent) : [])),
+      ...[...first.refused].flatMap(([step, sent]) =>
+        step.isSignIn ? { ...outcomeOf(step, sent), isSignIn: true } : [],
+      ),
       ...[...operations.values()].map((same) => outcomeOf(same[0], refusalOf(same, first))),
       ...[...new Set([...excluded].map(labelOf))].map((label) => ({ label, isExcluded: true })),
     ],

@@ -1,0 +1,86 @@
+/** What one `curl` line that works says: how to sign in, which headers authorize, and which body a route takes. */
+import { WorkloadError } from "../workloads/generated-workload.ts";
+import { isObject, jsonOf, leavesOf, mapFields } from "../workloads/openapi/json.ts";
+import { parseCurl } from "../workloads/recorded/formats/curl.ts";
+import { isGenerated } from "../workloads/recorded/http-request.ts";
+import { People, standInFor } from "../workloads/recorded/script/stand-ins.ts";
+import { type Shape, TEXT_LENGTH } from "../workloads/route-table.ts";
+import { InitError, type Variables } from "./draft.ts";
+import type { KnownAccount } from "./known-accounts.ts";
+import { hasPassword, type SignIn, signsIn } from "./observe/account-routes.ts";
+import { PASSWORD } from "./observe/learn-body.ts";
+
+export interface ExampleRequest {
+  /** Such as `PUT /notes/:id`. */
+  readonly request: string;
+  /** Of its JSON body, without personal data. */
+  readonly shape: Shape;
+  /** Without those that any client sends. */
+  readonly headers: Variables;
+  /** If that is what it does. */
+  readonly signIn?: SignIn & { readonly account: KnownAccount };
+}
+
+const USUAL_HEADER =
+  /^(?:accept.*|content-.*|sec-.*|if-.*|user-agent|origin|referer|host|connection|cache-control|pragma|priority|dnt|te|x-requested-with)$/;
+const SHAPES: Readonly<Record<string, Shape>> = {
+  "{{email}}": "email",
+  "{{url}}": "url",
+  "{{uuid}}": "uuid",
+  "{{password}}": PASSWORD,
+};
+
+/** Nothing is sent to its host. @throws InitError, which shows nothing of the line */
+export function exampleOf(curl: string): ExampleRequest {
+  const { method, url, headers: all, body: given } = onlyRequest(curl);
+  const { pathname, search } = new URL(url);
+  const json = typeof given === "string" ? jsonOf(given) : undefined;
+  const isForm = given !== undefined && typeof json !== "object";
+  const body: unknown = isForm
+    ? Object.fromEntries(typeof given === "string" ? new URLSearchParams(given) : given)
+    : json;
+  const people = new People();
+  people.note(body);
+  let count = 0;
+  const path = pathname.replaceAll(/[^/]+/g, (part) =>
+    isGenerated(part) || people.isHandle(part) || /@|%40/.test(part) ? `:id${count++ || ""}` : part,
+  );
+  const headers = Object.fromEntries(Object.entries(all).filter(([name]) => !USUAL_HEADER.test(name)));
+  const example = { request: `${method} ${path}`, shape: shapeLike(body, [], people), headers };
+  if (method !== "POST" || !isObject(body) || !hasPassword(body) || !signsIn(pathname, body)) return example;
+  const [, password] = leavesOf(body).find(([name]) => /pass|pwd/i.test(name)) ?? [];
+  const account = { password: String(password) };
+  return {
+    ...example,
+    signIn: { path: isGenerated(search) ? pathname : pathname + search, body, isForm, account },
+  };
+}
+
+function onlyRequest(curl: string): ReturnType<typeof parseCurl>[number] {
+  try {
+    const [request, other] = parseCurl(curl);
+    if (request === undefined || other !== undefined)
+      throw new InitError(
+        "--curl: expected one curl command. Put several into a file, and name it with --from",
+      );
+    if (!/^(?:GET|POST|PUT|PATCH|DELETE)$/.test(request.method))
+      throw new InitError("--curl: expected a request with GET, POST, PUT, PATCH or DELETE");
+    return request;
+  } catch (error) {
+    throw error instanceof WorkloadError ? new InitError(`--curl: ${error.message}`) : error;
+  }
+}
+
+/** A value stays only if it is a choice among the program's own, such as a currency. */
+function shapeLike(value: unknown, path: readonly string[], people: People): Shape {
+  if (Array.isArray(value)) return value.slice(0, 1).map((item) => shapeLike(item, path, people));
+  if (isObject(value)) return mapFields(value, (field, name) => shapeLike(field, [...path, name], people));
+  if (typeof value !== "string" && typeof value !== "number")
+    return typeof value === "boolean" ? value : null;
+  const name = path.at(-1) ?? "";
+  const isId = /(?:^|_)ids?$|Ids?$/.test(name);
+  const standIn = standInFor(value, { part: "body", path, name }, people);
+  if (standIn === undefined && !isId) return value;
+  if (typeof value === "number") return "integer";
+  return SHAPES[String(standIn)] ?? (value.length >= TEXT_LENGTH && !isId ? "text" : "string");
+}

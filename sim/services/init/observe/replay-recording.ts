@@ -1,0 +1,85 @@
+/** Sends a recording to a booted program, so that it shows whom it calls, and whether the recorded account exists. */
+import { type Client, type Outcome, WorkloadError } from "../../workloads/generated-workload.ts";
+import type { Variables } from "../draft.ts";
+import type { KnownAccount } from "../known-accounts.ts";
+import type { Caller } from "./caller.ts";
+import type { Api } from "./explore-api.ts";
+import type { Login, LoginLeads } from "./find-login.ts";
+
+export interface Recording {
+  /** The arguments of `recorded()`. */
+  readonly settings: { readonly source: unknown; readonly variables?: object };
+  /** Whether the machine file has it already. */
+  readonly isGiven: boolean;
+  /** The machine file, absolute. */
+  readonly file: string;
+  readonly machine: string;
+  readonly port: number;
+  readonly env: Variables;
+}
+
+const ACCOUNTS_MAX = 3;
+
+const variablesFor = ({ email, name, password }: KnownAccount): Variables => ({
+  CACHE_SIM_USER: email ?? name ?? "",
+  CACHE_SIM_PASSWORD: password,
+});
+
+/** @param login one that was found for a recording that does not sign in. The caller has its credentials */
+export async function replayRecording(
+  caller: Caller,
+  { settings, isGiven, file, machine, port, env }: Recording,
+  { account, accounts }: LoginLeads,
+  login: Login | undefined,
+): Promise<Api> {
+  const { loadRecorded } = await import("../../workloads/recorded/load-recorded.ts");
+  const { client, credentials } = caller;
+  const own = { ...settings, ...(Object.keys(credentials).length > 0 && { login: () => credentials }) };
+
+  async function replay(as: KnownAccount | undefined) {
+    const given = { ...own, variables: { ...own.variables, ...(as && variablesFor(as)) } };
+    const withoutFaults = <T>(_: string, work: (client: Client) => Promise<T>): Promise<T> =>
+      work({ ...client, declared: { $recorded: given } });
+    const context = {
+      file,
+      machines: [machine],
+      port,
+      envOf: () => env,
+      loading: {},
+      variants: [""],
+      withoutFaults,
+    } as const;
+    let outcomes: readonly Outcome[] = [];
+    let problem: string | undefined;
+    try {
+      ({ outcomes = [] } = await loadRecorded(given, context));
+      const { label, refusal } = outcomes.find((each) => each.isSignIn === true) ?? {};
+      problem = refusal && `${label} got ${refusal.text}`;
+    } catch (error) {
+      // Other mistakes show when the file is tried.
+      if (!(error instanceof WorkloadError)) throw error;
+      if (/\b(?:log|sign)(?:ing)?[ -]?in\b/.test(error.message)) problem = error.message;
+    }
+    return { as, outcomes, problem };
+  }
+  let best = await replay(account);
+  for (const other of account !== undefined || isGiven ? [] : accounts.slice(0, ACCOUNTS_MAX)) {
+    if (best.problem === undefined) break;
+    const tried = await replay(other);
+    if (tried.problem === undefined) best = tried;
+  }
+  const { as, outcomes, problem } = best;
+  return {
+    description: undefined,
+    procedures: undefined,
+    table: {},
+    recorded: {
+      variables: as && problem === undefined ? variablesFor(as) : {},
+      isPrivate: as?.isPrivate === true,
+    },
+    login: problem === undefined ? login : { problem, isRefused: true },
+    exclude: [],
+    count: outcomes.filter(({ isSignIn }) => isSignIn !== true).length,
+    refusals: outcomes.flatMap(({ refusal }) => (refusal === undefined ? [] : { ...refusal, reads: [] })),
+  };
+}
