@@ -58,9 +58,7 @@ const SAME: ReadonlySet<string> = new Set(
 );
 
 /** Programs may load these, for some part that they never use here. */
-const UNSIMULATED: ReadonlySet<string> = new Set(
-  `inspector inspector/promises repl trace_events wasi`.split(/\s+/),
-);
+const UNSIMULATED: ReadonlySet<string> = new Set(["repl", "trace_events", "wasi"]);
 
 /** What to do instead of using them. */
 const INSTEAD: Readonly<Record<string, string>> = {
@@ -98,6 +96,8 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
     http2: () => createHttp2(instance),
     https: () => httpsOf(instance),
     diagnostics_channel: () => createDiagnosticsChannel(instance),
+    inspector: () => createInspector("inspector"),
+    "inspector/promises": () => createInspector("inspector/promises"),
     net: () => createNet(instance),
     os: () => createOs(instance, () => parts.performance.now()),
     perf_hooks() {
@@ -148,6 +148,17 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
   }
 
   return load;
+}
+
+/** Sentry makes a session when it is loaded, and connects it only to report local variables. */
+function createInspector(name: string): object {
+  class Session extends EventEmitter {
+    disconnect(): void {}
+  }
+  for (const method of ["connect", "connectToMainThread", "post"])
+    Reflect.set(Session.prototype, method, refusal(`${name}.Session.${method}`));
+  const refused = refusedOnUse(name, realRequire(`node:${name}`) as object);
+  return changedModule(refused, { Session, url: () => undefined });
 }
 
 /** The module for this system is also that of its own kind, as in `path.posix.posix`. */
