@@ -5,6 +5,7 @@
 import { createRequire } from "node:module";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { isPrismaRuntime, withoutNativeEngine } from "../addons/prisma.ts";
 import { codedError, errorCode, unknownBuiltIn } from "../coded-error.ts";
 import { nameOfUrl, sourceText, urlOfName } from "./hooks.ts";
 import type { Loader } from "./loader.ts";
@@ -210,6 +211,8 @@ function load(
   if (isMain) Object.assign(loader.process, { mainModule: Object.assign(module, { id: "." }) });
   try {
     module.load(file);
+    if (isPrismaRuntime(file))
+      module.exports = withoutNativeEngine(module.exports as object, file, (id) => module.require(id));
   } catch (error) {
     delete Module._cache[file];
     if (parent?.children !== undefined) parent.children = parent.children.filter((each) => each !== module);

@@ -145,7 +145,10 @@ function findInPackages(specifier: string, search: Search): string | null {
   for (const folder of folders) {
     if (files.kindOf(folder) !== "folder") continue;
     const other = packageIn(files, join(folder, name));
-    if (other?.exports) return findMapped(other, subpath, search);
+    // Prisma's engine is replaced where its CommonJS runtime is loaded.
+    const isPrisma = specifier.startsWith("@prisma/client/runtime/library");
+    if (other?.exports)
+      return findMapped(other, subpath, isPrisma ? { ...search, conditions: CONDITIONS.require } : search);
     const found = findPath(folder, specifier, search);
     if (found !== null) return found;
   }
