@@ -1,5 +1,5 @@
 /** Boots a draft and corrects it, until a boot shows nothing new. */
-import { isAbsolute } from "node:path";
+import { basename, isAbsolute } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import { textsIn, usesGraphql } from "../nodejs/program/sources.ts";
@@ -135,6 +135,7 @@ async function bootUntilSettled(
       const before = structuredClone(draft);
       amend(draft, booted);
       if (count < BOOTS_MAX && !isDeepStrictEqual(draft, before)) continue;
+      if (count < BOOTS_MAX && dropUnsimulatedStep(draft, booted)) continue;
       const { working, result } = booted;
       for (const note of [...notes, ...notesOn(booted)]) working.notes.add(note);
       if (result !== undefined) return { draft: working, api: result, problem: undefined };
@@ -145,6 +146,23 @@ async function bootUntilSettled(
       draft.apps[0].env["NODE_ENV"] =
         variablesOf(draft.apps[0])["NODE_ENV"] === "production" ? "development" : "production";
     }
+  });
+}
+
+/** The program may do without a step that needs a command, such as `git`. @returns whether there was one */
+function dropUnsimulatedStep({ apps, notes }: Draft, { record, logs }: Boot<Api>): boolean {
+  return apps.some((app) => {
+    const { lastWords = "" } = record.endings?.findLast(({ machine }) => machine === app.name) ?? {};
+    const step = app.before?.find(({ program }) =>
+      logs.some(
+        ({ machine, text }) =>
+          machine === app.name && text.includes(`${basename(program)} of "before" ended`),
+      ),
+    );
+    if (step === undefined || !/cannot be simulated|spawn\w* .*ENOENT/.test(lastWords)) return false;
+    app.before = app.before?.filter((each) => each !== step) ?? [];
+    notes.add(`left out of ${app.name}: its step ${basename(step.program)}, which failed: ${lastWords}`);
+    return true;
   });
 }
 

@@ -257,14 +257,6 @@ test.each<[string, Files]>([
     },
   ],
   [
-    "cp config.ts.example config.ts",
-    {
-      "package.json": { scripts: { start: "tsx a.ts" } },
-      "a.ts": 'import "./config";',
-      "config.ts.example": "",
-    },
-  ],
-  [
     "npx prisma generate",
     {
       ...APP,
@@ -275,4 +267,40 @@ test.each<[string, Files]>([
   ],
 ])("asks for %s", (command, files) => {
   expect(questionOf(files)).toMatchObject({ ways: ["build"], choices: [command] });
+});
+
+test("sources that only their own compiler understands run from its build", () => {
+  const files = {
+    "package.json": { scripts: { start: "node dist/api.js", build: "tsc" } },
+    "src/api.ts": "@sealed class A {}",
+  };
+  expect(questionOf(files)).toMatchObject({ choices: ["npm run build"] });
+  const { programs, notes } = read({ ...files, "dist/api.js": "" });
+  expect(programs["api"]?.program).toBe("./dist/api.js");
+  expect(notes).toContain("api runs the output of a build");
+});
+
+test.each([
+  [
+    "5.22.0",
+    "postgresql",
+    "needs @prisma/adapter-pg",
+    ["npm add -D @prisma/adapter-pg@5.22.0 pg && npx prisma generate"],
+  ],
+  [
+    "6.19.0",
+    "mysql",
+    "needs @prisma/adapter-mariadb",
+    ["npm add -D @prisma/adapter-mariadb@6.19.0 && npx prisma generate"],
+  ],
+  ["5.22.0", "mysql", "upgrade prisma and @prisma/client to 6.11.1", undefined],
+  ["6.19.0", "mongodb", "no other engine for mongodb", undefined],
+])("Prisma %s with %s gets its step", (version, provider, problem, choices) => {
+  const question = questionOf({
+    ...APP,
+    "package.json": { scripts: { start: "node api.js" }, dependencies: { "@prisma/client": "*" } },
+    "node_modules/@prisma/client/package.json": { version },
+    "prisma/schema.prisma": `generator client {\n provider = "prisma-client-js"\n}\ndatasource db {\n provider = "${provider}"\n}`,
+  });
+  expect([question?.problem, question?.choices]).toEqual([expect.stringContaining(problem), choices]);
 });

@@ -41,6 +41,13 @@ export function readYaml(file: string): unknown {
   }
 }
 
+function databaseOfPrisma(folder: string): Kind | undefined {
+  const file = join(folder, "prisma/schema.prisma");
+  return isFile(file)
+    ? kindBy("scheme", /provider\s*=\s*"(\w+)"/.exec(readUserText(file, file))?.[1] ?? "")
+    : undefined;
+}
+
 export function readManifest(folder: string): Manifest {
   const { name, main, scripts, dependencies, devDependencies } = readJson(join(folder, "package.json"));
   const packages = Object.keys(fieldsOf(dependencies));
@@ -52,17 +59,20 @@ export function readManifest(folder: string): Manifest {
     dependencies: packages,
     devDependencies: Object.keys(fieldsOf(devDependencies)),
     hasSupertest: "supertest" in fieldsOf(devDependencies),
-    database: packages.map((each) => kindBy("client", each)).find(isDatabase),
+    database: packages.map((each) => kindBy("client", each)).find(isDatabase) ?? databaseOfPrisma(folder),
   };
+}
+
+export function installedFolder(folder: string, name: string): string | undefined {
+  return packageFolders(folder)
+    .map((each) => join(each, name))
+    .find(existsSync);
 }
 
 /** @throws InitError if none of its dependencies is installed */
 export function requireInstalled(folder: string): void {
   const { dependencies } = readManifest(folder);
-  if (
-    dependencies.length === 0 ||
-    dependencies.some((name) => packageFolders(folder).some((each) => existsSync(join(each, name))))
-  )
+  if (dependencies.length === 0 || dependencies.some((name) => installedFolder(folder, name) !== undefined))
     return;
   throw new InitError(`the packages of ${folder} are not installed: run npm install there first`);
 }

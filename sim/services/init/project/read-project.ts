@@ -5,13 +5,15 @@ import { memoized } from "../../../engine/kernel/collections.ts";
 import { addBackend, connectVariables } from "../addresses.ts";
 import { type App, type Draft, freeName, isFile, pathFrom, variablesOf } from "../draft.ts";
 import { isDatabase, isServer } from "../kinds.ts";
-import type { Answers } from "../questions.ts";
+import { type Answers, BlockedError, type Question } from "../questions.ts";
 import { type FoundLaunch, TOOLS } from "./commands.ts";
 import type { ComposeService } from "./compose.ts";
 import { containerOf, diskOf, imageVariables, kindOf, startedIn } from "./container.ts";
 import { envFilesOf } from "./env-files.ts";
+import { pathInBuild } from "./locate.ts";
 import { hasSql } from "./migrations.ts";
-import { preparationsOf } from "./preparations.ts";
+import { needsCompiler, preparationsOf } from "./preparations.ts";
+import { notesOnSchemas } from "./prisma.ts";
 import { applyServerFlags } from "./server-flags.ts";
 import { readServices } from "./services.ts";
 import { UNKNOWN } from "./shell.ts";
@@ -20,16 +22,29 @@ import { findStarts, namesOf, placeIn, type Search, type Start } from "./starts.
 /** More machines find no other races, and each makes runs slower. */
 const COUNT_MAX = 5;
 
+interface Project {
+  readonly draft: Draft;
+  /** The name of its machine file. */
+  readonly file: string;
+  /** The files that were read. */
+  readonly read: string[];
+}
+
 /**
  * @param entry the program that clients call, absolute. By default it is looked for
- * @returns also the name of the machine file, and the files that were read
  * @throws InitError, BlockedError, UnreadableError
  */
-export function readProject(
-  root: string,
-  entry?: string,
-  answers: Answers = {},
-): { draft: Draft; file: string; read: string[] } {
+export function readProject(root: string, entry?: string, answers: Answers = {}): Project {
+  const prefersBuild = /build|tsc|compile/.test(answers.build ?? "");
+  const project = readWith(root, entry, answers, prefersBuild);
+  const { apps, questions = [] } = project.draft;
+  if (!questions.some(needsCompiler) || entry !== undefined) return project;
+  const built = readWith(root, entry, answers, true);
+  if (built.draft.apps.some(({ launch }, at) => launch.program !== apps[at]?.launch.program)) return built;
+  throw new BlockedError(questions.find(needsCompiler) as Question);
+}
+
+function readWith(root: string, entry: string | undefined, answers: Answers, prefersBuild: boolean): Project {
   const notes = new Set<string>();
   const { files, hosts, lasting, jobs } = readServices(root, answers, notes);
   const known = new Map<string, ReturnType<typeof envFilesOf>>();
@@ -43,7 +58,7 @@ export function readProject(
     );
     return { ...image.env, ...Object.fromEntries(values), ...service?.environment };
   };
-  const search = { root, answers, variablesIn, notes };
+  const search = { root, answers, prefersBuild, variablesIn, notes };
   const starts = findStarts(search, lasting, entry);
   const [name = "service"] = namesOf(starts[0], root);
   const apps: App[] = [];
@@ -71,6 +86,7 @@ export function readProject(
   connectVariables(draft);
   addSteps(draft, search, starts, jobs);
   noteSharing(draft, starts);
+  for (const note of notesOnSchemas(draft)) notes.add(note);
   const read = [
     ...files,
     ...starts.flatMap(({ folder, container }) => [container.dockerfile, join(folder, "package.json")]),
@@ -130,6 +146,14 @@ function appOf(
     ...absent.map((file) => `${relative(root, file)}, which does not exist`),
     ...(count > COUNT_MAX ? [`${count - COUNT_MAX} of its ${count} replicas`] : []),
   ]);
+  if (
+    launch.isBuilt &&
+    !relative(folder, launch.program).startsWith("lib/") &&
+    pathInBuild(launch.program) !== undefined
+  )
+    notes.add(
+      `${name} runs the output of a build, ${relative(root, launch.program)}: build again after each change`,
+    );
   const restart = /^(?:no|none)$/.test(service?.restart ?? "")
     ? "no"
     : service?.restart.startsWith("on-failure") === true

@@ -32,6 +32,8 @@ export interface Start {
 export interface Search {
   readonly root: string;
   readonly answers: Answers;
+  /** Whether the output of a build runs, if it exists, and not its sources. */
+  readonly prefersBuild: boolean;
   /** What a shell finds set in a folder of a container. */
   readonly variablesIn: (folder: string, container: Container) => Variables;
   readonly notes: Set<string>;
@@ -68,11 +70,11 @@ function listens({ launch: { program } }: Start): boolean {
   }
 }
 
-export function placeIn({ answers, variablesIn }: Search, container: Container, folder: string): Place {
+export function placeIn({ prefersBuild, variablesIn }: Search, container: Container, folder: string): Place {
   return {
     folder,
     variables: variablesIn(folder, container),
-    prefersBuild: /build|tsc|compile/.test(answers.build ?? ""),
+    prefersBuild,
   };
 }
 

@@ -105,16 +105,23 @@ export function selectPackages({ root, packages }: Workspace, filters: readonly 
     .map(([, folder]) => folder);
 }
 
-/** The command that runs a script of the package in `folder`, as it is typed in `from`. */
-export function scriptCommand(from: string, folder: string, script: string): string {
+function managerOf(folder: string): string {
   const { root } = workspaceOf(folder);
   const has = (name: string): boolean => isFile(join(root, name));
   const declared = /^(?:pnpm|yarn)/.exec(textOf(readJson(join(root, "package.json"))["packageManager"]))?.[0];
-  const manager =
+  return (
     declared ??
-    (has("pnpm-lock.yaml") || has("pnpm-workspace.yaml") ? "pnpm" : has("yarn.lock") ? "yarn" : "npm");
-  return commandIn(from, folder, `${manager} run ${script}`);
+    (has("pnpm-lock.yaml") || has("pnpm-workspace.yaml") ? "pnpm" : has("yarn.lock") ? "yarn" : "npm")
+  );
 }
+
+/** The command that runs a script of the package in `folder`, as it is typed in `from`. */
+export const scriptCommand = (from: string, folder: string, script: string): string =>
+  commandIn(from, folder, `${managerOf(folder)} run ${script}`);
+
+/** The same for adding packages for development. */
+export const installCommand = (from: string, folder: string, packages: readonly string[]): string =>
+  commandIn(from, folder, `${managerOf(folder)} add -D ${packages.join(" ")}`);
 
 export function commandIn(from: string, folder: string, command: string): string {
   const path = relative(from, folder);

@@ -26,6 +26,7 @@ export function withSteps(program: Program, steps: readonly Step[]): Program {
         startChild(instance, {
           machine: instance.machine,
           isThread: false,
+          failsAlone: true,
           file: step.program.file,
           folder: step.folder ?? instance.folder,
           start: (own) => step.program.start(own),
