@@ -96,7 +96,7 @@ function partsOfPage(page: string): Parts {
       for (const [attribute, address] of tag === "link" ? [] : Object.entries(attributes)) {
         if (!ADDRESS_ATTRIBUTE.test(attribute) || !URL.canParse(address, BASE)) continue;
         for (const [word, segment] of namedSegments(new URL(address, BASE).pathname))
-          if (/[\d-]/.test(segment)) ids.set(word, (ids.get(word) ?? new Set<string>()).add(segment));
+          if (/\d|-.+-/.test(segment)) ids.set(word, (ids.get(word) ?? new Set<string>()).add(segment));
       }
     },
     onclosetag: () => void (isCode = false),

@@ -34,6 +34,8 @@ const DROPPED_HEADER =
   /^(?:sec-|accept-|x-forwarded-|x-b3-|x-datadog-|cf-|proxy-|hx-current-url)|^(?:host|cookie|content-length|content-encoding|transfer-encoding|user-agent|referer|connection|keep-alive|te|dnt|pragma|cache-control|priority|purpose|range|expect|alt-used|upgrade-insecure-requests|if-none-match|if-modified-since|traceparent|tracestate|sentry-trace|baggage|postman-token|forwarded|x-real-ip|trpc-accept|x-client-data)$/;
 /** The client makes up a new one for each request. */
 const REQUEST_ID = /idempoten|(?:request|correlation|trace|mutation)[-_]?id$/i;
+/** Such a request names what a later one creates. */
+const ONLY_ASKS = /(?:validate|check|exists|available|preview|search)\w*\/?$/i;
 const OFFERS_MAX = 60;
 const FIXED_KEY = /key|secret|application|client/i;
 
@@ -86,9 +88,7 @@ export class Linker {
     for (const offer of offersOf(step, reply?.parts ?? { sent: request.body })) {
       const text = String(offer.value);
       const isSent = offer.path[0] === "sent";
-      if (
-        isSent &&
-        (isRead(request) || !(replaced.has(text) || KEY_NAME.test(offer.name) || ID_NAME.test(offer.name)))
+      if (isSent && (isRead(request) || ONLY_ASKS.test(request.path) || !(replaced.has(text) || KEY_NAME.test(offer.name) || ID_NAME.test(offer.name)))
       )
         continue;
       if (offer.path.some(this.people.isHandle)) continue;

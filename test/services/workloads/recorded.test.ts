@@ -1,0 +1,232 @@
+import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { zipSync } from "fflate";
+import { afterAll, describe, expect, test } from "vitest";
+import { parse } from "yaml";
+import { parseCurl } from "../../../sim/services/workloads/recorded/formats/curl.ts";
+import { readScript, requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
+
+const FIXTURES = "test/fixtures/recorded";
+const folder = mkdtempSync(join(tmpdir(), "recorded-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function fileOf(content: string | Uint8Array, name = "recording"): string {
+  writeFileSync(join(folder, name), content);
+  return join(folder, name);
+}
+
+type Entries = Record<string, unknown>[];
+
+async function written(path: string, env: Record<string, string> = {}) {
+  const file = await requestsFileOf(path, { name: "FILE", env });
+  return { ...file, ...(parse(file.text) as { signIn?: Entries; requests: Entries }) };
+}
+
+const pairs = (fields: object) => Object.entries(fields).map(([name, value]: [string, unknown]) => ({ name, value }));
+
+function entry(line: string, body: unknown, answer: unknown, { status = 200, headers = {}, sets = {} } = {}) {
+  const [method, path] = line.split(" ");
+  const postData = body === undefined ? undefined : { mimeType: "application/json", text: JSON.stringify(body) };
+  const text = typeof answer === "string" ? answer : JSON.stringify(answer);
+  return {
+    request: { method, url: `https://shop.example.org${path}`, headers: pairs(headers), postData },
+    response: { status, headers: pairs(sets), content: { mimeType: "application/json", text } },
+  };
+}
+
+const harOf = (...entries: object[]): string => fileOf(JSON.stringify({ log: { entries } }));
+
+describe("a HAR file that Playwright has written", () => {
+  const path = `${FIXTURES}/session.har`;
+
+  test("becomes requests with links, and with a sign-in for each user", async () => {
+    const { signIn, requests, notes, variables } = await written(path);
+    expect(signIn?.map(({ request }) => request)).toEqual(["GET /signup", "POST /signup", "GET /login", "POST /login", "POST /api/login"]);
+    expect(requests).toEqual(
+      expect.arrayContaining(
+        [
+          {
+            request: "POST /boards/{{get-boards-2.href.boards.0}}/cover",
+            multipart: { _csrf: "{{get-boards-2.html._csrf}}", caption: "{{text.12}}", image: { $file: "file.png" } },
+          },
+          { request: "POST /api/coupons/{{post-api-coupons.body.id}}/redeem" },
+          {
+            headers: { authorization: "Bearer {{post-api-login.body.accessToken}}", origin: "{{origin}}" },
+            json: { from: "{{post-api-wallets.body.wallet.id}}", to: "{{post-api-wallets-2.body.wallet.id}}", amount: 20 },
+          },
+        ].map((each): unknown => expect.objectContaining(each)),
+      ),
+    );
+    expect(notes.join("\n")).toMatch(/those to localhost:\d+\n.*lock the user out: POST \/logout/);
+    expect(variables).toEqual({});
+  });
+
+  test("leaves no password, token, name or id in them", async () => {
+    const { text, notes } = await written(path);
+    expect(readFileSync(path, "utf8")).toMatch(/Hunter2/);
+    expect(text + notes.join()).not.toMatch(/marta|kowalczyk|realmail|hunter2|piotr|divorce|passport|471\d|[\da-f]{12}/i);
+  });
+
+  test("gives the same steps as the file that is written of it", async () => {
+    const stepsOf = async (file: string) => (await readScript(file, { name: "FILE" })).steps;
+    expect(await stepsOf(fileOf((await written(path)).text))).toEqual(await stepsOf(path));
+  });
+
+  test("is the same in UTF-16, in gzip, and in a zip with attached bodies", async () => {
+    const text = readFileSync(path, "utf8");
+    const files: Record<string, Uint8Array> = {};
+    const attached = JSON.stringify(JSON.parse(text), (name, value: { text?: string }) => {
+      if ((name !== "content" && name !== "postData") || !value.text) return value;
+      const file = `${Object.keys(files).length}.dat`;
+      files[file] = Buffer.from(value.text);
+      return { ...value, text: undefined, _file: file };
+    });
+    const expected = (await written(path)).text;
+    for (const bytes of [Buffer.from(`\uFEFF${text}`, "utf16le"), gzipSync(text), zipSync({ ...files, "har.har": Buffer.from(attached) })])
+      expect((await written(fileOf(bytes))).text).toBe(expected);
+  });
+});
+
+describe("other HAR files", () => {
+  test("may have base64, params, pseudo-headers and requests without an answer", async () => {
+    const created = entry("POST /notes", undefined, "", { headers: { ":authority": "shop.example.org" } });
+    const { requests } = await written(
+      harOf(
+        { request: { ...created.request, postData: { mimeType: "application/x-www-form-urlencoded", params: pairs({ "note%5Bkind%5D": "to+do" }) } },
+          response: { status: 201, content: { encoding: "base64", text: btoa('{"id":9007199254740993}') } } },
+        entry("OPTIONS /notes", undefined, ""),
+        entry("GET /notes/9007199254740993", undefined, "", { status: 304 }),
+        entry("DELETE /notes/9007199254740993", undefined, "", { status: 0 }),
+        entry("GET /gone", undefined, "", { status: 404 }),
+      ),
+    );
+    expect(requests).toEqual([
+      { name: "post-notes", request: "POST /notes", form: { "note[kind]": "to do" } },
+      { name: "get-notes-id", request: "GET /notes/{{post-notes.body.id}}" },
+      { name: "delete-notes-id", request: "DELETE /notes/{{post-notes.body.id}}" },
+    ]);
+  });
+
+  test("link equal ids by their names, and tokens from cookies and headers", async () => {
+    const { requests } = await written(
+      harOf(
+        entry("GET /start", undefined, {}, { sets: { "Set-Cookie": "a=b\nXSRF-TOKEN=abc%3Ddef123456; Path=/" } }),
+        entry("POST /carts", {}, { id: 1 }, { sets: { ETag: '"v1"' } }),
+        entry("POST /products", {}, "", { status: 201, sets: { Location: "/products/1" } }),
+        entry("PUT /carts/1", { productId: 1, quantity: 1 }, {}, { headers: { "X-XSRF-TOKEN": "abc=def123456", "If-Match": '"v1"' } }),
+      ),
+    );
+    expect(requests.at(-1)).toMatchObject({
+      request: "PUT /carts/{{post-carts.body.id}}",
+      headers: { "x-xsrf-token": "{{get-start.cookie.XSRF-TOKEN}}", "if-match": "{{post-carts.header.etag}}" },
+      json: { productId: "{{post-products.location.products|number}}", quantity: 1 },
+    });
+  });
+
+  test("have an operation for each call of GraphQL and tRPC, without those that failed", async () => {
+    const input = encodeURIComponent('{"0":{"json":{"id":7}},"1":{"json":null}}');
+    const { requests, notes } = await written(
+      harOf(
+        entry("POST /graphql", { query: 'mutation { addNote(title: "Call Piotr") { id } }' }, { data: { addNote: { id: 7 } } }),
+        entry("POST /graphql", { query: "mutation Pin($id: ID!) { pin(id: $id) }", variables: { id: "7" } }, { data: { pin: true } }),
+        entry("POST /graphql", { query: "mutation Share { share }" }, { data: null, errors: [{ message: "forbidden" }] }),
+        entry(`GET /trpc/note.get,note.list?batch=1&input=${input}`, undefined, [{ result: { data: 1 } }, { error: { json: {} } }], { status: 207 }),
+      ),
+    );
+    expect(requests).toMatchObject([
+      { name: "addNote", json: { query: 'mutation { addNote(title: "{{text.10}}") { id } }' } },
+      { name: "Pin", json: { variables: { id: "{{addNote.body.data.addNote.id|text}}" } } },
+      { request: "GET /trpc/note.get", query: { input: { json: { id: "{{addNote.body.data.addNote.id}}" } } } },
+    ]);
+    expect(notes).toEqual(["left out, since they failed in the recording: POST /graphql Share, GET /trpc/note.list"]);
+  });
+
+  test("keep choices and amounts, and lose personal data wherever it is", async () => {
+    const kept = { currency: "EUR", status: "In Progress", amount: 1250, due: "2027-03-01", country: "PL" };
+    const personal = {
+      firstName: "marta", street: "Lipowa 14", zip: "34500", phone: "+48601234567", born: { birthDate: "1983-07-21" },
+      card: "5555 5555 5555 4444", lat: 49.2992, helper: "piotr", roles: { "piotr@realmail.test": "editor" },
+      blob: '{"note":"Call Piotr"}', secret: "whsec-Hunter2", site: "https://kowalczyk.test/", national: 83_072_112_345,
+    };
+    const headers = { "X-Api-Key": "live-Hunter2-9f8e7d6c", "X-User": "Marta Kowalczyk", Cookie: "sid=9f8e7d6c5b4a" };
+    const { text, requests, variables } = await written(
+      harOf(
+        entry("GET /people?q=kowalczyk", undefined, [{ username: "piotr" }]),
+        entry("POST /piotr/orders", { ...kept, ...personal }, {}, { headers }),
+      ),
+    );
+    expect(requests.at(-1)).toMatchObject({ json: kept, headers: { "x-api-key": "{{env.CACHE_SIM_X_API_KEY}}" } });
+    expect(text).not.toMatch(/marta|piotr|kowalczyk|lipowa|34500|601234|1983|5555|49\.2|hunter2|9f8e|830721/i);
+    expect(variables).toMatchObject({ CACHE_SIM_X_API_KEY: headers["X-Api-Key"], CACHE_SIM_COOKIE: headers.Cookie });
+  });
+});
+
+describe("curl", () => {
+  const expected = {
+    method: "POST",
+    url: "https://shop.example.org/notes?tags[]=a&b=50%25",
+    headers: { "content-type": "application/json", cookie: "a=b" },
+    body: `{"text":"it's 5% \\"off\\" & more!"}`,
+  };
+
+  test.each([
+    ["bash", `curl 'https://shop.example.org/notes?tags\\[\\]=a&b=50%25' \\\n  -H 'Content-Type: application/json' -b 'a=b' \\\n  --data-raw $'{"text":"it\\'s 5% \\\\"off\\\\" & more\\u0021"}' --compressed`],
+    ["cmd", `curl ^"https://shop.example.org/notes?tags^\\^[^\\^]=a^&b=50^%^25^" ^\r\n  -H ^"content-type: application/json^" -b ^"a=b^" ^\r\n  --data-raw ^"^{^\\^"text^\\^":^\\^"it's 5^% ^\\^\\^\\^"off^\\^\\^\\^" ^& more^!^\\^"^}^" &\r\n`],
+    ["a script", `# Notes\nHOST=shop.example.org\nID=$(curl -sSXPOST "https://$HOST/notes?tags[]=a&b=50%25" --cookie a=b --json @- <<'END' | jq .id\n${expected.body}\nEND\n)`],
+  ])("is read from %s", (_, text) => {
+    expect(parseCurl(text).map((each) => ({ ...each, body: String(each.body).trim() }))).toEqual([expected]);
+  });
+
+  test("names an existing account by variables, those of the service if it has them", async () => {
+    const path = `${FIXTURES}/session.curl`;
+    const { text, signIn, variables } = await written(path, { ADMIN_PASSWORD: "it's-Hunter2!" });
+    expect(signIn).toMatchObject([{ json: { email: "{{env.CACHE_SIM_USER}}", password: "{{env.ADMIN_PASSWORD}}" } }]);
+    expect(variables).toEqual({ CACHE_SIM_USER: "marta@realmail.test" });
+    expect(text).not.toMatch(/marta|hunter2|9f8e|3f2b|club/i);
+  });
+});
+
+test("a Postman collection of version 2.0 has its variables, auth and scripts followed", async () => {
+  const script = { exec: 'var json = JSON.parse(responseBody); postman.setEnvironmentVariable("note", json.data.id)' };
+  const item = [
+    { event: [{ listen: "test", script }], request: { method: "POST", url: "{{url}}/notes", body: { mode: "formdata", formdata: [{ key: "scan", type: "file", src: "/home/marta/id.pdf" }] } } },
+    { request: { method: "POST", url: "{{url}}/pins", body: { mode: "raw", raw: '{"noteId": {{note}}}' } } },
+  ];
+  const collection = {
+    variable: [{ id: "url", value: "https://{{host}}/v1" }],
+    item: [{ auth: { type: "basic", basic: { username: "marta", password: "Hunter2" } }, item }],
+  };
+  const { requests, variables } = await written(fileOf(JSON.stringify(collection)));
+  const headers = { authorization: "Basic {{env.CACHE_SIM_AUTHORIZATION}}" };
+  expect(requests).toMatchObject([
+    { request: "POST /v1/notes", headers, multipart: { scan: { $file: "file.pdf" } } },
+    { request: "POST /v1/pins", headers, json: { noteId: "{{post-v1-notes.body.data.id}}" } },
+  ]);
+  expect(variables).toEqual({ CACHE_SIM_AUTHORIZATION: btoa("marta:Hunter2") });
+});
+
+test.each([
+  ['{"log":{"entries":[{}, {"password":"Hunter2', "it is cut off after entry 1"],
+  ['{"log":{"entries":[Hunter2]}}', "it is no valid JSON after entry 0"],
+  ['{"log":{"entries":[]}}', "it has no request"],
+  ['{"values":[]}', "it is a Postman environment"],
+  ["\ncurl http://a/b -d 'Hunter2", "line 2: no valid shell command"],
+  ["curl http://a/b -d @body.json", "line 1: -d names a file"],
+  ['fetch("http://a/b")', '"Copy as cURL"'],
+  ["PK\x03\x04 Hunter2", "the zip file is damaged"],
+  ["requests:\n  - request: GET https://shop.example.org/", "a path without a host"],
+  ["requests:\n  - request: GET /a\n  - request: GET /b/{{get-b.body.id}}", "names no earlier request"],
+  ["requests:\n  - request: PUT /a\n    json:\n      title: {{text}}", "line 4: a value that begins with {{ needs quotes"],
+])("refuses %j, and shows nothing of it", async (text, message) => {
+  const error = await written(fileOf(text)).then(() => "accepted", String);
+  expect(error).toContain(message);
+  expect(error).not.toContain("Hunter2");
+});
+
+test("refuses a file beyond the limit without reading it", async () => {
+  const path = fileOf("", "large.har");
+  truncateSync(path, 500_000_001);
+  await expect(written(path)).rejects.toThrow("FILE: it is larger than the limit of 500 MB");
+});
