@@ -4,12 +4,12 @@ import { describe, expect, test } from "vitest";
 import { run } from "../../../sim/engine/run/run.ts";
 import { runTwice } from "../../../sim/engine/trace/determinism.ts";
 import { cli } from "../../support/cli.ts";
-import { isFull } from "../../support/depth.ts";
+import { amount, isFull } from "../../support/depth.ts";
 import { createServiceFiles, drawn } from "../../support/service-files.ts";
 
 const { fileOf } = createServiceFiles();
 const FIXTURES = resolve("test/fixtures/recorded");
-const CLUB = "./test/fixtures/recorded/club.sim.mjs";
+const VISIT = `"${FIXTURES}/session.har"`;
 let fileCount = 0;
 
 /** @param args those of `recorded()`, as code */
@@ -24,11 +24,12 @@ const systemWith = (args: string, BUG = ""): string =>
     });`,
   );
 
-const notesOf = async (system: string): Promise<string> => String((await drawn(system, "calm")).options.system.notes);
+const notesOf = async (system: string): Promise<string> =>
+  String((await drawn(system, "calm")).options.system.notes);
 
 describe("a visit that Chromium has recorded", () => {
   test("works against a new database, raises no false alarm, and repeats", async () => {
-    const { plan, options } = await drawn(`${CLUB}#correct`, "crash-restart");
+    const { plan, options } = await drawn(systemWith(VISIT), "crash-restart");
     expect(String(options.system.notes)).toContain("10 of 10 operations succeed");
     const { first, mismatch } = await runTwice(plan, options);
     expect(mismatch).toBeNull();
@@ -38,36 +39,58 @@ describe("a visit that Chromium has recorded", () => {
     expect(output.reads).toBeGreaterThan(0);
   });
 
-  test.each([
-    ["forgets", "created-stays-readable"],
-    ["revives", "deleted-stays-deleted"],
-    ["stuck", "no-lasting-5xx"],
-  ])("shows that %s breaks %s", async (variant, check) => {
-    const { plan, options } = await drawn(`${CLUB}#${variant}`, "crash-restart");
+  test.each(
+    [
+      ["forgets", "created-stays-readable"],
+      ["revives", "deleted-stays-deleted"],
+      ["stuck", "no-lasting-5xx"],
+    ].slice(0, amount(1, 3)),
+  )("shows that %s breaks %s", async (bug, check) => {
+    const { plan, options } = await drawn(systemWith(VISIT, bug), "crash-restart");
     const { violations } = await run(plan, options);
     expect(new Set(violations.map(({ invariant }) => invariant))).toEqual(new Set([check]));
   });
 });
 
 test("finds a race from a recording, with both users signed up", { timeout: 300_000 }, async () => {
-  const exclude = isFull ? [] : ["* /boards*", "* /api/wallets", "* /api/transfers", "DELETE *", "*signup-2"];
-  const system = systemWith(`"${FIXTURES}/session.har", ${JSON.stringify({ exclude })}`, "race");
-  const { code, stdout } = await cli(["run", "races", "--system", system, "--workers", "1", "--reports", `${system}.reports`]);
-  expect(stdout.replaceAll(/\s+/g, " ")).toMatch(/Two POST \/api\/coupons\/\S+\/redeem both got 200. One after the other, the second gets 409/);
+  const exclude = isFull
+    ? []
+    : ["* /boards*", "* /api/wallets", "* /api/transfers", "DELETE *", "GET /api/*", "*signup-2"];
+  const system = systemWith(`${VISIT}, ${JSON.stringify({ exclude })}`, "race");
+  const { code, stdout } = await cli([
+    "run",
+    "races",
+    "--system",
+    system,
+    "--workers",
+    "1",
+    ...(isFull ? [] : ["--seeds", "1..3"]),
+    "--reports",
+    `${system}.reports`,
+  ]);
+  expect(stdout.replaceAll(/\s+/g, " ")).toMatch(
+    /Two POST \/api\/coupons\/\S+\/redeem both got 200. One after the other, the second gets 409/,
+  );
   expect(code).toBe(1);
 });
 
 describe("requests without responses", () => {
-  const account = JSON.stringify({ variables: { CACHE_SIM_USER: "boss@club.test", CACHE_SIM_PASSWORD: "s33ded-Secret" } });
+  const account = JSON.stringify({
+    variables: { CACHE_SIM_USER: "boss@club.test", CACHE_SIM_PASSWORD: "s33ded-Secret" },
+  });
 
   test("get their links from the replay, which says what has not worked", async () => {
     const notes = await notesOf(systemWith(`"${FIXTURES}/session.curl", ${account}`));
     expect(notes).toContain("4 of 5 operations succeed");
-    expect(notes).toContain('refused in the replay: GET /api/invoices/{id} (HTTP 404 {"error":"not found"}; no link found for its id)');
+    expect(notes).toContain(
+      'refused in the replay: GET /api/invoices/{id} (HTTP 404 {"error":"not found"}; no link found for its id)',
+    );
   });
 
   test("need the account that they log in to", async () => {
-    expect(await notesOf(systemWith(`"${FIXTURES}/session.curl"`))).toMatch(/0 of 5 operations.*the account must exist.*wrong password/);
+    expect(await notesOf(systemWith(`"${FIXTURES}/session.curl"`))).toMatch(
+      /0 of 5 operations.*the account must exist.*wrong password/,
+    );
   });
 
   test("may come from Postman", async () => {
@@ -76,13 +99,19 @@ describe("requests without responses", () => {
 });
 
 test("a HAR file without Authorization and cookies, as Chrome exports it, works too", async () => {
-  const sanitized = JSON.stringify(JSON.parse(readFileSync(`${FIXTURES}/session.har`, "utf8")), (name, value: unknown) =>
-    name === "headers" ? (value as { name: string }[]).filter((each) => !/cookie|authorization/i.test(each.name)) : value,
+  const sanitized = JSON.stringify(
+    JSON.parse(readFileSync(`${FIXTURES}/session.har`, "utf8")),
+    (name, value: unknown) =>
+      name === "headers"
+        ? (value as { name: string }[]).filter((each) => !/cookie|authorization/i.test(each.name))
+        : value,
   );
   fileOf("sanitized.har", sanitized);
   expect(await notesOf(systemWith('"./sanitized.har"'))).toContain("10 of 10 operations succeed");
 });
 
 test("the requests of existing tests are a recording, also between two accounts", async () => {
-  expect(await notesOf(systemWith(`tests("${FIXTURES}/club-tests.mjs")`))).toContain("6 of 6 operations succeed");
+  expect(await notesOf(systemWith(`tests("${FIXTURES}/club-tests.mjs")`))).toContain(
+    "6 of 6 operations succeed",
+  );
 });

@@ -24,11 +24,13 @@ async function written(path: string, env: Record<string, string> = {}) {
   return { ...file, ...(parse(file.text) as { signIn?: Entries; requests: Entries }) };
 }
 
-const pairs = (fields: object) => Object.entries(fields).map(([name, value]: [string, unknown]) => ({ name, value }));
+const pairs = (fields: object) =>
+  Object.entries(fields).map(([name, value]: [string, unknown]) => ({ name, value }));
 
 function entry(line: string, body: unknown, answer: unknown, { status = 200, headers = {}, sets = {} } = {}) {
   const [method, path] = line.split(" ");
-  const postData = body === undefined ? undefined : { mimeType: "application/json", text: JSON.stringify(body) };
+  const postData =
+    body === undefined ? undefined : { mimeType: "application/json", text: JSON.stringify(body) };
   const text = typeof answer === "string" ? answer : JSON.stringify(answer);
   return {
     request: { method, url: `https://shop.example.org${path}`, headers: pairs(headers), postData },
@@ -43,18 +45,32 @@ describe("a HAR file that Playwright has written", () => {
 
   test("becomes requests with links, and with a sign-in for each user", async () => {
     const { signIn, requests, notes, variables } = await written(path);
-    expect(signIn?.map(({ request }) => request)).toEqual(["GET /signup", "POST /signup", "GET /login", "POST /login", "POST /api/login"]);
+    expect(signIn?.map(({ request }) => request)).toEqual([
+      "GET /signup",
+      "POST /signup",
+      "GET /login",
+      "POST /login",
+      "POST /api/login",
+    ]);
     expect(requests).toEqual(
       expect.arrayContaining(
         [
           {
             request: "POST /boards/{{get-boards-2.href.boards.0}}/cover",
-            multipart: { _csrf: "{{get-boards-2.html._csrf}}", caption: "{{text.12}}", image: { $file: "file.png" } },
+            multipart: {
+              _csrf: "{{get-boards-2.html._csrf}}",
+              caption: "{{text.12}}",
+              image: { $file: "file.png" },
+            },
           },
           { request: "POST /api/coupons/{{post-api-coupons.body.id}}/redeem" },
           {
             headers: { authorization: "Bearer {{post-api-login.body.accessToken}}", origin: "{{origin}}" },
-            json: { from: "{{post-api-wallets.body.wallet.id}}", to: "{{post-api-wallets-2.body.wallet.id}}", amount: 20 },
+            json: {
+              from: "{{post-api-wallets.body.wallet.id}}",
+              to: "{{post-api-wallets-2.body.wallet.id}}",
+              amount: 20,
+            },
           },
         ].map((each): unknown => expect.objectContaining(each)),
       ),
@@ -66,7 +82,9 @@ describe("a HAR file that Playwright has written", () => {
   test("leaves no password, token, name or id in them", async () => {
     const { text, notes } = await written(path);
     expect(readFileSync(path, "utf8")).toMatch(/Hunter2/);
-    expect(text + notes.join()).not.toMatch(/marta|kowalczyk|realmail|hunter2|piotr|divorce|passport|471\d|[\da-f]{12}/i);
+    expect(text + notes.join()).not.toMatch(
+      /marta|kowalczyk|realmail|hunter2|piotr|divorce|passport|471\d|[\da-f]{12}/i,
+    );
   });
 
   test("gives the same steps as the file that is written of it", async () => {
@@ -84,7 +102,11 @@ describe("a HAR file that Playwright has written", () => {
       return { ...value, text: undefined, _file: file };
     });
     const expected = (await written(path)).text;
-    for (const bytes of [Buffer.from(`\uFEFF${text}`, "utf16le"), gzipSync(text), zipSync({ ...files, "har.har": Buffer.from(attached) })])
+    for (const bytes of [
+      Buffer.from(`\uFEFF${text}`, "utf16le"),
+      gzipSync(text),
+      zipSync({ ...files, "har.har": Buffer.from(attached) }),
+    ])
       expect((await written(fileOf(bytes))).text).toBe(expected);
   });
 });
@@ -94,8 +116,16 @@ describe("other HAR files", () => {
     const created = entry("POST /notes", undefined, "", { headers: { ":authority": "shop.example.org" } });
     const { requests } = await written(
       harOf(
-        { request: { ...created.request, postData: { mimeType: "application/x-www-form-urlencoded", params: pairs({ "note%5Bkind%5D": "to+do" }) } },
-          response: { status: 201, content: { encoding: "base64", text: btoa('{"id":9007199254740993}') } } },
+        {
+          request: {
+            ...created.request,
+            postData: {
+              mimeType: "application/x-www-form-urlencoded",
+              params: pairs({ "note%5Bkind%5D": "to+do" }),
+            },
+          },
+          response: { status: 201, content: { encoding: "base64", text: btoa('{"id":9007199254740993}') } },
+        },
         entry("OPTIONS /notes", undefined, ""),
         entry("GET /notes/9007199254740993", undefined, "", { status: 304 }),
         entry("DELETE /notes/9007199254740993", undefined, "", { status: 0 }),
@@ -112,54 +142,126 @@ describe("other HAR files", () => {
   test("link equal ids by their names, and tokens from cookies and headers", async () => {
     const { requests } = await written(
       harOf(
-        entry("GET /start", undefined, {}, { sets: { "Set-Cookie": "a=b\nXSRF-TOKEN=abc%3Ddef123456; Path=/" } }),
+        entry(
+          "GET /start",
+          undefined,
+          {},
+          { sets: { "Set-Cookie": "a=b\nXSRF-TOKEN=abc%3Ddef123456; Path=/" } },
+        ),
         entry("POST /carts", {}, { id: 1 }, { sets: { ETag: '"v1"' } }),
         entry("POST /products", {}, "", { status: 201, sets: { Location: "/products/1" } }),
-        entry("PUT /carts/1", { productId: 1, quantity: 1 }, {}, { headers: { "X-XSRF-TOKEN": "abc=def123456", "If-Match": '"v1"' } }),
+        entry(
+          "PUT /carts/1",
+          { productId: 1, quantity: 1 },
+          {},
+          { headers: { "X-XSRF-TOKEN": "abc=def123456", "If-Match": '"v1"' } },
+        ),
       ),
     );
     expect(requests.at(-1)).toMatchObject({
       request: "PUT /carts/{{post-carts.body.id}}",
-      headers: { "x-xsrf-token": "{{get-start.cookie.XSRF-TOKEN}}", "if-match": "{{post-carts.header.etag}}" },
+      headers: {
+        "x-xsrf-token": "{{get-start.cookie.XSRF-TOKEN}}",
+        "if-match": "{{post-carts.header.etag}}",
+      },
       json: { productId: "{{post-products.location.products|number}}", quantity: 1 },
     });
+  });
+
+  test("link the choices of a page, and take a page that shows an error for a refusal", async () => {
+    const sets = { "Content-Type": "text/html" };
+    const { requests, notes } = await written(
+      harOf(
+        entry("GET /new", undefined, "<select name=folderId><option value=7>A<option value=8>B</select>", {
+          sets,
+        }),
+        entry("POST /links", { folderId: "8" }, "<p class='error hidden'>Offline</p>Saved", { sets }),
+        entry("POST /domains", {}, "<p class=error>Not valid</p>", { sets }),
+      ),
+    );
+    expect(requests.at(-1)).toMatchObject({ json: { folderId: "{{get-new.option.folderId.1}}" } });
+    expect(notes).toEqual(["left out, since they failed in the recording: POST /domains"]);
   });
 
   test("have an operation for each call of GraphQL and tRPC, without those that failed", async () => {
     const input = encodeURIComponent('{"0":{"json":{"id":7}},"1":{"json":null}}');
     const { requests, notes } = await written(
       harOf(
-        entry("POST /graphql", { query: 'mutation { addNote(title: "Call Piotr") { id } }' }, { data: { addNote: { id: 7 } } }),
-        entry("POST /graphql", { query: "mutation Pin($id: ID!) { pin(id: $id) }", variables: { id: "7" } }, { data: { pin: true } }),
-        entry("POST /graphql", { query: "mutation Share { share }" }, { data: null, errors: [{ message: "forbidden" }] }),
-        entry(`GET /trpc/note.get,note.list?batch=1&input=${input}`, undefined, [{ result: { data: 1 } }, { error: { json: {} } }], { status: 207 }),
+        entry(
+          "POST /graphql",
+          { query: 'mutation { addNote(title: "Call Piotr") { id } }' },
+          { data: { addNote: { id: 7 } } },
+        ),
+        entry(
+          "POST /graphql",
+          { query: "mutation Pin($id: ID!) { pin(id: $id) }", variables: { id: "7" } },
+          { data: { pin: true } },
+        ),
+        entry(
+          "POST /graphql",
+          { query: "mutation Share { share }" },
+          { data: null, errors: [{ message: "forbidden" }] },
+        ),
+        entry(
+          `GET /trpc/note.get,note.list?batch=1&input=${input}`,
+          undefined,
+          [{ result: { data: 1 } }, { error: { json: {} } }],
+          { status: 207 },
+        ),
       ),
     );
     expect(requests).toMatchObject([
       { name: "addNote", json: { query: 'mutation { addNote(title: "{{text.10}}") { id } }' } },
       { name: "Pin", json: { variables: { id: "{{addNote.body.data.addNote.id|text}}" } } },
-      { request: "GET /trpc/note.get", query: { input: { json: { id: "{{addNote.body.data.addNote.id}}" } } } },
+      {
+        request: "GET /trpc/note.get",
+        query: { input: { json: { id: "{{addNote.body.data.addNote.id}}" } } },
+      },
     ]);
-    expect(notes).toEqual(["left out, since they failed in the recording: POST /graphql Share, GET /trpc/note.list"]);
+    expect(notes).toEqual([
+      "left out, since they failed in the recording: POST /graphql Share, GET /trpc/note.list",
+    ]);
   });
 
   test("keep choices and amounts, and lose personal data wherever it is", async () => {
     const kept = { currency: "EUR", status: "In Progress", amount: 1250, due: "2027-03-01", country: "PL" };
     const personal = {
-      firstName: "marta", street: "Lipowa 14", zip: "34500", phone: "+48601234567", born: { birthDate: "1983-07-21" },
-      card: "5555 5555 5555 4444", lat: 49.2992, helper: "piotr", roles: { "piotr@realmail.test": "editor" },
-      blob: '{"note":"Call Piotr"}', secret: "whsec-Hunter2", site: "https://kowalczyk.test/", national: 83_072_112_345,
+      firstName: "marta",
+      street: "Lipowa 14",
+      zip: "34500",
+      phone: "+48601234567",
+      born: { birthDate: "1983-07-21" },
+      card: "5555 5555 5555 4444",
+      lat: 49.2992,
+      helper: "piotr",
+      roles: { "piotr@realmail.test": "editor" },
+      blob: '{"note":"Call Piotr"}',
+      secret: "whsec-Hunter2",
+      site: "https://kowalczyk.test/",
+      national: 83_072_112_345,
     };
-    const headers = { "X-Api-Key": "live-Hunter2-9f8e7d6c", "X-User": "Marta Kowalczyk", Cookie: "sid=9f8e7d6c5b4a" };
+    const headers = {
+      "X-Api-Key": "live-Hunter2-9f8e7d6c",
+      "X-User": "Marta Kowalczyk",
+      Cookie: "sid=9f8e7d6c5b4a",
+    };
     const { text, requests, variables } = await written(
       harOf(
         entry("GET /people?q=kowalczyk", undefined, [{ username: "piotr" }]),
         entry("POST /piotr/orders", { ...kept, ...personal }, {}, { headers }),
       ),
     );
-    expect(requests.at(-1)).toMatchObject({ json: kept, headers: { "x-api-key": "{{env.CACHE_SIM_X_API_KEY}}" } });
-    expect(text).not.toMatch(/marta|piotr|kowalczyk|lipowa|34500|601234|1983|5555|49\.2|hunter2|9f8e|830721/i);
-    expect(variables).toMatchObject({ CACHE_SIM_X_API_KEY: headers["X-Api-Key"], CACHE_SIM_COOKIE: headers.Cookie });
+    expect(requests.at(-1)).toMatchObject({
+      json: kept,
+      headers: { "x-api-key": "{{env.CACHE_SIM_X_API_KEY}}" },
+    });
+    expect(text).not.toMatch(
+      /marta|piotr|kowalczyk|lipowa|34500|601234|1983|5555|49\.2|hunter2|9f8e|830721/i,
+    );
+    expect(variables).toMatchObject({
+      CACHE_SIM_X_API_KEY: headers["X-Api-Key"],
+      CACHE_SIM_COOKIE: headers.Cookie,
+    });
   });
 });
 
@@ -172,9 +274,18 @@ describe("curl", () => {
   };
 
   test.each([
-    ["bash", `curl 'https://shop.example.org/notes?tags\\[\\]=a&b=50%25' \\\n  -H 'Content-Type: application/json' -b 'a=b' \\\n  --data-raw $'{"text":"it\\'s 5% \\\\"off\\\\" & more\\u0021"}' --compressed`],
-    ["cmd", `curl ^"https://shop.example.org/notes?tags^\\^[^\\^]=a^&b=50^%^25^" ^\r\n  -H ^"content-type: application/json^" -b ^"a=b^" ^\r\n  --data-raw ^"^{^\\^"text^\\^":^\\^"it's 5^% ^\\^\\^\\^"off^\\^\\^\\^" ^& more^!^\\^"^}^" &\r\n`],
-    ["a script", `# Notes\nHOST=shop.example.org\nID=$(curl -sSXPOST "https://$HOST/notes?tags[]=a&b=50%25" --cookie a=b --json @- <<'END' | jq .id\n${expected.body}\nEND\n)`],
+    [
+      "bash",
+      `curl 'https://shop.example.org/notes?tags\\[\\]=a&b=50%25' \\\n  -H 'Content-Type: application/json' -b 'a=b' \\\n  --data-raw $'{"text":"it\\'s 5% \\\\"off\\\\" & more\\u0021"}' --compressed`,
+    ],
+    [
+      "cmd",
+      `curl ^"https://shop.example.org/notes?tags^\\^[^\\^]=a^&b=50^%^25^" ^\r\n  -H ^"content-type: application/json^" -b ^"a=b^" ^\r\n  --data-raw ^"^{^\\^"text^\\^":^\\^"it's 5^% ^\\^\\^\\^"off^\\^\\^\\^" ^& more^!^\\^"^}^" &\r\n`,
+    ],
+    [
+      "a script",
+      `# Notes\nHOST=shop.example.org\nID=$(curl -sSXPOST "https://$HOST/notes?tags[]=a&b=50%25" --cookie a=b --json @- <<'END' | jq .id\n${expected.body}\nEND\n)`,
+    ],
   ])("is read from %s", (_, text) => {
     expect(parseCurl(text).map((each) => ({ ...each, body: String(each.body).trim() }))).toEqual([expected]);
   });
@@ -182,16 +293,27 @@ describe("curl", () => {
   test("names an existing account by variables, those of the service if it has them", async () => {
     const path = `${FIXTURES}/session.curl`;
     const { text, signIn, variables } = await written(path, { ADMIN_PASSWORD: "it's-Hunter2!" });
-    expect(signIn).toMatchObject([{ json: { email: "{{env.CACHE_SIM_USER}}", password: "{{env.ADMIN_PASSWORD}}" } }]);
+    expect(signIn).toMatchObject([
+      { json: { email: "{{env.CACHE_SIM_USER}}", password: "{{env.ADMIN_PASSWORD}}" } },
+    ]);
     expect(variables).toEqual({ CACHE_SIM_USER: "marta@realmail.test" });
     expect(text).not.toMatch(/marta|hunter2|9f8e|3f2b|club/i);
   });
 });
 
 test("a Postman collection of version 2.0 has its variables, auth and scripts followed", async () => {
-  const script = { exec: 'var json = JSON.parse(responseBody); postman.setEnvironmentVariable("note", json.data.id)' };
+  const script = {
+    exec: 'var json = JSON.parse(responseBody); postman.setEnvironmentVariable("note", json.data.id)',
+  };
   const item = [
-    { event: [{ listen: "test", script }], request: { method: "POST", url: "{{url}}/notes", body: { mode: "formdata", formdata: [{ key: "scan", type: "file", src: "/home/marta/id.pdf" }] } } },
+    {
+      event: [{ listen: "test", script }],
+      request: {
+        method: "POST",
+        url: "{{url}}/notes",
+        body: { mode: "formdata", formdata: [{ key: "scan", type: "file", src: "/home/marta/id.pdf" }] },
+      },
+    },
     { request: { method: "POST", url: "{{url}}/pins", body: { mode: "raw", raw: '{"noteId": {{note}}}' } } },
   ];
   const collection = {
@@ -218,7 +340,10 @@ test.each([
   ["PK\x03\x04 Hunter2", "the zip file is damaged"],
   ["requests:\n  - request: GET https://shop.example.org/", "a path without a host"],
   ["requests:\n  - request: GET /a\n  - request: GET /b/{{get-b.body.id}}", "names no earlier request"],
-  ["requests:\n  - request: PUT /a\n    json:\n      title: {{text}}", "line 4: a value that begins with {{ needs quotes"],
+  [
+    "requests:\n  - request: PUT /a\n    json:\n      title: {{text}}",
+    "line 4: a value that begins with {{ needs quotes",
+  ],
 ])("refuses %j, and shows nothing of it", async (text, message) => {
   const error = await written(fileOf(text)).then(() => "accepted", String);
   expect(error).toContain(message);

@@ -95,6 +95,9 @@ export async function loadRecorded(given: unknown, context: WorkloadContext): Pr
   }
 
   const first = baselines.get(variants[0]) as Baseline;
+  // Nobody has recorded a second sign-up, and a first administrator has none.
+  for (const [f, same] of operations)
+    if (same[0].account === VISITOR && refusalOf(same, first) && operations.size > 1) operations.delete(f);
   const templates = templatesOf(operations, first);
   const unset = named.filter((name) => first.service.variable(name) === undefined);
   const weightOf = (template: Template): number =>
@@ -191,7 +194,7 @@ function matching(steps: readonly Step[], pattern: string): Step[] {
   );
 }
 
-function operationsOf(steps: readonly Step[]): Operations {
+function operationsOf(steps: readonly Step[]): Map<string, [Step, ...Step[]]> {
   const byForm = new Map<string, [Step, ...Step[]]>();
   for (const step of steps) {
     // These are there for a cookie or a token.

@@ -4,7 +4,7 @@ import { Parser } from "htmlparser2";
 import { isErrorBody } from "../../calls/error-body.ts";
 import { graphqlStatus } from "../../calls/procedure-calls.ts";
 import type { Fields } from "../openapi/json.ts";
-import { graphqlOf, type HttpRequest, isGenerated, jsonOf } from "./http-request.ts";
+import { graphqlOf, type HttpRequest, isGenerated, isRead, jsonOf } from "./http-request.ts";
 
 export interface RawResponse {
   readonly status: number;
@@ -26,6 +26,8 @@ export interface Parts {
   readonly html?: Fields;
   /** The ids in the links and forms of a page, by the word before them. */
   readonly href?: Fields;
+  /** The values of each `select`, by its name. */
+  readonly option?: Fields;
   /** The body of the request, or else its query. */
   readonly sent?: unknown;
 }
@@ -36,12 +38,20 @@ export interface Reply {
   readonly parts: Parts;
   /** The path that it redirects to. */
   readonly redirect?: string | undefined;
+  /** What a page that answers a form shows as an error. Many have the status 200. */
+  readonly error?: string | undefined;
 }
 
 const TEXT_LENGTH_MAX = 4000;
 const ADDRESS_ATTRIBUTE = /^(?:href|action|formaction|(?:data-)?hx-(?:get|post|put|patch|delete)|data-url)$/;
 const USUAL_HEADER =
   /^(?:content-|access-control-|cross-origin-|x-(?:powered|ratelimit|frame|content|xss|request-id)|ratelimit)|^(?:date|server|vary|connection|keep-alive|set-cookie|expires|age|transfer-encoding)$/;
+const ERROR =
+  /(?:^| )(?:(?:(?:form|field)-)?errors?(?:-?(?:message|list))?|alert-(?:danger|error)|invalid-feedback)(?: |$)/;
+const HIDDEN = /(?:^| )(?:hidden|d-none)(?: |$)|display: *none/;
+/** A UUID or an ObjectId, or a number in `hx-vals`. */
+const ID_IN_ATTRIBUTE = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\b[\da-f]{24}\b|(?<="id": ?"?)\d+/;
+const OPTIONS_MAX = 300;
 const BASE = "http://service";
 
 export function replyOf(request: HttpRequest, { status, headers, text }: RawResponse): Reply {
@@ -49,9 +59,14 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
   const target = header["location"] ?? header["hx-redirect"];
   const location = target !== undefined && URL.canParse(target, BASE) ? new URL(target, BASE) : undefined;
   const isPage = /html/.test(header["content-type"] ?? "") && /^\s*</.test(text ?? "");
+  const { error, ...ofBody } =
+    text === undefined
+      ? {}
+      : isPage
+        ? partsOfPage(text)
+        : { body: jsonOf(text) ?? text.slice(0, TEXT_LENGTH_MAX) };
   const parts: Parts = {
-    ...(text !== undefined &&
-      (isPage ? partsOfPage(text) : { body: jsonOf(text) ?? text.slice(0, TEXT_LENGTH_MAX) })),
+    ...ofBody,
     header: Object.fromEntries(headers.filter(([name]) => !USUAL_HEADER.test(name))),
     cookie: Object.fromEntries(cookiesIn(headers).map(([name, value]) => [name, unescape(value)])),
     location: location && Object.fromEntries([...location.searchParams, ...namedSegments(location.pathname)]),
@@ -61,10 +76,12 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
     status: graphqlOf(request) === undefined ? status : graphqlStatus(status, parts.body),
     parts,
     redirect: status >= 300 && status < 400 ? location?.pathname : undefined,
+    error: isRead(request) ? undefined : error,
   };
 }
 
-export const isRefusal = ({ status, parts }: Reply): boolean => status >= 400 || isErrorBody(parts.body);
+export const isRefusal = ({ status, parts, error }: Reply): boolean =>
+  status >= 400 || error !== undefined || isErrorBody(parts.body);
 
 /** A cookie that is removed has an empty value. Domains, paths and `Secure` do not count: there is only the one service. */
 export function cookiesIn(headers: RawResponse["headers"]): [name: string, value: string][] {
@@ -84,26 +101,58 @@ function namedSegments(path: string): [word: string, segment: string][] {
   });
 }
 
-function partsOfPage(page: string): Parts {
+/** Each with the word before it in an address, or else with `id`. */
+function idsIn([attribute, value]: [string, string]): [word: string, id: string][] {
+  if (!ADDRESS_ATTRIBUTE.test(attribute) || !URL.canParse(value, BASE)) {
+    const [id] = (/^data-(?:\w+-)?id$/.test(attribute) ? /^[\w-]+$/ : ID_IN_ATTRIBUTE).exec(value) ?? [];
+    return id === undefined ? [] : [["id", id]];
+  }
+  const { pathname, searchParams } = new URL(value, BASE);
+  // A slug has several words, and follows the name of its kind.
+  return [...namedSegments(pathname), ...searchParams].filter(
+    ([word, id]) => /\d/.test(id) || (word !== "path" && /-.+-/.test(id)),
+  );
+}
+
+function partsOfPage(page: string): Parts & Pick<Reply, "error"> {
   const html = new Map<string, string>();
   const ids = new Map<string, Set<string>>();
-  let [text, isCode] = ["", false];
+  const options = new Map<string, string[]>();
+  /** Of the open elements, what each is. */
+  const open: ("code" | "hidden" | "error" | undefined)[] = [];
+  let [text, error, select] = ["", "", ""];
   new Parser({
     onopentag(tag, attributes) {
-      isCode = tag === "script" || tag === "style";
+      const { class: classes = "", style = "" } = attributes;
+      const isHidden = "hidden" in attributes || HIDDEN.test(`${classes} ${style}`) || tag === "template";
+      open.push(
+        tag === "script" || tag === "style"
+          ? "code"
+          : isHidden
+            ? "hidden"
+            : ERROR.test(classes)
+              ? "error"
+              : undefined,
+      );
       const { name, value = attributes["content"] } = attributes;
       if ((tag === "input" || tag === "meta") && name && value && !html.has(name)) html.set(name, value);
-      for (const [attribute, address] of tag === "link" ? [] : Object.entries(attributes)) {
-        if (!ADDRESS_ATTRIBUTE.test(attribute) || !URL.canParse(address, BASE)) continue;
-        for (const [word, segment] of namedSegments(new URL(address, BASE).pathname))
-          if (/\d|-.+-/.test(segment)) ids.set(word, (ids.get(word) ?? new Set<string>()).add(segment));
-      }
+      if (tag === "select") select = name ?? "";
+      if (tag === "option" && value)
+        options.set(select, [...(options.get(select) ?? []), value].slice(0, OPTIONS_MAX));
+      for (const [word, id] of tag === "link" ? [] : Object.entries(attributes).flatMap(idsIn))
+        ids.set(word, (ids.get(word) ?? new Set<string>()).add(id));
     },
-    onclosetag: () => void (isCode = false),
-    ontext: (piece) => void (text += isCode ? "" : ` ${piece}`),
+    onclosetag: () => void open.pop(),
+    ontext(piece) {
+      if (open.includes("code")) return;
+      text += ` ${piece}`;
+      if (open.at(-1) === "error" && !open.includes("hidden")) error += ` ${piece}`;
+    },
   }).end(page);
   return {
     body: text.replaceAll(/\s+/g, " ").trim().slice(0, TEXT_LENGTH_MAX),
+    error: error.replaceAll(/\s+/g, " ").trim() || undefined,
+    option: Object.fromEntries(options),
     html: Object.fromEntries(html),
     href: Object.fromEntries([...ids].map(([word, all]) => [word, [...all]])),
   };

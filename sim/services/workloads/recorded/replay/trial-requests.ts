@@ -210,7 +210,9 @@ export function createTrialClient(
     const user = users.get(number) as User;
     if (f === LOG_IN) {
       const refused = await user.signIn(caller);
-      if (refused !== undefined) throw new Error(refused.refusal);
+      // A page may refuse with 200, which must not pass for the status of the operation.
+      if (refused !== undefined)
+        throw new Error(`${isFailure(refused) ? "" : "login failed: "}${refused.refusal}`);
       const links = signIn.flatMap((template) => linksTo(template, service));
       return {
         status: 200,

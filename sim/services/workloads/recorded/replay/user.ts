@@ -260,7 +260,9 @@ export class User {
       );
     if (status === 0) return `no answer (${answer()})`;
     if (isRefusal(reply))
-      return status >= 400 && status === step.status ? undefined : `HTTP ${status} ${answer()}`.trim();
+      return status === step.status && !redirect
+        ? undefined
+        : `HTTP ${status} ${reply.error ?? answer()}`.trim();
     // A new user is often sent to the login.
     const mayGoToLogin = step.account === VISITOR || (step.isSignIn && !this.isLogin(template));
     if ([301, 307, 308].includes(status) || (LOGIN_PAGE.test(redirect ?? "") && !mayGoToLogin))

@@ -31,7 +31,7 @@ export interface Surroundings {
 
 /** What a browser, a proxy or a tracer adds. */
 const DROPPED_HEADER =
-  /^(?:sec-|accept-|x-forwarded-|x-b3-|x-datadog-|cf-|proxy-|hx-current-url)|^(?:host|cookie|content-length|content-encoding|transfer-encoding|user-agent|referer|connection|keep-alive|te|dnt|pragma|cache-control|priority|purpose|range|expect|alt-used|upgrade-insecure-requests|if-none-match|if-modified-since|traceparent|tracestate|sentry-trace|baggage|postman-token|forwarded|x-real-ip|trpc-accept|x-client-data)$/;
+  /^(?:sec-|accept-|x-forwarded-|x-b3-|x-datadog-|cf-|proxy-|hx-(?!request|boosted))|^(?:host|cookie|content-length|content-encoding|transfer-encoding|user-agent|referer|connection|keep-alive|te|dnt|pragma|cache-control|priority|purpose|range|expect|alt-used|upgrade-insecure-requests|if-none-match|if-modified-since|traceparent|tracestate|sentry-trace|baggage|postman-token|forwarded|x-real-ip|trpc-accept|x-client-data)$/;
 /** The client makes up a new one for each request. */
 const REQUEST_ID = /idempoten|(?:request|correlation|trace|mutation)[-_]?id$/i;
 /** Such a request names what a later one creates. */
@@ -88,7 +88,11 @@ export class Linker {
     for (const offer of offersOf(step, reply?.parts ?? { sent: request.body })) {
       const text = String(offer.value);
       const isSent = offer.path[0] === "sent";
-      if (isSent && (isRead(request) || ONLY_ASKS.test(request.path) || !(replaced.has(text) || KEY_NAME.test(offer.name) || ID_NAME.test(offer.name)))
+      if (
+        isSent &&
+        (isRead(request) ||
+          ONLY_ASKS.test(request.path) ||
+          !(replaced.has(text) || KEY_NAME.test(offer.name) || ID_NAME.test(offer.name)))
       )
         continue;
       if (offer.path.some(this.people.isHandle)) continue;

@@ -66,7 +66,7 @@ export function offersOf(step: Step, parts: Parts): Offer[] {
   function add(value: unknown, path: Link["path"], name: string): void {
     const [part] = path;
     if (isId(value)) return void offers.push({ step, path, name, value });
-    const isDeep = part === "body" || part === "sent" || part === "href";
+    const isDeep = part === "body" || part === "sent" || part === "href" || part === "option";
     for (const [key, inner] of typeof value === "object" && path.length < 12
       ? Object.entries(value ?? {})
       : []) {
@@ -83,6 +83,7 @@ export const isIdOffer = ({ path: [part], name }: Offer): boolean =>
   ID_NAME.test(name) ||
   part === "location" ||
   part === "href" ||
+  part === "option" ||
   (part === "body" && /^(?:data|json|result|)$/.test(name));
 
 /** @returns whether the place and the offer are about the same kind of resource */

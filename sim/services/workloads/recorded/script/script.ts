@@ -64,7 +64,7 @@ export function placeholderOf(text: string): Placeholder | undefined {
   if (/^env\.\w+$/.test(plain)) return { kind: "env", variable: second, as };
   const [, name, number = "", fallback] = /^find\.([\w-]+)(?:\.(\d+))?(?:=(.+))?$/.exec(plain) ?? [];
   if (name !== undefined) return { kind: "find", name, number: number || name, fallback, as };
-  if (second === "body" || second === "sent" || second === "href")
+  if (second === "body" || second === "sent" || second === "href" || second === "option")
     return { kind: "link", step: first, path: [second, ...rest], as };
   const isNamed = second === "header" || second === "cookie" || second === "location" || second === "html";
   return isNamed && rest.length > 0

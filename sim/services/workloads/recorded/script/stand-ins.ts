@@ -20,6 +20,7 @@ const FREE_TEXT =
   /(?:name|title|text|body|comment|description|message|note|content|label|subject|bio|summary|search|term|keyword|slug|tag|address\d?|street|line\d|city|town|company|organi[sz]ation|employer|answer|reason|gender|sex|religion|diagnosis)s?$|^(?:q|s|query)$/i;
 const CHOICE =
   /(?:type|kind|status|state|role|mode|level|priority|visibility|category|currency|country(?:_?code)?|lang(?:uage)?|locale|zone|unit|format|method|provider|plan|op|operator|action|event|permission|scope|sort(?:_?by)?|order(?:_?by)?|direction|fields|select|include|expand|populate|environment|colou?r|theme|size|accept|with)s?$/i;
+const FILE = /\.(?:png|jpe?g|gif|webp|svg|pdf|txt|csv|json|md|zip|docx?|xlsx?|mp[34])$/i;
 const ARTICLE = /(?:sku|coupon|promo|voucher|discount|symbol|seat|code)s?$/i;
 
 interface Value {
@@ -74,6 +75,11 @@ const RULES: readonly (readonly [
   [({ text }) => UUID.test(text), "{{uuid}}"],
   [({ text, name }) => JWT.test(text) || (isSecret(name, text) && !/^key$/i.test(name)), "{{token}}"],
   [({ text }) => /^\w+:\/\//.test(text), "{{url}}"],
+  [
+    ({ text, name }) => /domain|host|address|site/i.test(name) && /^[\w.-]+\.[a-z]{2,}$/.test(text),
+    "{{word}}.example.com",
+  ],
+  [({ text }) => FILE.test(text), ({ text }) => `{{word}}${FILE.exec(text)?.[0]}`],
   // Dates, times, amounts and colours.
   [
     ({ text }) =>

@@ -249,13 +249,19 @@ export function formOf(step: Step): string {
 function withoutRepeats(steps: readonly Step[], all: readonly Draft[]): Step[] {
   const counts = new Map<string, number>();
   const needed = new Set<string>();
-  for (const step of steps) {
+  const signedInAt = steps.findIndex((step) => step.isSignIn && !isRead(step));
+  for (const [at, step] of steps.entries()) {
     // A second one matters if it is about something else, as when each of two orders is paid before its next step.
     const form = `${step.isSignIn} ${formOf(step)}`;
+
+    // A user who has signed in is sent away from the pages that lead there.
+    const isEntrance =
+      isRead(step) &&
+      (LOGIN_PAGE.test(step.path) || (at < signedInAt && step.headers["accept"] === "text/html"));
+    const isWanted = step.isSignIn || ((step.status ?? 0) < 400 && !isEntrance);
+    if (!isWanted) continue;
     counts.set(form, (counts.get(form) ?? 0) + 1);
-    const isWanted =
-      step.isSignIn || ((step.status ?? 0) < 400 && !(isRead(step) && LOGIN_PAGE.test(step.path)));
-    if (isWanted && (counts.get(form) as number) <= (isRead(step) ? 1 : REPEATS_MAX)) needed.add(step.name);
+    if ((counts.get(form) as number) <= (isRead(step) ? 1 : REPEATS_MAX)) needed.add(step.name);
   }
   for (const { step } of all.toReversed())
     if (needed.has(step.name)) for (const name of sourcesOf(step)) needed.add(name);
