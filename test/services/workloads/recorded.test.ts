@@ -5,6 +5,7 @@ import { gzipSync } from "node:zlib";
 import { zipSync } from "fflate";
 import { afterAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
+import { textOf } from "../../../sim/services/workloads/openapi/json.ts";
 import { parseCurl } from "../../../sim/services/workloads/recorded/formats/curl.ts";
 import { readScript, requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
 
@@ -287,7 +288,7 @@ describe("curl", () => {
       `# Notes\nHOST=shop.example.org\nID=$(curl -sSXPOST "https://$HOST/notes?tags[]=a&b=50%25" --cookie a=b --json @- <<'END' | jq .id\n${expected.body}\nEND\n)`,
     ],
   ])("is read from %s", (_, text) => {
-    expect(parseCurl(text).map((each) => ({ ...each, body: String(each.body).trim() }))).toEqual([expected]);
+    expect(parseCurl(text).map((each) => ({ ...each, body: textOf(each.body).trim() }))).toEqual([expected]);
   });
 
   test("names an existing account by variables, those of the service if it has them", async () => {

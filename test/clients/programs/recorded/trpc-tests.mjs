@@ -5,12 +5,14 @@ import superjson from "superjson";
 let token = "";
 /** As `httpBatchLink` sends them. */
 async function batch(method, ...calls) {
-  const input = JSON.stringify({ ...calls.map(([, each]) => superjson.serialize(each)) });
+  const input = JSON.stringify(
+    Object.fromEntries(calls.map(([, each], at) => [at, superjson.serialize(each)])),
+  );
   const url = `${process.env.SERVICE_URL}/${calls.map(([name]) => name).join()}?batch=1`;
   const headers = { "content-type": "application/json", authorization: `Bearer ${token}` };
   const response = await (method === "GET"
     ? fetch(`${url}&input=${encodeURIComponent(input)}`, { headers })
-    : fetch(url, { method, headers, body: input }));
+    : fetch(url, { method: "POST", headers, body: input }));
   return (await response.json()).map(({ result }) => result && superjson.deserialize(result.data));
 }
 

@@ -41,8 +41,10 @@ export async function readRecording(
     };
     try {
       await readTo(SNIFF_LENGTH);
-      if (/^\s*\{\s*(?:"[^"]*"\s*:\s*"[^"]*"\s*,\s*)*"log"\s*:/.test(text))
-        return void (await readHar(following(text, pieces), attachments, onRequest));
+      if (/^\s*\{\s*(?:"[^"]*"\s*:\s*"[^"]*"\s*,\s*)*"log"\s*:/.test(text)) {
+        await readHar(following(text, pieces), attachments, onRequest);
+        return undefined;
+      }
       await readTo(TEXT_BYTES_MAX);
     } finally {
       await pieces.return(undefined);

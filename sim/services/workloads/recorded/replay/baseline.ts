@@ -125,17 +125,17 @@ async function learnToRepeat(
   );
   if (template.isRead) {
     // After a form, the id of the new resource is only in a list.
-    const nouns = [
+    const nouns = new Set([
       ...nounsOf(template.step),
       ...linksTo(template, service).flatMap(({ path }) =>
         nounsOf({ ...template.step, path: `/${path[1]}`, body: undefined }),
       ),
-    ];
+    ]);
     const creation = writes.findLast(
       (each) =>
         linksTo(each, service).length === 0 &&
         !each.label.endsWith("{id}") &&
-        nounsOf(each.step).some((noun) => nouns.includes(noun)),
+        nounsOf(each.step).some((noun) => nouns.has(noun)),
     );
     return { learned: creation === undefined ? template : { ...template, needs: [creation.step.name] } };
   }

@@ -109,7 +109,7 @@ export class LinkFinder {
       const isToken =
         CSRF.test(name) || (CSRF.test(offer.step.path) && path[0] === "body" && String(value).length > 8);
       // The cookie `_csrf` holds the secret from which tokens are made.
-      const wantsCookie = /^x-xsrf/.test(place.name) && name !== "_csrf";
+      const wantsCookie = place.name.startsWith("x-xsrf") && name !== "_csrf";
       return isToken && isOfAccount && path[0] !== "sent"
         ? GOOD_FIT + Number((path[0] === "cookie") === wantsCookie)
         : 0;

@@ -1,7 +1,7 @@
 /** Fills the slots of a template: with made-up values, and with those of earlier responses. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { createDraw } from "../../../../engine/kernel/draw.ts";
-import { isId } from "../../openapi/json.ts";
+import { type Id, isId } from "../../openapi/json.ts";
 import type { Parts } from "../response-parts.ts";
 import type { Link, Step } from "../script/script.ts";
 import { AMOUNT, type Input, isToken, type Slot, type Template } from "./template.ts";
@@ -92,7 +92,11 @@ export function inputOf(
  *
  * @param shift moves on by so many items in the outermost list that has several
  */
-export function locate(parts: Parts, { path }: Link, shift = 0): { path: string[]; value: Data } | undefined {
+export function locate(
+  parts: Parts,
+  { path }: Link,
+  shift = 0,
+): { path: string[]; value: Id | boolean } | undefined {
   const found: string[] = [];
   let [value, left]: [unknown, number] = [parts, shift];
   for (const name of path) {

@@ -92,7 +92,7 @@ export async function learnLinks(
       // Two different ids of one request, as in a transfer, are two resources.
       const isFree = (each: Content): boolean =>
         content.kind !== "find" || (taken.get(JSON.stringify(each)) ?? content.number) === content.number;
-      const chosen = all.find(isFree) ?? (all[0] as Content);
+      const chosen = (all.find(isFree) ?? all[0]) as Content;
       if (content.kind === "find" && chosen.kind === "link")
         taken.set(JSON.stringify(chosen), content.number);
       return { ...slot, content: chosen };
@@ -122,7 +122,7 @@ export async function learnLinks(
       }
       if (answers.push(sent) === ATTEMPTS_MAX || sent.reply.status === 429) break;
     }
-    const telling = answers.find((each) => !isRejected(each)) ?? (answers[0] as Sent);
+    const telling = (answers.find((each) => !isRejected(each)) ?? answers[0]) as Sent;
     refused.set(step, telling);
     if (step.isSignIn) templates.delete(step.name);
     else templates.set(step.name, { ...telling.template, isRefused: true });

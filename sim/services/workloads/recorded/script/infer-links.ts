@@ -1,24 +1,12 @@
 /** Turns each recorded request into a step: a value that an earlier response gave becomes a link, and a private one a placeholder. */
 import { isCommon, isRandom, isSecret } from "../../../../engine/text/secret-names.ts";
-import { type Fields, type Id, plainName, textOf } from "../../openapi/json.ts";
+import { type Fields, type Id, textOf } from "../../openapi/json.ts";
 import { isUnknown } from "../formats/recorded-request.ts";
 import { type HttpRequest, isGenerated, isRead, labelOf, type Place } from "../http-request.ts";
 import { type Account, type Attributed, passwordKey } from "./accounts.ts";
+import { chooseOffer, namesResource } from "./choose-offer.ts";
 import { mapInnerValues, valuesOf } from "./inner-values.ts";
-import {
-  CSRF,
-  fitOf,
-  ID_NAME,
-  isCredentialName,
-  isIdOffer,
-  JWT,
-  KEY_NAME,
-  type Offer,
-  offersOf,
-  ROLE,
-  sharesKind,
-  VERSION,
-} from "./offers.ts";
+import { CSRF, ID_NAME, isCredentialName, JWT, KEY_NAME, type Offer, offersOf } from "./offers.ts";
 import { MAIN_ACCOUNT, type Step } from "./script.ts";
 import { EMAIL, GENERIC, PASSWORD, People, standInFor, UUID } from "./stand-ins.ts";
 
@@ -30,12 +18,18 @@ export interface Surroundings {
 }
 
 /** What a browser, a proxy or a tracer adds. */
-const DROPPED_HEADER =
-  /^(?:sec-|accept-|x-forwarded-|x-b3-|x-datadog-|cf-|proxy-|hx-(?!request|boosted))|^(?:host|cookie|content-length|content-encoding|transfer-encoding|user-agent|referer|connection|keep-alive|te|dnt|pragma|cache-control|priority|purpose|range|expect|alt-used|upgrade-insecure-requests|if-none-match|if-modified-since|traceparent|tracestate|sentry-trace|baggage|postman-token|forwarded|x-real-ip|trpc-accept|x-client-data)$/;
+const DROPPED_PREFIX = /^(?:sec-|accept-|x-forwarded-|x-b3-|x-datadog-|cf-|proxy-|hx-(?!request|boosted))/;
+const DROPPED_HEADERS = new Set(
+  `cache-control host cookie content-length content-encoding transfer-encoding user-agent referer connection
+  keep-alive te dnt pragma priority purpose range expect alt-used upgrade-insecure-requests if-none-match if-
+  modified-since traceparent tracestate sentry-trace baggage postman-token forwarded x-real-ip trpc-accept
+  x-client-data`.split(/\s+/),
+);
 /** The client makes up a new one for each request. */
 const REQUEST_ID = /idempoten|(?:request|correlation|trace|mutation)[-_]?id$/i;
 /** Such a request names what a later one creates. */
 const ONLY_ASKS = /(?:validate|check|exists|available|preview|search)\w*\/?$/i;
+const SMALL_ID = /^[1-9]\d{0,5}$/;
 const OFFERS_MAX = 60;
 const FIXED_KEY = /key|secret|application|client/i;
 
@@ -115,7 +109,7 @@ export class Linker {
   private headersOf({ request, account }: Attributed): Fields {
     const { accept, "content-type": type, cookie, origin, ...others } = request.headers;
     const headers: Record<string, unknown> = Object.fromEntries(
-      Object.entries(others).filter(([name]) => !DROPPED_HEADER.test(name)),
+      Object.entries(others).filter(([name]) => !DROPPED_PREFIX.test(name) && !DROPPED_HEADERS.has(name)),
     );
     const [first = "*/*"] = textOf(accept).match(/^[^,;]+/) ?? [];
     if (first !== "*/*" && first !== "application/json") headers["accept"] = first;
@@ -139,6 +133,7 @@ export class Linker {
   private write(value: Id, place: Place, exchange: Attributed): Id {
     const text = String(value);
     const { part, name } = place;
+    if (text === "") return value;
     if (place.isKey === true) {
       const isPlain =
         /^[\w$.[\]:-]*$/.test(text) &&
@@ -155,10 +150,12 @@ export class Linker {
     const standIn = part === "path" ? this.inPath(text) : standInFor(value, place, this.people);
     if (PASSWORD.test(name) && part !== "path" && part !== "headers") return standIn ?? value;
     if (REQUEST_ID.test(name) && part !== "path") return "{{uuid}}";
-    return (
-      this.linkTo(value, place, exchange.request, standIn !== undefined) ??
-      this.withoutLink(value, place, exchange, standIn)
-    );
+    const { request } = exchange;
+    const link = this.linkTo(value, place, request, standIn !== undefined);
+    if (link !== undefined) return link;
+    if (part === "headers") return this.unlinkedHeader(value, place, request, standIn);
+    if (part !== "path") return this.unlinkedField(value, place, request, standIn);
+    return standIn === undefined ? value : EMAIL.test(text) ? standIn : this.find(value, place);
   }
 
   private ofAccount(text: string, place: Place, { account, role }: Attributed): string | undefined {
@@ -199,9 +196,8 @@ export class Linker {
   /** Undefined for a word of the route. */
   private inPath(text: string): string | undefined {
     if (EMAIL.test(text)) return "{{email}}";
-    const isWord =
-      /^[A-Za-z_$~.][\w$~.,:*-]*$|^\d\.\d$|^\d{4}-\d\d-\d\d$/.test(text) &&
-      (!isGenerated(text) || (/^\d{4}-/.test(text) && text.length === 10));
+    if (/^(?:0|\d\.\d|\d{4}-\d\d-\d\d)$/.test(text)) return undefined;
+    const isWord = /^[A-Za-z_$~.][\w$~.,:*-]*$/.test(text) && !isGenerated(text);
     const isPrivate =
       this.people.isHandle(text) ||
       this.slugs.some((slug) => text.toLowerCase().startsWith(slug)) ||
@@ -212,131 +208,67 @@ export class Linker {
   /** @param isPrivate whether the value must not stay */
   private linkTo(value: Id, place: Place, request: HttpRequest, isPrivate: boolean): string | undefined {
     const text = String(value);
-    const { part, name } = place;
-    const isNumber = /^\d{1,9}$/.test(text);
-    const namesResource = part === "path" || ID_NAME.test(name) || ROLE.test(name);
-    const label = labelOf(request);
-    const fits = (offer: Offer): boolean => {
-      const isSent = offer.path[0] === "sent";
-      const isAlike = plainName(offer.name) === plainName(name) || sharesKind(place, request, offer);
-      if (VERSION.test(name) && part !== "path") return VERSION.test(offer.name) && !isSent;
-      if (isNumber) {
-        const isNamed = part !== "path" && !ROLE.test(name) && !/^_?ids?$/i.test(name);
-        const isOfKind =
-          sharesKind(place, request, offer) &&
-          (namesResource ||
-            sharesKind({ ...place, path: [name] }, { ...request, path: "/", body: undefined }, offer));
-        const isId = isIdOffer(offer) || (namesResource && /^number$/.test(offer.name));
-        return (
-          isId &&
-          (isOfKind ||
-            (namesResource && !isNamed && fitOf(place, request, offer) >= 3) ||
-            (namesResource && plainName(offer.name) === plainName(name) && isNamed))
-        );
-      }
-      // The same text in a second request of a kind names nothing.
-      if (isSent && labelOf(offer.step) === label) return false;
-      if (isPrivate) return part !== "path" || !isCommon(text) || isAlike || this.people.isHandle(text);
-      if (GENERIC.test(text) || !(isIdOffer(offer) || KEY_NAME.test(offer.name))) return false;
-      const isChosen =
-        isSent ||
-        (!isRead(offer.step) && isIdOffer(offer) && offer.path[0] === "body") ||
-        /slug/.test(offer.name) ||
-        offer.path[0] === "href";
-      return (
-        isChosen &&
-        (namesResource || KEY_NAME.test(name) || isAlike) &&
-        (isAlike || (!isCommon(text) && offer.path[0] !== "href"))
-      );
-    };
-    const offers = (text === "" ? [] : (this.offers.get(text) ?? [])).filter(fits);
-    const [first] = offers;
-    if (first === undefined) return undefined;
-    const isRenewed = CSRF.test(name) || VERSION.test(name);
-    // What is typed twice is a text of its own each time, unless it is a key.
-    if (
-      first.path[0] === "sent" &&
-      !namesResource &&
-      !isRead(request) &&
-      /\s/.test(text) &&
-      !KEY_NAME.test(name)
-    )
-      return undefined;
-    const rank = (offer: Offer, at: number): number =>
-      isRenewed
-        ? at +
-          OFFERS_MAX *
-            Number(
-              CSRF.test(name)
-                ? (offer.path[0] === "cookie") === (part === "headers")
-                : sharesKind(place, request, offer),
-            ) -
-          OFFERS_MAX * 2 * Number(offer.path[0] === "sent")
-        : isNumber
-          ? fitOf(place, request, offer) - at / 1000
-          : Number(offer.step === first.step) * 100 +
-            (offer.path[0] === "sent" ? 20 : offer.path[0] === "cookie" ? -20 : fitOf(place, request, offer));
-    const best = offers.reduce((a, b) => (rank(b, offers.indexOf(b)) > rank(a, offers.indexOf(a)) ? b : a));
-    const isTyped = part === "body" || place.path.length > 1;
+    const use = { text, place, request, isPrivate, isHandle: this.people.isHandle(text) };
+    const offer = chooseOffer(use, this.offers.get(text) ?? []);
+    if (offer === undefined) return undefined;
     const type =
-      String(best.value) !== text
+      String(offer.value) !== text
         ? "|encoded"
-        : !isTyped || typeof best.value === typeof value
+        : typeof offer.value === typeof value
           ? ""
-          : typeof value === "string"
-            ? "|text"
-            : "|number";
-    return `{{${[best.step.name, ...best.path].join(".")}${type}}}`;
+          : typeOf(value, place);
+    return `{{${[offer.step.name, ...offer.path].join(".")}${type}}}`;
   }
 
-  private withoutLink(value: Id, place: Place, { request }: Attributed, standIn: Id | undefined): Id {
+  private find(value: Id, place: Place): string {
     const text = String(value);
-    const { part, name } = place;
-    const type =
-      part === "body" || place.path.length > 1 ? (typeof value === "string" ? "|text" : "|number") : "";
-    const find = (fallback = ""): string => {
-      if (!this.numbers.has(text)) this.numbers.set(text, this.numbers.size + 1);
-      return `{{find.${name.replaceAll(/[^\w-]/g, "") || "id"}.${this.numbers.get(text)}${fallback}${type}}}`;
-    };
-    if (part !== "path" && CSRF.test(name) && text !== "") return find();
-    const isCredential =
-      part !== "path" && (JWT.test(text) || (isCredentialName(name) && isSecret(name, text)));
-    const mayBeGiven = (this.lacksResponse || isUnknown(text)) && this.accounts[0] !== undefined;
+    if (!this.numbers.has(text)) this.numbers.set(text, this.numbers.size + 1);
+    // Such an id may be of the seed data.
+    const fallback = SMALL_ID.test(text) ? `=${text}` : "";
+    return `{{find.${place.name.replaceAll(/[^\w-]/g, "") || "id"}.${this.numbers.get(text)}${fallback}${typeOf(value, place)}}}`;
+  }
+
+  /** Whether a response that the recording lacks may have given it. Keys of an API and passwords come from none. */
+  private isIssued(text: string, { name }: Place, { headers }: HttpRequest): boolean {
+    const isFixed = name === "cookie" || FIXED_KEY.test(name) || textOf(headers[name]).startsWith("Basic ");
+    return !isFixed && this.accounts[0] !== undefined && (this.lacksResponse || isUnknown(text));
+  }
+
+  private unlinkedHeader(value: Id, place: Place, request: HttpRequest, standIn: Id | undefined): Id {
+    const [text, name] = [String(value), place.name];
+    if (name === "accept" || name === "content-type") return /^[\w.+/-]+$/.test(text) ? text : "*/*";
+    if (CSRF.test(name) || name === "if-match") return this.find(value, place);
+    if (isCredential(name, text))
+      return this.isIssued(text, place, request) ? this.find(value, place) : this.variable(name, text);
     if (
-      isCredential &&
-      mayBeGiven &&
-      name !== "cookie" &&
-      !FIXED_KEY.test(name) &&
-      !/^Basic /.test(textOf(request.headers[name]))
+      ID_NAME.test(name) &&
+      (SMALL_ID.test(text) || (standIn !== undefined && this.lacksResponse && !FIXED_KEY.test(name)))
     )
-      return find();
-    if (part === "headers" && /^(?:accept|content-type)$/.test(name))
-      return /^[\w.+/-]+$/.test(text) ? text : "*/*";
-    if (isCredential && (part === "headers" || (FIXED_KEY.test(name) && part === "query")))
+      return this.find(value, place);
+    return standIn === undefined ? value : this.variable(name, text);
+  }
+
+  private unlinkedField(value: Id, place: Place, request: HttpRequest, standIn: Id | undefined): Id {
+    const [text, name] = [String(value), place.name];
+    if (CSRF.test(name) || (isCredential(name, text) && this.isIssued(text, place, request)))
+      return this.find(value, place);
+    if (isCredential(name, text) && place.part === "query" && FIXED_KEY.test(name))
       return this.variable(name, text);
-    if (part === "headers" && name === "if-match") return find();
-    const namesResource = part === "path" ? standIn !== undefined : ID_NAME.test(name) || ROLE.test(name);
-    if (namesResource && /^\d{1,6}$/.test(text) && text !== "0") return find(`=${text}`);
     // Clients choose the ids of some new resources.
-    const isNew =
-      UUID.test(text) &&
-      /^_?(?:id|uuid)$/i.test(name) &&
-      part === "body" &&
-      request.method === "POST" &&
-      !this.lacksResponse;
-    if (part === "headers" && standIn !== undefined && !(namesResource && this.lacksResponse))
-      return this.variable(name, text);
-    if (part === "path" && EMAIL.test(text)) return "{{email}}";
-    if (
-      namesResource &&
-      !isNew &&
-      standIn !== undefined &&
-      (part === "path" || ID_NAME.test(name) || isGenerated(text)) &&
-      !EMAIL.test(text)
-    )
-      return find();
-    const [, host, path = ""] = /^https?:\/\/([^/]+)((?:\/[a-z-]*)*)$/.exec(text) ?? [];
-    if (host === this.surroundings.host && !this.people.isIn(path)) return `{{origin}}${path}`;
-    return /^(?:\/[a-z-]*)+$/.test(text) && !this.people.isIn(text) ? value : (standIn ?? value);
+    const isOwnId = /^_?(?:id|uuid)$/i.test(name) && place.part === "body" && request.method === "POST";
+    if (isOwnId && UUID.test(text) && !this.lacksResponse) return "{{uuid}}";
+    const isId = standIn !== undefined && !EMAIL.test(text) && (ID_NAME.test(name) || isGenerated(text));
+    if (namesResource(place) && (SMALL_ID.test(text) || isId)) return this.find(value, place);
+    // Where the service is to send the browser next.
+    const [, host, path = ""] = /^(?:https?:\/\/([^/]+))?((?:\/[a-z-]*)*)$/.exec(text) ?? [];
+    if (this.people.isIn(path)) return standIn ?? value;
+    return host === this.surroundings.host ? `{{origin}}${path}` : path === text ? value : (standIn ?? value);
   }
 }
+
+const isCredential = (name: string, text: string): boolean =>
+  JWT.test(text) || (isCredentialName(name) && isSecret(name, text));
+
+/** Only JSON has types. */
+const typeOf = (value: Id, { part, path }: Place): string =>
+  part !== "body" && path.length < 2 ? "" : typeof value === "string" ? "|text" : "|number";

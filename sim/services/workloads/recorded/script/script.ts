@@ -93,8 +93,10 @@ export function withPlaceholders<T extends HttpRequest>(request: T, change: (tex
 
 /** Such as `post-notes-id-comments`, with a number if the name is taken. */
 export function uniqueName(label: string, taken: Set<string>): string {
+  // The name of a GraphQL operation, or else the last two words of the path.
   const words = label
     .replace(/^\w+ \S+ (?=\w)/, "")
+    .replace(/ .*?(?=(?:\/[^/{]+(?:\/\{id\})*){2}\/?$)/, " ")
     .replace(/^[A-Z]+(?= )/, (method) => method.toLowerCase());
   const base = words
     .replaceAll(/[^A-Za-z\d]+/g, "-")

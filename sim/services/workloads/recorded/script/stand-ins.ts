@@ -111,7 +111,7 @@ const RULES: readonly (readonly [
   [
     ({ text, name, namesPerson }) =>
       !namesPerson &&
-      /^(?:name|path)$/.test(name) &&
+      /name$|^path$/i.test(name) &&
       /^(?:[a-z]+(?:[A-Z][a-z]+)+|[A-Z]+(?:_[A-Z]+)+|(?:\/[A-Za-z]+)+)$/.test(text),
     KEEP,
   ],

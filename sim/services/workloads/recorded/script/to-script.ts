@@ -217,7 +217,7 @@ function endsSession({ step, role }: Draft, drafts: readonly Draft[]): boolean {
     );
   const isOfAccount =
     /\/(?:me|self|account|user|profile)(?:\/delete)?$|(?:delete|close)\W?(?:me|account)$/i.test(label) ||
-    (/\/users\/\{id\}$/.test(label) &&
+    (label.endsWith("/users/{id}") &&
       sourcesOf({ ...step, query: {}, headers: {}, body: undefined }).some(isOwn));
   const values = valuesOf(step).filter(({ place }) => place.part === "body");
   const hasPassword = values.some(

@@ -1,0 +1,137 @@
+/** Of the earlier responses that have a value, chooses the one from which a request took it. Small numbers and words agree by chance. */
+import { isCommon } from "../../../../engine/text/secret-names.ts";
+import { plainName } from "../../openapi/json.ts";
+import { type HttpRequest, isRead, labelOf, type Place } from "../http-request.ts";
+import {
+  CSRF,
+  fitOf,
+  ID_NAME,
+  isIdOffer,
+  KEY_NAME,
+  type Offer,
+  ROLE,
+  sharesKind,
+  VERSION,
+} from "./offers.ts";
+import { GENERIC } from "./stand-ins.ts";
+
+/** A value in a request. */
+export interface Use {
+  readonly text: string;
+  readonly place: Place;
+  readonly request: HttpRequest;
+  /** It must not stay as it is. */
+  readonly isPrivate: boolean;
+  /** It is the name of an account. */
+  readonly isHandle: boolean;
+}
+
+interface Rule {
+  readonly appliesTo: (use: Use) => boolean;
+  readonly fits: (use: Use, offer: Offer) => boolean;
+  /** Higher is better. @param offers those that fit, the oldest first */
+  readonly rank: (use: Use, offer: Offer, offers: readonly Offer[]) => number;
+}
+
+/** The id of a resource that a request has just created. */
+const CREATED_FIT = 3;
+
+export const namesResource = ({ part, name }: Place): boolean =>
+  part === "path" || ID_NAME.test(name) || ROLE.test(name);
+const isSent = ({ path }: Offer): boolean => path[0] === "sent";
+const hasSameName = ({ place }: Use, { name }: Offer): boolean => plainName(name) === plainName(place.name);
+const isAlike = (use: Use, offer: Offer): boolean =>
+  hasSameName(use, offer) || sharesKind(use.place, use.request, offer);
+/** The same text in a second request of a kind names nothing. */
+const isRepeated = ({ request }: Use, offer: Offer): boolean =>
+  isSent(offer) && labelOf(offer.step) === labelOf(request);
+const newness = (offer: Offer, offers: readonly Offer[]): number => offers.indexOf(offer) / offers.length;
+
+/** The first request that has it has made it. What that has sent is never missing, and a cookie is the last resort. */
+const byOrigin: Rule["rank"] = ({ place, request }, offer, [first]) =>
+  offer.step !== first?.step
+    ? -2
+    : isSent(offer)
+      ? 100
+      : offer.path[0] === "cookie"
+        ? -1
+        : fitOf(place, request, offer);
+
+const version: Rule = {
+  appliesTo: ({ place }) => place.part !== "path" && VERSION.test(place.name),
+  fits: (_, offer) => VERSION.test(offer.name) && !isSent(offer),
+  rank: ({ place, request }, offer, offers) =>
+    Number(sharesKind(place, request, offer)) + newness(offer, offers),
+};
+
+const csrfToken: Rule = {
+  appliesTo: ({ place }) => place.part !== "path" && CSRF.test(place.name),
+  fits: (_, offer) => !isSent(offer),
+  rank: ({ place }, offer, offers) =>
+    Number((offer.path[0] === "cookie") === (place.part === "headers")) + newness(offer, offers),
+};
+
+const smallNumber: Rule = {
+  appliesTo: ({ text }) => /^\d{1,9}$/.test(text),
+  fits(use, offer) {
+    const { place, request } = use;
+    // `product: 7` names a product, and `quantity: 7` does not name what its request is about.
+    if (!namesResource(place))
+      return (
+        isIdOffer(offer) &&
+        sharesKind(
+          { ...place, path: [place.name] },
+          { ...request, path: "/", query: {}, body: undefined },
+          offer,
+        )
+      );
+    if (!isIdOffer(offer) && offer.name !== "number") return false;
+    const isOfAnyKind = place.part === "path" || ROLE.test(place.name) || /^_?ids?$/i.test(place.name);
+    return (
+      sharesKind(place, request, offer) ||
+      (isOfAnyKind ? fitOf(place, request, offer) >= CREATED_FIT : hasSameName(use, offer))
+    );
+  },
+  rank: ({ place, request }, offer, offers) => fitOf(place, request, offer) - newness(offer, offers) / 100,
+};
+
+const privateValue: Rule = {
+  appliesTo: ({ isPrivate }) => isPrivate,
+  fits(use, offer) {
+    const { text, place, request, isHandle } = use;
+    // What is typed twice is a text of its own each time, unless it is a key.
+    const isTypedAgain =
+      /\s/.test(text) && !isRead(request) && !namesResource(place) && !KEY_NAME.test(place.name);
+    if (isRepeated(use, offer) || (isTypedAgain && isSent(offer))) return false;
+    return place.part !== "path" || !isCommon(text) || isHandle || isAlike(use, offer);
+  },
+  rank: byOrigin,
+};
+
+/** It is a constant of the service, unless the recording has created something under this name. */
+const plainWord: Rule = {
+  appliesTo: ({ text }) => !GENERIC.test(text),
+  fits(use, offer) {
+    const { text, place } = use;
+    const [part] = offer.path;
+    if (isRepeated(use, offer) || !(isIdOffer(offer) || KEY_NAME.test(offer.name))) return false;
+    if (part === "href" || offer.name.includes("slug")) return isAlike(use, offer);
+    const isCreated = isSent(offer) || (part === "body" && !isRead(offer.step) && isIdOffer(offer));
+    return (
+      isCreated &&
+      (isAlike(use, offer) || ((namesResource(place) || KEY_NAME.test(place.name)) && !isCommon(text)))
+    );
+  },
+  rank: byOrigin,
+};
+
+/** @param offers those with the same value, the oldest first */
+export function chooseOffer(use: Use, offers: readonly Offer[]): Offer | undefined {
+  const rule = [version, csrfToken, smallNumber, privateValue, plainWord].find(({ appliesTo }) =>
+    appliesTo(use),
+  );
+  if (rule === undefined) return undefined;
+  const fitting = offers.filter((offer) => rule.fits(use, offer));
+  const ranks = fitting.map((offer) => rule.rank(use, offer, fitting));
+  return fitting[ranks.indexOf(Math.max(...ranks))];
+}
