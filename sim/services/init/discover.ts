@@ -12,7 +12,7 @@ import type { Client } from "../workloads/generated-workload.ts";
 import { accountsInSeeds, accountsInVariables, publicVariables } from "./known-accounts.ts";
 import type { LoginLeads } from "./observe/find-login.ts";
 import type { ExampleRequest } from "./example-request.ts";
-import { type Recording, replayRecording } from "./observe/replay-recording.ts";
+import { loaderOf, type Recording, replayRecording } from "./observe/replay-recording.ts";
 import { amend } from "./amend.ts";
 import { type Draft, isFixed, pathFrom, startVariables, variablesOf } from "./draft.ts";
 import { backendCall } from "./machines.ts";
@@ -101,6 +101,14 @@ async function bootUntilSettled(
     };
   }
 
+  const { source, host } = answered.recording
+    ? { source: answered.recording.path, host: undefined }
+    : (existing?.recorded ?? {});
+  const load =
+    typeof source === "string"
+      ? await loaderOf({ source, host }, file, startVariables(draft.apps[0]))
+      : undefined;
+
   return withBodyReads(async (reads) => {
     let failed: Discovery | undefined;
     for (let count = 1; ; count++) {
@@ -123,13 +131,14 @@ async function bootUntilSettled(
         const { recording } = answered;
         const { $recorded } = client.declared as { readonly $recorded?: Recording["settings"] };
         const settings = recording === undefined ? $recorded : { source: recording.path };
-        if (typeof settings?.source !== "string") return { ...(await exploreApi(caller, leads)), port };
+        if (settings === undefined || load === undefined)
+          return { ...(await exploreApi(caller, leads)), port };
         // Exploring would create the accounts that a recording signs up.
         const needsLogin = recording?.hasSignIn === false || answered.headers !== undefined;
         const { login } = needsLogin ? await exploreApi(caller, leads) : { login: undefined };
         await waitUntilReady(caller, healthPath);
         const env = startVariables(draft.apps[0]);
-        const replayed = { settings, isGiven: recording === undefined, file, machine: name, port, env };
+        const replayed = { settings, isGiven: recording === undefined, file, machine: name, port, env, load };
         return { ...(await replayRecording(caller, replayed, leads.login, login)), port };
       });
       const before = structuredClone(draft);

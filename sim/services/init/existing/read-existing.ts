@@ -36,6 +36,8 @@ export interface Existing {
   readonly base: Draft;
   /** Undefined for what `init` writes if it finds no route. */
   readonly operations: GivenOperations | undefined;
+  /** The arguments of its `recorded()`. */
+  readonly recorded?: { readonly source: unknown; readonly host?: string } | undefined;
 }
 
 /**
@@ -73,7 +75,11 @@ export async function readExisting(
     Object.assign(database, findMigrations(first.folder, database.kind));
   for (const { name } of backends) forgetPrepared(file, name);
   if (project?.questions !== undefined) draft.questions = project.questions;
-  return { existing: { text, program, machines, base, operations: operationsOf(operations) }, draft };
+  const recorded = Reflect.get(operations, "$recorded") as Existing["recorded"];
+  return {
+    existing: { text, program, machines, base, operations: operationsOf(operations), recorded },
+    draft,
+  };
 }
 
 function appOf(

@@ -1,5 +1,12 @@
 /** Sends a recording to a booted program, so that it shows whom it calls, and whether the recorded account exists. */
-import { type Client, type Outcome, WorkloadError } from "../../workloads/generated-workload.ts";
+import { dirname, resolve } from "node:path";
+import {
+  type Client,
+  type GeneratedWorkload,
+  type Outcome,
+  type WorkloadContext,
+  WorkloadError,
+} from "../../workloads/generated-workload.ts";
 import type { Variables } from "../draft.ts";
 import type { KnownAccount } from "../known-accounts.ts";
 import type { Caller } from "./caller.ts";
@@ -16,6 +23,26 @@ export interface Recording {
   readonly machine: string;
   readonly port: number;
   readonly env: Variables;
+  readonly load: Loader;
+}
+
+type Loader = (given: object, context: WorkloadContext) => Promise<GeneratedWorkload>;
+
+/**
+ * Call it before the boot: a run does not wait for files to be read.
+ *
+ * @param file the machine file, absolute
+ */
+export async function loaderOf(
+  { source, host }: { source: string; host: string | undefined },
+  file: string,
+  env: Variables,
+): Promise<Loader> {
+  const { loadRecorded } = await import("../../workloads/recorded/load-recorded.ts");
+  const { readScript } = await import("../../workloads/recorded/read-script.ts");
+  const script = readScript(resolve(dirname(file), source), { name: source, env, host });
+  await script.catch(() => {});
+  return async (given, context) => loadRecorded(given, context, await script);
 }
 
 const ACCOUNTS_MAX = 3;
@@ -28,11 +55,10 @@ const variablesFor = ({ email, name, password }: KnownAccount): Variables => ({
 /** @param login one that was found for a recording that does not sign in. The caller has its credentials */
 export async function replayRecording(
   caller: Caller,
-  { settings, isGiven, file, machine, port, env }: Recording,
+  { settings, isGiven, file, machine, port, env, load }: Recording,
   { account, accounts }: LoginLeads,
   login: Login | undefined,
 ): Promise<Api> {
-  const { loadRecorded } = await import("../../workloads/recorded/load-recorded.ts");
   const { client, credentials } = caller;
   const own = { ...settings, ...(Object.keys(credentials).length > 0 && { login: () => credentials }) };
 
@@ -52,7 +78,7 @@ export async function replayRecording(
     let outcomes: readonly Outcome[] = [];
     let problem: string | undefined;
     try {
-      ({ outcomes = [] } = await loadRecorded(given, context));
+      ({ outcomes = [] } = await load(given, context));
       const { label, refusal } = outcomes.find((each) => each.isSignIn === true) ?? {};
       problem = refusal && `${label} got ${refusal.text}`;
     } catch (error) {

@@ -30,7 +30,7 @@ import type { Template } from "./replay/template.ts";
 import { createRecordedRequests, createTrialClient } from "./replay/trial-requests.ts";
 import { isFailure, namesNewAccount, newUserState, type Sent, User, type UserState } from "./replay/user.ts";
 import { placeholdersIn, type Step, VISITOR } from "./script/script.ts";
-import { formOf } from "./script/to-script.ts";
+import { formOf, type Script } from "./script/to-script.ts";
 
 const settingsSchema = z.strictObject({
   source: z.union(
@@ -55,17 +55,26 @@ const ANSWER_LENGTH_MAX = 100;
 /** Steps that differ only in their values are one operation, under the name of the first. */
 type Operations = ReadonlyMap<string, readonly [Step, ...Step[]]>;
 
-/** @throws WorkloadError or ProgramError */
-export async function loadRecorded(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {
+/**
+ * @param read the script of its source, for a caller inside of a run, where virtual time would not wait for a file
+ * @throws WorkloadError or ProgramError
+ */
+export async function loadRecorded(
+  given: unknown,
+  context: WorkloadContext,
+  read?: Script,
+): Promise<GeneratedWorkload> {
   const { source, host, basePath, exclude, skip, login, variables } = settingsOf(settingsSchema, given);
   const { machines, port, variants } = context;
   const isFile = typeof source === "string";
-  const script = await readScript(
-    isFile
-      ? resolve(dirname(context.file), source)
-      : await (await import("./formats/of-tests.ts")).requestsOfTests(source.$tests, context),
-    { name: isFile ? source : "the requests of the tests", env: context.envOf(variants[0]), host },
-  );
+  const script =
+    read ??
+    (await readScript(
+      isFile
+        ? resolve(dirname(context.file), source)
+        : await (await import("./formats/of-tests.ts")).requestsOfTests(source.$tests, context),
+      { name: isFile ? source : "the requests of the tests", env: context.envOf(variants[0]), host },
+    ));
   const all = script.steps.map((step) => ({ ...step, path: basePath.replace(/\/$/, "") + step.path }));
   const excluded = new Set(exclude.flatMap((pattern) => matching(all, pattern)));
   const steps = all.filter((step) => !excluded.has(step) && !(step.isSignIn && login !== undefined));

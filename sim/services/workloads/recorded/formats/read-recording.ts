@@ -74,6 +74,7 @@ async function requestsIn(text: string): Promise<RecordedRequest[]> {
     return (await import("./postman.ts")).parsePostman(document);
   }
   if (/\bcurl(?:\.exe)?\s/.test(text)) return (await import("./curl.ts")).parseCurl(text);
+  if (text.trim() === "") throw new WorkloadError("it is empty");
   throw new WorkloadError(
     /Invoke-WebRequest|\bfetch\(/.test(text)
       ? 'in the browser, choose "Copy as cURL" in place of PowerShell or fetch'
