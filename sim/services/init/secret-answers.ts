@@ -8,6 +8,7 @@ import { mapLeaves } from "../../engine/text/secrets.ts";
 import { mapFields } from "../workloads/openapi/json.ts";
 import type { Discovery } from "./discover.ts";
 import { InitError, isFile, type Variables } from "./draft.ts";
+import { publicVariables } from "./known-accounts.ts";
 import { secretReference, secretsFileOf } from "./machine-file.ts";
 import type { Login } from "./observe/find-login.ts";
 import type { Answers } from "./questions.ts";
@@ -46,7 +47,7 @@ export function withoutSecrets(
       mapFields(all, (value, name) => {
         const text = String(value);
         const isSecret =
-          areAll ||
+          (areAll && !Object.values(publicVariables(discovery.draft.apps[0])).includes(text)) ||
           isOfVariable(text) ||
           isOfVariable(Buffer.from(text.replace(/^Basic /, ""), "base64").toString());
         return isSecret ? refer(`HEADER_${name.toUpperCase().replaceAll(/\W/g, "_")}`, text) : text;

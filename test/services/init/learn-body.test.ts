@@ -1,7 +1,7 @@
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { MARK, withBodyReads } from "../../../sim/services/init/observe/body-reads.ts";
+import { MARK, noteMissing, withBodyReads } from "../../../sim/services/init/observe/body-reads.ts";
 import { learnBody } from "../../../sim/services/init/observe/learn-body.ts";
 import { drawInput } from "../../../sim/services/workloads/openapi/inputs.ts";
 import { type Route, routesOf } from "../../../sim/services/workloads/openapi/routes.ts";
@@ -78,7 +78,18 @@ test("a validator that checks a copy names the fields", async () => {
   expect(shape).toEqual({ title: "string", pages: "integer" });
 });
 
-test("so may a message for people", async () => {
+test("a validator that checks only an envelope names its fields without it", async () => {
+  const { shape } = await learn((body) => {
+    const { user } = body as { user?: object };
+    if (typeof user !== "object") return "No data";
+    if ("nick" in user) return null;
+    noteMissing([{ property: "nick" }]);
+    return "Validation failed";
+  });
+  expect(shape).toEqual({ user: { nick: "string" } });
+});
+
+test("a message for people may name a field", async () => {
   const { shape } = await learn((body) =>
     "firstName" in (body as object) ? null : ["First name is required"],
   );

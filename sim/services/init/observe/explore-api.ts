@@ -129,7 +129,7 @@ export async function exploreApi(
         ? table[request.replace(/^\w+ (.*)\/:\w+$/, "POST $1")]
         : undefined;
     const { shape, answer } = await learnBody(created ?? start, (body) => caller.call(route, body));
-    if (!isWritten || isAccepted(answer)) table[request] = shape;
+    if (!(isWritten || request in own) || isAccepted(answer)) table[request] = shape;
     return answer;
   }
   const called = routes.filter((route) => !excluded.includes(route));

@@ -113,7 +113,7 @@ interface Tried {
 interface Search {
   readonly caller: Caller;
   readonly routes: readonly Route[];
-  readonly leads: LoginLeads;
+  leads: LoginLeads;
   readonly guards: readonly Guard[];
   /** What the service has let in. */
   readonly tried: Tried[];
@@ -266,7 +266,10 @@ async function tryKeys(search: Search): Promise<void> {
         .filter(([name]) => isNamedAfter(header, name))
         .map(([, value]) => [header.toLowerCase(), value] as const),
     );
-  if (all.length > 0) await rate(search, { headers: Object.fromEntries(all) }, Object.fromEntries(all));
+  for (const some of all.length > 1 ? [all, ...all.map((one) => [one])] : all.map((one) => [one]))
+    await rate(search, { headers: Object.fromEntries(some) }, Object.fromEntries(some));
+  // They may only let a client in, whose user still has to sign in.
+  search.leads = { ...search.leads, headers: bestOf(search)?.login.headers };
   for (const [variable, list] of variables.filter(([name]) => KEY_VARIABLE.test(name))) {
     const [key] = list.split(",");
     const named = `x-${variable.toLowerCase().replaceAll("_", "-").replace(/^x-/, "")}: *`;
@@ -305,6 +308,7 @@ async function trySettings(
   }
   const { token, ...others } = given;
   const known = bestOf(search)?.login.settings;
+  const fixed = search.tried.find(({ login }) => login.headers !== undefined && login.headers === settings.headers);
   const headers =
     known === undefined && token !== undefined
       ? [undefined, ...headersIn(search.leads.texts), ...TOKEN_HEADERS]
@@ -314,7 +318,7 @@ async function trySettings(
     const login = { settings: { ...settings, ...(header !== undefined && { header }) }, isPrivate };
     const tried = await rate(search, login, withToken(others, token, header));
     if (best === undefined || tried.score > best.score) best = tried;
-    if (tried.score > search.guards.length || search.guards.length === 0) break;
+    if (tried.score > Math.max(search.guards.length, fixed?.score ?? 0) || search.guards.length === 0) break;
   }
   return best;
 }

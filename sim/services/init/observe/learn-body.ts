@@ -108,6 +108,13 @@ const camelCase = (words: string): string =>
     .replace(/^./, (first) => first.toLowerCase())
     .replaceAll(/ (.)/g, (_, first: string) => first.toUpperCase());
 
+/** The fields that an answer names. */
+const complaintsIn = (answer: Answer): string[] =>
+  (isAboutBody(answer) ? COMPLAINTS : [])
+    .flatMap((pattern) => [...plain(answer).matchAll(pattern)])
+    .map(([, one, path = one ?? ""]) => camelCase(path.replace(/^body\./, "")))
+    .filter((path) => !/^(?:body|value|params|query)\b/.test(path));
+
 interface Attempt {
   readonly shape: Shape;
   readonly answer: Answer;
@@ -117,22 +124,18 @@ export async function learnBody(start: Shape, ask: (body: Shape) => Promise<Answ
   let requests = 0;
   const attempt = async (shape: Shape = {}) => (requests++, { shape, answer: await ask(shape) });
   const known = new Set(pathsIn(start));
+  /** Such as `user.`, if a validator checks only that field, and so names its fields without it. */
+  let envelope = "";
   const varied = new Set<string>();
   const demandedBefore = new Set<string>();
 
   function missingIn(answer: Answer): string[] {
     const names = new Set([...known, ...answer.reads].map(lastName).map(plainName));
-    const named = (isAboutBody(answer) ? COMPLAINTS : [])
-      .flatMap((pattern) =>
-        [...plain(answer).matchAll(pattern)].map(([, one, path = one ?? ""]) =>
-          camelCase(path.replace(/^body\./, "")),
-        ),
-      )
-      .filter(
-        (path) => !names.has(plainName(lastName(path))) && !/^(?:body|value|params|query)\b/.test(path),
-      );
+    const named = complaintsIn(answer).filter((path) => !names.has(plainName(lastName(path))));
+    const inEnvelope = (path: string): string => (`${path}.`.startsWith(envelope) ? path : envelope + path);
+    const reads = answer.reads.map(inEnvelope);
     // A message may word a field otherwise than the code does.
-    return (answer.reads.some((path) => !known.has(path)) ? answer.reads : named).filter(
+    return (reads.some((path) => !known.has(path)) ? reads : named.map(inEnvelope)).filter(
       (path) => !known.has(path) && path.split(".").length <= DEPTH_MAX,
     );
   }
@@ -197,6 +200,8 @@ export async function learnBody(start: Shape, ask: (body: Shape) => Promise<Answ
       ...(isNamed ? OTHERS : ["integer", ...(paths.length === 1 ? [{}] : []), undefined]),
     ]) {
       const next = await attempt(withField(shape, path.split("."), field));
+      const inner = paths.length === 1 && isObject(field) ? missingIn(next.answer) : [];
+      if (inner.length > 0 && !inner.some((each) => each.includes("."))) envelope = `${path}.`;
       const isSolved =
         isNamed &&
         !mentions(next.answer, path) &&
@@ -236,6 +241,8 @@ async function withFewestFields(
   let now = await attempt(withField({}, outer, {}));
   for (let count = 0; count < REQUIRED_MAX && !isAccepted(now.answer); count++) {
     const before = now;
+    for (const name of complaintsIn(now.answer).map(lastName))
+      if (!pathsIn(now.shape).map(lastName).includes(name)) open.set(name, open.get(name) ?? guess(name));
     const rank = (name: string): number => (mentions(before.answer, name) ? 0 : 1);
     for (const name of [...open.keys()].toSorted((a, b) => rank(a) - rank(b))) {
       const withValue = (field: unknown) =>
