@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { z } from "zod";
 import { initResultSchema } from "../../sim/services/init/result.ts";
 import { cli } from "../support/cli.ts";
+import { isFull, sampled } from "../support/depth.ts";
 import { projectOf } from "../support/user-project.ts";
 
 /** Notes, behind whatever `guard` demands. */
@@ -84,17 +85,26 @@ test("init asks for an account, keeps its password out of the file, and keeps ed
   expect(refused.question?.problem).toContain("login failed");
 });
 
-test("init goes on with a variable and a header, from a program that did not start", async () => {
-  const { init, text } = project({
-    "server.js": `if (btoa(process.env.LICENCE) !== "${btoa("L1c3nc3-77aa")}") throw new Error("no licence");
-      ${serverOf(`btoa(q.get("x-pass")) === "${btoa("k3y-4711-abcd")}"`)}`,
-  });
-  expect((await init()).question?.ways[0]?.flag).toBe("--env");
-  expect((await init("--env", "LICENCE=L1c3nc3-77aa")).question?.problem).toContain("No login works");
-  const last = await init("--header", "X-Pass: k3y-4711-abcd");
-  expect(last).toMatchObject({ code: 0, writes: { workedCount: 1 } });
-  expect(text() + last.stdout).not.toMatch(/L1c3nc3|4711/);
-});
+test.runIf(isFull)(
+  "init goes on with a variable and a header, from a program that did not start",
+  async () => {
+    const { cwd, init, text } = project({
+      "server.js": `if (btoa(process.env.LICENCE) !== "${btoa("L1c3nc3-77aa")}") throw new Error("no licence");
+      ${serverOf(`btoa(q.get("x-pass")) === "${btoa("k3y-4711-abcd")}"`, 'app.use((q, r, next) => next(console.log("got", q.get("x-pass"), "and", process.env.LICENCE)));')}`,
+    });
+    expect((await init()).question?.ways[0]?.flag).toBe("--env");
+    expect((await init("--env", "LICENCE=L1c3nc3-77aa")).question?.problem).toContain("No login works");
+    const last = await init("--header", "X-Pass: k3y-4711-abcd");
+    expect(last).toMatchObject({ code: 0, writes: { workedCount: 1 } });
+    expect(text() + last.stdout).not.toMatch(/L1c3nc3|k3y-|-abcd/);
+    const replayed = await cli(
+      ["replay", "calm", "--system", "./shop.sim.ts", "--seed", "1", "--log", "all"],
+      { cwd },
+    );
+    expect(replayed.stdout, replayed.stderr).toContain("got [hidden] and [hidden]");
+    expect(replayed.stdout).not.toMatch(/L1c3nc3|k3y-|-abcd/);
+  },
+);
 
 test("operations that are written by hand stay, and a refused one is not OK", async () => {
   const own = `import { defineSystem, program } from "cache-sim/node";
@@ -127,6 +137,18 @@ test("a build command and two curl lines give the program, its login and a body"
   expect(text()).not.toMatch(/Rec0rded|3xp1r3d/);
 });
 
+test.runIf(isFull)("a recording that does not sign in keeps the login of the file", async () => {
+  const { init, text } = project({
+    "server.js": serverOf(BEARER),
+    "session.sh": `curl https://shop.invalid/notes --json '{"title":"Call Ann"}'`,
+    "shop.sim.ts": `import { defineSystem, program, routes } from "cache-sim/node";
+      const login = () => ({ authorization: "Bearer t-1" });
+      export const system = defineSystem({ machines: { api: program("./server.js") }, operations: routes({ "GET /notes": null }, { login }) });`,
+  });
+  expect(await init("--from", "session.sh"), text()).toMatchObject({ code: 0, writes: { workedCount: 1 } });
+  expect(text()).toContain('recorded("./shop.requests.yaml", { login })');
+});
+
 test("a recording becomes the operations, without its password", async () => {
   const { cwd, init, text } = project({
     "server.js": serverOf(BEARER, SEEDED),
@@ -144,7 +166,7 @@ test("a recording becomes the operations, without its password", async () => {
 const SIGN_UP = "(q, r) => { const { email, password } = q.body; users.set(email, password); r.json({}); }";
 const IS_USER = "users.has(email) && users.get(email) === password";
 
-test.each<[string, string, Record<string, string>]>([
+const LOGINS: [string, string, Record<string, string>][] = [
   [
     "the administrator of a seed, with a token in a cookie",
     "cookie: jwt=*",
@@ -196,7 +218,9 @@ test.each<[string, string, Record<string, string>]>([
       ),
     },
   ],
-])("init logs in with %s", async (_, part, files) => {
+];
+
+test.each(sampled(LOGINS, 2))("init logs in with %s", async (_, part, files) => {
   const { init, text } = project(files);
   expect(await init(), text()).toMatchObject({
     code: 0,

@@ -308,7 +308,9 @@ async function trySettings(
   }
   const { token, ...others } = given;
   const known = bestOf(search)?.login.settings;
-  const fixed = search.tried.find(({ login }) => login.headers !== undefined && login.headers === settings.headers);
+  const fixed = search.tried.find(
+    ({ login }) => login.headers !== undefined && login.headers === settings.headers,
+  );
   const headers =
     known === undefined && token !== undefined
       ? [undefined, ...headersIn(search.leads.texts), ...TOKEN_HEADERS]
