@@ -221,6 +221,9 @@ function* notesOn({
   if (login?.problem !== undefined && login.settings !== undefined && login.isPrivate !== true)
     yield `login is commented out, since it failed (does it need a seeded account?): ${login.problem}`;
   else if (login?.problem !== undefined) yield `no login works: ${login.problem}`;
+  const issuer = Object.keys(variablesOf(working.apps[0])).find((name) => /JWKS?_|_JWKS?$/.test(name));
+  if (login?.problem !== undefined && issuer !== undefined)
+    yield `${issuer} suggests tokens of another issuer, which no answer can give: serve a key set from an http() machine, and sign tokens in login`;
   const errors = logs
     .filter(({ text }) => met(500) && /(?:\n|\\n)\s+at /.test(text))
     .map((line) => lastWordsOf([line]));

@@ -48,11 +48,7 @@ export function verdictOf({ draft, api, problem }: Discovery, proof: Proof, writ
   const isEnough = 2 * writes.workedCount >= writes.count;
   const status = proof.share === 0 ? "blocked" : proof.share >= 0.5 && isEnough ? "works" : "works-in-part";
   if (status !== "blocked" && isEnough) return { status, question: undefined };
-  const {
-    cause,
-    summary,
-    operations: [first, ...others] = [],
-  } = writes.causes.find((each) => each.cause !== "excluded") ?? {};
+  const { cause, summary, operations: [first, ...others] = [] } = rootCause(writes) ?? {};
   if (cause === undefined || first === undefined)
     return {
       status,
@@ -68,6 +64,11 @@ export function verdictOf({ draft, api, problem }: Discovery, proof: Proof, writ
     },
   };
 }
+
+/** The most frequent. Ids are usually missing because a creation fails, so that comes last. */
+const rootCause = ({ causes }: Writes): Writes["causes"][number] | undefined =>
+  causes.find(({ cause }) => cause !== "excluded" && cause !== "not-found") ??
+  causes.find(({ cause }) => cause === "not-found");
 
 const EXAMPLE = /\.(?:example|sample|template|dist)(?=\.\w+$|$)/;
 
