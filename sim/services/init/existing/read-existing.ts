@@ -75,7 +75,7 @@ export async function readExisting(
     Object.assign(database, findMigrations(first.folder, database.kind));
   for (const { name } of backends) forgetPrepared(file, name);
   if (project?.questions !== undefined) draft.questions = project.questions;
-  const recorded = Reflect.get(operations, "$recorded") as Existing["recorded"];
+  const recorded = fieldsOf(operations)["$recorded"] as Existing["recorded"];
   return {
     existing: { text, program, machines, base, operations: operationsOf(operations), recorded },
     draft,

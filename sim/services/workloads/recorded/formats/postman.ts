@@ -2,6 +2,7 @@
  * Reads a Postman collection, version 2.0 or 2.1. Its scripts are not run. Where one saves a field of the response in a
  * variable, the request gets a response with just that field, so that later requests link to it.
  */
+import { METHODS } from "node:http";
 import { type Node, oxc, walk } from "../../../nodejs/program/transform/syntax.ts";
 import { WorkloadError } from "../../generated-workload.ts";
 import { type Fields, fieldsOf, isObject, listOf, textOf } from "../../openapi/json.ts";
@@ -58,6 +59,8 @@ export function parsePostman(document: unknown): RecordedRequest[] {
       });
     const made = requestOf(request, fieldsOf(auth), filled);
     if (made === undefined) throw new WorkloadError(`request ${requests.length + 1} has no valid URL`);
+    if (!METHODS.includes(made.method))
+      throw new WorkloadError(`request ${requests.length + 1} has no valid method`);
     const body = {};
     for (const [variable, path] of savedBy(item)) {
       saved.set(variable, unknown(`${variable} of ${requests.length}`));
@@ -161,7 +164,7 @@ function requestOf(
     body = isJson ? plain : filled(textOf(raw));
     headers["content-type"] ??= isJson ? "application/json" : "text/plain";
   }
-  const method = textOf(request["method"]).toUpperCase() || "GET";
+  const method = textOf(request["method"]).trim().toUpperCase() || "GET";
   return { method, url: url.href, headers, body: disabled === true || method === "GET" ? undefined : body };
 }
 
