@@ -60,7 +60,8 @@ const BUILD_SCRIPT =
 const BUILDERS =
   /^(?:tsc|tsup|tsdown|swc|babel|esbuild|webpack|rollup|vite|rimraf|prisma|drizzle-kit|nest|nx|ng|react-scripts)$/;
 /** The loader does their work. */
-const COMPILERS = /^(?:tsx|ts-node|tsconfig-paths|@swc|esbuild-register|@babel|source-map-support)/;
+const COMPILERS =
+  /^(?:tsx|ts-node|tsconfig-paths|@poppinss\/ts-exec|@swc|esbuild-register|@babel|source-map-support)/;
 /** Options of Node.js that change what a program does. Other options of a runner watch, compile or debug. */
 const OF_NODE =
   /^--(?:experimental-|unhandled-rejections|no-experimental|preserve-symlinks|max-http|insecure-http|openssl|tls-|expose-gc|permission|frozen)/;

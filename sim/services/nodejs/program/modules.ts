@@ -51,6 +51,7 @@ export interface Modules {
 /** Loading one of these teaches Node TypeScript, which this loader knows already. */
 const TYPESCRIPT_HOOKS: ReadonlySet<string> = new Set(
   `tsx tsx/cjs tsx/esm ts-node/register ts-node/register/transpile-only ts-node/esm ts-node/esm/transpile-only
+  ts-node-maintained/register/esm ts-node-maintained/esm @poppinss/ts-exec
   @swc-node/register @swc-node/register/esm-register esbuild-register`.split(/\s+/),
 );
 
