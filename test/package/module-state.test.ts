@@ -76,6 +76,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/services/nodejs/tls/tls.ts modules": "weak, and by the instance",
   "sim/services/nodejs/tls/tls-replacements.ts trusts": "weak, and by the context",
   "sim/services/nodejs/tls/trust.ts warned": "weak, and by the instance",
+  "sim/services/nodejs/addons/prisma.ts engines": "compiled code without state, by the installed file",
   "sim/services/nodejs/web/web-assembly.ts compiled": "by the bytes that were compiled",
   "sim/services/nodejs/web/web.ts compiled": "Node's own text, which each instance runs anew",
   "sim/services/nodejs/work/compression.ts callbacks": "weak, and by the handle",

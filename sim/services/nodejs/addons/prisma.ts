@@ -146,10 +146,11 @@ export function adviceOnPrisma(provider: string, version: string): string {
 
 /** Prisma loads these only for a client without an adapter. */
 function loadEnvFiles(
-  { env, builtIn }: ProgramInstance,
+  instance: ProgramInstance,
   { dirname: folder = "", relativeEnvPaths = {} }: Config,
 ): void {
-  const fs = builtIn("fs") as typeof import("node:fs");
+  const { env } = instance;
+  const fs = instance.builtIn("fs") as { existsSync: typeof existsSync; readFileSync: typeof readFileSync };
   for (const file of Object.values(relativeEnvPaths).flatMap((path) => (path ? resolve(folder, path) : []))) {
     for (const [name, value] of Object.entries(
       fs.existsSync(file) ? parse(fs.readFileSync(file, "utf8")) : {},
@@ -170,9 +171,8 @@ function urlOf({ env }: ProgramInstance, { inlineDatasources = {} }: Config, opt
 /** By its file. Decoding and compiling take longer than many runs. */
 const engines = new Map<string, object>();
 
-function compiledEngine(stem: string, from: string): object {
-  const file =
-    resolveInProject(`${stem}.wasm`, from) ?? (resolveInProject(`${stem}.wasm-base64.js`, from) as string);
+function compiledEngine(stem: string): object {
+  const file = existsSync(`${stem}.wasm`) ? `${stem}.wasm` : `${stem}.wasm-base64.js`;
   if (!engines.has(file)) {
     const bytes = readFileSync(file);
     const { Module } = simulatedWebAssembly as { Module: new (bytes: Uint8Array) => object };
@@ -210,7 +210,7 @@ export function withoutNativeEngine(exports: object, file: string, require: Requ
     );
     const engineWasm = {
       getRuntime: () => require(`${stem}.js`),
-      getQueryEngineWasmModule: () => Promise.resolve(compiledEngine(stem, file)),
+      getQueryEngineWasmModule: () => Promise.resolve(compiledEngine(stem)),
     };
     const previewFeatures = [...(generator?.previewFeatures ?? []), "driverAdapters"];
     const Base = (getPrismaClient as (config: object) => Client)({
@@ -221,7 +221,7 @@ export function withoutNativeEngine(exports: object, file: string, require: Requ
     });
 
     function withAdapter(options: ClientOptions): ClientOptions {
-      const hasEngine = resolveInProject(`${stem}.js`, file) !== null;
+      const hasEngine = existsSync(`${stem}.js`);
       if (options.adapter && hasEngine) return options;
       const adapter = ADAPTERS[provider];
       const folder = adapter && hasEngine ? find(adapter.name) : undefined;
