@@ -119,6 +119,9 @@ function expectationsOf(played: readonly Played[], { durable, deleting, service 
       ]),
     ]),
   );
+  // An id from a list may be any field of the resource.
+  const isList = ({ template }: Played): boolean => template.isRead && linksTo(template, service).length > 0;
+  const fromLists = new Set(writes.filter(({ sources }) => [...sources.values()].some(isList)));
   return writes.flatMap((resource): Expectation[] => {
     const { template, parts } = resource;
     if (!durable.has(template.step.name) || resource.refusal !== undefined || resource.end === Infinity)
@@ -129,16 +132,12 @@ function expectationsOf(played: readonly Played[], { durable, deleting, service 
     );
     const all = [...ids, ...leavesOf(parts.body).map(([, value]) => value)];
     const reaches = (write: Played): boolean => {
-      // An id from a list may be any field of the resource.
-      const isFromList = [...write.sources.values()].some(
-        (source) => source.template.isRead && linksTo(source.template, service).length > 0,
-      );
       const isSibling = write.template.kind === template.kind && write.template.step.method === "POST";
       return (
         write.end > resource.start &&
         !lineage.includes(write) &&
         !isSibling &&
-        (isFromList ? all : ids).some((value) => named.get(write)?.has(String(value)))
+        (fromLists.has(write) ? all : ids).some((value) => named.get(write)?.has(String(value)))
       );
     };
     const others = writes.filter(reaches);

@@ -61,8 +61,9 @@ export function shiftOf(
   earlier: readonly Resource[],
   service: Service,
 ): number {
+  if (!template.isRead) return 0;
   const link = linksTo(template, service).find(({ path }) => path.some((name) => /^\d+$/.test(name)));
-  if (!template.isRead || link === undefined) return 0;
+  if (link === undefined) return 0;
   const taken = new Set(
     earlier.flatMap((each) =>
       each.template.kind === template.kind ? locate(each.parts, link, each.shift)?.value : [],

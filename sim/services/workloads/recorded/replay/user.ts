@@ -172,7 +172,11 @@ export class User {
     locate(this.state.signedIn.get(link.step)?.reply.parts ?? {}, link)?.value;
 
   /** A sign-up is refused the second time. That does no harm if a login follows. */
-  private canDoWithout({ step, isRead }: Template): boolean {
+  private canDoWithout(template: Template): boolean {
+    const { step, isRead } = template;
+    // What else it has created, such as a key of the API, is still there.
+    if (this.state.signedIn.has(step.name) && !this.isLogin(template) && !namesNewAccount(template))
+      return true;
     const all = this.signInSteps;
     const later = all.slice(all.findIndex((each) => each.step.name === step.name) + 1);
     const isLinked = [...this.service.templates.values()].some((each) =>
