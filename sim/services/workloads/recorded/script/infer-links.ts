@@ -2,7 +2,7 @@
 import { isCommon, isRandom, isSecret } from "../../../../engine/text/secret-names.ts";
 import { type Fields, type Id, textOf } from "../../openapi/json.ts";
 import { isUnknown } from "../formats/recorded-request.ts";
-import { type HttpRequest, isGenerated, isRead, labelOf, type Place } from "../http-request.ts";
+import { type HttpRequest, isGenerated, isRead, type Place } from "../http-request.ts";
 import { type Account, type Attributed, passwordKey } from "./accounts.ts";
 import { chooseOffer, namesResource } from "./choose-offer.ts";
 import { mapInnerValues, valuesOf } from "./inner-values.ts";
