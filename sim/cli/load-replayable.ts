@@ -11,7 +11,7 @@ import { knownNames, namesWith, subjectProblems, requireNames } from "./known.ts
 import { createRecordings } from "./recordings.ts";
 import { scenariosOf } from "../experiments/study/study.ts";
 import { isStudy, readStudy, scenarioUnder } from "./study-files.ts";
-import { namesRaces, scenarioCalled, scenarioFile } from "./scenario-files.ts";
+import { scenarioCalled, scenarioFile, trialScenarioCalled } from "./scenario-files.ts";
 import { readScenarioFile } from "../engine/files/scenario-file.ts";
 import { shippedFile } from "../engine/files/shipped-files.ts";
 import { loadedOrThrow, unknownName, UsageError } from "./usage-error.ts";
@@ -19,6 +19,7 @@ import { isInvariantFile } from "../engine/contract/invariant-file.ts";
 import { invariantPath, registryFor, registryOfPlan, subjectPath } from "./user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases, withMovedReleases } from "./user-releases.ts";
 import { trialJobOf } from "../engine/registry/trial-job.ts";
+import { TRIAL_SCENARIOS, type TrialScenario } from "../engine/contract/trials.ts";
 
 export interface SeedFlags {
   /** The user's system file, and which of its variants: `policy` may name it as well. */
@@ -48,9 +49,10 @@ export async function drawFromFile(
   process: CliContext["process"],
 ): Promise<Replayable> {
   const cwd = process.cwd();
-  if (namesRaces(word, cwd) && policy !== undefined && seed !== undefined)
-    return drawPair(subjectPath(policy, cwd), seed);
-  const file = namesRaces(word, cwd)
+  const trials = trialScenarioCalled(word, cwd);
+  if (trials !== undefined && policy !== undefined && seed !== undefined)
+    return drawPair(trials, subjectPath(policy, cwd), seed);
+  const file = trials !== undefined
     ? word
     : under === undefined
       ? scenarioFile(word, cwd)
@@ -87,13 +89,13 @@ export async function drawFromFile(
   return { plan: planOf(registry, job, seed), registry };
 }
 
-async function drawPair(subject: string, seed: number): Promise<Replayable> {
+async function drawPair(name: TrialScenario, subject: string, seed: number): Promise<Replayable> {
   const registry = await registryFor([subject]);
-  const job = await trialJobOf(registry, subject);
-  if (typeof job === "string") throw new UsageError(`${subject}: no search for races: ${job}`);
+  const job = await trialJobOf(registry, subject, name);
+  if (typeof job === "string") throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
   const count = job.trials?.pairs.length ?? 0;
   if (seed < 1 || seed > count)
-    throw new UsageError(`--seed ${seed}: expected the number of a pair of requests, 1 to ${count}`);
+    throw new UsageError(`--seed ${seed}: expected the number of ${TRIAL_SCENARIOS[name].seed}, 1 to ${count}`);
   return { plan: planOf(registry, job, seed), registry };
 }
 

@@ -3,7 +3,7 @@ import { basename, join, resolve } from "node:path";
 import { didYouMean } from "../engine/text/suggest.ts";
 import { shippedFile, shippedFolder } from "../engine/files/shipped-files.ts";
 import { UsageError } from "./usage-error.ts";
-import { RACES } from "../engine/contract/trials.ts";
+import { isTrialScenario, type TrialScenario } from "../engine/contract/trials.ts";
 
 const EXTENSION = /\.ya?ml$/i;
 
@@ -67,9 +67,9 @@ export function scenarioCalled(name: string, cwd: string): string | undefined {
   return namedFiles(cwd).find((file) => nameOf(file) === name);
 }
 
-/** Whether a word means the search for races, which has no file. A scenario of the user's may have taken the name. */
-export function namesRaces(word: string, cwd: string): boolean {
-  return word === RACES && scenarioCalled(word, cwd) === undefined;
+/** The scenario of trials that a word means, if any. They have no file, and a scenario of the user's may have taken the name. */
+export function trialScenarioCalled(word: string, cwd: string): TrialScenario | undefined {
+  return isTrialScenario(word) && scenarioCalled(word, cwd) === undefined ? word : undefined;
 }
 
 /** The files that the words mean; the usual ones when there is no word. */

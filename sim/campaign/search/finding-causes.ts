@@ -1,7 +1,7 @@
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { subjectIdentity } from "../../engine/contract/subject-text.ts";
 import type { Finding } from "./findings.ts";
-import { NO_RACES } from "../../engine/contract/trials.ts";
+import { isTrialCheck } from "../../engine/contract/trials.ts";
 
 /**
  * Groups findings that probably have the same cause. One defect shows in many ways: in each scenario, with
@@ -62,7 +62,7 @@ export function causeOf(finding: Finding, principalOf: Principal): string {
   switch (kind) {
     case "violation": {
       const promise = principalOf(finding);
-      const message = IDENTIFIED_BY_MESSAGE.includes(promise) || promise === NO_RACES ? shape : null;
+      const message = IDENTIFIED_BY_MESSAGE.includes(promise) || isTrialCheck(promise) ? shape : null;
       return JSON.stringify([kind, holdsForEverySubject(promise) ? null : subject, promise, message]);
     }
     case "error":

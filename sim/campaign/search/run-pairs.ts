@@ -1,7 +1,7 @@
-/** Searches some pairs of requests for races in one run, and then runs the small plan of each suspect. */
+/** Searches some pairs of requests in one run, and then runs the small plan of each suspect. */
 import { performance } from "node:perf_hooks";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { RACE_WARNING, type TrialCatalog } from "../../engine/contract/trials.ts";
+import { RACES, TRIAL_SCENARIOS, type TrialCatalog } from "../../engine/contract/trials.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { searchPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
 import { optionsFor, planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
@@ -12,9 +12,10 @@ import type { BatchTask } from "./executor.ts";
 import { expectedViolations } from "./findings.ts";
 import { type BatchResult, hasFailed, tallyFailure } from "./run-batch.ts";
 import { emptyTally, type JobTally, mergeTallies, tallyOutcome } from "./tally.ts";
+import { mergeFaultCounts } from "./trial-tally.ts";
 
 const NOT_CONFIRMED =
-  "This pair of requests is suspect, but the campaign was stopped before it was confirmed.";
+  "A trial is suspect, but the campaign was stopped before it was confirmed.";
 
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { job, seeds, slot } = task;
@@ -22,7 +23,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   const isExpected = expectedViolations(registry, task.isStrict);
   const startedMs = performance.now();
   const failedSeeds: number[] = [];
-  /** Other pairs of the same operations would be the same finding. */
+  /** Other pairs with the same cause would be the same finding. */
   const convicted = new Set<string>();
   let tally = emptyTally;
   let wasStopped = false;
@@ -58,29 +59,26 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   try {
     const search = await runPlan(searchPlan(subject, catalog, seeds.first, seeds.last));
     for (const [index, result] of (search.record.pairs ?? []).entries()) {
-      const { orderCount, isSuspect } = result;
+      const { isSuspect, cause = "" } = result;
       const seed = seeds.first + index;
       const plan = planOf(registry, job, seed);
-      const names = operationsOf(plan);
-      const confirmed = isSuspect && !convicted.has(names) ? await runPlan(plan).catch(unlessStopped) : null;
-      const warning = confirmed === undefined ? NOT_CONFIRMED : result.warning;
-      if (confirmed?.record.pairs?.[0]?.isSuspect === true) convicted.add(names);
-      const orders = confirmed?.record.pairs?.[0]?.orderCount ?? orderCount;
+      const confirmed = isSuspect && !convicted.has(cause) ? await runPlan(plan).catch(unlessStopped) : null;
+      const { warning } = confirmed === undefined ? { warning: NOT_CONFIRMED } : (confirmed?.record.pairs?.[0] ?? result);
+      if (confirmed?.record.pairs?.[0]?.isSuspect === true) convicted.add(cause);
+      const { orderCount: orders, faults = [] } = confirmed?.record.pairs?.[0] ?? result;
       const ordersExpected = catalog.pairs[seed - 1]?.orderCount ?? 0;
+      const pairs = confirmed === undefined ? 0 : Math.sign(orders);
+      const counts = { pairs, orders, ordersExpected, pairsInAll: catalog.pairs.length, ordersInAll };
       const own: JobTally = {
         ...(confirmed && confirmed.record.pairs?.[0]?.isUntested !== true
           ? tallyOutcome(seed, confirmed, () => true)
           : { ...emptyTally, seedCount: 1 }),
         ...(warning !== undefined && {
-          warnings: [{ name: RACE_WARNING, shape: [warning], seedCount: 1, seed, example: warning }],
+          warnings: [{ name: TRIAL_SCENARIOS[catalog.scenario].warning, shape: [warning], seedCount: 1, seed, example: warning }],
         }),
-        races: {
-          pairs: confirmed === undefined ? 0 : Math.sign(orders),
-          orders,
-          ordersExpected,
-          pairsInAll: catalog.pairs.length,
-          ordersInAll,
-        },
+        ...(catalog.scenario === RACES
+          ? { races: counts }
+          : { faults: { ...counts, table: mergeFaultCounts(confirmed === undefined ? [] : faults) } }),
       };
       add(
         seed,
@@ -101,9 +99,4 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     isComplete: !wasStopped && seeds.first + tally.seedCount > seeds.last,
     failedSeeds,
   };
-}
-
-function operationsOf({ operations, trials }: Plan): string {
-  const named = operations.filter(({ id }) => trials?.pairs[0]?.requests.includes(id));
-  return [...new Set(named.map(({ f }) => f))].sort().join();
 }

@@ -165,17 +165,21 @@ function average(before: number | null, latest: number): number {
  * Shares a time budget among the jobs of a campaign. One after the other, the later jobs would get nothing of it.
  *
  * A bound on all runs together is judged only when its job has had all seeds. So such a job goes first, if the time is enough for that.
- * The search for races is the cheapest way to a finding, so it may have the first half.
+ * Trials are the cheapest way to a finding, so they may have the first three quarters, in equal parts.
  *
  * @param leftMs the rest of the budget, summed over the workers
  */
 export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () => number): Schedule {
   const canEnd = (takenCount: number, msPerSeed: number): boolean =>
     (countSeeds(seeds) - takenCount) * msPerSeed <= leftMs();
-  const halfMs = leftMs() / 2;
-  const claims = jobs.map(({ scenario, policy, trials, weight = scenario.weight }): Claim => {
-    if (trials !== undefined)
-      return { weight: jobs.length, batchSize: PAIRS_PER_RUN, goesFirst: () => leftMs() > halfMs };
+  const totalMs = leftMs();
+  const searches = jobs.filter(({ trials }) => trials !== undefined);
+  const claims = jobs.map((job): Claim => {
+    const { scenario, policy, trials, weight = scenario.weight } = job;
+    if (trials !== undefined) {
+      const restMs = totalMs * (1 - (0.75 * (searches.indexOf(job) + 1)) / searches.length);
+      return { weight: jobs.length, batchSize: PAIRS_PER_RUN, goesFirst: () => leftMs() > restMs };
+    }
     const needsAll = expectationsFor(scenario, policy).some(({ measure }) => measure.isOfRun !== true);
     return { weight, goesFirst: needsAll ? canEnd : undefined };
   });

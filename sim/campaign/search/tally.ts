@@ -22,6 +22,7 @@ import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
 import { mergeTested, type Tested } from "../../engine/contract/tested.ts";
 import { warningsOf } from "../../engine/contract/built-in-checks.ts";
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
+import { type FaultCounts, mergeFaults, mergeRaces, type RaceCounts } from "./trial-tally.ts";
 
 /**
  * The results of many seeds of one job, in a few numbers and examples. Its size does not depend on the number
@@ -70,19 +71,10 @@ export interface JobTally {
   readonly tested?: Tested | undefined;
   /** Of the search for races, whose seeds are pairs of requests. */
   readonly races?: RaceCounts | undefined;
+  /** Of the search for partial failures. */
+  readonly faults?: FaultCounts | undefined;
   /** Only if the job asks for it. */
   readonly code?: readonly FileCoverage[] | undefined;
-}
-
-export interface RaceCounts {
-  /** The pairs of which at least one overlapping order was judged, and these orders. */
-  readonly pairs: number;
-  readonly orders: number;
-  /** The orders that were expected of the pairs that have had their turn. A pair ends at its first failure. */
-  readonly ordersExpected: number;
-  /** Of the whole system. */
-  readonly pairsInAll: number;
-  readonly ordersInAll: number;
 }
 
 export interface OperationCounts {
@@ -247,17 +239,8 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     ...(warnings.length > 0 && { warnings }),
     ...(tested !== undefined && { tested }),
     ...((a.races ?? b.races) !== undefined && { races: mergeRaces(a.races, b.races) }),
+    ...((a.faults ?? b.faults) !== undefined && { faults: mergeFaults(a.faults, b.faults) }),
     ...((a.code ?? b.code) !== undefined && { code: mergeCoverage([...(a.code ?? []), ...(b.code ?? [])]) }),
-  };
-}
-
-function mergeRaces(a: RaceCounts | undefined, b: RaceCounts | undefined): RaceCounts | undefined {
-  if (a === undefined || b === undefined) return a ?? b;
-  return {
-    ...a,
-    pairs: a.pairs + b.pairs,
-    orders: a.orders + b.orders,
-    ordersExpected: a.ordersExpected + b.ordersExpected,
   };
 }
 

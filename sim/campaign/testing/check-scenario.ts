@@ -26,7 +26,7 @@ import { completeScenarioOf, scenarioFileOf, type ScenarioGiven } from "./scenar
 import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
 import { existsSync } from "node:fs";
-import { RACES, type TrialCatalog } from "../../engine/contract/trials.ts";
+import { isTrialScenario, type TrialCatalog } from "../../engine/contract/trials.ts";
 import { searchPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
 import { trialJobOf } from "../../engine/registry/trial-job.ts";
 
@@ -86,9 +86,11 @@ export async function checkScenario(
   const { first, last } = seedsOf(options.seeds ?? SEEDS_USUAL);
   const subject = subjectOf(options);
   const withSystem = await withSubjectFiles(among, [subject]);
+  const isNamed = typeof scenario === "string" && isTrialScenario(scenario);
+  const trials = isNamed && !existsSync(scenarioFileOf(scenario)) ? scenario : undefined;
   const job: Job | string =
-    scenario === RACES && !existsSync(scenarioFileOf(scenario))
-      ? await trialJobOf(withSystem, subject)
+    trials !== undefined
+      ? await trialJobOf(withSystem, subject, trials)
       : {
           scenario: withReleasesGiven(
             await completeScenarioOf(scenario, withSystem, subject),
@@ -96,7 +98,7 @@ export async function checkScenario(
           ),
           policy: subject,
         };
-  if (typeof job === "string") return outputText(`${RACES} tested nothing under ${subject}:\n  ${job}`);
+  if (typeof job === "string") return outputText(`${trials} tested nothing under ${subject}:\n  ${job}`);
   const registry = await withFilesOf(withSystem, job);
 
   const untested: (Untested | null)[] = [];
@@ -130,8 +132,7 @@ export async function checkScenario(
     if (failingPlans === "until-passed") store?.remove(file);
   }
   /** Each pair in its own run would start the system again, so one run finds the suspects. */
-  async function* suspects({ trials, system = "" }: Job): AsyncIterable<number> {
-    const catalog = trials as TrialCatalog;
+  async function* suspects(catalog: TrialCatalog, system = ""): AsyncIterable<number> {
     for (let from = 1; from <= catalog.pairs.length; from += PAIRS_PER_RUN) {
       const plan = searchPlan(
         trialSubjectOf(systemOf(registry, { system }), subject),
@@ -142,7 +143,7 @@ export async function checkScenario(
       const { pairs = [] } = (await run(plan, optionsFor(registry, plan))).record;
       const isTried = pairs.some(({ orderCount }) => orderCount > 0);
       untested.push(
-        isTried ? null : { reason: "no-success", summary: "No sequential order was accepted twice" },
+        isTried ? null : { reason: "no-success", summary: "No request was accepted twice" },
       );
       yield* pairs.flatMap(({ isSuspect, warning }, at) =>
         isSuspect || warning !== undefined ? from + at : [],
@@ -152,7 +153,7 @@ export async function checkScenario(
   const seeds =
     job.trials === undefined
       ? Array.from({ length: last - first + 1 }, (_, at) => first + at)
-      : suspects(job);
+      : suspects(job.trials, job.system);
   for await (const seed of seeds) {
     const plan = planOf(registry, job, seed);
     const failure = await failureOf(plan, () => store?.keep(`seed-${seed}.plan.json`, plan) ?? null);

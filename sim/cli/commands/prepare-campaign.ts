@@ -11,13 +11,13 @@ import { faultRemarks } from "../fault-remarks.ts";
 import { requireNames } from "../known.ts";
 import { createRecordings } from "../recordings.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
-import { namesRaces, scenarioFiles } from "../scenario-files.ts";
+import { scenarioFiles, trialScenarioCalled } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
 import { namedVariants, registryFor, subjectPath, systemSubjects } from "../user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases } from "../user-releases.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
-import { RACES } from "../../engine/contract/trials.ts";
+import { TRIAL_SCENARIOS, type TrialScenario } from "../../engine/contract/trials.ts";
 import { trialJobOf } from "../../engine/registry/trial-job.ts";
 
 /** Selects what runs. */
@@ -39,8 +39,8 @@ export interface UsualJobs {
   readonly policies?: readonly string[];
   /** The names of the scenarios of a hunt that goes on. */
   readonly scenarios?: readonly string[] | undefined;
-  /** Whether the command can search services for races. */
-  readonly hasRaces?: boolean;
+  /** Whether the command can run the scenarios of trials. */
+  readonly hasTrials?: boolean;
 }
 
 export interface PreparedCampaign {
@@ -71,8 +71,9 @@ export async function prepareCampaign(
   const { tag: tags = [] } = flags;
   const isUsual = system !== undefined && words.length === 0 && tags.length === 0;
   const sets = isUsual && usual.scenarios === undefined ? [await usualSet(subjects)] : tags;
-  const isRaces = (word: string): boolean => usual.hasRaces === true && namesRaces(word, cwd);
-  const others = words.filter((word) => !isRaces(word));
+  const isTrials = (word: string): word is TrialScenario =>
+    usual.hasTrials === true && trialScenarioCalled(word, cwd) !== undefined;
+  const others = words.filter((word) => !isTrials(word));
   const files = words.length > 0 && others.length === 0 ? [] : scenarioFiles(others, cwd);
   const all = campaignJobs(
     words.length === 0 ? mayBeIn(sets, files) : files,
@@ -102,7 +103,7 @@ export async function prepareCampaign(
   const registry = await registryFor(
     [
       ...drawn.map(({ policy }) => policy),
-      ...(words.some(isRaces) ? subjects.map((each) => subjectPath(each, cwd)) : []),
+      ...(words.some(isTrials) ? subjects.map((each) => subjectPath(each, cwd)) : []),
     ],
     {
       invariants: [...drawn.flatMap(({ scenario }) => scenario.invariants ?? []), ...invariantFiles],
@@ -120,20 +121,26 @@ export async function prepareCampaign(
     ]);
   requireNames(jobs, registry);
   printLines(stderr, [...faultRemarks(registry, jobs), ...adaptationRemarks(registry, jobs)]);
-  if (!words.some(isRaces) && !(isUsual && isRaces(RACES) && sets.includes(SCENARIO_SETS.dense)))
-    return { jobs, registry, invariantFiles };
-  if (subjects.length === 0)
-    throw new UsageError(`${RACES}: name the machine file of a service with --system`);
+  const searches = Object.keys(TRIAL_SCENARIOS)
+    .filter(isTrials)
+    .filter((name) => words.includes(name) || (isUsual && sets.includes(SCENARIO_SETS.dense)));
+  if (searches.length > 0 && subjects.length === 0)
+    throw new UsageError(`${searches[0]}: name the machine file of a service with --system`);
   const trialJobs: FileJob[] = [];
   for (const subject of subjects) {
-    const job = await trialJobOf(registry, subjectPath(subject, cwd));
-    if (typeof job === "string" && !isUsual) throw new UsageError(`${subject}: no search for races: ${job}`);
-    const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);
-    printLines(
-      stderr,
-      notes.map((note) => visible(`${subject}: ${RACES}: ${note}`)),
-    );
-    if (typeof job !== "string") trialJobs.push({ ...job, file: RACES });
+    // The searches share what they have found out about the requests.
+    const printed = new Set<string>();
+    for (const name of searches) {
+      const job = await trialJobOf(registry, subjectPath(subject, cwd), name);
+      if (typeof job === "string" && !isUsual)
+        throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
+      const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);
+      for (const note of notes.filter((each) => !printed.has(each)))
+        printLines(stderr, [visible(`${subject}: ${name}: ${note}`)]);
+      if (typeof job === "string") continue;
+      for (const note of notes) printed.add(note);
+      trialJobs.push({ ...job, file: name });
+    }
   }
   return { jobs: [...trialJobs, ...jobs], registry, invariantFiles };
 }

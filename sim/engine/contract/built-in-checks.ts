@@ -1,22 +1,23 @@
 /** The checks that all programs get. They warn, unless a system makes them invariants. `sim/services/calls/checks` carries them out. */
 import type { Invariant, RunRecord, Violation } from "./invariant.ts";
-import { NO_RACES } from "./trials.ts";
+import { ALL_OR_NONE, isTrialCheck, NO_DUPLICATE_EFFECTS, NO_RACES, type TrialCheck } from "./trials.ts";
 
 const SUMMARIES = {
-  "no-duplicate-effects": "No request is retried without an idempotency key and takes effect twice.",
+  [NO_DUPLICATE_EFFECTS]: "No retry, redelivery or job that runs again takes effect twice.",
   "no-hanging-calls": "No call without a timeout still waits after the faults are over.",
   "no-leaks": "No transaction stays open, and no connections or intervals pile up.",
   reconnects: "A program uses its backend again once that is back.",
   "graceful-shutdown": "After SIGTERM, a program answers the requests that it has read.",
   [NO_RACES]: "Overlapping requests end as one of their sequential orders does.",
+  [ALL_OR_NONE]: "A request that meets a fault has all of its effect or none, and all if it was acknowledged.",
 };
 
 export type CheckName = keyof typeof SUMMARIES;
 export const CHECK_NAMES = Object.keys(SUMMARIES) as readonly CheckName[];
 
-/** These read the calls of any run. Races need trials. */
-export type CallCheckName = Exclude<CheckName, typeof NO_RACES>;
-export const CALL_CHECK_NAMES = CHECK_NAMES.filter((name) => name !== NO_RACES);
+/** These read the calls of any run. The others need trials. */
+export type CallCheckName = Exclude<CheckName, TrialCheck>;
+export const CALL_CHECK_NAMES = CHECK_NAMES.filter((name) => !isTrialCheck(name));
 
 export type CheckLevels = Readonly<Partial<Record<CheckName, "warn" | "fail" | "off">>>;
 

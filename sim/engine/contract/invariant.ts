@@ -201,8 +201,12 @@ export interface Violation {
   readonly summary: string;
   /** The certificate: the few operations that cannot all be right, in time order. */
   readonly operations: readonly Operation[];
-  /** For a race: the calls of its requests as they were interleaved, one line each. */
+  /** Of a trial: the calls of its requests in their order, one line each. */
   readonly steps?: readonly string[] | undefined;
+  /** What tells this bug from others, without values, times or lines. Default: the kinds of its operations. */
+  readonly cause?: string | undefined;
+  /** The line of the user's code that is nearest to the bug. */
+  readonly source?: { readonly file: string; readonly line: number } | undefined;
   /** Further facts a reader needs, one sentence each. */
   readonly notes: readonly string[];
   /**

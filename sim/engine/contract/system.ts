@@ -10,7 +10,7 @@ import type { BootOptions, Exchange, Memory } from "./memory.ts";
 import type { Plan } from "./plan.ts";
 import type { Programs } from "./programs.ts";
 import type { OperationAnswer, OperationRequest, Workload } from "./workload.ts";
-import type { TrialCatalog } from "./trials.ts";
+import type { TrialCatalog, TrialScenario } from "./trials.ts";
 
 /**
  * The state of a machine at one moment. It must not change with the machine, so keep a reference to an
@@ -225,8 +225,8 @@ export interface System {
    * @throws RangeError if the plan has other machines
    */
   host?(plan: Plan, calls?: CallSink, extras?: Extras): Host;
-  /** Finds the pairs of requests to try for races, in a run without faults. @returns a text if none can be looked for */
-  findPairs?(subject: string): Promise<TrialCatalog | string>;
+  /** Finds the pairs of requests to try in a scenario of trials, in a run without faults. @returns a text if none can be looked for */
+  findPairs?(subject: string, scenario: TrialScenario): Promise<TrialCatalog | string>;
   /** How the machines run as processes of this computer, if they can. */
   readonly programs?: Programs;
   /**

@@ -1,16 +1,77 @@
 /**
  * A trial sends two requests to a system that is up, in one order, and then puts its stored state back. The sequential orders of a
- * pair are the specification of its overlapping ones (Burckhardt et al., "Line-Up", PLDI 2010).
+ * pair are the specification of its overlapping ones (Burckhardt et al., "Line-Up", PLDI 2010). A request without faults, and no
+ * request, are the specification of one that meets a fault; the second of its pair is its retry.
  */
 import { z } from "zod";
+import type { Effect } from "../world/faults/aimed.ts";
+import type { Injection } from "../world/moments.ts";
 import type { PlanOperation } from "./plan.ts";
 import type { OperationAnswer } from "./workload.ts";
 
-/** The scenario of trials, and the check that fails on their findings. */
 export const RACES = "races";
 export const NO_RACES = "no-races";
-/** What is wrong, but does not fail a campaign. */
-export const RACE_WARNING = "race-warning";
+export const PARTIAL_FAILURES = "partial-failures";
+export const ALL_OR_NONE = "all-or-none";
+export const NO_DUPLICATE_EFFECTS = "no-duplicate-effects";
+
+/**
+ * The scenarios of trials, which have no file. `checks` fail on their findings, and `warning` names what is wrong, but does not
+ * fail a campaign.
+ */
+export const TRIAL_SCENARIOS = {
+  [RACES]: {
+    story: "Two requests overlap, and must end as one of their sequential orders does.",
+    subject: "races",
+    seed: "a pair of requests",
+    checks: [NO_RACES],
+    warning: "race-warning",
+  },
+  [PARTIAL_FAILURES]: {
+    story: "A request meets a fault at one of its calls, and must have all of its effect or none.",
+    subject: "partial failures",
+    seed: "a place for faults",
+    checks: [ALL_OR_NONE, NO_DUPLICATE_EFFECTS],
+    warning: "partial-failure-warning",
+  },
+} as const;
+
+export type TrialScenario = keyof typeof TRIAL_SCENARIOS;
+export type TrialCheck = (typeof TRIAL_SCENARIOS)[TrialScenario]["checks"][number];
+
+export const isTrialScenario = (name: string): name is TrialScenario => Object.hasOwn(TRIAL_SCENARIOS, name);
+
+/** The checks that a scenario judges by trials. None for a scenario with a file. */
+export const trialChecksOf = (scenario: string): readonly string[] =>
+  isTrialScenario(scenario) ? TRIAL_SCENARIOS[scenario].checks : [];
+
+export const isTrialCheck = (name: string): name is TrialCheck =>
+  name === NO_RACES || name === ALL_OR_NONE || name === NO_DUPLICATE_EFFECTS;
+
+/** The columns of the table of requests against faults. */
+export const TRIAL_FAULTS = [
+  "error",
+  "reset",
+  "slow",
+  "kill",
+  "SIGTERM",
+  "retry",
+  "redelivery",
+  "read",
+  "start",
+] as const;
+export type TrialFault = (typeof TRIAL_FAULTS)[number];
+
+/** One call of a request: the nth of its name, from 0. A late one may come from a worker, so other activities count too. */
+const pointSchema = z.strictObject({ name: z.string(), nth: z.int().min(0), isLate: z.boolean() });
+export type CallPoint = z.infer<typeof pointSchema>;
+
+const faultSchema = z.union([
+  /** `call`: it fails, breaks or is slow. `process`: its caller is killed, or gets SIGTERM. */
+  z.strictObject({ kind: z.enum(["call", "process"]), at: pointSchema }),
+  /** The request comes twice; the second of the pair comes before the first; all replicas start at once. */
+  z.strictObject({ kind: z.enum(["repeat", "reorder", "start"]) }),
+]);
 
 /** Of operations of the plan. */
 const ids = z.array(z.string().min(1).max(128)).max(10_000);
@@ -29,6 +90,10 @@ const pairSchema = z.strictObject({
   restarts: z.boolean().optional(),
   /** The first request is also tried alone with slow calls, and in a burst. */
   isTriedAlone: z.boolean().optional(),
+  /** Makes it a trial of partial failures. */
+  fault: faultSchema.optional(),
+  /** What lets the service recognize a repeat of the request. */
+  identity: z.enum(["key", "event"]).optional(),
 });
 
 export const trialsSchema = z.strictObject({
@@ -47,6 +112,7 @@ export type TrialPair = z.infer<typeof pairSchema>;
 
 /** All pairs that are worth trying in a system. Plain data. The pair at index 0 has seed 1. */
 export interface TrialCatalog extends Pick<Trials, "readyMs" | "setup" | "ignoredTables"> {
+  readonly scenario: TrialScenario;
   readonly operations: readonly PlanOperation[];
   readonly pairs: readonly CatalogPair[];
   /** What is left out, and why. One line each. */
@@ -61,12 +127,25 @@ export interface CatalogPair {
 }
 
 export interface PairResult {
-  /** The overlapping orders that were judged. */
+  /** The overlapping orders, or the faults, that were judged. */
   readonly orderCount: number;
   /** The sequential orders were refused, or did not repeat. */
   readonly isUntested?: boolean;
   readonly isSuspect: boolean;
   readonly warning?: string;
+  /** Equal for suspects that would be one finding. */
+  readonly cause?: string;
+  readonly faults?: readonly FaultCount[];
+}
+
+/** How the trials of one request with one kind of fault have ended. */
+export interface FaultCount {
+  /** Such as `POST /orders`. */
+  readonly request: string;
+  readonly fault: TrialFault;
+  readonly held: number;
+  readonly warned: number;
+  readonly failed: number;
 }
 
 /** An operation that has been sent. */
@@ -79,6 +158,8 @@ export interface Sent {
 export interface Driver {
   /** Calls the operation at this instant. Its id must be new. */
   send(operation: PlanOperation, machine: string): Sent;
+  /** Does to a step what an aimed fault does. Call it before the message leaves. @param target names the step in the trace */
+  inject(effect: Effect, target: string, injection: Injection): void;
   /** Lets virtual time pass. @throws AbortedError */
   wait(ms: number): Promise<void>;
 }

@@ -1,7 +1,7 @@
 /** The plans of trials. Nothing in them is drawn: a seed is the number of a pair. */
 import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../contract/plan.ts";
 import type { System, SystemMachines } from "../contract/system.ts";
-import { NO_RACES, RACES, type TrialCatalog, type Trials } from "../contract/trials.ts";
+import { isTrialCheck, TRIAL_SCENARIOS, type TrialCatalog, trialChecksOf, type Trials } from "../contract/trials.ts";
 
 /** A request without an answer after this time hangs. */
 const DEADLINE_MS = 30_000;
@@ -16,7 +16,7 @@ interface TrialSubject extends Pick<Plan, "system" | "policy" | "invariants"> {
 
 /** Other invariants cannot judge a history in which state is put back. */
 export function trialSubjectOf({ name, machines, invariants = [] }: System, policy: string): TrialSubject {
-  const names = invariants.map((invariant) => invariant.name).filter((each) => each === NO_RACES);
+  const names = invariants.map((invariant) => invariant.name).filter(isTrialCheck);
   return { system: name, policy, machines: machines as SystemMachines, invariants: names };
 }
 
@@ -25,7 +25,7 @@ export function pairPlan(subject: TrialSubject, catalog: TrialCatalog, seed: num
   const found = catalog.pairs[seed - 1];
   if (found === undefined) {
     throw new RangeError(
-      `${RACES}: a seed is the number of a pair of requests: expected 1 to ${catalog.pairs.length}, got ${seed}`,
+      `${catalog.scenario}: a seed is the number of ${TRIAL_SCENARIOS[catalog.scenario].seed}: expected 1 to ${catalog.pairs.length}, got ${seed}`,
     );
   }
   return trialPlan(subject, catalog, seed, { setup: [...found.setup], pairs: [found.pair] });
@@ -39,7 +39,7 @@ export function searchPlan(subject: TrialSubject, catalog: TrialCatalog, first: 
 
 export function trialPlan(
   { machines: { services, outside = [], clients }, system, policy, invariants }: TrialSubject,
-  { operations, readyMs, ignoredTables }: Pick<TrialCatalog, "operations" | "readyMs" | "ignoredTables">,
+  { scenario, operations, readyMs, ignoredTables }: Pick<TrialCatalog, "scenario" | "operations" | "readyMs" | "ignoredTables">,
   seed: number,
   trials: Pick<Trials, "setup" | "pairs" | "isSearch">,
 ): Plan {
@@ -50,7 +50,7 @@ export function trialPlan(
   return {
     format: PLAN_FORMAT,
     version: PLAN_VERSION,
-    scenario: RACES,
+    scenario,
     seed,
     system,
     policy,
@@ -67,7 +67,7 @@ export function trialPlan(
     trials: { readyMs, ignoredTables, ...trials },
     faults: [],
     phases: { healMs: 0, settleMs: END_MS, endMs: END_MS },
-    invariants,
+    invariants: invariants.filter((name) => trialChecksOf(scenario).includes(name)),
     rules: ["antithesis-output", "seeded-randomness", "strict-syncs"],
   };
 }

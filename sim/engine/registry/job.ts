@@ -13,7 +13,7 @@ export interface Job {
   readonly weight?: number | undefined;
   /** Whether its tally counts what runs of the user's code. */
   readonly reportsCode?: boolean | undefined;
-  /** For the scenario `races`: the pairs of requests, whose numbers are its seeds. */
+  /** For a scenario of trials: the pairs of requests, whose numbers are its seeds. */
   readonly trials?: TrialCatalog | undefined;
   /** Its own seeds. Default: those of the campaign, or of its shard. */
   readonly seeds?: SeedRange | undefined;

@@ -21,7 +21,7 @@ import { adaptedScenario } from "./adapted-scenario.ts";
 import type { Job } from "./job.ts";
 import { placedScenario } from "./placed-scenario.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
-import { NO_RACES } from "../contract/trials.ts";
+import { isTrialCheck } from "../contract/trials.ts";
 import { pairPlan, trialSubjectOf } from "../plan/trial-plan.ts";
 
 /**
@@ -107,7 +107,7 @@ export function planOf(
     system: withNamedSteps(found.system, scenario, registry),
     invariants: invariantsOf(registry, found.system)
       .map(({ name }) => name)
-      .filter((name) => !isInvariantFile(name) && name !== NO_RACES),
+      .filter((name) => !isInvariantFile(name) && !isTrialCheck(name)),
   });
   return { ...plan, invariants: [...new Set([...plan.invariants, ...invariantFiles])] };
 }

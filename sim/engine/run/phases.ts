@@ -4,6 +4,7 @@ import type { SettledMachine } from "../contract/invariant.ts";
 import { movesMachines } from "../contract/members.ts";
 import { needsSteps } from "../contract/program-steps.ts";
 import { aimFaults } from "./aim/aim-faults.ts";
+import { carryOut } from "./aim/inject.ts";
 import { createFaultGate } from "./fault-gate.ts";
 import { startOperator } from "./operator.ts";
 import { LEAK_SAMPLES_MS, LeakSamples } from "./leak-samples.ts";
@@ -57,14 +58,17 @@ export async function drivePhases(
   }
 }
 
-function runTrials(
-  { plan, host, kernel, clients }: Simulation,
-  isAborted: RunOptions["isAborted"],
-): Promise<readonly PairResult[]> {
+function runTrials(simulation: Simulation, isAborted: RunOptions["isAborted"]): Promise<readonly PairResult[]> {
+  const { plan, host, kernel, clients } = simulation;
   if (host?.runTrials === undefined)
     throw new RangeError(`${plan.system}: only simulated Node.js services have trials`);
   return host.runTrials({
     send: clients.send,
+    inject(effect, target, injection) {
+      const [startMs, endMs] = [kernel.nowUs / 1000, injection.untilUs / 1000];
+      const lastsMs = (injection.untilUs - kernel.nowUs) / 1000;
+      carryOut(simulation, { kind: "aimed", startMs, endMs, effect, target, number: 1, lastsMs }, injection);
+    },
     async wait(ms) {
       if (isAborted?.(kernel.nowUs) === true) throw new AbortedError("the run was stopped");
       await kernel.run(kernel.nowUs + Math.round(ms * 1000));

@@ -22,7 +22,8 @@ export interface Fingerprint {
  *   returned
  */
 export function fingerprintOf(subject: string, violation: Violation, history: History): Fingerprint {
-  const { invariant, operations, summary } = violation;
+  const { invariant, operations, summary, cause } = violation;
+  if (cause !== undefined) return { invariant, policy: subject, shape: [cause] };
   if (operations.length === 0) return { invariant, policy: subject, shape: [namelessText(summary)] };
   const read = new Set(operations.flatMap((operation) => valueRead(operation) ?? []));
   const writes = new Map<string, Operation>();

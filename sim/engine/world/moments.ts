@@ -18,6 +18,9 @@ export interface Step {
   readonly number: number;
 }
 
+/** `cancel` is whatever a backend refuses a single call with: a cancelled statement, a full Redis, a 503. */
+export type BackendError = "cancel" | "deadlock";
+
 /** A message that a program is about to write to a connection. */
 export interface Outgoing {
   /** The connection breaks instead. */
@@ -25,6 +28,15 @@ export interface Outgoing {
   holdUntil(untilUs: number): void;
   /** Returns a function that sends a copy on a new connection. Only for requests that need no session. */
   readonly repeat?: (() => () => void) | undefined;
+  /** The backend answers with an error, and does nothing. Only for requests to backends. */
+  readonly fail?: ((error: BackendError) => void) | undefined;
+}
+
+/** Where a fault hits a step, and until when. */
+export interface Injection {
+  readonly machine: string;
+  readonly message: Outgoing | undefined;
+  readonly untilUs: number;
 }
 
 export type StepListener = (machine: string, verb: StepVerb, name: string, message?: Outgoing) => void;

@@ -5,16 +5,13 @@ import { packageFile } from "../../engine/files/package-files.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import type { Names } from "../../engine/world/sockets/names.ts";
 import type { StoreAccess } from "./store-access.ts";
+import type { TroubleSource } from "./trouble.ts";
 
-export interface BackendRun {
-  /** Whether random faults may still occur. */
-  readonly isTroubled: () => boolean;
+export interface BackendRun extends TroubleSource {
   /** The host names of the run, once it has begun. */
   readonly names: () => Names;
   /** Ends the run with an error, for a failure that is no bug of the system under test. */
   readonly abort: (error: Error) => void;
-  /** A route of `http()` is about to handle a POST or PATCH. @returns what to call when it has */
-  readonly watchRoute?: (machine: string, request: string, state: unknown) => (() => void) | undefined;
 }
 
 export interface BackendProgram extends Program {

@@ -22,23 +22,31 @@ export interface ProviderSettings {
 
 /** What happens to one request. */
 export interface Fate {
-  readonly kind: keyof Trouble | null;
+  readonly kind: keyof Trouble | "unavailable" | null;
   /** Whether the provider does the work. */
   readonly isDone: boolean;
   readonly delayMs: number;
 }
 
 /** The status codes of a protocol. */
-export type TroubleCodes = Readonly<Record<"busy" | "broken", number>>;
+export type TroubleCodes = Readonly<Record<"busy" | "broken" | "unavailable", number>>;
 
 export const USUAL_SHARE = 0.02;
 const KINDS = ["busy", "broken", "slow", "lost"] as const;
 /** Longer than most clients wait. */
 const SLOW_MS = [2000, 20_000] as const;
 
-/** @param isTroubled whether anything may still go wrong */
-export function drawFate({ delayMs = [5, 50], trouble }: ProviderSettings, isTroubled: boolean): Fate {
-  let left = isTroubled ? Math.random() : Infinity;
+/** What a run says about the requests of one provider. */
+export interface TroubleSource {
+  /** Whether anything may still go wrong. */
+  readonly isTroubled: () => boolean;
+  /** True once for each request that a fault makes fail. */
+  readonly takeRefusal?: (() => boolean) | undefined;
+}
+
+export function drawFate({ delayMs = [5, 50], trouble }: ProviderSettings, source: TroubleSource): Fate {
+  if (source.takeRefusal?.() === true) return { kind: "unavailable", delayMs: delayMs[0], isDone: false };
+  let left = source.isTroubled() ? Math.random() : Infinity;
   const kind = KINDS.find((each) => (left -= trouble ? (trouble[each] ?? 0) : USUAL_SHARE) < 0) ?? null;
   const [minMs, maxMs] = kind === "slow" ? SLOW_MS : delayMs;
   return {
@@ -54,6 +62,7 @@ export async function awaitFate(request: string, fate: Fate, codes: TroubleCodes
   if (fate.kind === null) return;
   const end = {
     busy: `refused with ${codes.busy}`,
+    unavailable: `refused with ${codes.unavailable}`,
     broken: `answered with ${codes.broken}`,
     slow: "answered late",
     lost: "the answer is lost",

@@ -4,23 +4,24 @@
  */
 import type { CallFate, CallMoment } from "../../engine/contract/call.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
-import type { StepListener } from "../../engine/world/moments.ts";
+import type { BackendError, Outgoing, StepListener } from "../../engine/world/moments.ts";
 import {
   type Conversation,
   type Decoder,
   type Exchange,
   type Request,
   type Side,
+  type Substituter,
   success,
 } from "./decoder.ts";
 import { Input } from "../wire/input.ts";
-import type { Attribution, LiveCall } from "./live-call.ts";
+import { type Attribution, canFail, type LiveCall } from "./live-call.ts";
 import { detect } from "./protocols/detect.ts";
 import { type Sender, stepName } from "./steps.ts";
 import { bytesText } from "./values.ts";
 
-/** Called before an answer leaves. @param holdUntil delays it, and all that follows on its connection */
-export type AnswerListener = (call: LiveCall, holdUntil: (untilUs: number) => void) => void;
+/** Called before a request or an answer leaves. */
+export type CallListener = (call: LiveCall, isAnswer: boolean, message: Outgoing | undefined) => void;
 
 /** What the connections of a run share. */
 export interface CallLog {
@@ -29,13 +30,15 @@ export interface CallLog {
   readonly step?: StepListener | undefined;
   /** Whether messages can be held or lost: see `Sender`. */
   readonly hasSenders: boolean;
-  onAnswer: AnswerListener | null;
+  readonly listeners: Set<CallListener>;
+  /** For an external provider: makes it refuse its next request. */
+  readonly refusalBy: (machine: string) => (() => void) | undefined;
   now(): CallMoment;
 }
 
 /** The end of a message that the other side has yet to read. */
 interface Mark {
-  readonly position: number;
+  position: number;
   readonly call: LiveCall;
   readonly arrive: () => void;
 }
@@ -49,6 +52,7 @@ export class Connection implements Conversation {
   readonly client = new Input();
   readonly server = new Input();
   readonly secrets: Secrets;
+  substituter?: Substituter;
   isEncrypted = false;
   /** False while the client only logs in. */
   hasCalls = false;
@@ -67,6 +71,13 @@ export class Connection implements Conversation {
   private readers: ReturnType<Decoder> | null | undefined;
   private readonly writtenBytes = { client: 0, server: 0 };
   private readonly marks: Record<Side, Mark[]> = { client: [], server: [] };
+  /** Where the client's latest request ends. */
+  private askedBytes = 0;
+  /** A request in the present write that is to fail, and where it lies. */
+  private failing: { call: LiveCall; error: BackendError; from: number; to: number } | null = null;
+  private substituteAnswer: Buffer | undefined;
+  /** How many bytes more the server gets than the client has written. */
+  private surplusBytes = 0;
   private attribute: Attribute;
   private transaction: string | null = null;
   /** Set until the connection is made. */
@@ -101,7 +112,28 @@ export class Connection implements Conversation {
     this.attempt = null;
   }
 
-  wrote(side: Side, bytes: Buffer, attribute: Attribute): void {
+  /** @returns what is to be sent, which differs only if a call is to fail */
+  wrote(side: Side, bytes: Buffer, attribute: Attribute): Buffer {
+    const sent = (side === "server" && this.substituteAnswer) || bytes;
+    if (side === "server") this.substituteAnswer = undefined;
+    this.note(side, sent, attribute);
+    return this.failing === null ? sent : this.withSubstitute(sent, this.failing);
+  }
+
+  private withSubstitute(bytes: Buffer, { call, error, from, to }: NonNullable<typeof this.failing>): Buffer {
+    this.failing = null;
+    const offset = this.writtenBytes.client - bytes.length;
+    const [start, end] = [Math.max(0, from - offset), to - offset];
+    const substitute = this.substituter?.(bytes.subarray(start, end), error, call.request) ?? null;
+    if (substitute === null) return bytes;
+    const surplus = substitute.request.length - (end - start);
+    for (const mark of this.marks.client) if (mark.position >= to + this.surplusBytes) mark.position += surplus;
+    this.surplusBytes += surplus;
+    this.substituteAnswer = substitute.answer;
+    return Buffer.concat([bytes.subarray(0, start), substitute.request, bytes.subarray(end)]);
+  }
+
+  private note(side: Side, bytes: Buffer, attribute: Attribute): void {
     this.attribute = attribute;
     this.writtenBytes[side] += bytes.length;
     if (this.readers === undefined) this.readers = detect(side, bytes)?.(this) ?? null;
@@ -151,6 +183,7 @@ export class Connection implements Conversation {
     const exchange = this.exchangeOf(call);
     exchange.extend(request);
     this.noteSteps("client", call, false);
+    this.askedBytes = this.client.position;
     return exchange;
   }
 
@@ -165,13 +198,21 @@ export class Connection implements Conversation {
 
   /** Reports that a message is being sent, and later that its beginning has arrived. */
   private noteSteps(writer: Side, call: LiveCall, isAnswer: boolean): void {
-    const { step, onAnswer } = this.log;
-    if (isAnswer) onAnswer?.(call, (untilUs) => this.senders.server?.begin(false).holdUntil(untilUs));
+    const { step, listeners, hasSenders } = this.log;
+    if (!hasSenders) return;
+    const canRepeat = !isAnswer && call.request.protocol === "http" && !this.isEncrypted;
+    const message = this.senders[writer]?.begin(canRepeat, writer === "client" ? this.failOf(call) : undefined);
+    for (const listener of listeners) listener(call, isAnswer, message);
     if (step === undefined) return;
     const name = this.secrets.hide(stepName(call.request, isAnswer));
-    const canRepeat = !isAnswer && call.request.protocol === "http" && !this.isEncrypted;
-    step(this.machines[writer], "sends", name, this.senders[writer]?.begin(canRepeat));
+    step(this.machines[writer], "sends", name, message);
     this.mark(writer, call, () => step(this.machines[otherThan(writer)], "receives", name));
+  }
+
+  private failOf(call: LiveCall): Outgoing["fail"] {
+    if (this.substituter === undefined) return this.log.refusalBy(call.to);
+    const [from, to] = [this.askedBytes, this.client.position];
+    return canFail(call) ? (error) => void (this.failing = { call, error, from, to }) : undefined;
   }
 
   private decode(side: Side): boolean {
@@ -233,7 +274,8 @@ export class Connection implements Conversation {
   }
 
   private mark(writer: Side, call: LiveCall, arrive: () => void): void {
-    this.marks[writer].push({ position: this[writer].position, call, arrive });
+    const position = this[writer].position + (writer === "client" ? this.surplusBytes : 0);
+    this.marks[writer].push({ position, call, arrive });
   }
 
   private end(call: LiveCall, fate: CallFate, problem: string | null = null): void {

@@ -2,6 +2,7 @@
 import type { CallAccess, CallAnswer, CallMessage, CallProtocol } from "../../engine/contract/call.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import type { Input, Reading } from "../wire/input.ts";
+import type { BackendError } from "../../engine/world/moments.ts";
 
 export type Side = "client" | "server";
 
@@ -30,8 +31,20 @@ export interface Exchange {
   cancel(by: Side, problem: string): void;
 }
 
+/** What a server gets in place of a request that is to fail. */
+interface Substitute {
+  readonly request: Buffer;
+  /** For a server that cannot be asked for an error: what takes the place of its next write. */
+  readonly answer?: Buffer;
+}
+
+/** @param bytes end with the request's last message @returns null if they do not hold all of it */
+export type Substituter = (bytes: Buffer, error: BackendError, request: Request) => Substitute | null;
+
 export interface Conversation extends Readonly<Record<Side, Input>> {
   readonly secrets: Secrets;
+  /** The decoder of a database sets it. */
+  substituter?: Substituter;
   /** The client has written a request, or its head. */
   ask(request: Request): Exchange;
   /** A side has written a message that needs no answer. */

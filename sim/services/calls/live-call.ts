@@ -43,6 +43,16 @@ export interface LiveCall
   readonly transaction: string | null;
 }
 
+/** Whether it begins or ends a transaction, or a part of one. */
+export const isEdge = ({ request: { edge, kind } }: LiveCall): boolean =>
+  edge !== undefined || /^(?:savepoint|release|rollback|(?:set |commit|abort)transaction)\b/i.test(kind);
+
+/** Whether a database can answer it with an error, and be left as after a real one. Redis would run the rest of a `MULTI`. */
+export const canFail = (call: LiveCall): boolean =>
+  call.request.isHousekeeping !== true &&
+  !isEdge(call) &&
+  (call.request.protocol !== "redis" || call.transaction === null);
+
 const SUMMARY_LENGTH_MAX = 240;
 const BODY_LENGTH_MAX = 4096;
 

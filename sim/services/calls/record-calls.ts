@@ -13,7 +13,7 @@ import { finishCalls, type LiveCall } from "./live-call.ts";
 import { Origins } from "./origins.ts";
 import { linesWithoutSecrets } from "./source-secrets.ts";
 import { type Recording, TappedSocket } from "./tapped-socket.ts";
-import type { AnswerListener } from "./connection.ts";
+import type { CallListener, CallLog } from "./connection.ts";
 
 /** The calls of a run, and its connections by their numbers, as they were when it ended. */
 export interface Traffic {
@@ -28,7 +28,8 @@ export interface Traffic {
 /** A recording that is under way. */
 export interface CallTap {
   readonly all: readonly LiveCall[];
-  onAnswer(listener: AnswerListener | null): void;
+  /** Only in a run with trials. @returns ends it */
+  listen(listener: CallListener): () => void;
   /** Finds source lines for a while, in a recording without a sink. */
   readonly traceSources: (isOn: boolean) => void;
   /** Call it before the programs are ended. */
@@ -58,7 +59,8 @@ export function recordCalls(
   plan: Plan,
   secrets: Secrets,
   sink: CallSink | undefined,
-  step?: StepListener,
+  step: StepListener | undefined,
+  refusalBy: CallLog["refusalBy"],
 ): CallTap {
   const operations = new Set(plan.operations.map(({ id }) => id));
   const clients = new Set(plan.trials === undefined ? [] : plan.clients.map(({ id }) => id));
@@ -76,7 +78,8 @@ export function recordCalls(
     origins,
     step,
     hasSenders: step !== undefined || plan.trials !== undefined,
-    onAnswer: null,
+    listeners: new Set(),
+    refusalBy,
     connections: new Map(),
     requests: new WeakMap(),
     streams: new WeakMap(),
@@ -134,7 +137,10 @@ export function recordCalls(
   }
   return {
     all: recording.calls,
-    onAnswer: (listener) => (recording.onAnswer = listener),
+    listen(listener) {
+      recording.listeners.add(listener);
+      return () => void recording.listeners.delete(listener);
+    },
     traceSources,
     stop,
   };

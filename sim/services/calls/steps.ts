@@ -26,9 +26,10 @@ export class Sender {
   }
 
   /** A message begins. */
-  begin(canRepeat: boolean): Outgoing {
+  begin(canRepeat: boolean, fail?: Outgoing["fail"]): Outgoing {
     this.copy = null;
     return {
+      fail,
       lose: () => this.socket.hinder?.("lost"),
       holdUntil: (untilUs) => this.socket.hinder?.(untilUs),
       repeat: canRepeat ? () => this.resend.bind(this, (this.copy ??= [])) : undefined,

@@ -34,11 +34,11 @@ const TLS_WRITES: Readonly<Record<string, (data: never, areBuffers: boolean) => 
 };
 
 /** Small buffers share a pool, and a program can see where in it its own lie. */
-function withoutPool(work: () => void): void {
+function withoutPool<T>(work: () => T): T {
   const { poolSize } = Buffer;
   Buffer.poolSize = 0;
   try {
-    work();
+    return work();
   } finally {
     Buffer.poolSize = poolSize;
   }
@@ -96,17 +96,21 @@ export class TappedSocket implements SocketTap {
 
   secured(tls: TlsStream): void {
     this.tls = tls;
+    const writeBuffer = Reflect.get(tls, "writeBuffer") as (request: unknown, bytes: Uint8Array) => unknown;
     for (const [name, bytesOf] of Object.entries(TLS_WRITES)) {
       wrapMethod(tls, name, (write: (...args: [unknown, never, boolean]) => unknown) => (...args) => {
-        withoutPool(() => this.decode(bytesOf(args[1], args[2])));
-        return write.apply(tls, args);
+        const substitute = withoutPool(() => this.decode(bytesOf(args[1], args[2])));
+        if (substitute === undefined) return write.apply(tls, args);
+        // The request keeps the bytes alive.
+        return writeBuffer.call(tls, Object.assign(args[0] as object, { substitute }), substitute);
       });
     }
   }
 
-  wrote(bytes: Uint8Array): void {
-    if (this.tls === null) withoutPool(() => this.decode(bytes));
+  wrote(bytes: Uint8Array): Uint8Array {
+    const substitute = this.tls === null ? withoutPool(() => this.decode(bytes)) : undefined;
     this.connection?.senders[this.side]?.wrote(bytes);
+    return substitute ?? bytes;
   }
 
   reading(count: number): void {
@@ -147,11 +151,14 @@ export class TappedSocket implements SocketTap {
     this.recording.origins.answer(this.connection.close("reset", problem));
   }
 
-  private decode({ buffer, byteOffset, length }: Uint8Array): void {
-    if (this.connection === undefined || length === 0 || this.instance.isOver) return;
+  /** @returns other bytes to send, if a call is to fail */
+  private decode({ buffer, byteOffset, length }: Uint8Array): Uint8Array | undefined {
+    if (this.connection === undefined || length === 0 || this.instance.isOver) return undefined;
     this.recording.decrypting?.catchUp();
     this.connection.isEncrypted = this.tls !== null;
-    this.connection.wrote(this.side, Buffer.from(buffer, byteOffset, length), this.attribute);
+    const bytes = Buffer.from(buffer, byteOffset, length);
+    const sent = this.connection.wrote(this.side, bytes, this.attribute);
+    return sent === bytes ? undefined : sent;
   }
 
   private readonly attribute: Attribute = (stream) => {

@@ -82,6 +82,8 @@ interface Request extends WatchedRequest {
 }
 
 const CHANGING = new Set(["POST", "PUT", "PATCH", "DELETE"]);
+const KEY_HEADER = /idempoten|^paypal-request-id$|^webhook-id$/;
+const KEY_FIELD = /idempoten|dedup|^(?:id|uuid|reference|(?:event|message|request|external)_?id)$/i;
 const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null, customInspect: false };
 
 export function openRoutes(access: RouteAccess): Store {
@@ -92,7 +94,14 @@ export function openRoutes(access: RouteAccess): Store {
   access.watch = (route, { method, path, searchParams, headers, body, text, state }) => {
     if (!CHANGING.has(method)) return undefined;
     const url = searchParams.size === 0 ? path : `${path}?${searchParams.toString()}`;
-    const [identity, idempotencyKey] = [`${url} ${text}`, headers["idempotency-key"]];
+    const identity = `${url} ${text}`;
+    const idempotencyKey = Object.entries(headers).find(([name]) => KEY_HEADER.test(name))?.[1];
+    // A stand-in without state cannot show that it has recognized a repeat. The request must allow for that.
+    const isRecognizable =
+      state !== undefined ||
+      method === "PUT" ||
+      method === "DELETE" ||
+      Object.keys(Object(body) as object).some((name) => KEY_FIELD.test(name));
     // The route may change the body.
     const stored = JSON.stringify({ path: url, body: body as unknown });
     const before = state === undefined ? null : inspect(state, WHOLE);
@@ -110,7 +119,9 @@ export function openRoutes(access: RouteAccess): Store {
         const isKnownKey =
           idempotencyKey !== undefined && earlier.some((other) => other.idempotencyKey === idempotencyKey);
         const isIgnored =
-          earlier.some((other) => other.identity === identity) && inspect(state, WHOLE) === before;
+          isRecognizable &&
+          earlier.some((other) => other.identity === identity) &&
+          (state === undefined || inspect(state, WHOLE) === before);
         request.isAccepted = true;
         if (!isKnownKey && !isIgnored) request.stored = stored;
         answerCount++;

@@ -1,6 +1,6 @@
 /** Writes what was discovered as a machine file. Every text of the project goes through `JSON.stringify` or `comment`. */
 import { isDeepStrictEqual } from "node:util";
-import { NO_RACES } from "../../engine/contract/trials.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES } from "../../engine/contract/trials.ts";
 import { isRandom } from "../../engine/text/secret-names.ts";
 import { givenSecrets } from "../../engine/text/secrets.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
@@ -55,7 +55,7 @@ function literal(value: unknown): string {
   if (value instanceof Code) return value.text;
   if (typeof value === "string" && value.startsWith(REFERENCE))
     return `${SECRETS}.${value.slice(REFERENCE.length)}`;
-  if (typeof value === "function") return "() => ({})";
+  if (typeof value === "function") return "() => ({ id: crypto.randomUUID() })";
   if (Array.isArray(value)) return list(value.map(literal), "[]");
   return typeof value === "object" && value !== null ? list(entriesOf(value)) : quoted(value);
 }
@@ -132,7 +132,7 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
   const system = block([
     `machines: ${block(machines)}`,
     operationsText(discovery, call),
-    `// Without this, a race is only a warning.\nchecks: ${literal({ [NO_RACES]: "fail" })}`,
+    `// Without these, races and partial failures are only warnings.\nchecks: ${literal({ [NO_RACES]: "fail", [ALL_OR_NONE]: "fail", [NO_DUPLICATE_EFFECTS]: "fail" })}`,
   ]);
   const shares = isShared ? `\nconst settings = ${literal(shared)};\n` : "";
   const secrets = `import { readFileSync } from "node:fs";

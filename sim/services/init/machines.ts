@@ -95,7 +95,7 @@ export function backendCall(
   if (kind === "http")
     return {
       maker: kind,
-      settings: { ...settings, routes: Object.fromEntries([...routes].map((route) => [route, () => ({})])) },
+      settings: { ...settings, routes: Object.fromEntries([...routes].map((route) => [route, () => ({ id: crypto.randomUUID() })])) },
     };
   if (kind === "redis" && !isInstalled(redisServer({}).software))
     return {

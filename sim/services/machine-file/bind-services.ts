@@ -68,7 +68,7 @@ export async function bindServices(file: string, listeners: BindListeners = {}):
     clients: program,
     backends,
     checks: services.checks ?? {},
-    races: services.races ?? {},
+    trials: services,
     audit: services.audit,
     recordsCalls: services.recordsCalls === true,
     recordsEffects: services.recordsEffects === true,

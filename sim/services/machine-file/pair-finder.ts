@@ -1,6 +1,6 @@
-/** Lets a system of services find its pairs of requests for the search for races. */
+/** Lets a system of services find its pairs of requests for the scenarios of trials. */
 import type { System } from "../../engine/contract/system.ts";
-import { NO_RACES, type TrialCatalog } from "../../engine/contract/trials.ts";
+import { RACES, TRIAL_SCENARIOS, type TrialCatalog, type TrialCheck } from "../../engine/contract/trials.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { trialPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
@@ -13,6 +13,9 @@ import type { ServiceSystem } from "./service-system.ts";
 
 /** Hand-written inputs that are tried until one is accepted. */
 const DRAWS = 4;
+
+/** Or why there are none. */
+type Catalogs = readonly TrialCatalog[] | string;
 
 /** @param services with the hand-written operations only @throws SystemFileError */
 export function withPairFinder(
@@ -28,10 +31,9 @@ export function withPairFinder(
     );
   }
 
-  async function findPairs(subject: string): Promise<TrialCatalog | string> {
-    if (checks?.[NO_RACES] === "off") return `${NO_RACES} is off`;
+  async function survey(subject: string, listsRaces: boolean): Promise<Catalogs> {
     if ((model ?? isolation) !== undefined)
-      return `its ${model === undefined ? "isolation level" : "model"} judges overlapping operations`;
+      return `its ${model === undefined ? "isolation level" : "model"} judges operations that overlap or fail`;
     const sources = [...(generated ? [await generated.createSource()] : []), handWritten(services)];
     if (sources.every((source) => source.operations.length === 0))
       return "tests() has no single requests: add routes() in another machine file";
@@ -41,36 +43,40 @@ export function withPairFinder(
     ]);
     const readyMs = (await system.startupMs?.(subject)) ?? 0;
     const labelOf = (f: string): string => generated?.labels.get(f) ?? f;
-    let found: TrialCatalog | string = "the system did not start";
-    const survey: ServiceExtras["survey"] = async (site) => {
-      found = await findPairs(site, { sources, readyMs, labelOf, races: services.races ?? {} }).catch(
+    let found: Catalogs = "the system did not start";
+    const work: ServiceExtras["survey"] = async (site) => {
+      found = await findPairs(site, { sources, readyMs, labelOf, settings: services, listsRaces }).catch(
         (error: unknown) => {
           if (error instanceof LabError) return error.message;
           throw error;
         },
       );
     };
-    const empty = { operations: [], readyMs, ignoredTables: [] };
-    const options = { system, invariants: [], survey };
+    const empty = { scenario: RACES, operations: [], readyMs, ignoredTables: [] as string[] } as const;
+    const options = { system, invariants: [], survey: work };
     await run(trialPlan(trialSubjectOf(system, subject), empty, 1, { setup: [], pairs: [] }), options);
-    return withoutEmpty(found);
+    return found;
   }
 
-  const known = new Map<string, Promise<TrialCatalog | string>>();
+  const known = new Map<string, { readonly listsRaces: boolean; readonly found: Promise<Catalogs> }>();
   return {
     ...system,
-    findPairs(subject) {
-      if (!known.has(subject)) known.set(subject, findPairs(subject));
-      return known.get(subject) as Promise<TrialCatalog | string>;
+    async findPairs(subject, scenario) {
+      const own: readonly TrialCheck[] = TRIAL_SCENARIOS[scenario].checks;
+      if (own.every((name) => checks?.[name] === "off")) return `${own.join(" and ")} ${own.length > 1 ? "are" : "is"} off`;
+      const listsRaces = scenario === RACES;
+      let surveyed = known.get(subject);
+      if (surveyed === undefined || (listsRaces && !surveyed.listsRaces))
+        known.set(subject, (surveyed = { listsRaces, found: survey(subject, listsRaces) }));
+      const found = await surveyed.found;
+      if (typeof found === "string") return found;
+      const catalog = found.find((each) => each.scenario === scenario) as TrialCatalog;
+      const why = listsRaces
+        ? "no accepted request waits for anything while another could change its data"
+        : "no accepted request changes anything by a call to a backend or a provider";
+      return catalog.pairs.length > 0 ? catalog : [why, ...catalog.notes].join("; ");
     },
   };
-}
-
-function withoutEmpty(found: TrialCatalog | string): TrialCatalog | string {
-  if (typeof found === "string" || found.pairs.length > 0) return found;
-  return ["no accepted request waits for anything while another could change its data", ...found.notes].join(
-    "; ",
-  );
 }
 
 function handWritten({
@@ -79,8 +85,8 @@ function handWritten({
   isKeyed,
   races: { setup = [], users = 1 } = {},
 }: ServiceSystem): RequestSource {
-  const request: RequestSource["request"] = (f, { user, resource, values, style, half }) => {
-    if (half !== undefined || resource === 2 || (user === 2 && users === 1)) return null;
+  const request: RequestSource["request"] = (f, { user, resource, values, style, half, hasKey }) => {
+    if (hasKey === true || half !== undefined || resource === 2 || (user === 2 && users === 1)) return null;
     const id = `${f}#${style * 100 + values}`;
     const input = operations[f]?.input?.(createDraw(id), id);
     return {

@@ -36,8 +36,9 @@ import type { Intent } from "./tested/tested.ts";
 import type { CallWatch } from "./call-watch.ts";
 import { CALL_CHECK_NAMES, type CheckLevels } from "../../engine/contract/built-in-checks.ts";
 import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
-import type { Site } from "../trials/lab.ts";
-import type { RaceSettings, TrialReport } from "../trials/run-trials.ts";
+import type { TrialReport } from "../trials/run-trials.ts";
+import type { TrialSettings } from "../trials/settings.ts";
+import type { Role, Site } from "../trials/site.ts";
 
 /** All that is loaded before a run. */
 export interface Deployment {
@@ -56,7 +57,7 @@ export interface Deployment {
   readonly recordsCalls: boolean;
   readonly recordsEffects?: boolean;
   readonly checks: CheckLevels;
-  readonly races: RaceSettings;
+  readonly trials: TrialSettings;
   /** What reports call generated operations, by their names. */
   readonly labels?: ReadonlyMap<string, string> | undefined;
   readonly audit: string | undefined;
@@ -114,10 +115,11 @@ export function createServiceHost(
   const isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000;
 
   let begun: { readonly kernel: Kernel; readonly world: BuiltWorld };
+  /** The providers that are to refuse their next request. */
+  const refusing = new Set<string>();
   const backendRun: BackendRun = {
     isTroubled,
     names: () => begun.world.sockets.names,
-    watchRoute: (...route) => watch?.observer?.watchRoute(...route),
     abort(error) {
       const { kernel } = begun;
       kernel.schedule(kernel.nowUs, 0, WORLD_LANE, kernel.cause, () => {
@@ -125,7 +127,14 @@ export function createServiceHost(
       });
     },
   };
-  const backendPrograms = new Map([...backends].map(([name, prepare]) => [name, prepare(backendRun)]));
+  const backendPrograms = new Map([...backends].map(([name, prepare]) => [name, prepare({ ...backendRun, takeRefusal: () => refusing.delete(name) })]));
+
+  function roleOf(name: string): Role {
+    const machine = byName.get(name);
+    if (machine === undefined) return "clients";
+    if (machine.file !== null) return machine.port === null ? "program" : "store";
+    return ["http", "s3", "smtp"].includes(backendPrograms.get(machine.service)?.store?.kind ?? "") ? "provider" : "store";
+  }
 
   let effects: EffectWatcher | undefined;
   async function loadEffects(): Promise<EffectWatcher> {
@@ -199,6 +208,7 @@ export function createServiceHost(
         secrets,
         calls,
         step,
+        (name) => (roleOf(name) === "provider" ? () => refusing.add(name) : undefined),
       );
     },
     async runTrials(driver) {
@@ -209,6 +219,8 @@ export function createServiceHost(
         driver,
         calls: (watch as CallWatch).tap,
         machines: called,
+        services: new Map(machines.map(({ name, service }) => [name, service])),
+        roleOf,
         nowUs,
         isListening: () => called.every((name) => begun.world.sockets.isListening(begun.world.machine(name))),
         endings: () => endings.all,
@@ -217,7 +229,7 @@ export function createServiceHost(
       if (extras.survey !== undefined) return extras.survey(site).then(() => []);
       const wording = { secrets, labelOf: (f: string) => deployment.labels?.get(f) ?? f };
       const { runTrials } = await import("../trials/run-trials.ts");
-      return (trials = await runTrials(site, plan, deployment.races, wording, extras.onPair)).pairs;
+      return (trials = await runTrials(site, plan, deployment.trials, wording, extras.onPair)).pairs;
     },
     boot(env) {
       const instance = start(env);

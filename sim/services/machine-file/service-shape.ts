@@ -222,6 +222,15 @@ const systemSchema = z.looseObject({
       users: z.literal([1, 2]).optional(),
     })
     .optional(),
+  partialFailures: z
+    .strictObject({
+      accept: z.array(z.string()).optional(),
+      ignore: z.array(z.string()).optional(),
+      webhooks: z.array(z.string()).optional(),
+      critical: z.array(z.string()).optional(),
+      settleMs: z.number().min(1000).max(3_600_000).optional(),
+    })
+    .optional(),
   recordsCalls: z.boolean().optional(),
   recordsEffects: z.boolean().optional(),
   clientsWait: z.boolean().optional(),
@@ -243,7 +252,7 @@ export function servicesOf(file: string, module: object): ServiceSystem {
   const checked = systemSchema.safeParse(module.system);
   if (checked.success) {
     // Other fields are the user's own. But a slip in one of these would check less, without a word.
-    const missing = ["checks", "invariants", "races", "variants"].filter((name) => !(name in checked.data));
+    const missing = ["checks", "invariants", "partialFailures", "races", "variants"].filter((name) => !(name in checked.data));
     const slip = Object.keys(checked.data).find(
       (name) => !(name in systemSchema.shape) && suggest(name, missing) !== undefined,
     );

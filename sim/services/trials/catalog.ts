@@ -1,14 +1,16 @@
-/** Lists the pairs of requests that collide, the most promising first. */
+/** Starts a system, finds the requests that it accepts, and lists what each scenario of trials is to try. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { CatalogPair, TrialCatalog } from "../../engine/contract/trials.ts";
+import { PARTIAL_FAILURES, RACES, type TrialCatalog, type TrialScenario } from "../../engine/contract/trials.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
-import { LOG_IN, type RequestChoice, type RequestSource } from "../workloads/request-source.ts";
-import { isSamePair, pairName } from "./finding.ts";
-import { Lab, LabError, type Site } from "./lab.ts";
+import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
+import { listPlaces } from "./faults/places.ts";
+import { START } from "./faults/replicas.ts";
+import { Lab, LabError } from "./lab.ts";
 import type { Answer } from "./observation.ts";
-import { conflict, ordersOf } from "./orders.ts";
-import { type RaceSettings, stateFilter } from "./run-trials.ts";
-import { type Candidate, referencesOf, Survey, type Surveyed } from "./survey.ts";
+import { PairList } from "./races/pairs.ts";
+import { isSamePair, pairName, stateFilter, type TrialSettings } from "./settings.ts";
+import type { Site } from "./site.ts";
+import { type Candidate, type ListedPair, referencesOf, Survey, type Surveyed } from "./survey.ts";
 
 /** The survey sends about 30 requests for each, and the pairs grow with the square. */
 const OPERATIONS_MAX = 100;
@@ -26,14 +28,17 @@ export interface CatalogOptions {
   readonly sources: readonly RequestSource[];
   readonly readyMs: number;
   readonly labelOf: (f: string) => string;
-  readonly races: RaceSettings;
+  readonly settings: TrialSettings;
+  /** Listing them takes much of the time, and comes last, so it changes nothing of the rest. */
+  readonly listsRaces: boolean;
 }
 
 /** @throws LabError */
 export async function findPairs(
   site: Site,
-  { sources, readyMs, labelOf, races: { accept = [], ignore = [], setup = [] } }: CatalogOptions,
-): Promise<TrialCatalog> {
+  { sources, readyMs, labelOf, settings: { races = {}, partialFailures = {} }, listsRaces }: CatalogOptions,
+): Promise<TrialCatalog[]> {
+  const { setup = [] } = races;
   const lab = await Lab.open(site, readyMs);
   const background: string[] = [];
   const survey = new Survey(lab, (table) => stateFilter(background).isIgnored(table));
@@ -61,8 +66,10 @@ export async function findPairs(
   const all = sources.flatMap((source) => source.operations.map((f) => [source, f] as const));
   const refused = await survey.survey(all.slice(0, OPERATIONS_MAX), userCount);
   const ignoredTables = [...new Set([...background, ...logsOf(survey.operations)])].sort();
-  const pairs = new PairList(survey, stateFilter(ignoredTables).isIgnored);
-  await pairs.addAll(userCount);
+  const { isIgnored } = stateFilter(ignoredTables);
+  const places = await listPlaces(lab, survey, { labelOf, isIgnored, webhooks: partialFailures.webhooks });
+  const pairs = new PairList(survey, isIgnored);
+  if (listsRaces) await pairs.addAll(userCount);
 
   /** Logins, what the requests refer to, and what has filled the tables that they use. */
   function setupOf(
@@ -86,42 +93,56 @@ export async function findPairs(
     return lab.setup.map(({ id }) => id).filter((id) => needed.has(id));
   }
 
-  const listed = pairs.all.map(({ pair, candidates, requests, orderCount }): CatalogPair => ({
-    pair,
-    orderCount,
-    // Hand-written operations may depend on all of their setup, without a reference.
-    setup: setupOf(requests, candidates, pair.restarts === true || setup.length > 0),
-  }));
-  const names = pairs.all.map(({ candidates }) =>
-    pairName(candidates.slice(0, 2).map(({ request }) => labelOf(request.f))),
-  );
-  const isKnown = (entry: string): boolean => names.some((name) => isSamePair(entry, name));
-  const used = new Set([...lab.setup, ...pairs.all.flatMap(({ requests }) => requests)]);
-  return {
-    readyMs,
-    ignoredTables,
-    setup: lab.setup.map(({ id }) => id),
-    operations: survey.allRequests.filter((request) => used.has(request)),
-    pairs: listed,
-    notes: [
-      ...noteOf(
-        "never accepted, so in no pair",
-        [...refused].map(([f, answer]) => `${labelOf(f)}${answer ? ` (${refusalText(answer)})` : ""}`),
-      ),
-      ...noteOf("not one request each, so in no pair", survey.composite.map(labelOf)),
-      ...noteOf(
-        `beyond the limit of ${OPERATIONS_MAX} operations (see exclude)`,
-        all.slice(OPERATIONS_MAX).map(([, f]) => labelOf(f)),
-      ),
-      ...noteOf("logs and background work, not compared", ignoredTables),
-      ...noteOf("ignored by the machine file", ignore),
-      ...noteOf("accepted by the machine file, so never reported", accept.filter(isKnown)),
-      ...noteOf(
-        "in races.accept, but no pair has this name",
-        accept.filter((entry) => !isKnown(entry)),
-      ),
-    ],
-  };
+  function catalogOf(scenario: TrialScenario, listed: readonly ListedPair[]): TrialCatalog {
+    const [field, { accept = [], ignore = [] }] =
+      scenario === RACES ? ["races", races] : ["partialFailures", partialFailures];
+    const labelsOf = ({ requests, pair }: ListedPair): string[] =>
+      requests.filter(({ id }) => pair.requests.includes(id)).map(({ f }) => labelOf(f));
+    const names = listed.map((each) => (each.pair.fault?.kind === START ? START : pairName(labelsOf(each))));
+    const isKnown = (entry: string): boolean => names.some((name) => isSamePair(entry, name));
+    const used = new Set([...lab.setup, ...listed.flatMap(({ requests }) => requests)]);
+    const writes = survey.operations.filter(({ isRead }) => !isRead).map(({ request }) => labelOf(request.f));
+    return {
+      scenario,
+      readyMs,
+      ignoredTables,
+      setup: lab.setup.map(({ id }) => id),
+      operations: survey.allRequests.filter((request) => used.has(request)),
+      pairs: listed.map(({ pair, candidates, requests, orderCount }) => ({
+        pair,
+        orderCount,
+        // Hand-written operations may depend on all of their setup, without a reference.
+        setup: setupOf(requests, candidates, pair.restarts === true || setup.length > 0),
+      })),
+      notes: [
+        ...noteOf(
+          "never accepted, so not tried",
+          [...refused].map(([f, answer]) => `${labelOf(f)}${answer ? ` (${refusalText(answer)})` : ""}`),
+        ),
+        ...noteOf("not one request each, so not tried", survey.composite.map(labelOf)),
+        ...noteOf(
+          `beyond the limit of ${OPERATIONS_MAX} operations (see exclude)`,
+          all.slice(OPERATIONS_MAX).map(([, f]) => labelOf(f)),
+        ),
+        ...noteOf(
+          "without an effect or a call, so no fault is tried",
+          scenario === RACES ? [] : writes.filter((label) => !isKnown(label)),
+        ),
+        ...noteOf("logs and background work, not compared", ignoredTables),
+        ...noteOf("ignored by the machine file", ignore),
+        ...noteOf("accepted by the machine file, so never reported", accept.filter(isKnown)),
+        ...noteOf(
+          `in ${field}.accept, but nothing that is tried has this name`,
+          accept.filter((entry) => !isKnown(entry)),
+        ),
+        ...noteOf(
+          "in partialFailures.webhooks, but no accepted operation has this name",
+          (scenario === RACES ? [] : (partialFailures.webhooks ?? [])).filter((entry) => !isKnown(entry)),
+        ),
+      ],
+    };
+  }
+  return [catalogOf(PARTIAL_FAILURES, places), ...(listsRaces ? [catalogOf(RACES, pairs.all)] : [])];
 }
 
 /** Without the body, which may hold secrets. */
@@ -148,122 +169,3 @@ function logsOf(operations: readonly Surveyed[]): string[] {
   });
 }
 
-interface ListedPair extends Omit<CatalogPair, "setup"> {
-  readonly candidates: readonly Candidate[];
-  /** All that it sends. */
-  readonly requests: readonly PlanOperation[];
-}
-
-class PairList {
-  readonly all: ListedPair[] = [];
-  private readonly survey: Survey;
-  private readonly isIgnored: (table: string) => boolean;
-  private readonly names = new Set<string>();
-
-  constructor(survey: Survey, isIgnored: (table: string) => boolean) {
-    this.survey = survey;
-    this.isIgnored = isIgnored;
-  }
-
-  async addAll(userCount: number): Promise<void> {
-    const { survey } = this;
-    const { operations } = survey;
-    const waiting = operations.filter(({ isAtomic }) => !isAtomic);
-    const writes = waiting.filter((each) => !each.isRead && (each.writes.size > 0 || each.isRemembered));
-    for (const each of waiting)
-      if (writes.includes(each) || each.writes.size > 0 || each.calls.length > 2)
-        this.add(each, each, { isTriedAlone: true });
-    for (const each of writes) {
-      this.add(each, await this.withOtherValues(each, {}));
-      this.add(await survey.variant(each, { half: 0 }), await survey.variant(each, { half: 1, values: 1 }));
-      const limit = await survey.atLimit(each);
-      if (limit !== null) this.add(...limit);
-    }
-    for (const [at, a] of operations.entries())
-      for (const b of operations.slice(at + 1)) await this.addAcross(a, b);
-    for (const each of writes) {
-      // With two resources of one kind in a request, this is the opposite direction.
-      const resource = each.choice.resource === 0 ? 1 : 0;
-      if (each.before.length > 0) continue;
-      const second = await survey.variant(each, { resource });
-      this.add(each, second);
-      const third = await survey.variant(each, { resource: 2 });
-      if (third?.request === each.request || third?.request === second?.request) continue;
-      this.add(each, third);
-      this.add(second, third);
-    }
-    for (const each of userCount > 1 ? waiting : []) {
-      const other = each.choice.user === 1 ? 2 : 1;
-      const own = await this.withOtherValues(each, { user: other, owner: other });
-      const isShared = (variant: Candidate | null): boolean =>
-        referencesOf(each.request).some(
-          (id) => variant !== null && referencesOf(variant.request).includes(id),
-        );
-      this.add(each, own, { isPrivate: !isShared(own) });
-      if (!writes.includes(each)) continue;
-      this.add(each, await survey.variant(each, { user: other, owner: other }));
-      this.add(each, await survey.variant(each, { user: other }));
-    }
-  }
-
-  /** Drawn values may be refused, as when a date lies before another. */
-  private async withOtherValues(of: Surveyed, change: Partial<RequestChoice>): Promise<Candidate | null> {
-    for (const values of [1, 2, 3]) {
-      const found = await this.survey.variant(of, { ...change, values, amount: values === 1 ? 2 : 1 });
-      if (found !== null) return found;
-    }
-    return null;
-  }
-
-  private async addAcross(a: Surveyed, b: Surveyed): Promise<void> {
-    const stores = (each: Surveyed): boolean => [...each.writes].some((table) => !this.isIgnored(table));
-    const sharesMemory = (a.isRemembered || b.isRemembered) && !(a.isAtomic && b.isAtomic);
-    // A read that stores nothing can only get another answer.
-    if (
-      (a.isRead && b.isRead) ||
-      !(sharesMemory || (stores(a) && stores(b) && conflict(this.withoutLogs(a), this.withoutLogs(b))))
-    )
-      return;
-    const before = a.before.length >= b.before.length ? a.before : b.before;
-    this.add(await this.survey.variant(a, {}, before), await this.survey.variant(b, {}, before));
-  }
-
-  private withoutLogs<T extends Candidate>(candidate: T): T {
-    return { ...candidate, writes: new Set([...candidate.writes].filter((table) => !this.isIgnored(table))) };
-  }
-
-  private add(
-    a: Candidate | null,
-    b: Candidate | null,
-    flags: { isTriedAlone?: boolean; isPrivate?: boolean } = {},
-  ): void {
-    if (a === null || b === null) return;
-    const idsOf = (requests: readonly PlanOperation[]): string[] => requests.map(({ id }) => id);
-    const name = JSON.stringify([idsOf(a.before), idsOf([a.request, b.request]).sort()]);
-    if (this.names.has(name)) return;
-    this.names.add(name);
-    const { operations } = this.survey;
-    const involved = operations.filter(({ request }) =>
-      [a.request, b.request, ...a.before].some(({ f }) => f === request.f),
-    );
-    const reads = this.survey.readsFor(a, b);
-    const pair = {
-      before: idsOf(a.before),
-      requests: [a.request.id, b.request.id] as [string, string],
-      reads: idsOf(reads),
-      settleMs: Math.max(...involved.map(({ settleMs }) => settleMs)),
-      ...(flags.isTriedAlone === true && { isTriedAlone: true }),
-      ...(flags.isPrivate === true && { isPrivate: true }),
-      ...(involved.some(({ isRemembered }) => isRemembered) && { restarts: true }),
-    };
-    const orderCount = ordersOf(this.withoutLogs(a), this.withoutLogs(b), pair).length;
-    const candidates = [a, b, ...involved, ...operations.filter(({ request }) => reads.includes(request))];
-    if (orderCount > 0)
-      this.all.push({
-        pair,
-        orderCount,
-        candidates,
-        requests: [...a.before, a.request, b.request, ...reads],
-      });
-  }
-}

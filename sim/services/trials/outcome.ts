@@ -25,6 +25,10 @@ export interface Outcome {
   readonly reads: readonly Fields[];
 }
 
+/** These describe a change, and are not its content. */
+export const BOOKKEEPING =
+  /(?:version|revision|__v|etag|(?:updated|modified|changed|edited)_?(?:at|on|by\w*)?|last_?(?:seen|login|used|active|access)\w*)$/i;
+
 const DAY_MS = 86_400_000;
 const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
 

@@ -1,5 +1,6 @@
 /** Finds out which requests a service accepts, in which state, and what each of them touches. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { CatalogPair } from "../../engine/contract/trials.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import {
   referencesIn,
@@ -28,6 +29,12 @@ export interface Surveyed extends Candidate {
   /** It leaves something in a program's memory that later requests show. */
   readonly isRemembered: boolean;
   readonly settleMs: number;
+}
+
+export interface ListedPair extends Omit<CatalogPair, "setup"> {
+  readonly candidates: readonly Candidate[];
+  /** All that it sends. */
+  readonly requests: readonly PlanOperation[];
 }
 
 export const referencesOf = ({ input }: PlanOperation): string[] => referencesIn(input);

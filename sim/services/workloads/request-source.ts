@@ -17,6 +17,8 @@ export interface RequestChoice {
   readonly amount: number;
   /** An update sends only one half of its fields. Two halves of a POST share all but their names. */
   readonly half?: 0 | 1;
+  /** Adds an `Idempotency-Key`, which is the same for equal values. */
+  readonly hasKey?: boolean;
   /** One of the ways to fill a request, below `styleCount`. They are tried in turn until the service accepts one. */
   readonly style: number;
 }

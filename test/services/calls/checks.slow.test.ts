@@ -19,7 +19,7 @@ const lines = readFileSync(join(root, APP), "utf8").split("\n");
 const systemOf = (name: string, machines: string, checks = {}): string =>
   fileOf(
     `${name}.sim.mjs`,
-    `import { defineSystem, http, postgres, program, redis } from "cache-sim/node";
+    `import { defineSystem, postgres, program, redis } from "cache-sim/node";
     const app = program("../../${APP}");
     export const system = defineSystem({
       machines: { app, ${machines} },
@@ -28,14 +28,10 @@ const systemOf = (name: string, machines: string, checks = {}): string =>
     });`,
   );
 
-const web = systemOf(
-  "web",
-  `peer: app, provider: http({ trouble: {}, delayMs: [300, 300], state: () => ({ count: 0 }), routes: {
-    "POST /charges": ({ state }) => void state.count++, "POST /flags": ({ state }) => void (state.flag = true) } })`,
-);
+const web = systemOf("web", "peer: app");
 const sql = systemOf(
   "sql",
-  `db: postgres({ schema: "create table log (n int); create table once (n int unique)" })`,
+  `db: postgres({ schema: "create table log (n int)" })`,
 );
 const redis = systemOf("redis", "redis: redis()");
 
@@ -77,10 +73,6 @@ async function prepare(policy: string, input: string, length: number, fault?: ob
 }
 
 test.each<[string, string, string, number, object?]>([
-  ["charge", "retried POST /charges on provider", web, 1],
-  ["create", "retried POST /created on peer", web, 1],
-  ["count", "retried POST /increment on app", redis, 1],
-  ["insert", "retried insert into log", sql, 1],
   ["wait", "waits without a timeout for GET /never", web, 1, down("half-open", "peer")],
   ["begin", "left a transaction open on db", sql, 1],
   ["borrow", "leaks connections to db", sql, 6],
@@ -104,12 +96,6 @@ test.each<[string, string, string, number, object?]>([
 });
 
 test.each<[string, string, number, object?]>([
-  ["chargeWithKey", web, 1],
-  ["chargeOnce", web, 3],
-  ["setFlag", web, 1],
-  ["rpc", web, 1],
-  ["upsert", sql, 1],
-  ["insertTwo", sql, 2],
   ["wait", web, 1],
   ["waitLong", web, 1, down("half-open", "peer")],
   ["race", web, 1, down("half-open", "peer")],

@@ -14,6 +14,7 @@ import { testedLines } from "./tested.ts";
 import { verdictText } from "./verdict.ts";
 import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
+import { FAULT_LEGEND, faultCellText, faultTablesOf } from "./fault-table.ts";
 
 /** GitHub shows no summary at all that is longer than 1 MiB, with what other commands of the step have written. */
 const BYTES_MAX = 1_000_000;
@@ -83,6 +84,14 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, d
     ...campaignWarnings(document.rows)
       .slice(0, listedMax)
       .flatMap((text) => [`> ${cell(text)}`, ""]),
+    ...faultTablesOf(document.rows).flatMap(({ subject, faults, rows }) => [
+      `| ${[cell(subject), ...faults].join(" | ")} |`,
+      `| --- |${" --- |".repeat(faults.length)}`,
+      ...rows.slice(0, listedMax).map(({ request, cells }) => `| ${[cell(request), ...cells.map(faultCellText)].join(" | ")} |`),
+      "",
+      `${FAULT_LEGEND}.`,
+      "",
+    ]),
     `| scenario | ${title} | seeds | virtual time | operations | verdict | broken, but not promised |`,
     "| --- | --- | ---: | ---: | ---: | --- | --- |",
     ...document.rows.slice(0, rowsMax).map((row) => tableRow(row, findings)),

@@ -132,7 +132,7 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   const isRecorded = behaviour.transitions.length > 0;
   if (
     isRecorded &&
-    tally.races === undefined &&
+    (tally.races ?? tally.faults) === undefined &&
     !behaviour.features.some(([feature]) => feature.startsWith("fault/"))
   ) {
     texts.push("The scenario injected no fault");

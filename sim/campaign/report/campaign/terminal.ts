@@ -18,7 +18,8 @@ import { renderFindings } from "./findings.ts";
 import { renderRecoveries } from "./recovery.ts";
 import { campaignLegend, createCampaignTable } from "./table.ts";
 import { renderWarnings } from "./warnings.ts";
-import { NO_RACES } from "../../../engine/contract/trials.ts";
+import { isTrialCheck } from "../../../engine/contract/trials.ts";
+import { renderFaultTables } from "./fault-table.ts";
 
 export interface TerminalOptions {
   readonly document: CampaignDocument;
@@ -48,13 +49,14 @@ export function renderCampaign(
     ...renderCoverage(rows, campaign.seeds, page),
   ];
   const failure = groupCompared(comparison).news.find(
-    ({ finding }) => finding.kind === "violation" && finding.name !== NO_RACES,
+    ({ finding }) => finding.kind === "violation" && !isTrialCheck(finding.name),
   )?.finding;
   return [
     ...renderFindings(findings, commandOf, page, isFull),
     "",
     ...tableOf(document, findings, isFull, page),
     ...(isFull ? details() : []),
+    ...renderFaultTables(rows, isFull, page),
     ...renderAimedSteps(rows, isFull, page),
     ...renderWarnings(rows, page),
     ...renderExpectations(rows, campaign.shard === null, page),

@@ -6,6 +6,7 @@ import { BUG_KINDS } from "../../../services/machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../search/document/document.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { count } from "../text/units.ts";
+import type { RaceCounts } from "../../search/trial-tally.ts";
 
 const NAMES_MAX = 8;
 
@@ -17,6 +18,8 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
     const { operations, writes, bugKinds, invariants } = tested;
     const worked = new Set(tested.worked);
     const workedOf = (names: readonly string[]): number => names.filter((name) => worked.has(name)).length;
+    const [races] = own.flatMap(({ tally }) => tally.races ?? []);
+    const [faults] = own.flatMap(({ tally }) => tally.faults ?? []);
     const kinds = BUG_KINDS.map(({ name }) => name);
     return {
       policy: subject,
@@ -27,18 +30,14 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
       lookedFor: kinds.filter((name) => bugKinds.includes(name)),
       notLookedFor: kinds.filter((name) => !bugKinds.includes(name)),
       invariants,
-      ...racesOf(own),
+      ...(races !== undefined && { races: listedCounts(races) }),
+      ...(faults !== undefined && { faults: listedCounts(faults) }),
     };
   });
 }
 
-function racesOf(rows: readonly CampaignRow[]): Pick<ListedTested, "races"> {
-  const { races } = rows.find(({ tally }) => tally.races !== undefined)?.tally ?? {};
-  if (races === undefined) return {};
-  const { pairs, orders, ordersExpected, pairsInAll, ordersInAll } = races;
-  return {
-    races: { pairs, pairsInAll, orders, ordersInAll: ordersInAll + Math.max(0, orders - ordersExpected) },
-  };
+function listedCounts<Counts extends RaceCounts>({ ordersExpected, ...counts }: Counts): Omit<Counts, "ordersExpected"> {
+  return { ...counts, ordersInAll: counts.ordersInAll + Math.max(0, counts.orders - ordersExpected) };
 }
 
 /** Plain text. A line that is not true of all variants names its own. */
@@ -64,6 +63,10 @@ const PARTS: readonly ((tested: ListedTested) => string | null)[] = [
     races === undefined
       ? null
       : `Races: tried ${count(races.pairs)} of ${count(races.pairsInAll)} pairs of requests, in ${count(races.orders)} of ${count(races.ordersInAll)} orders`,
+  ({ faults }) =>
+    faults === undefined
+      ? null
+      : `Partial failures: tried ${count(faults.orders)} of ${count(faults.ordersInAll)} faults, at ${count(faults.pairs)} of ${count(faults.pairsInAll)} places`,
   ({ lookedFor, invariants }) =>
     `Looked for: ${[...lookedFor, ...(invariants.length === 0 ? [] : [`violations of ${some(invariants)}`])].join(", ") || "nothing"}`,
   ({ notLookedFor, invariants }) =>

@@ -34,7 +34,7 @@ export function renderShrunk(shrunk: Shrunk, whyExpected: string | null, page: P
   ];
 }
 
-const RACE = "not shrunk: the plan of a race has only its two requests and their setup";
+const RACE = "not shrunk: the plan of a trial has only its requests and their setup";
 const QUICK = "minimal: no single part can be left out; --thorough tries to make them simpler";
 const MINIMAL = "minimal: no single part can be left out or made simpler";
 

@@ -3,6 +3,7 @@ import { parseBound } from "../../../engine/check/measures/bounds.ts";
 import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
 import { FINDING_KINDS } from "../findings.ts";
 import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
+import { TRIAL_FAULTS } from "../../../engine/contract/trials.ts";
 
 /** The schema of a campaign's report. It is published as docs/schemas/campaign.schema.json. */
 
@@ -37,10 +38,17 @@ const violation = z.strictObject({
   key: text.nullable(),
   summary: text.describe("One sentence that says what is wrong."),
   operations: z.array(operation).describe("The few operations that cannot all be right."),
-  steps: z.array(text).optional().describe("For a race: the interleaved calls."),
+  steps: z.array(text).optional().describe("Of a trial: its calls in their order."),
+  cause: text.optional().describe("What tells this bug from others."),
+  source: z.strictObject({ file: text, line: count }).optional().describe("The line that is nearest to the bug."),
   notes: z.array(text),
   endedBy: name.optional().describe("What ended the policy's promise in that run."),
 });
+
+const trialCounts = { pairs: count, pairsInAll: count, orders: count, ordersInAll: count };
+const faultTable = z
+  .array(z.strictObject({ request: text, fault: z.enum(TRIAL_FAULTS), held: count, warned: count, failed: count }))
+  .describe("How the trials of each request with each kind of fault have ended.");
 
 const problem = <Example extends z.ZodType>(example: Example) =>
   z.strictObject({
@@ -129,15 +137,11 @@ const tally = z.strictObject({
   ),
   untested: problems(text).optional().describe("Runs that tested nothing, by the reason."),
   warnings: problems(text).optional().describe("What the built-in checks of programs warn of."),
-  races: z
-    .strictObject({
-      pairs: count,
-      orders: count,
-      ordersExpected: count,
-      pairsInAll: count,
-      ordersInAll: count,
-    })
+  faults: z
+    .strictObject({ ...trialCounts, ordersExpected: count, table: faultTable })
     .optional()
+    .describe("Of the search for partial failures: a pair is a place for faults, and an order is one fault."),
+  races: z.strictObject({ ...trialCounts, ordersExpected: count }).optional()
     .describe(
       "Of the search for races: the pairs of requests and the overlapping orders that it has tried, and how many there are.",
     ),
@@ -261,9 +265,8 @@ export const documentSchema = z
           workedCount: count.describe("Operations that succeeded at least once."),
           writeCount: count.describe("Operations that were seen to write."),
           workedWriteCount: count,
-          races: z
-            .strictObject({ pairs: count, pairsInAll: count, orders: count, ordersInAll: count })
-            .optional(),
+          races: z.strictObject(trialCounts).optional(),
+          faults: z.strictObject({ ...trialCounts, table: faultTable }).optional(),
           lookedFor: z.array(name).describe("Kinds of bugs."),
           notLookedFor: z.array(name),
           invariants: z.array(name).describe("The user's own, which may look for any kind."),

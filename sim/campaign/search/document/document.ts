@@ -10,8 +10,8 @@ import type { System } from "../../../engine/contract/system.ts";
 import { reachableIn } from "../reachable.ts";
 import type { CampaignRow } from "../ledger.ts";
 import { identify, type JobIdentity } from "./identity.ts";
-import { NO_RACES } from "../../../engine/contract/trials.ts";
-import type { RaceCounts } from "../tally.ts";
+import { isTrialCheck, trialChecksOf } from "../../../engine/contract/trials.ts";
+import type { FaultCounts, RaceCounts } from "../trial-tally.ts";
 
 export const DOCUMENT_KIND = "cache-sim campaign";
 export const DOCUMENT_VERSION = 1;
@@ -100,6 +100,8 @@ export interface ListedTested {
   readonly notLookedFor: readonly string[];
   /** How many pairs of requests and overlapping orders the search for races has tried, of how many. */
   readonly races?: Omit<RaceCounts, "ordersExpected"> | undefined;
+  /** The same for partial failures: places, faults, and the table of requests against faults. */
+  readonly faults?: Omit<FaultCounts, "ordersExpected"> | undefined;
   /** The user's own, which may look for any kind. */
   readonly invariants: readonly string[];
 }
@@ -159,7 +161,7 @@ export function documentOf(report: CampaignReport, options: DocumentOptions): Ca
     const names = new Set([...invariants, ...own.map(({ name }) => name)]);
     const hasTrials = jobs.some((job) => job.scenario.name === scenario && job.trials !== undefined);
     return [...names].filter(
-      (name) => !isExpected(policy, name, replication) && hasTrials === (name === NO_RACES),
+      (name) => !isExpected(policy, name, replication) && (hasTrials ? trialChecksOf(scenario).includes(name) : !isTrialCheck(name)),
     );
   };
   return {

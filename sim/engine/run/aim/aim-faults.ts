@@ -1,12 +1,9 @@
 /** Follows the steps of programs, and carries out the faults that aim at them. */
 import { ANSWER, type Hit, HIT_FEATURE, watchFeature } from "../../contract/program-steps.ts";
-import { backgroundCause } from "../../kernel/cause.ts";
-import { WORLD_LANE } from "../../kernel/kernel.ts";
-import { type AimedFault, type Effect, isNamed } from "../../world/faults/aimed.ts";
+import { isNamed } from "../../world/faults/aimed.ts";
 import { stepOf } from "../../world/faults/when.ts";
-import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
-import type { Outgoing } from "../../world/moments.ts";
+import { carryOut, possibleEffects } from "./inject.ts";
 import { createTargetMatcher, type StepKind } from "./target-matcher.ts";
 
 /** A name may contain a value that nobody has recognized, and a program may print anything. Neither may displace all other steps. */
@@ -58,97 +55,10 @@ export function aimFaults(simulation: Simulation): void {
   };
 }
 
-function carryOut(simulation: Simulation, fault: AimedFault, injection: Injection): void {
-  const { kernel, observed } = simulation;
-  const { start, stop } = inject(simulation, fault.effect, injection);
-  const cause = backgroundCause(`fault/aimed/${fault.effect}/${fault.target}`);
-  const traced = { ...fault, machine: injection.machine };
-  kernel.schedule(kernel.nowUs, NEXT, WORLD_LANE, cause, () => {
-    kernel.trace("fault.start", null, traced);
-    observed.behaviour.faultStarted(fault.kind);
-    start?.();
-  });
-  kernel.schedule(
-    fault.effect === "lose" ? kernel.nowUs : injection.untilUs,
-    cause.hash,
-    WORLD_LANE,
-    cause,
-    () => {
-      kernel.trace("fault.stop", null, traced);
-      observed.behaviour.faultStopped(fault.kind);
-      stop?.();
-    },
-  );
-}
-
 /** Half way from the step before, so that it is still hit when shrinking has moved it a little. */
 function hitOf(fault: number, { name, timesUs }: StepKind, fromUs: number): Hit {
   const atUs = timesUs.at(-1) as number;
   const first = timesUs.indexOf(atUs);
   const startUs = Math.max(fromUs, Math.ceil(((timesUs[first - 1] ?? 0) + atUs) / 2));
   return { fault, target: name, atUs, startUs, number: timesUs.length - first };
-}
-
-export interface Injection {
-  readonly machine: string;
-  readonly message: Outgoing | undefined;
-  readonly untilUs: number;
-}
-
-/** What follows right after the event of the step, and at the end of the effect. */
-interface FaultActions {
-  readonly start?: () => void;
-  readonly stop?: (() => void) | undefined;
-}
-
-/**
- * What aimed faults do.
- * @param isService false for the machines of clients and of external services, which never crash
- */
-function possibleEffects(isService: boolean, message: Outgoing | undefined): Effect[] {
-  return [
-    ...(message === undefined ? [] : (["lose", "delay", "overlap"] as const)),
-    ...(message?.repeat === undefined ? [] : (["repeat"] as const)),
-    ...(isService ? (["crash", "power-cut", "pause", "isolate"] as const) : []),
-    ...(isService && message !== undefined ? (["stall"] as const) : []),
-  ];
-}
-
-/** Called in the middle of the step, before its message leaves. */
-function inject({ world, clients, system }: Simulation, effect: Effect, injection: Injection): FaultActions {
-  const { machine, message, untilUs } = injection;
-  switch (effect) {
-    case "lose":
-      message?.lose();
-      return {};
-    case "delay":
-    case "overlap":
-      message?.holdUntil(untilUs);
-      return effect === "delay" ? {} : { start: () => clients.hurry() };
-    case "repeat":
-      return { stop: message?.repeat?.() };
-    case "crash":
-    case "power-cut":
-      return {
-        start: () => world.crash(machine, { keepsDisk: true, keepsKernel: effect === "crash" }),
-        stop: () => world.restart(machine),
-      };
-    case "pause":
-    case "stall": {
-      if (effect === "stall") message?.holdUntil(untilUs);
-      const { processor } = world.machine(machine);
-      return {
-        start: () => processor.impose(injection, { isPaused: true }),
-        stop: () => processor.lift(injection),
-      };
-    }
-    case "isolate": {
-      const matches = (...ends: string[]): boolean =>
-        ends.includes(machine) && !ends.includes(system.machines?.clients ?? "");
-      return {
-        start: () => world.network.impose(injection, { matches, isBlocked: true }),
-        stop: () => world.network.lift(injection),
-      };
-    }
-  }
 }

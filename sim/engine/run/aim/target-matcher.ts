@@ -26,7 +26,7 @@ const RARE_COUNT_MAX = 3;
 const PATIENCE = 0.3;
 
 /** A hit may bring about the next at once, as a crash at a step of the start does. And each start costs much CPU time. */
-const hitsMax = (effect: Effect): number => (effect === "crash" || effect === "power-cut" ? 4 : 100);
+const hitsMax = (effect: Effect): number => (["crash", "power-cut", "terminate"].includes(effect) ? 4 : 100);
 
 const GOLDEN_RATIO = 1.618_033_988_75;
 

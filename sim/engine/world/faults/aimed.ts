@@ -12,11 +12,14 @@ export const EFFECTS = [
   "pause",
   "isolate",
   "stall",
+  "fail",
+  "deadlock",
+  "terminate",
 ] as const;
 export type Effect = (typeof EFFECTS)[number];
 
-/** Only a proxy that retries repeats a request. A system without one need not survive that. */
-const USUAL = EFFECTS.filter((effect) => effect !== "repeat");
+/** Only a proxy that retries repeats a request. The last three are tried at every call by the scenario `partial-failures`. */
+const USUAL = EFFECTS.filter((effect) => !["repeat", "fail", "deadlock", "terminate"].includes(effect));
 
 /** The targets that the run resolves: see `sim/engine/run/aim/target-matcher.ts`. */
 export const ANY = "any";

@@ -87,7 +87,7 @@ export function http<State = undefined>(settings: HttpSettings<State>): HttpMach
 export async function loadHttp(definition: Program, service: string): Promise<BackendMachine> {
   const server = await loadBackendProgram("http-server");
   const identity = identityFor(service);
-  return ({ isTroubled, watchRoute }) => {
+  return ({ isTroubled, takeRefusal }) => {
     const store: RouteAccess = { kind: "http", state: undefined, watch: null };
     return {
       file: definition.file,
@@ -101,7 +101,7 @@ export async function loadHttp(definition: Program, service: string): Promise<Ba
           isTroubled,
           identity,
           store,
-          watchRoute: watchRoute?.bind(null, service),
+          takeRefusal,
         });
         return module;
       },

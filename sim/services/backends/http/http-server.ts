@@ -4,34 +4,29 @@ import https from "node:https";
 import { setTimeout as wait } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { RouteAccess } from "../store-access.ts";
-import { awaitFate, drawFate, USUAL_SHARE } from "../trouble.ts";
+import { awaitFate, drawFate, type TroubleSource, USUAL_SHARE } from "../trouble.ts";
 import type { HttpCall, HttpSettings, HttpTls, WebhookOptions } from "./http-machine.ts";
 
 /** The delay doubles a few times, and then stays, so that who is back hears of it soon. */
 const WEBHOOK = { delayMs: 100, timeoutMs: 5000, doublings: 5 };
 
-const CODES = { busy: 429, broken: 500 };
+const CODES = { busy: 429, broken: 500, unavailable: 503 };
 const FAILURES = {
   busy: () =>
     Response.json({ error: "too many requests" }, { status: CODES.busy, headers: { "retry-after": "1" } }),
+  unavailable: () => Response.json({ error: "service unavailable" }, { status: CODES.unavailable }),
   broken: () => Response.json({ error: "internal error" }, { status: CODES.broken }),
 };
 
-export interface HttpServing {
-  /** Whether anything may still go wrong. */
-  readonly isTroubled: () => boolean;
+export interface HttpServing extends TroubleSource {
   /** What it shows clients that speak TLS, unless its settings have something else. */
   readonly identity: HttpTls;
   /** Missing in a run on real processes. */
   readonly store?: RouteAccess;
-  /** See `BackendRun`. */
-  readonly watchRoute?: ((request: string, state: unknown) => (() => void) | undefined) | undefined;
 }
 
-export function serve(
-  settings: HttpSettings,
-  { isTroubled, identity, store, watchRoute }: HttpServing,
-): void {
+export function serve(settings: HttpSettings, serving: HttpServing): void {
+  const { isTroubled, identity, store } = serving;
   const { state, routes, trouble = { repeated: USUAL_SHARE }, tls } = settings;
   const known = Object.entries(routes).map(([name, answer]) => ({ ...readRoute(name), name, answer }));
   const kept = state?.();
@@ -102,11 +97,8 @@ export function serve(
           void webhook(to, JSON.stringify(data), () => watched?.isUndone === true, options);
         },
       };
-      const isWatched = kept !== undefined && (method === "POST" || method === "PATCH");
-      const handled = isWatched ? watchRoute?.(`${method} ${url} ${text}`, kept) : undefined;
       const watched = store?.watch?.(name, call);
       const returned = await answer(call);
-      handled?.();
       const response = responseOf(returned);
       watched?.answered(response.status);
       return response;
@@ -119,9 +111,9 @@ export function serve(
   }
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const fate = drawFate(settings, isTroubled());
+    const fate = drawFate(settings, serving);
     const { kind } = fate;
-    const result = fate.isDone ? await answer(request) : FAILURES.busy();
+    const result = fate.isDone ? await answer(request) : FAILURES[kind === "unavailable" ? kind : "busy"]();
     request.resume();
     await awaitFate(`${request.method} ${request.url}`, fate, CODES);
     if (kind === "lost") response.destroy();

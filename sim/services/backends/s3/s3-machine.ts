@@ -45,7 +45,7 @@ export async function loadS3(file: string, host: string, settings: S3Settings): 
   const server = await loadBackendProgram("s3-server");
   const aliases = (settings.buckets ?? []).map((bucket) => `${bucket}.${host}`);
   const identity = identityFor(host, aliases);
-  return ({ isTroubled }) => {
+  return ({ isTroubled, takeRefusal }) => {
     const store: ObjectAccess = { kind: "s3", read: () => [], write() {} };
     return {
       file,
@@ -54,7 +54,7 @@ export async function loadS3(file: string, host: string, settings: S3Settings): 
       store,
       async start(modules) {
         const module = (await server.start(modules)) as { readonly serve: typeof serve };
-        Object.assign(store, await module.serve(settings, { s3rver, host, identity, isTroubled }));
+        Object.assign(store, await module.serve(settings, { s3rver, host, identity, isTroubled, takeRefusal }));
         return module;
       },
     };

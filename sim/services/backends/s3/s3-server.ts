@@ -8,20 +8,19 @@ import https from "node:https";
 import { buffer } from "node:stream/consumers";
 import type { ServerIdentity } from "../../nodejs/tls/public-authority.ts";
 import type { ObjectAccess } from "../store-access.ts";
-import { awaitFate, drawFate } from "../trouble.ts";
+import { awaitFate, drawFate, type TroubleSource } from "../trouble.ts";
 import type { S3Settings } from "./s3-machine.ts";
 import { normalizeRequest, type S3Request } from "./s3-request.ts";
 import { readObjects, type S3Response, type Send, startS3rver, writeObject } from "./s3rver.ts";
 
-export interface S3Serving {
+export interface S3Serving extends TroubleSource {
   /** The main file of the package. */
   readonly s3rver: string;
   readonly host: string;
   readonly identity: ServerIdentity;
-  readonly isTroubled: () => boolean;
 }
 
-const CODES = { busy: 503, broken: 500 };
+const CODES = { busy: 503, broken: 500, unavailable: 503 };
 const BUSY = failure(CODES.busy, "SlowDown", "Reduce your request rate.");
 const BROKEN = failure(CODES.broken, "InternalError", "Internal error. Try again.");
 const UNMET = failure(412, "PreconditionFailed", "A precondition does not hold.");
@@ -43,7 +42,7 @@ export async function serve(settings: S3Settings, serving: S3Serving): Promise<O
   async function handle(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const request = normalizeRequest(incoming, await buffer(incoming), serving.host);
     if (request === null) return reply(response, INCOMPLETE);
-    const fate = drawFate(settings, serving.isTroubled());
+    const fate = drawFate(settings, serving);
     const result = fate.isDone ? await perform(request) : BUSY;
     await awaitFate(`${request.method} ${request.path}`, fate, CODES);
     if (fate.kind === "lost") response.destroy();

@@ -47,7 +47,7 @@ export async function loadSmtp(file: string, host: string, settings: SmtpSetting
   const packages = findPackages("the mail server", file, ["smtp-server@3", "postal-mime@4"]);
   const server = await loadBackendProgram("smtp-server");
   const identity = identityFor(host);
-  return ({ isTroubled }) => {
+  return ({ isTroubled, takeRefusal }) => {
     const mails: Mail[] = [];
     return {
       file,
@@ -55,7 +55,7 @@ export async function loadSmtp(file: string, host: string, settings: SmtpSetting
       store: { kind: "smtp", mails },
       async start(modules) {
         const module = (await server.start(modules)) as { readonly serve: typeof serve };
-        module.serve(settings, { packages, identity, isTroubled, mails });
+        module.serve(settings, { packages, identity, isTroubled, takeRefusal, mails });
         return module;
       },
     };

@@ -6,13 +6,12 @@ import type { Server, Socket } from "node:net";
 import type { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import type { ServerIdentity } from "../../nodejs/tls/public-authority.ts";
-import { awaitFate, drawFate } from "../trouble.ts";
+import { awaitFate, drawFate, type TroubleSource } from "../trouble.ts";
 import type { Mail, SmtpSettings } from "./smtp-machine.ts";
 
-export interface SmtpServing {
+export interface SmtpServing extends TroubleSource {
   readonly packages: readonly [server: string, parser: string];
   readonly identity: ServerIdentity;
-  readonly isTroubled: () => boolean;
   /** Receives each accepted message. */
   readonly mails: Mail[];
 }
@@ -43,12 +42,13 @@ type Reply = (error: unknown, result?: object) => void;
 
 const TLS_PORT = 465;
 const PORTS = [25, TLS_PORT, 587];
-const CODES = { busy: 421, broken: 451 };
-const TEXTS = { busy: "Too many messages, try again later", broken: "Local error in processing" };
+const CODES = { busy: 421, broken: 451, unavailable: 421 };
+const TEXTS = { busy: "Too many messages, try again later", broken: "Local error in processing", unavailable: "Service not available" };
 
 const peerOf = ({ remoteAddress, remotePort }: Session | Socket): string => `${remoteAddress}:${remotePort}`;
 
-export function serve(settings: SmtpSettings, { packages, identity, isTroubled, mails }: SmtpServing): void {
+export function serve(settings: SmtpSettings, serving: SmtpServing): void {
+  const { packages, identity, mails } = serving;
   const [{ SMTPServer }, parser] = packages.map((file): unknown => createRequire(file)(file)) as [
     ServerPackage,
     ParserPackage,
@@ -58,10 +58,10 @@ export function serve(settings: SmtpSettings, { packages, identity, isTroubled, 
 
   async function receive(stream: Readable, session: Session): Promise<void> {
     const mail = await decode(parser, session.envelope, await buffer(stream));
-    const fate = drawFate(settings, isTroubled());
+    const fate = drawFate(settings, serving);
     const { kind } = fate;
     // Unlike a 500 in HTTP, an error reply guarantees that the message was not accepted.
-    const isRefused = kind === "busy" || kind === "broken";
+    const isRefused = kind === "busy" || kind === "broken" || kind === "unavailable";
     if (!isRefused) mails.push(mail);
     onMail?.();
     await awaitFate(`the mail to ${mail.to.join(", ")}`, { ...fate, isDone: !isRefused }, CODES);

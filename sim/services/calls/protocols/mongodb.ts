@@ -5,6 +5,7 @@ import type { CallAnswer } from "../../../engine/contract/call.ts";
 import { type Decoder, type Exchange, failure, housekeeping, type Request, success } from "../decoder.ts";
 import { Fields, type Input, type Reading } from "../../wire/input.ts";
 import { ROWS_MAX } from "../values.ts";
+import { failMongodb } from "./real-errors.ts";
 
 type Document = Record<string, unknown>;
 
@@ -30,6 +31,7 @@ interface Message {
 }
 
 export const decodeMongodb: Decoder = (conversation) => {
+  conversation.substituter = failMongodb;
   const waiting = new Map<number, { readonly exchange: Exchange; readonly request: Request }>();
 
   function* commands(): Reading {

@@ -23,6 +23,7 @@ import {
 } from "../../wire/mysql.ts";
 import { binaryRow, binaryValue, hasBit, textRow, type ValueType } from "./mysql-values.ts";
 import { Rows, sqlRequest, type SqlValue } from "./sql.ts";
+import { failMysql } from "./real-errors.ts";
 
 const COMMAND = {
   quit: 1,
@@ -93,6 +94,7 @@ class Session {
 
   constructor(conversation: Conversation) {
     this.conversation = conversation;
+    conversation.substituter = failMysql(() => (this.flags & CAN.sendAttributes) !== 0);
   }
 
   *commands(): Reading {

@@ -21,6 +21,7 @@ import {
 } from "../../wire/postgres.ts";
 import { bytesText } from "../values.ts";
 import { numberOrText, Rows, sqlRequest, type SqlValue } from "./sql.ts";
+import { failPostgres } from "./real-errors.ts";
 
 const [CANCEL, SSL, GSS] = [80_877_102, 80_877_103, 80_877_104];
 /** Those that matter here, by their letters. */
@@ -60,6 +61,7 @@ const statementOf = (sql = ""): Statement => ({ sql, columns: [] });
 
 export const decodePostgres: Decoder = (conversation) => {
   const expected: Expected[] = [];
+  conversation.substituter = failPostgres;
   return { client: readClient(conversation, expected), server: readServer(conversation, expected) };
 };
 

@@ -7,6 +7,7 @@ import { type Decoder, type Exchange, type Request, success } from "../decoder.t
 import type { Reading } from "../../wire/input.ts";
 import { readResp, type RespValue as Value } from "../../wire/resp.ts";
 import { bytesText, isWord } from "../values.ts";
+import { failRedis } from "./real-errors.ts";
 
 const HOUSEKEEPING = /^(?:AUTH|HELLO|CLIENT|SELECT|PING|INFO|QUIT|COMMAND|READONLY|CLUSTER|SCRIPT)$/;
 const EDGES: Readonly<Record<string, Request["edge"]>> = { MULTI: "begin", EXEC: "end", DISCARD: "end" };
@@ -15,6 +16,7 @@ const SCRIPT_LENGTH_MAX = 24;
 
 export const decodeResp: Decoder = (conversation) => {
   const { client, server, secrets } = conversation;
+  conversation.substituter = failRedis;
   /** A subscription is confirmed once for each of its channels. */
   const waiting: { readonly exchange: Exchange; readonly name: string; args: string[]; channels: number }[] =
     [];

@@ -171,7 +171,7 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
     backends,
     clients: definitionOf(setting, working, file, Object.keys(all)),
     checks: {},
-    races: {},
+    trials: {},
     audit: undefined,
     recordsCalls: true,
     variants: {},

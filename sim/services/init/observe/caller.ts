@@ -9,6 +9,7 @@ import { type Route, routesOf } from "../../workloads/openapi/routes.ts";
 import { descriptionOf, type Shape } from "../../workloads/route-table.ts";
 import { MARK } from "./body-reads.ts";
 import type { Answer } from "./learn-body.ts";
+import { IDEMPOTENCY_KEY, idempotencyKeyOf } from "../../workloads/openapi/idempotency-key.ts";
 
 export interface Caller {
   readonly client: Client;
@@ -83,10 +84,11 @@ export function createCaller(client: Client, machine: string, port: number, read
       const operation = String((seed += 4));
       const input = ids.fill(route, drawInput(route, new Map(), seed), operation);
       const { method, target, headers, body } = encodeRequest(route, input);
+      const key = method === "GET" ? {} : { [IDEMPOTENCY_KEY]: idempotencyKeyOf(operation) };
       const isWatched = shape && body !== null && route.procedure === undefined;
       const answer = decoded(
         route,
-        await send(target, { method, headers, body: isWatched ? body + MARK : body }),
+        await send(target, { method, headers: { ...key, ...headers }, body: isWatched ? body + MARK : body }),
       );
       if (answer.status === 0) silences.set(given.label, silent + 1);
       ids.learn({

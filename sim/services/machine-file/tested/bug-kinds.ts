@@ -1,6 +1,6 @@
 /** The kinds of bugs that the simulator can look for in services. Verdicts list those that a campaign did look for, and the others. */
 import { isolationLevels } from "../../../engine/check/transactions/isolation-levels.ts";
-import { NO_RACES } from "../../../engine/contract/trials.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES } from "../../../engine/contract/trials.ts";
 
 /** What may have happened in a run. A check that needs it has nothing to judge otherwise. */
 export type Circumstance =
@@ -30,6 +30,7 @@ export const BUG_KINDS: readonly BugKind[] = [
     checks: [NO_RACES, "linearizable", ...isolationLevels.map(({ name }) => name)],
     needs: [],
   },
+  { name: "partial failures", checks: [ALL_OR_NONE], needs: [] },
   {
     name: "failure to recover",
     checks: [AUDIT, "no-lasting-5xx", "tests-pass-again"],
@@ -38,7 +39,7 @@ export const BUG_KINDS: readonly BugKind[] = [
   { name: "uncaught errors", checks: ["no-unhandled-rejection"], needs: [] },
   { name: "failed assertions", checks: ["assertions-hold"], needs: ["assertion"] },
   { name: "schema violations", checks: ["responses-fit-schema"], needs: [] },
-  { name: "duplicate effects", checks: ["no-duplicate-effects"], needs: ["backend-call"] },
+  { name: "duplicate effects", checks: [NO_DUPLICATE_EFFECTS], needs: [] },
   { name: "hanging calls", checks: ["no-hanging-calls"], needs: ["backend-call"] },
   { name: "missing reconnects", checks: ["reconnects"], needs: ["lost-connection"] },
   { name: "leaks", checks: ["no-leaks"], needs: [] },

@@ -11,7 +11,7 @@ import { FINAL_ID } from "../../workloads/generated-workload.ts";
 import { blockedIn, type Requests } from "./blocked.ts";
 import { AUDIT, bugKindsOf } from "./bug-kinds.ts";
 import { type ClientRequest, clientRequestOf, hasSignedUp, isAccepted } from "./requests.ts";
-import { NO_RACES } from "../../../engine/contract/trials.ts";
+import { isTrialCheck, trialChecksOf } from "../../../engine/contract/trials.ts";
 import { LOG_IN } from "../../workloads/request-source.ts";
 
 /** What the machine file means to test. */
@@ -64,8 +64,8 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
   const hasAudit = plan.invariants.includes("operations-end") && late.some(({ id }) => id !== FINAL_ID);
   const idle = intent.idleChecks(seen.variant);
   const ran = [
-    ...plan.invariants.filter((name) => !idle.includes(name) && name !== NO_RACES),
-    ...(record.pairs?.some(({ orderCount }) => orderCount > 0) === true ? [NO_RACES] : []),
+    ...plan.invariants.filter((name) => !idle.includes(name) && !isTrialCheck(name)),
+    ...(record.pairs?.some(({ orderCount }) => orderCount > 0) === true ? trialChecksOf(plan.scenario) : []),
     ...seen.checks,
     ...(hasAudit ? [AUDIT] : []),
   ];

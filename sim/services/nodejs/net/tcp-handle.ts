@@ -283,8 +283,7 @@ export class TcpHandle extends WritingStream {
     noteWritten(bytes.length, false);
     if (connection === null) return statusOf(this.isClosed ? "EBADF" : "EPIPE");
     this.written += bytes.length;
-    this.tap?.wrote(bytes);
-    connection.write(bytes);
+    connection.write(this.tap?.wrote(bytes) ?? bytes);
     if (connection.waitingBytes === 0) return 0;
     noteWritten(bytes.length, true);
     const waiting = request ?? createWriteRequest();

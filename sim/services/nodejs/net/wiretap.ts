@@ -18,7 +18,8 @@ export interface SocketTap {
   connected(problem: string | null): void;
   accepted(connection: Connection): void;
   secured(tls: TlsStream): void;
-  wrote(bytes: Uint8Array): void;
+  /** @returns what is sent. A fault may replace a request */
+  wrote(bytes: Uint8Array): Uint8Array;
   /** Before and after the program gets so many bytes. */
   reading(count: number): void;
   hasRead(): void;

@@ -29,6 +29,7 @@ import { findId, itemsIn, REFERENCE } from "./known-ids.ts";
 import type { Route } from "./routes.ts";
 import { withOtherNames } from "./shared-values.ts";
 import type { Api } from "./session.ts";
+import { IDEMPOTENCY_KEY, idempotencyKeyOf } from "./idempotency-key.ts";
 
 interface Resource {
   readonly kind: string;
@@ -45,6 +46,8 @@ interface Style {
   readonly isSmall: boolean;
   readonly sharesTexts: boolean;
   readonly usesExamples: boolean;
+  /** For a service that demands an idempotency key, and does not describe it. */
+  readonly hasKey?: boolean;
   readonly isMinimal?: boolean;
 }
 
@@ -57,6 +60,7 @@ const STYLES: readonly [Style, ...Style[]] = [
   { isSmall: false, sharesTexts: true, usesExamples: false },
   { isSmall: false, sharesTexts: false, usesExamples: false },
   { isSmall: true, sharesTexts: false, usesExamples: false, isMinimal: true },
+  { isSmall: true, sharesTexts: false, usesExamples: false, hasKey: true },
 ];
 
 /** Stocks and capacities of new resources. */
@@ -256,7 +260,10 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       ...drawn,
       path: route.slots.length > 0 ? path : undefined,
       query: filled(drawn.query, false),
-      header: filled(drawn.header, false),
+      header:
+        choice.hasKey === true || STYLES[choice.style]?.hasKey === true
+          ? { ...fieldsOf(filled(drawn.header, false)), [IDEMPOTENCY_KEY]: idempotencyKeyOf(JSON.stringify([f, choice])) }
+          : filled(drawn.header, false),
       body: half === undefined ? body : Object.fromEntries(fields.filter(isKept)),
     };
     const made: TrialRequest = {

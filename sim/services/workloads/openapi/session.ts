@@ -9,6 +9,7 @@ import { createKnownIds, type KnownIds } from "./known-ids.ts";
 import { loginFetch } from "./login-fetch.ts";
 import { JSON_TYPE, type Route } from "./routes.ts";
 import { responseSchema } from "./schema-check.ts";
+import { demandsKey, IDEMPOTENCY_KEY, idempotencyKeyOf } from "./idempotency-key.ts";
 
 /** What all runs share. */
 export interface Api {
@@ -132,7 +133,12 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
     async send(route, input, caller) {
       if (credentials === undefined) await logIn(caller);
       const used = credentials;
-      const first = await sendOnce(route, input, caller);
+      let first = await sendOnce(route, input, caller);
+      if (demandsKey(first.status, first.body)) {
+        const header = { ...input.header, [IDEMPOTENCY_KEY]: idempotencyKeyOf(`${caller.id} ${first.startMs}`) };
+        exchanges.splice(exchanges.indexOf(first), 1);
+        first = await sendOnce(route, { ...input, header }, caller);
+      }
       if (isSuccess(first)) unauthorized.delete(route);
       if (first.status !== 401 || login === undefined || unauthorized.has(route)) return first;
       if (credentials === used) await logIn(caller).catch(() => {});

@@ -1,9 +1,10 @@
 /** Compares an overlapping order with the sequential ones. A failure must be worth waking somebody for: in doubt, it is a warning. */
-import { CLIENTS } from "../../engine/contract/program-steps.ts";
-import type { LiveCall } from "../calls/live-call.ts";
-import { isDistinctive } from "./aliases.ts";
-import { type Answer, answersOf, hasFailed, hasHung, type Observation } from "./observation.ts";
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
+import type { LiveCall } from "../../calls/live-call.ts";
+import { isDistinctive } from "../aliases.ts";
+import { type Answer, answersOf, hasFailed, hasHung, type Observation } from "../observation.ts";
 import {
+  BOOKKEEPING,
   type Fields,
   insertsIn,
   isTime,
@@ -12,7 +13,7 @@ import {
   type RowChange,
   stateOf,
   textOf,
-} from "./outcome.ts";
+} from "../outcome.ts";
 
 /** A field whose value no sequential order gives. Without `field`, the row is there or gone against all orders. New rows have no `key`. */
 export interface Difference {
@@ -45,11 +46,16 @@ export interface Controls {
   readonly privateTexts: ReadonlyMap<number, ReadonlySet<unknown>> | null;
 }
 
+export interface Suspect {
+  readonly verdict: Verdict;
+  readonly race: Outcome;
+  readonly controls: Controls;
+}
+
+/** Short TTLs have run out by then, and jobs have had their retries. */
+export const LONG_SETTLE_MS = 35_000;
 /** PostgreSQL's and MySQL's. */
 const DEADLOCKS: ReadonlySet<string> = new Set(["40P01", "1213"]);
-/** These describe a change, and are not its content. */
-const BOOKKEEPING =
-  /(?:version|revision|__v|etag|(?:updated|modified|changed|edited)_?(?:at|on|by\w*)?|last_?(?:seen|login|used|active|access)\w*)$/i;
 /** The wait for a connection that a pool gives up on. */
 const POOL_WAIT_MS = 1500;
 

@@ -1,19 +1,17 @@
 /** Says what a race is in the user's terms: the requests, their calls with their source lines, the damage, and the usual repairs. */
-import { basename } from "node:path";
-import type { Call } from "../../engine/contract/call.ts";
-import type { Violation } from "../../engine/contract/invariant.ts";
-import { CLIENTS } from "../../engine/contract/program-steps.ts";
-import type { Secrets } from "../../engine/text/secrets.ts";
-import { shortened } from "../../engine/text/shortened.ts";
-import { finishCalls } from "../calls/live-call.ts";
-import { type Answer, answersOf, hasFailed, type Observation } from "./observation.ts";
-import { LONG_SETTLE_MS, type Suspect } from "./try-pair.ts";
-import type { Difference, Verdict } from "./verdict.ts";
-import { counted } from "../../engine/check/wording.ts";
-import { renamed } from "./aliases.ts";
+import type { Call } from "../../../engine/contract/call.ts";
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
+import { NO_RACES } from "../../../engine/contract/trials.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
+import { finishCalls } from "../../calls/live-call.ts";
+import { type Answer, answersOf, hasFailed, type Observation } from "../observation.ts";
+import { type Difference, LONG_SETTLE_MS, type Suspect, type Verdict } from "./verdict.ts";
+import { counted } from "../../../engine/check/wording.ts";
+import { renamed } from "../aliases.ts";
+import type { TrialFinding, Wording } from "../bench.ts";
+import { pairName } from "../settings.ts";
+import { inOrder, stepLines, STEPS_MAX, VALUE_LENGTH_MAX, withoutMiddle, withoutSharedItems } from "../steps.ts";
 
-const STEPS_MAX = 12;
-const LENGTH_MAX = { request: 76, answer: 40, value: 80 };
 
 const LOCK = "a lock that is taken before the read (SELECT … FOR UPDATE)";
 const CONDITION = "a conditional update (UPDATE … WHERE with the check in it, then look at the row count)";
@@ -36,29 +34,6 @@ const REPAIRS: Readonly<Record<Verdict["kind"], string>> = {
 };
 const DELAY_REPAIR = "hand work over only after the commit, or store it in the same transaction (an outbox)";
 
-/** How the machine file names a pair, such as `POST /orders + DELETE /carts/{id}`. */
-export function pairName(labels: readonly string[]): string {
-  return [...new Set(labels)].sort().join(" + ");
-}
-
-/** A parameter may be written as `{id}` or as `:id`, and either operation may come first. */
-export function isSamePair(a: string, b: string): boolean {
-  const plain = (name: string): string =>
-    pairName(
-      name
-        .replaceAll(/\/:(\w+)/g, "/{$1}")
-        .trim()
-        .split(/\s+\+\s+/),
-    );
-  return plain(a) === plain(b);
-}
-
-export interface Wording {
-  /** Such as `POST /coupons/{id}/redeem`. */
-  readonly labelOf: (f: string) => string;
-  readonly secrets: Secrets;
-}
-
 /** One sentence without ids, so that it is the same for all pairs of these operations. */
 export function warningText(suspect: Suspect, { labelOf }: Wording): string {
   return summaryOf(suspect, ({ request }) => labelOf(request.f));
@@ -67,7 +42,7 @@ export function warningText(suspect: Suspect, { labelOf }: Wording): string {
 export function findingOf(
   suspect: Suspect,
   wording: Wording,
-): Pick<Violation, "summary" | "steps" | "notes"> & { operations: string[] } {
+): TrialFinding {
   const { verdict, race } = suspect;
   const { observation } = race;
   const answers = answersOf(observation);
@@ -88,9 +63,13 @@ export function findingOf(
     difference === null || observation.effects.length === 0
       ? ""
       : `, or { ignore: [${JSON.stringify(difference.table)}] } for the whole table`;
+  const shown = chosenCalls(observation, calls);
+  const { source } = suspectCallIn(shown, suspect) ?? {};
   return {
+    invariant: NO_RACES,
     summary: summaryOf(suspect, nameOf),
-    steps: stepsOf(observation, calls),
+    ...(source && { source: { file: source.file, line: source.line } }),
+    steps: withoutMiddle(stepLines(shown, ({ activity }) => activity.charAt(0))),
     notes: [
       ...damageOf(suspect, wording),
       `Usual repairs: ${observation.order.kind === "delay" ? DELAY_REPAIR : REPAIRS[verdict.kind]}.`,
@@ -138,7 +117,7 @@ function summaryOf({ verdict, race, controls }: Suspect, nameOf: (answer: Answer
     case "repeated-effect":
       return `${both} ${got}, and did twice what they do once when one follows the other.`;
     case "duplicate-value":
-      return `${both} both got the same ${verdict.field}, ${shortened(verdict.value, LENGTH_MAX.value)}. One after the other, each gets its own.`;
+      return `${both} both got the same ${verdict.field}, ${shortened(verdict.value, VALUE_LENGTH_MAX)}. One after the other, each gets its own.`;
     case "orphan":
       return `${both} ${got}, and left a row behind that neither order does.`;
     case "stale-read":
@@ -162,7 +141,7 @@ function summaryOf({ verdict, race, controls }: Suspect, nameOf: (answer: Answer
 
 function damageOf({ verdict, race }: Suspect, { labelOf }: Wording): string[] {
   const asSent = new Map([...race.observation.aliases].map(([now, first]) => [String(first), now]));
-  const value = (text: string): string => shortened(renamed(text, asSent), LENGTH_MAX.value);
+  const value = (text: string): string => shortened(renamed(text, asSent), VALUE_LENGTH_MAX);
   const usually = ({ expected }: Difference, verb: string): string => {
     const values = [...new Set(expected)].map(value);
     const when =
@@ -196,22 +175,6 @@ function damageOf({ verdict, race }: Suspect, { labelOf }: Wording): string[] {
   ];
 }
 
-/** Of a long list, only the items that differ are shown. */
-function withoutSharedItems(difference: Difference): Difference {
-  const { got, expected } = difference;
-  if ([got, ...expected].every(({ length }) => length <= LENGTH_MAX.value)) return difference;
-  const lists = [got, ...expected].map((text) => text.split(", "));
-  const isShared = (item: string): boolean =>
-    new Set(lists.map((list) => list.filter((each) => each === item).length)).size === 1;
-  const [own = got, ...others] = lists.map((list) => {
-    const rest = list.filter((item) => !isShared(item));
-    return rest.length === list.length
-      ? list.join(", ")
-      : `${counted(list.length, "value")}${rest.length > 0 ? ` with ${rest.join(", ")}` : ""}`;
-  });
-  return { ...difference, got: own, expected: others };
-}
-
 function openTransactionsIn({ calls }: Observation): string[] {
   const lastCalls = new Map(
     calls.flatMap((call) => (call.transaction === null ? [] : [[call.transaction, call] as const])),
@@ -224,8 +187,19 @@ function openTransactionsIn({ calls }: Observation): string[] {
       ];
 }
 
+/** The call that failed; or else the one after which a request was held, and whose result was no longer true when it went on. */
+function suspectCallIn(calls: readonly Call[], { race }: Suspect): Call | undefined {
+  const { order } = race.observation;
+  const known = calls.filter(({ source }) => source !== null);
+  const at = order.kind === "overlap" || order.kind === "delay" ? order.at : undefined;
+  const client = order.kind === "overlap" && order.first === 1 ? "B" : "A";
+  const isHeld = ({ activity, kind }: Call): boolean =>
+    typeof at === "object" && activity.startsWith(client) && kind === at.kind;
+  return known.find(({ answer }) => answer?.isError === true) ?? known.find(isHeld) ?? known.at(-1);
+}
+
 /** The calls in the order in which they were carried out. If there are many, those of tables that both requests use. */
-function stepsOf(observation: Observation, all: readonly Call[]): string[] {
+function chosenCalls(observation: Observation, all: readonly Call[]): Call[] {
   const own = all.filter(
     ({ from, isHousekeeping, id, transaction }) => from !== CLIENTS && !isHousekeeping && id !== transaction,
   );
@@ -254,22 +228,5 @@ function stepsOf(observation: Observation, all: readonly Call[]): string[] {
   const chosen =
     [calls, shared, distinct].find(({ length }) => length > 0 && length <= STEPS_MAX) ??
     (distinct.length > 0 ? distinct : calls);
-  const orderOf = ({ answeredAt, sentAt }: Call): number => (answeredAt ?? sentAt).order;
-  const shown = chosen.toSorted((a, b) => orderOf(a) - orderOf(b));
-  const places = shown.map(({ source }) =>
-    source === null ? "" : `${basename(source.file)}:${source.line}`,
-  );
-  const width = Math.max(0, ...places.map(({ length }) => length));
-  const lines = shown.map(({ activity, request, answer }, at) => {
-    const asked = shortened(
-      request.summary
-        .replace(/^select (?:distinct )?.{40,}? from /i, "select … from ")
-        .replace(/ returning .*/i, ""),
-      LENGTH_MAX.request,
-    );
-    return `${activity.charAt(0)}  ${places[at]?.padEnd(width)}  ${asked} → ${shortened(answer?.summary ?? "no answer", LENGTH_MAX.answer)}`;
-  });
-  return lines.length <= STEPS_MAX
-    ? lines
-    : [...lines.slice(0, STEPS_MAX / 2), "…", ...lines.slice(-STEPS_MAX / 2)];
+  return inOrder(chosen);
 }

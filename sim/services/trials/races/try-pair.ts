@@ -1,28 +1,14 @@
 /** Tries all orders of one pair. Trials nominate a suspect, and runs from a new start convict it: putting state back does not reach memory. */
-import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { TrialPair } from "../../engine/contract/trials.ts";
-import type { Lab } from "./lab.ts";
-import { answersOf, hasHung, inSequence, type Observation, type Order } from "./observation.ts";
-import { ordersOf, profileOf } from "./orders.ts";
-import { leavesOf, type Outcome, type Variation, withReadsAsState } from "./outcome.ts";
-import { type Controls, isWarning, judge, type Verdict } from "./verdict.ts";
+import type { PlanOperation } from "../../../engine/contract/plan.ts";
+import type { TrialPair } from "../../../engine/contract/trials.ts";
+import type { Bench, TriedPair } from "../bench.ts";
+import { answersOf, hasHung, inSequence, type Observation, type Order } from "../observation.ts";
+import { ordersOf, profileOf } from "../orders.ts";
+import { leavesOf, type Outcome, withReadsAsState } from "../outcome.ts";
+import { findingOf, warningText } from "./finding.ts";
+import { type Controls, isWarning, judge, LONG_SETTLE_MS, type Suspect } from "./verdict.ts";
 
-export interface Bench {
-  readonly lab: Lab;
-  readonly variation: Variation;
-  readonly isIgnored: (table: string) => boolean;
-  readonly requestOf: (id: string) => PlanOperation;
-  /** Finds the source lines of calls, which takes time. */
-  readonly traceSources: (isOn: boolean) => void;
-}
-
-export interface Suspect {
-  readonly verdict: Verdict;
-  readonly race: Outcome;
-  readonly controls: Controls;
-}
-
-export interface Tried {
+interface Tried {
   readonly orderCount: number;
   /** The first failure, or else the first warning. */
   readonly suspect: Suspect | null;
@@ -30,18 +16,24 @@ export interface Tried {
   readonly isUntested?: boolean;
 }
 
-/** Short TTLs have run out by then, and jobs have had their retries. */
-export const LONG_SETTLE_MS = 35_000;
 const SUSPECTS_MAX = 2;
 
-export async function tryPair(bench: Bench, pair: TrialPair, convicts: boolean): Promise<Tried> {
+export async function tryPair(bench: Bench, pair: TrialPair, convicts: boolean): Promise<TriedPair> {
+  const { suspect, ...counts } = await tryOrders(bench, pair, convicts);
+  if (suspect === null) return { ...counts, suspect };
+  const warning = isWarning(suspect.verdict) ? warningText(suspect, bench) : undefined;
+  const cause = [...new Set(pair.requests.map((id) => bench.requestOf(id).f))].sort().join();
+  return { ...counts, cause, suspect: { warning, describe: () => findingOf(suspect, bench) } };
+}
+
+async function tryOrders(bench: Bench, pair: TrialPair, convicts: boolean): Promise<Tried> {
   await bench.lab.enter(pair.before.map(bench.requestOf));
   const tried = await new PairTrials(bench, pair).run(convicts);
   if (tried !== null || pair.restarts === true)
     return tried ?? { orderCount: 0, suspect: null, isUntested: true };
   // A control has disagreed: the programs remember earlier trials, or limit the rate of requests.
   bench.lab.spoil();
-  return tryPair(bench, { ...pair, restarts: true }, convicts);
+  return tryOrders(bench, { ...pair, restarts: true }, convicts);
 }
 
 class PairTrials {
@@ -132,7 +124,8 @@ class PairTrials {
     const tables = new Set(
       [nominated, ...this.sequences.values()].flatMap(({ effects }) => effects.map(({ table }) => table)),
     );
-    const { lab, variation, traceSources } = this.bench;
+    const { lab, variation } = this.bench;
+    const { traceSources } = lab.site.calls;
     const fresh = async (each: Order, hasSources = false): Promise<Observation> => {
       lab.spoil();
       await lab.enter(this.pair.before.map(this.bench.requestOf));

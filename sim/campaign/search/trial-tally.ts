@@ -1,0 +1,44 @@
+/** What the scenarios of trials have tried. */
+import { type FaultCount, TRIAL_FAULTS } from "../../engine/contract/trials.ts";
+
+export interface RaceCounts {
+  /** The pairs of which at least one overlapping order was judged, and these orders. */
+  readonly pairs: number;
+  readonly orders: number;
+  /** The orders that were expected of the pairs that have had their turn. A pair ends at its first failure. */
+  readonly ordersExpected: number;
+  /** Of the whole system. */
+  readonly pairsInAll: number;
+  readonly ordersInAll: number;
+}
+
+/** A pair is a place for faults, and an order is one fault. */
+export interface FaultCounts extends RaceCounts {
+  /** Sorted by request and fault. */
+  readonly table: readonly FaultCount[];
+}
+
+export function mergeRaces(a: RaceCounts | undefined, b: RaceCounts | undefined): RaceCounts | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return {
+    ...a,
+    pairs: a.pairs + b.pairs,
+    orders: a.orders + b.orders,
+    ordersExpected: a.ordersExpected + b.ordersExpected,
+  };
+}
+
+export function mergeFaults(a: FaultCounts | undefined, b: FaultCounts | undefined): FaultCounts | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return { ...(mergeRaces(a, b) as RaceCounts), table: mergeFaultCounts([...a.table, ...b.table]) };
+}
+
+export function mergeFaultCounts(counts: readonly FaultCount[]): FaultCount[] {
+  const sums = new Map<string, FaultCount>();
+  for (const { request, fault, held, warned, failed } of counts) {
+    const cell = `${request}\n${TRIAL_FAULTS.indexOf(fault)}`;
+    const sum = sums.get(cell) ?? { held: 0, warned: 0, failed: 0 };
+    sums.set(cell, { request, fault, held: sum.held + held, warned: sum.warned + warned, failed: sum.failed + failed });
+  }
+  return [...sums].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, sum]) => sum);
+}

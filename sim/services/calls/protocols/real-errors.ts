@@ -1,0 +1,96 @@
+/**
+ * Makes a database fail one call. The server gets another request in its place, and so ends up as after the real error:
+ * PostgreSQL aborts the transaction, MySQL only the statement, and pipelined answers keep their order.
+ */
+import { serialize } from "bson";
+import type { Substituter } from "../decoder.ts";
+
+const POSTGRES_ERRORS = {
+  cancel: ["57014", "canceling statement due to statement timeout"],
+  deadlock: ["40P01", "deadlock detected"],
+};
+
+function postgresMessage(type: string, body: string): Buffer {
+  const message = Buffer.from(`${type}\0\0\0\0${body}`);
+  message.writeInt32BE(message.length - 1, 1);
+  return message;
+}
+
+export const failPostgres: Substituter = (bytes, error) => {
+  const endOf = (at: number): number => at + 1 + (at + 5 > bytes.length ? Infinity : bytes.readUInt32BE(at + 1));
+  let last = 0;
+  while (endOf(last) < bytes.length) last = endOf(last);
+  if (endOf(last) !== bytes.length) return null;
+  const [code, text] = POSTGRES_ERRORS[error];
+  const sql = `DO $$ BEGIN RAISE EXCEPTION '${text}' USING ERRCODE = '${code}'; END $$`;
+  const messages =
+    bytes.toString("latin1", last, last + 1) === "Q"
+      ? [postgresMessage("Q", `${sql}\0`)]
+      : [
+          postgresMessage("P", `\0${sql}\0\0\0`),
+          postgresMessage("B", "\0".repeat(8)),
+          postgresMessage("E", "\0".repeat(5)),
+        ];
+  return { request: Buffer.concat([bytes.subarray(0, last), ...messages]) };
+};
+
+/** A deadlock would also roll the transaction back, which one statement cannot do. A wait for a lock that times out does not. */
+const MYSQL_ERRORS = {
+  cancel: ["70100", 1317, "Query execution was interrupted"],
+  deadlock: ["HY000", 1205, "Lock wait timeout exceeded; try restarting transaction"],
+};
+
+/** @param hasAttributes whether a query begins with the number of its attributes */
+export function failMysql(hasAttributes: () => boolean): Substituter {
+  return (bytes, error) => {
+    const endOf = (at: number): number => at + 4 + (at + 4 > bytes.length ? Infinity : bytes.readUIntLE(at, 3));
+    let last = 0;
+    while (endOf(last) < bytes.length) last = endOf(last);
+    if (endOf(last) !== bytes.length) return null;
+    const [state, number, text] = MYSQL_ERRORS[error];
+    const sql = `SIGNAL SQLSTATE '${state}' SET MYSQL_ERRNO = ${number}, MESSAGE_TEXT = '${text}'`;
+    const packet = Buffer.from(`\0\0\0\0\x03${hasAttributes() ? "\0\x01" : ""}${sql}`);
+    packet.writeUIntLE(packet.length - 4, 0, 3);
+    return { request: Buffer.concat([bytes.subarray(0, last), packet]) };
+  };
+}
+
+export const failRedis: Substituter = (bytes, _error, { access }) => {
+  if (bytes.toString("latin1", 0, 1) !== "*") return null;
+  const text =
+    access?.writes.length === 0
+      ? "LOADING Redis is loading the dataset in memory"
+      : "OOM command not allowed when used memory > 'maxmemory'.";
+  const words = ["EVAL", `return redis.error_reply("${text}")`, "0"];
+  return { request: Buffer.from(`*3\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`) };
+};
+
+const OP_MSG = 2013;
+/** The header, the flags, the kind of the section, the length of its document, and the type of the first field. */
+const COMMAND_NAME_AT = 16 + 4 + 1 + 4 + 1;
+
+/** Its fail points need a server in test mode. So it refuses a misspelt command, and its answer is replaced. */
+export const failMongodb: Substituter = (bytes, _error, { transaction }) => {
+  const isPlain =
+    bytes.length > COMMAND_NAME_AT &&
+    bytes.readInt32LE() === bytes.length &&
+    bytes.readInt32LE(12) === OP_MSG &&
+    bytes[20] === 0;
+  if (!isPlain) return null;
+  const request = Buffer.from(bytes);
+  request.write("x", COMMAND_NAME_AT);
+  const error =
+    transaction === undefined
+      ? { code: 11_601, codeName: "Interrupted", errmsg: "operation was interrupted" }
+      : {
+          code: 112,
+          codeName: "WriteConflict",
+          errmsg: "Write conflict during plan execution and yielding is disabled.",
+          errorLabels: ["TransientTransactionError"],
+        };
+  const answer = Buffer.concat([Buffer.alloc(21), serialize({ ok: 0, ...error })]);
+  answer.writeInt32LE(answer.length, 0);
+  answer.writeInt32LE(bytes.readInt32LE(4), 8);
+  answer.writeInt32LE(OP_MSG, 12);
+  return { request, answer };
+};

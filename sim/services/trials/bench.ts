@@ -1,0 +1,28 @@
+/** What the trials of one run share, and what each pair gives back. */
+import type { Violation } from "../../engine/contract/invariant.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { PairResult } from "../../engine/contract/trials.ts";
+import type { Secrets } from "../../engine/text/secrets.ts";
+import type { Lab } from "./lab.ts";
+import type { Variation } from "./outcome.ts";
+
+export interface Wording {
+  /** Such as `POST /coupons/{id}/redeem`. */
+  readonly labelOf: (f: string) => string;
+  readonly secrets: Secrets;
+}
+
+export interface Bench extends Wording {
+  readonly lab: Lab;
+  readonly variation: Variation;
+  readonly isIgnored: (table: string) => boolean;
+  readonly requestOf: (id: string) => PlanOperation;
+}
+
+/** With the ids of its operations. */
+export type TrialFinding = Omit<Violation, "operations" | "key"> & { readonly operations: readonly string[] };
+
+export interface TriedPair extends Pick<PairResult, "orderCount" | "isUntested" | "cause" | "faults"> {
+  /** The first failure, or else the first warning. Its `invariant` is the check that it belongs to. */
+  readonly suspect: { readonly warning: string | undefined; describe(): TrialFinding } | null;
+}

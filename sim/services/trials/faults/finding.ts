@@ -1,0 +1,242 @@
+/** Says what a partial failure is in the user's terms: the request, the call with its line, the rows that were left, and the usual repairs. */
+import type { Call } from "../../../engine/contract/call.ts";
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialCheck } from "../../../engine/contract/trials.ts";
+import { namelessText } from "../../../engine/shrink/signature.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
+import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
+import { renamed } from "../aliases.ts";
+import type { TrialFinding, Wording } from "../bench.ts";
+import { type Answer, answersOf, hasHung } from "../observation.ts";
+import { placeOf, stepLines, STEPS_MAX, withoutSharedItems } from "../steps.ts";
+import { type Fault, isMail } from "./points.ts";
+import type { Left, ReadDifference } from "./remains.ts";
+import { type Attempt, lastAnswerOf, type Verdict } from "./verdict.ts";
+
+export interface Suspect {
+  readonly attempt: Attempt;
+  readonly verdict: Verdict;
+}
+
+const ROWS_MAX = 4;
+const LENGTH_MAX = { row: 110, value: 60, call: 50 };
+
+const FAULT_TEXTS: Readonly<Record<Fault, (call: string) => string>> = {
+  error: (call) => `${call} fails`,
+  deadlock: (call) => `${call} loses a conflict over a lock`,
+  "lost-request": (call) => `the connection breaks before ${call}`,
+  "lost-answer": (call) => `the answer to ${call} is lost`,
+  slow: (call) => `the answer to ${call} takes 12 s`,
+  "slow-commit": (call) => `${call} is slow`,
+  kill: (call) => `the process is killed after ${call}`,
+  sigterm: (call) => `the process gets SIGTERM at ${call}`,
+  "webhook-twice": (call) => `the webhook ${call} is delivered twice`,
+  "webhook-late": (call) => `the webhook ${call} comes after the next one`,
+};
+
+/** Stands beside the call that the fault has hit. */
+const MARKS: Readonly<Record<Fault, string>> = {
+  error: "fails",
+  deadlock: "fails",
+  "lost-request": "lost",
+  "lost-answer": "answer lost",
+  slow: "slow",
+  "slow-commit": "slow",
+  kill: "then killed",
+  sigterm: "SIGTERM",
+  "webhook-twice": "twice",
+  "webhook-late": "late",
+};
+
+const OUTBOX = "store the work in the same transaction (an outbox), and let a worker repeat it until it is done";
+const REPAIRS: Readonly<Record<Verdict["kind"], string>> = {
+  crash: "catch the error of the call, also in work that nobody awaits, and listen for `error` on pools and their clients",
+  hang: "answer on every path, also in the `catch`, and release the connection in a `finally`",
+  unreadable: "one transaction for all writes, and release or replace the connection after an error",
+  stale: "a TTL on the cached value",
+  unseen: "answer only after the commit",
+  lost: `answer only after the commit, and pass errors on. PostgreSQL rolls a transaction back after an error, also if the program has caught it. For later work: ${OUTBOX}`,
+  incomplete: `one transaction for all writes, and pass errors on; or ${OUTBOX}`,
+  twice: "store the id of the event, job or request under a unique index in the same transaction as its effect, and send providers the same idempotency key with each attempt",
+  stuck: "take keys and locks in the same transaction as the work, or let them expire",
+  "half-done": "one transaction for all writes of the request",
+  repaired: "one transaction for all writes of the request",
+  "wrong-order": "store the time or version of the last event, and ignore older ones; or fetch the present state from the sender",
+};
+const PROVIDER_REPAIR =
+  "store the intent first, call the provider with an idempotency key, and let a worker finish or undo what stays pending";
+
+export const checkOf = ({ kind }: Verdict): TrialCheck => (kind === "twice" ? NO_DUPLICATE_EFFECTS : ALL_OR_NONE);
+
+const firstAnswerOf = ({ first }: Attempt): Answer => first.seen.answers[0] as Answer;
+const statusText = ({ status }: Answer): string => (status === 0 ? "no answer" : String(status));
+const tablesOf = (rows: readonly Left[]): string => [...new Set(rows.map(({ table }) => table))].join(", ");
+
+/** Such as `the insert into orders`. */
+function callText({ from, to, request }: Pick<LiveCall, "from" | "to" | "request">): string {
+  const { kind, protocol, access } = request;
+  if (from === CLIENTS) return "the response";
+  if (protocol === "tcp" && isMail({ request })) return "the mail";
+  if (protocol !== "postgres" && protocol !== "mysql")
+    return protocol.startsWith("http") ? `${shortened(kind, LENGTH_MAX.call)} to ${to}` : shortened(kind, LENGTH_MAX.call);
+  const verb = (/\w+/.exec(kind)?.[0] ?? "").toLowerCase();
+  const [table] = [...(access?.writes ?? []), ...(access?.reads ?? [])];
+  const link = { insert: "into", select: "from", delete: "from" }[verb] ?? "of";
+  return table === undefined ? `the ${verb}` : `the ${verb === "with" ? "statement" : verb} ${link} ${table}`;
+}
+
+/** One crash may have many requests. Else it is the request and the kind of damage, at whichever call. */
+export function causeOf({ attempt, verdict }: Suspect, { labelOf }: Wording): string {
+  const { crash } = verdict.stage.seen;
+  if (crash !== null) return `crash: ${namelessText(crash.slice(-LENGTH_MAX.row)).slice(-LENGTH_MAX.value)}`;
+  return `${labelOf(firstAnswerOf(attempt).request.f)}: ${verdict.kind === "lost" ? "incomplete" : verdict.kind}`;
+}
+
+/** Without the call, so that it is the same for all places of a request. */
+export function warningText(suspect: Suspect, wording: Wording): string {
+  const { fault } = suspect.attempt;
+  return summaryOf(suspect, fault === null ? "" : "After a fault, ", wording);
+}
+
+function summaryOf({ attempt, verdict: { kind, stage } }: Suspect, when: string, { labelOf }: Wording): string {
+  const { fault, identity, retry, isAcknowledged } = attempt;
+  const answer = firstAnswerOf(attempt);
+  const name = labelOf(answer.request.f);
+  const { missing, rows, doubled, extra } = stage.remains;
+  const again = retry === null ? null : lastAnswerOf(retry);
+  const repeat = identity === "event" ? "a second delivery" : `a retry${identity === "key" ? " with the same idempotency key" : ""}`;
+  const isOfRetry = stage === retry;
+  switch (kind) {
+    case "crash":
+      return `${when}${when === "" ? `${name} comes again, and ` : ""}${stage.seen.crash}`;
+    case "hang":
+      return `${when}${hasHung(answer) ? name : `the next ${name}`} is never answered.`;
+    case "unreadable":
+      return `${when}reads fail for good after ${name}.`;
+    case "stale":
+      return `${when}reads do not show what ${name} has stored.`;
+    case "unseen":
+      return `${when}${name} answers ${answer.status} first, and its client does not see its own write.`;
+    case "lost":
+    case "incomplete": {
+      const what = kind === "lost" ? "has no effect" : `its change of ${tablesOf(missing.length > 0 ? missing : extra)} is lost`;
+      return isOfRetry
+        ? `${when}${repeat} of ${name} gets ${again?.status}, but ${what}.`
+        : `${when}${name} answers ${answer.status}, but ${what}.`;
+    }
+    case "twice":
+      return fault === null || isOfRetry
+        ? `${when}${when === "" ? `A${repeat.slice(1)}` : repeat} of ${name} takes effect again, in ${tablesOf(doubled)}.`
+        : `${when}${name} takes effect twice, in ${tablesOf(doubled)}.`;
+    case "stuck":
+      return `${when}${name} has no effect, but ${repeat} gets ${statusText(again ?? answer)} for good.`;
+    case "half-done": {
+      const end = again === null ? "" : again.isAccepted ? `, and ${repeat} does not repair that` : `, and ${repeat} gets ${statusText(again)}`;
+      const how = isAcknowledged ? "records a failure but keeps" : "is left half done, with";
+      return `${when}${name} ${how} its change of ${tablesOf(rows)}${end}.`;
+    }
+    case "repaired":
+      return `${when}${name} is left half done, with its change of ${tablesOf(rows)}, until it is retried.`;
+    case "wrong-order":
+      return `${when === "" ? `Two events of ${name} arrive in the wrong order, and` : when.trimEnd()} the older one wins, in ${tablesOf([...missing, ...extra])}.`;
+  }
+}
+
+export function findingOf(suspect: Suspect, wording: Wording): TrialFinding {
+  const { attempt, verdict } = suspect;
+  const { fault, hit, retry, first } = attempt;
+  const { seen } = retry ?? first;
+  const answers = answersOf(seen);
+  const live = seen.calls.toSorted((a, b) => a.sentAt.order - b.sentAt.order);
+  const calls = finishCalls(live, wording.secrets);
+  const target = hit === null ? undefined : calls[live.indexOf(hit)];
+  const shown = chosenCalls(calls, target, suspect);
+  const isDamage = ({ access }: Call): boolean =>
+    [...verdict.stage.remains.doubled, ...verdict.stage.remains.extra].some(({ table }) => access.writes.includes(table.toLowerCase()));
+  const near = [target, shown.find(isDamage), shown.findLast(({ source }) => source !== null)];
+  const { source } = near.find((call) => call?.source) ?? {};
+  const place = target === undefined || target.source === null ? "" : ` (${placeOf(target)})`;
+  const when = fault === null || hit === null ? "" : `When ${FAULT_TEXTS[fault](callText(hit) + place)}, `;
+  const name = wording.labelOf(firstAnswerOf(attempt).request.f);
+  const isOutside = verdict.kind === "half-done" && verdict.stage.remains.rows.some((row) => row.isOutside);
+  const mark = fault === null ? "" : MARKS[fault];
+  const markOf = (call: Call): string =>
+    call === target ? mark : answers.slice(1).some(({ operation }) => operation === call.activity) ? "again" : "";
+  return {
+    invariant: checkOf(verdict),
+    summary: summaryOf(suspect, verdict.kind === "crash" && when !== "" ? `${when.slice(0, -2)} in ${name}, ` : when, wording),
+    cause: causeOf(suspect, wording),
+    ...(source && { source: { file: source.file, line: source.line } }),
+    steps: stepLines(shown, markOf),
+    notes: [
+      ...damageOf(suspect, wording),
+      `Usual repairs: ${isOutside ? PROVIDER_REPAIR : REPAIRS[verdict.kind]}.`,
+      `To accept it, add to the machine file: partialFailures: { accept: [${JSON.stringify(name)}] }.`,
+    ],
+    operations: answers.map(({ operation }) => operation),
+  };
+}
+
+/** The calls around the fault, and those that have changed something. */
+function chosenCalls(calls: readonly Call[], target: Call | undefined, { attempt, verdict }: Suspect): Call[] {
+  const { seen, remains } = verdict.stage;
+  const operations = answersOf(seen).map(({ operation }) => operation);
+  const tables = [...remains.rows, ...remains.missing].map(({ table }) => table.toLowerCase());
+  const isEffect = (call: Call): boolean =>
+    call.access.writes.some((table) => tables.includes(table) || tables.some((each) => each.endsWith(` ${table}`))) ||
+    (call.protocol === "tcp" && isMail(call));
+  const answeredUs = (call: Call): number =>
+    calls.find(({ from, activity }) => from === CLIENTS && activity === call.activity)?.endedAt?.timeUs ?? Infinity;
+  const isOwn = (call: Call): boolean =>
+    operations.includes(call.activity) && call.protocol !== "tcp" && call.sentAt.timeUs <= answeredUs(call);
+  const isEnd = (call: Call): boolean =>
+    /^(?:commit|rollback)/i.test(call.kind) && calls.some((each) => each.transaction === call.transaction && isEffect(each));
+  const own = calls.filter(
+    (call) =>
+      call === target ||
+      (call.from !== CLIENTS && !call.isHousekeeping && call.id !== call.transaction && (isOwn(call) || isEffect(call) || isEnd(call))),
+  );
+  const writes = own.filter((call) => call === target || isEffect(call) || isEnd(call) || call.answer?.isError === true);
+  const chosen = own.length <= STEPS_MAX || attempt.fault === null && writes.length === 0 ? own : writes;
+  const from = Math.max(0, Math.min(chosen.indexOf(target as Call) - STEPS_MAX / 2, chosen.length - STEPS_MAX));
+  return chosen.slice(from, from + STEPS_MAX);
+}
+
+function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: Wording): string[] {
+  if (kind === "crash" || kind === "hang") return [];
+  const { rows, missing, extra, doubled, unlikeAll } = stage.remains;
+  const asSent = new Map([...stage.seen.aliases].map(([now, first]) => [String(first), now]));
+  function listed(title: string, list: readonly Left[]): string[] {
+    const texts = list.slice(0, ROWS_MAX).map((row) => shortened(renamed(rowText(row), asSent), LENGTH_MAX.row));
+    const rest = list.length > ROWS_MAX ? `; and ${list.length - ROWS_MAX} more` : "";
+    return list.length === 0 ? [] : [`${title}: ${texts.join("; ")}${rest}.`];
+  }
+  function readText({ read, field, ...values }: ReadDifference): string {
+    const { got, expected: [expected = ""] } = withoutSharedItems({ got: values.got, expected: [values.expected] });
+    const value = (text: string): string => shortened(renamed(text, asSent), LENGTH_MAX.value);
+    return field === "(status)"
+      ? `${labelOf(read.request.f)} gets ${got}; without the fault, ${expected}.`
+      : `${labelOf(read.request.f)} shows ${field || "the body"} as ${value(got)}; ${attempt.fault === null ? "expected" : "without the fault, it is"} ${value(expected)}.`;
+  }
+  const isVisible = unlikeAll !== null && kind !== "stuck" && (kind !== "half-done" || stage.remains.unlikeNone !== null);
+  const seconds = Math.round(attempt.waitedMs / 1000);
+  const state =
+    kind === "twice"
+      ? listed("Twice", doubled)
+      : kind === "unseen"
+        ? []
+        : [
+            ...listed(kind === "wrong-order" ? "Left" : `Left after ${seconds} s`, kind === "wrong-order" ? extra : rows),
+            ...listed("Missing", missing),
+          ];
+  return [...state, ...(isVisible ? [readText(unlikeAll)] : [])];
+}
+
+function rowText({ table, key, before, after, isOutside }: Left): string {
+  if (after === null) return `the deletion of row ${key} of ${table}`;
+  const isTelling = ([name, value]: readonly [string, string]): boolean =>
+    before === null ? !/^(?:"?new\b|a time|null)/.test(value) && name !== "path" : before.get(name) !== value;
+  const fields = [...after].filter(isTelling).map(([name, value]) => `${name.replace(/^body\./, "")} ${value}`);
+  const row = isOutside ? (table === "mails" ? "a mail" : table) : before === null ? `a new row of ${table}` : `row ${key} of ${table}`;
+  return fields.length === 0 ? row : `${row} with ${fields.join(", ")}`;
+}

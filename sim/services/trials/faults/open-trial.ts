@@ -1,0 +1,91 @@
+/** A trial whose next step depends on what it has seen: it sends, waits and looks in any order, and is undone at its end. */
+import type { PlanOperation } from "../../../engine/contract/plan.ts";
+import type { LiveCall } from "../../calls/live-call.ts";
+import { type Effect, netOf } from "../../effects/effect.ts";
+import { referencesIn } from "../../workloads/request-source.ts";
+import type { Lab } from "../lab.ts";
+import { type Answer, hasHung, inSequence, type Observation } from "../observation.ts";
+
+/** In references: the latest accepted request of the trial. So a read can ask for what that has created. */
+export const LATEST = "trial";
+
+export class OpenTrial {
+  private readonly lab: Lab;
+  private readonly fromUs: number;
+  private readonly endingCount: number;
+  private readonly answers: Answer[] = [];
+  private effects: Effect[] = [];
+  private readonly effectsOfReads: Effect[] = [];
+  private hasEnded = false;
+
+  /** Call `enter` of the lab first. */
+  constructor(lab: Lab) {
+    this.lab = lab;
+    this.fromUs = lab.site.nowUs();
+    this.endingCount = lab.site.endings().length;
+    lab.requester.outputs.delete(LATEST);
+  }
+
+  /** Returns as soon as it is answered. @param onSent gets the id of the operation before anything has happened */
+  async ask(request: PlanOperation, onSent?: (operation: string) => void): Promise<Answer> {
+    const { requester } = this.lab;
+    const open = requester.send(request, this.answers.length === 0 ? "A" : "B", 0);
+    onSent?.(open.operation);
+    const answer = await requester.answerTo(open);
+    if (answer.isAccepted) requester.outputs.set(LATEST, answer.output);
+    this.answers.push(answer);
+    return answer;
+  }
+
+  /** Waits until the calls of its requests have ended, then so long, and then until the service listens. */
+  async settle(ms: number): Promise<void> {
+    const { site, requester } = this.lab;
+    await requester.untilQuiet(
+      this.answers.map(({ operation }) => operation),
+      this.fromUs,
+    );
+    await site.driver.wait(ms);
+    if (!site.isListening()) await this.lab.untilUp(() => this.crash !== null);
+  }
+
+  get crash(): string | null {
+    return this.lab.crashSince(this.endingCount);
+  }
+
+  /** All that has happened since the trial began. Reads of what nobody was told of are left out. */
+  async look(reads: readonly PlanOperation[]): Promise<Observation> {
+    const { lab, answers, crash } = this;
+    const calls = lab.requester.callsSince(this.fromUs);
+    this.effects = netOf([...this.effects, ...(await lab.effects.take())]);
+    const isKnown = ({ input }: PlanOperation): boolean =>
+      lab.requester.outputs.has(LATEST) || !referencesIn(input).includes(LATEST);
+    const shown: Answer[] = [];
+    for (const read of crash === null ? reads.filter(isKnown) : []) {
+      shown.push(await lab.requester.ask(read, "reader"));
+      if (shown.some(hasHung)) break;
+    }
+    const [effects, meanwhile] = [this.effects, await lab.effects.take()];
+    this.effects = [...effects, ...meanwhile.filter((effect) => !this.isOfReads(effect))];
+    this.effectsOfReads.push(...meanwhile.filter((effect) => this.isOfReads(effect)));
+    const order = inSequence(...answers.keys());
+    return lab.asAtFirst({ order, answers: [...answers], effects, reads: shown, calls, crash, isAsOrdered: true });
+  }
+
+  /** Reads may fill a table of sessions or count views. But a worker may also finish while they run. */
+  private isOfReads({ machine, table }: Effect): boolean {
+    const { site, requester } = this.lab;
+    const isOfRead = ({ activity, request: { access, protocol } }: LiveCall): boolean =>
+      activity.startsWith("reader") &&
+      (access?.writes ?? []).some((name) => protocol === "redis" || name.toLowerCase() === table.toLowerCase());
+    const calls = requester.callsSince(this.fromUs).filter(({ to }) => site.services.get(to) === machine);
+    return site.roleOf(machine) === "program" || calls.some(isOfRead);
+  }
+
+  async end(): Promise<void> {
+    if (this.hasEnded) return;
+    this.hasEnded = true;
+    const { lab } = this;
+    const effects = [...this.effects, ...this.effectsOfReads, ...(await lab.effects.take())];
+    if (this.crash !== null || this.answers.some(hasHung) || !(await lab.effects.undo(effects))) lab.spoil();
+  }
+}

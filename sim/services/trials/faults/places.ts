@@ -1,0 +1,193 @@
+/** Lists the places for faults: each call of each request that changes something, each request that may come twice, and the start. */
+import type { Data } from "../../../engine/contract/history.ts";
+import type { PlanOperation } from "../../../engine/contract/plan.ts";
+import type { TrialPair } from "../../../engine/contract/trials.ts";
+import type { Request } from "../../calls/decoder.ts";
+import { fieldsOf } from "../../workloads/openapi/json.ts";
+import type { Lab } from "../lab.ts";
+import type { Observation } from "../observation.ts";
+import { leavesOf } from "../outcome.ts";
+import { isSamePair } from "../settings.ts";
+import { type Candidate, type ListedPair, referencesOf, type Survey, type Surveyed } from "../survey.ts";
+import { LATEST, OpenTrial } from "./open-trial.ts";
+import { endsProcess, isWrite, type Point, pointsOf } from "./points.ts";
+import { replicasIn, START } from "./replicas.ts";
+
+export interface PlaceOptions {
+  readonly labelOf: (f: string) => string;
+  readonly isIgnored: (table: string) => boolean;
+  readonly webhooks: readonly string[] | undefined;
+}
+
+/** Work that follows a request is looked for so long. */
+const LATE_WORK_MS = 35_000;
+/** Middleware makes the same read for each request. */
+const SAME_READS_MAX = 2;
+const WEBHOOK = /(?:^|[\W_])(?:web-?hooks?|hooks?|callbacks?|ipn)(?:$|[\W_])/i;
+/** These manage the webhooks that the service sends. */
+const SUBSCRIPTION = /(?:test|ping|retry|redeliver\w*|replay|subscri\w+|endpoints?|rotate\w*|secret)$/i;
+const KEY_NAME = /idempoten/i;
+/** The fields by which an event tells its place among others. */
+const SEQUENCE = /^(?:created|timestamp|time|sequence|seq|version|revision)$|(?:created|occurred|updated|sent|event|changed)_?(?:at|on|time)$/i;
+
+export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions): Promise<ListedPair[]> {
+  const { site } = lab;
+  const { isIgnored } = options;
+  const [deliveries, calls, processes]: [ListedPair[], ListedPair[], ListedPair[]] = [[], [], []];
+  const readCounts = new Map<string, number>();
+
+  async function observe(of: Surveyed, requests: readonly PlanOperation[], settleMs: number): Promise<Observation> {
+    await lab.enter(of.before);
+    const trial = new OpenTrial(lab);
+    for (const request of requests) {
+      await trial.ask(request);
+      await trial.settle(settleMs);
+    }
+    const seen = await trial.look([]);
+    await trial.end();
+    if (of.isRemembered) lab.spoil();
+    return seen;
+  }
+
+  const sentIn = ({ calls: all }: Observation): Request | undefined =>
+    all.find(({ from, request }) => site.roleOf(from) === "clients" && request.isHousekeeping !== true)?.request;
+  const countOf = ({ effects }: Observation): number =>
+    effects.filter(({ table, isTemporary }) => isTemporary !== true && !isIgnored(table)).length;
+
+  /** The request with an idempotency key, if the service makes use of one. */
+  async function withKey(of: Surveyed): Promise<PlanOperation | null> {
+    const keyOf = (seen: Observation): unknown => {
+      const { headers = {}, body = "" } = sentIn(seen) ?? {};
+      return Object.entries(headers).find(([name]) => KEY_NAME.test(name))?.[1] ?? /"\w*idempoten\w*":"([^"]+)"/i.exec(body)?.[1];
+    };
+    const own = keyOf(of.seen);
+    // A hand-written operation may draw a new key each time.
+    if (own !== undefined) return keyOf(await observe(of, [of.request], 0)) === own ? of.request : null;
+    const keyed = sentIn(of.seen)?.kind.startsWith("P") === true ? await survey.variant(of, { hasKey: true }) : null;
+    const key = keyed === null ? undefined : keyOf(keyed.seen);
+    if (keyed === null || typeof key !== "string") return null;
+    const isUsed =
+      keyed.seen.effects.some(({ table, row }) => !isIgnored(table) && JSON.stringify(row).includes(key)) ||
+      keyed.calls.some(({ request }) => request.headers?.["idempotency-key"] === key) ||
+      keyed.calls.length > of.calls.length;
+    return isUsed ? keyed.request : null;
+  }
+
+  function isWebhook({ request, seen }: Surveyed): boolean {
+    const label = options.labelOf(request.f);
+    if (options.webhooks !== undefined) return options.webhooks.some((each) => isSamePair(each, label));
+    const { kind = "", body = "" } = sentIn(seen) ?? {};
+    const isManaged = survey.operations.some(
+      (other) => other.request.f !== request.f && /^[^P]|^P[UA]/.test(sentIn(other.seen)?.kind ?? "P") && sentIn(other.seen)?.kind.split(" ")[1]?.replace(/\/:id$/, "") === kind.split(" ")[1],
+    );
+    return kind.startsWith("POST ") && WEBHOOK.test(kind) && !SUBSCRIPTION.test(kind) && !isManaged && !/^\{\}$|^$|"\w*url":/i.test(body);
+  }
+
+  /** A later event about the same thing, which leaves another state. */
+  async function laterEvent(of: Surveyed, first: PlanOperation): Promise<PlanOperation | null> {
+    const stateAfter = async (...requests: PlanOperation[]): Promise<string | null> => {
+      const { answers, effects } = await observe(of, requests, of.settleMs);
+      const words = effects.flatMap(({ row }) => leavesOf(row)).filter(([path, value]) => !/id$/i.test(path) && !SEQUENCE.test(path.replace(/.*\./, "")) && !/\d{4}/.test(String(value)));
+      return answers.every((answer) => answer?.isAccepted) ? JSON.stringify([...new Set(words.map(String))].sort()) : null;
+    };
+    if (JSON.stringify(madeLater(first.input, first.input)) === JSON.stringify(first.input)) return null;
+    const alone = await stateAfter(first);
+    let fallback: PlanOperation | null = null;
+    for (const values of [1, 2, 3, 4, 5]) {
+      const other = await survey.variant(of, { values, amount: 2 });
+      if (other === null) continue;
+      const { f, key, user } = other.request;
+      const later = survey.planned({ f, key, input: madeLater(other.request.input, first.input), ...(user && { user }) });
+      const state = await stateAfter(first, later);
+      if (state === null || state === alone) continue;
+      fallback ??= later;
+      if (kindsIn(later.input) !== kindsIn(first.input)) return later;
+    }
+    return fallback;
+  }
+
+  /** The usual reads, and those of what the request creates. */
+  function readsAfter(of: Surveyed, request: PlanOperation): PlanOperation[] {
+    const created = lab.setup.filter(({ f }) => f === request.f).map(({ id }) => id);
+    const ofNew = survey.operations.flatMap(({ isRead, before, request: read }) => {
+      const id = isRead && before.length === 0 ? referencesOf(read).find((each) => created.includes(each)) : undefined;
+      if (id === undefined) return [];
+      const input = JSON.parse(JSON.stringify(read.input).replaceAll(`{{${id}/`, `{{${LATEST}/`)) as Data;
+      return survey.planned({ f: read.f, key: read.key, input, ...(request.user && { user: request.user }) });
+    });
+    return [...survey.readsFor(of), ...ofNew.slice(0, 2)];
+  }
+
+  function isWorthTrying({ call, at }: Point): boolean {
+    if (isWrite(call) || call.transaction !== null || site.roleOf(call.from) !== "program") return true;
+    readCounts.set(at.name, (readCounts.get(at.name) ?? 0) + 1);
+    return (readCounts.get(at.name) as number) <= SAME_READS_MAX;
+  }
+
+  for (const of of survey.operations.filter(({ isRead }) => !isRead)) {
+    const isEvent = isWebhook(of);
+    const keyed = isEvent ? null : await withKey(of);
+    const request = keyed ?? of.request;
+    const seen = await observe(of, [request], LATE_WORK_MS);
+    if (countOf(seen) === 0 || seen.answers[0]?.isAccepted !== true) continue;
+    const points = pointsOf(site, seen, isIgnored);
+    // A worker that polls may just have done so.
+    const lateUs = (points.findLast(({ at }) => at.isLate)?.call.sentAt.timeUs ?? 0) - (seen.calls[0]?.sentAt.timeUs ?? 0);
+    const reads = readsAfter(of, request);
+    const candidates: Candidate[] = [of, ...survey.operations.filter((each) => reads.some(({ f }) => f === each.request.f))];
+    const place = (fault: TrialPair["fault"], orderCount: number, second = request): ListedPair => ({
+      pair: {
+        before: of.before.map(({ id }) => id),
+        requests: [request.id, second.id],
+        reads: reads.map(({ id }) => id),
+        settleMs: Math.max(of.settleMs, Math.ceil((2 * lateUs) / 1000)),
+        fault,
+        ...((isEvent || keyed !== null) && { identity: isEvent ? "event" : "key" }),
+        ...(of.isRemembered && { restarts: true }),
+      },
+      orderCount,
+      candidates,
+      requests: [...of.before, request, second, ...reads],
+    });
+    if (isEvent || keyed !== null) deliveries.push(place({ kind: "repeat" }, 1));
+    const later = isEvent ? await laterEvent(of, request) : null;
+    if (later !== null) deliveries.push(place({ kind: "reorder" }, 1, later));
+    for (const { at, faults } of points.filter(isWorthTrying)) {
+      const endings = faults.filter(endsProcess).length;
+      if (endings < faults.length) calls.push(place({ kind: "call", at }, faults.length - endings));
+      if (endings > 0) processes.push(place({ kind: "process", at }, endings));
+    }
+  }
+
+  const [any] = survey.operations;
+  const starts: ListedPair[] =
+    any === undefined || replicasIn(site).length === 0
+      ? []
+      : [
+          {
+            pair: { before: [], requests: [any.request.id, any.request.id], reads: [], settleMs: 0, fault: { kind: START } },
+            orderCount: 2,
+            candidates: [],
+            requests: [any.request],
+          },
+        ];
+  // A restart costs the most, so it comes last.
+  return [...starts, ...deliveries, ...calls, ...processes];
+}
+
+/** The values that may be the type of an event, or a status. */
+const kindsIn = (input: Data | undefined): string =>
+  JSON.stringify(leavesOf(input).filter(([path]) => /(?:type|status|state|event|action|kind)$/i.test(path)));
+
+/** `input`, with its times and sequence numbers after those of `earlier`. */
+function madeLater(input: Data | undefined, earlier: Data | undefined, name = ""): Data {
+  if (Array.isArray(input)) return input.map((each: Data, at) => madeLater(each, fieldsOf(earlier)[at] as Data));
+  if (typeof input === "object" && input !== null)
+    return Object.fromEntries(
+      Object.entries(input).map(([field, each]) => [field, madeLater(each as Data, fieldsOf(earlier)[field] as Data, field)]),
+    );
+  if (!SEQUENCE.test(name)) return input ?? null;
+  if (typeof earlier === "number") return earlier + 1;
+  const isTime = typeof earlier === "string" && /^\d{4}-\d\d-\d\dT/.test(earlier);
+  return isTime ? new Date(Date.parse(earlier) + 60_000).toISOString() : (input ?? null);
+}

@@ -1,0 +1,196 @@
+/** The calls of a request at which faults are tried, which faults suit each, and how a trial finds the call again. */
+import type { CallPoint, TrialFault } from "../../../engine/contract/trials.ts";
+import type { Effect } from "../../../engine/world/faults/aimed.ts";
+import { isBlocking } from "../../calls/checks/checked-run.ts";
+import { canFail, isEdge, type LiveCall } from "../../calls/live-call.ts";
+import type { Answer, Observation } from "../observation.ts";
+import { QUEUE_KEY } from "../settings.ts";
+import type { Site } from "../site.ts";
+
+interface FaultKind {
+  readonly column: TrialFault;
+  readonly effect: Effect;
+  readonly hitsAnswer: boolean;
+  readonly lastsMs: number;
+}
+
+export const FAULTS = {
+  error: { column: "error", effect: "fail", hitsAnswer: false, lastsMs: 0 },
+  deadlock: { column: "error", effect: "deadlock", hitsAnswer: false, lastsMs: 0 },
+  "lost-request": { column: "reset", effect: "lose", hitsAnswer: false, lastsMs: 0 },
+  "lost-answer": { column: "reset", effect: "lose", hitsAnswer: true, lastsMs: 0 },
+  /** Longer than the usual timeouts, and short enough for the client to wait. */
+  slow: { column: "slow", effect: "delay", hitsAnswer: true, lastsMs: 12_000 },
+  "slow-commit": { column: "read", effect: "delay", hitsAnswer: false, lastsMs: 1200 },
+  kill: { column: "kill", effect: "crash", hitsAnswer: true, lastsMs: 100 },
+  /** Docker kills after 10 s. */
+  sigterm: { column: "SIGTERM", effect: "terminate", hitsAnswer: true, lastsMs: 10_000 },
+  "webhook-twice": { column: "redelivery", effect: "repeat", hitsAnswer: false, lastsMs: 3000 },
+  "webhook-late": { column: "redelivery", effect: "delay", hitsAnswer: false, lastsMs: 4000 },
+} as const satisfies Record<string, FaultKind>;
+
+export type Fault = keyof typeof FAULTS;
+
+export const endsProcess = (fault: Fault): boolean => fault === "kill" || fault === "sigterm";
+
+export interface Point {
+  readonly at: CallPoint;
+  readonly call: LiveCall;
+  /** Others can see its effect once it is answered: a write outside of a transaction, a commit, a call to a provider. */
+  readonly isDurable: boolean;
+  readonly faults: readonly Fault[];
+}
+
+/** The answer to the client. */
+export const RESPONSE = "response";
+const NAME_LENGTH_MAX = 200;
+/** A loop makes the same call many times. */
+const REPEATS_MAX = 2;
+const NO_CHANGE = /^(?:nil|no rows|(?:INSERT|UPDATE|DELETE) 0|OK, 0 affected)$|"n":0\b|"value":null/;
+
+const isCommit = ({ request }: LiveCall): boolean => /(?:^|; ?)(?:commit|end|exec)/i.test(request.kind);
+/** SMTP has no decoder. This command stands for the mail, and the next 250 for its acceptance. */
+export const isMail = ({ request }: { readonly request: { readonly body?: string | undefined } }): boolean =>
+  /^DATA\b/.test(request.body ?? "");
+
+export function isWrite(call: LiveCall): boolean {
+  const { access, kind, protocol } = call.request;
+  if (protocol === "tcp") return isMail(call);
+  // A stored procedure names no table.
+  const isProcedure = access?.reads.length === 0 && /^(?:call |select [\w."]+\(|EVAL|FCALL)/i.test(kind);
+  return !isEdge(call) && ((access?.writes.length ?? 0) > 0 || isProcedure);
+}
+
+/** @param earlier the calls of the trial so far */
+function nameOf(site: Site, call: LiveCall, earlier: readonly LiveCall[]): string | null {
+  const { from, to, request, transaction } = call;
+  if (site.roleOf(from) === "clients") return request.isHousekeeping === true ? null : RESPONSE;
+  const other = site.services.get(site.roleOf(from) === "program" ? to : from) ?? to;
+  if (request.protocol === "tcp") return isMail(call) ? `${other} mail` : null;
+  if (request.isHousekeeping === true || isBlocking(call)) return null;
+  if (!isEdge(call)) return `${other} ${request.kind}`.slice(0, NAME_LENGTH_MAX);
+  // A worker that polls commits all the time.
+  const write = earlier.findLast((each) => each.transaction === transaction && isWrite(each));
+  return isCommit(call) && transaction !== null && write !== undefined
+    ? `${other} commit after ${write.request.kind}`.slice(0, NAME_LENGTH_MAX)
+    : null;
+}
+
+/** @param seen a trial of the request alone, with all calls of its time */
+export function pointsOf(site: Site, seen: Observation, isIgnored: (table: string) => boolean): Point[] {
+  const { calls, answers, effects } = seen;
+  const { operation, status } = answers[0] as Answer;
+  const response = calls.find(({ from, activity }) => site.roleOf(from) === "clients" && activity === operation);
+  const answeredAt = response?.answeredAt ?? { order: Infinity, timeUs: Infinity };
+  const tables = new Set(effects.map(({ table }) => table.toLowerCase()).filter((table) => !isIgnored(table)));
+  const isLate = (call: LiveCall): boolean => call.activity !== operation || call.sentAt.order > answeredAt.order;
+  const polls = new Set(
+    calls.filter((call) => isLate(call) && NO_CHANGE.test(call.answer?.summary ?? "")).map(({ request }) => request.kind),
+  );
+
+  /** Later work belongs to the request if it makes one of its effects. */
+  function isOfRequest(call: LiveCall): boolean {
+    const { writes = [] } = call.request.access ?? {};
+    if (!isLate(call)) return true;
+    if (isEdge(call))
+      return calls.some((each) => each.transaction === call.transaction && isWrite(each) && isOfRequest(each));
+    if (polls.has(call.request.kind) || !isWrite(call)) return false;
+    if (site.roleOf(call.from) === "provider") return true;
+    if (site.roleOf(call.to) === "provider") return effects.some(({ machine }) => machine === call.to);
+    const isHandover = call.activity === operation && call.request.protocol === "redis";
+    return isHandover ? !writes.some((key) => QUEUE_KEY.test(key)) : writes.some((table) => tables.has(table));
+  }
+
+  const named = calls.map((call, at) => ({ call, name: nameOf(site, call, calls.slice(0, at)) }));
+  const found = named.flatMap(({ call, name }, index) => {
+    const isKnownCaller = site.roleOf(call.from) === "program" || site.roleOf(call.from) === "provider";
+    if (name === null || !isKnownCaller || !isOfRequest(call)) return [];
+    const nth = named
+      .slice(0, index)
+      .filter((each) => each.name === name && (isLate(call) || each.call.activity === operation)).length;
+    const isDurable = site.roleOf(call.from) === "program" && (isEdge(call) || (isWrite(call) && call.transaction === null));
+    return nth < (isWrite(call) ? REPEATS_MAX : 1) || name.includes(" commit after ")
+      ? [{ at: { name, nth, isLate: isLate(call) }, call, isDurable }]
+      : [];
+  });
+
+  /** The client is answered without waiting for it. */
+  function isNotAwaited({ sentAt, end, transaction }: LiveCall): boolean {
+    const began = calls.find((each) => transaction !== null && each.transaction === transaction)?.sentAt ?? sentAt;
+    return status !== 202 && began.timeUs <= answeredAt.timeUs && (end?.at.order ?? 0) > answeredAt.order;
+  }
+
+  function faultsAt({ call, isDurable }: (typeof found)[number], index: number): Fault[] {
+    const [earlier, later] = [found.slice(0, index), found.slice(index + 1)];
+    if (site.roleOf(call.from) === "provider") {
+      const hasNext = later.some((each) => each.call.from === call.from);
+      return hasNext ? ["webhook-twice", "webhook-late"] : ["webhook-twice"];
+    }
+    const isOfTransaction = (each: (typeof found)[number]): boolean =>
+      call.transaction !== null && each.call.transaction === call.transaction && isWrite(each.call);
+    const canBeRefused = site.roleOf(call.to) === "provider" || (site.roleOf(call.to) === "store" && canFail(call));
+    const isSql = call.request.protocol === "postgres" || call.request.protocol === "mysql";
+    const isFirstOfItsKind = !earlier.some(
+      (each) => each.call.to === call.to && (each.call.transaction === null) === (call.transaction === null),
+    );
+    const rules: [Fault, boolean][] = [
+      ["error", canBeRefused],
+      ["deadlock", canBeRefused && isSql && isWrite(call) && call.transaction !== null && !later.some(isOfTransaction)],
+      ["lost-request", isDurable || isFirstOfItsKind],
+      ["lost-answer", isDurable],
+      ["slow", isDurable],
+      ["slow-commit", isDurable && site.roleOf(call.to) === "store" && isNotAwaited(call)],
+      ["kill", isDurable],
+      ["sigterm", isDurable && !earlier.some((each) => each.isDurable)],
+    ];
+    return rules.filter(([, applies]) => applies).map(([fault]) => fault);
+  }
+
+  const points: Point[] = found.map((each, index) => ({ ...each, faults: faultsAt(each, index) }));
+  const firstLate = points.findIndex(({ at }) => at.isLate);
+  if (response !== undefined && firstLate >= 0) {
+    const at = { name: RESPONSE, nth: 0, isLate: false };
+    points.splice(firstLate, 0, { at, call: response, isDurable: false, faults: ["kill", "sigterm"] });
+  }
+  return points.filter(({ faults }) => faults.length > 0);
+}
+
+export const isSamePoint = (a: CallPoint, b: CallPoint): boolean =>
+  a.name === b.name && a.nth === b.nth && a.isLate === b.isLate;
+
+export interface ArmedFault {
+  /** Null until the fault has happened. */
+  readonly hit: { readonly call: LiveCall; readonly untilUs: number } | null;
+  readonly disarm: () => void;
+}
+
+/** Waits for the call, and hits it once. */
+export function arm(site: Site, operation: string, { name, nth, isLate }: CallPoint, fault: Fault): ArmedFault {
+  const { effect, hitsAnswer, lastsMs } = FAULTS[fault];
+  const earlier: LiveCall[] = [];
+  let count = 0;
+  let target: LiveCall | undefined;
+  let hit: ArmedFault["hit"] = null;
+  const disarm = site.calls.listen((call, isAnswer, message) => {
+    if (target === undefined && !isAnswer) {
+      const counts = (isLate || call.activity === operation) && nameOf(site, call, earlier) === name;
+      if (counts && count++ === nth) target = call;
+      if (call.transaction !== null) earlier.push(call);
+    }
+    if (target === undefined || hit !== null) return;
+    const isItsAnswer = isMail(target)
+      ? call.connection === target.connection && call.to === target.from && /^250\b/.test(call.request.body ?? "")
+      : call === target && isAnswer;
+    if (hitsAnswer ? !isItsAnswer : call !== target) return;
+    if ((effect === "repeat" && message?.repeat === undefined) || message === undefined) return;
+    const untilUs = site.nowUs() + lastsMs * 1000;
+    hit = { call: target, untilUs };
+    site.driver.inject(effect, name, { machine: name === RESPONSE ? target.to : target.from, message, untilUs });
+  });
+  return {
+    get hit() {
+      return hit;
+    },
+    disarm,
+  };
+}

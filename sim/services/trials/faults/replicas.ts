@@ -1,0 +1,109 @@
+/** Judges the start of a service with several replicas. They begin at the same instant: at first on the empty database, then on the filled one. */
+import type { ProgramEnding } from "../../../engine/contract/invariant.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS } from "../../../engine/contract/trials.ts";
+import { finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
+import type { Bench, TrialFinding, TriedPair } from "../bench.ts";
+import type { Site } from "../site.ts";
+import { inOrder, stepLines, STEPS_MAX } from "../steps.ts";
+
+export const START = "start";
+
+const REPAIR =
+  "Usual repairs: migrate and seed in one step before the replicas start, or under a lock that the others wait for (pg_advisory_lock, GET_LOCK).";
+
+/** The machines of each program that has several. */
+export function replicasIn(site: Site): string[][] {
+  const programs = [...site.services].filter(([machine]) => site.roleOf(machine) === "program");
+  return [...new Set(programs.map(([, service]) => service))]
+    .map((service) => programs.filter(([, each]) => each === service).map(([machine]) => machine))
+    .filter(({ length }) => length > 1);
+}
+
+interface Failure {
+  readonly invariant: string;
+  readonly summary: string;
+  readonly calls: readonly LiveCall[];
+}
+
+export async function tryStart(bench: Bench): Promise<TriedPair> {
+  const { lab } = bench;
+  const { site } = lab;
+  let orderCount = 1;
+  let failure = deathIn(site, 0, lab.upUs, "for the first time") ?? (await seedsIn(bench));
+  if (failure === null) {
+    const fromUs = site.nowUs();
+    lab.spoil();
+    await lab.enter([]);
+    failure = deathIn(site, fromUs, lab.upUs, "again");
+    orderCount++;
+  }
+  const failed = Number(failure !== null);
+  const faults = [{ request: "(replicas)", fault: START, held: orderCount - failed, warned: 0, failed }] as const;
+  const found = failure;
+  const suspect = found && { warning: undefined, describe: () => findingOf(found, bench) };
+  return { orderCount, faults, cause: START, suspect };
+}
+
+/** While a database is not up yet, all replicas die alike. One that dies more often than another has met that other. */
+function deathIn(site: Site, fromUs: number, toUs: number, when: string): Failure | null {
+  const endingsOf = (machine: string): ProgramEnding[] =>
+    site.endings().filter((each) => each.machine === machine && each.atUs >= fromUs && each.atUs <= toUs);
+  for (const replicas of replicasIn(site)) {
+    const usual = Math.min(...replicas.map((machine) => endingsOf(machine).length));
+    for (const { machine, how, lastWords, atUs } of replicas.flatMap((each) => endingsOf(each).slice(usual))) {
+      const calls = site.calls.all.filter(
+        ({ from, sentAt: { timeUs } }) => replicas.includes(from) && timeUs >= fromUs && timeUs <= atUs,
+      );
+      if (!calls.findLast(({ from }) => from === machine)?.answer) continue;
+      const summary = `${replicas.length} replicas of ${site.services.get(machine)} start together ${when}, and ${machine} ends ${how}: ${lastWords}`;
+      return { invariant: ALL_OR_NONE, summary, calls };
+    }
+  }
+  return null;
+}
+
+/** Two replicas have made an insert that a replica which starts later does not make. */
+async function seedsIn({ lab }: Bench): Promise<Failure | null> {
+  const { site } = lab;
+  const isInsert = ({ request, answer }: LiveCall): boolean =>
+    /^insert\b(?!.*\b(?:conflict|duplicate|ignore)\b)/i.test(request.kind) &&
+    answer?.isError === false &&
+    !/^(?:INSERT 0|OK, 0 affected)$/.test(answer.summary);
+  for (const replicas of replicasIn(site)) {
+    const calls = site.calls.all.filter(({ from, sentAt }) => replicas.includes(from) && sentAt.timeUs <= lab.upUs);
+    const isKept = ({ transaction }: LiveCall): boolean =>
+      transaction === null ||
+      calls.some((end) => end.transaction === transaction && isEdge(end) && end.answer?.status !== "ROLLBACK" && /^commit/i.test(end.request.kind));
+    const inserts = calls.filter((call) => isInsert(call) && isKept(call));
+    const shared = inserts.filter((call) =>
+      inserts.some((other) => other.from !== call.from && other.request.summary === call.request.summary),
+    );
+    if (shared.length === 0) continue;
+    const [fromUs, machine] = [site.nowUs(), replicas[0] as string];
+    site.driver.inject("crash", START, { machine, message: undefined, untilUs: fromUs + 1000 });
+    await site.driver.wait(lab.upUs / 1000 + 1000);
+    lab.spoil();
+    const later = lab.requester.callsSince(fromUs).filter(isInsert);
+    const once = shared.find(({ request }) => !later.some((each) => each.request.kind === request.kind));
+    if (once === undefined) continue;
+    const summary = `${replicas.length} replicas of ${site.services.get(machine)} start together for the first time, and each inserts the first rows of ${once.request.access?.writes.join()}. One that starts later does not.`;
+    const last = shared.findLast(({ request }) => request.summary === once.request.summary) as LiveCall;
+    return { invariant: NO_DUPLICATE_EFFECTS, summary, calls: calls.slice(0, calls.indexOf(last) + 1) };
+  }
+  return null;
+}
+
+function findingOf({ invariant, summary, calls }: Failure, { secrets }: Bench): TrialFinding {
+  const made = finishCalls(calls, secrets).filter(({ isHousekeeping, protocol }) => !isHousekeeping && protocol !== "tcp");
+  const shown = inOrder(made).slice(-STEPS_MAX);
+  const { source } = shown.findLast(({ answer }) => answer?.isError === true) ?? shown.at(-1) ?? {};
+  return {
+    invariant,
+    summary,
+    cause: START,
+    ...(source && { source: { file: source.file, line: source.line } }),
+    steps: stepLines(shown, ({ from }) => from),
+    notes: [REPAIR, `To accept it, add to the machine file: partialFailures: { accept: ["${START}"] }.`],
+    operations: [],
+  };
+}

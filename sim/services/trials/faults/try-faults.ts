@@ -1,0 +1,358 @@
+/** Tries the faults of one place. Trials nominate a suspect, and a run from a new start convicts it, after the longest wait. */
+import type { PlanOperation } from "../../../engine/contract/plan.ts";
+import type { FaultCount, TrialCheck, TrialFault, TrialPair } from "../../../engine/contract/trials.ts";
+import type { Bench, TriedPair } from "../bench.ts";
+import { type Answer, hasFailed, hasHung, type Observation } from "../observation.ts";
+import { isSamePair, type PartialFailureSettings } from "../settings.ts";
+import { causeOf, checkOf, findingOf, type Suspect, warningText } from "./finding.ts";
+import { OpenTrial } from "./open-trial.ts";
+import { arm, type ArmedFault, endsProcess, type Fault, FAULTS, isSamePoint, type Point, pointsOf } from "./points.ts";
+import { type Controls, isAcknowledged, readDifference, remainsOf } from "./remains.ts";
+import { START, tryStart } from "./replicas.ts";
+import { type Attempt, isTurnedAway, judge, type Stage, type Verdict } from "./verdict.ts";
+
+/** A restart, a new connection and a first retry are over by then. */
+const RECOVERY_MS = 3000;
+/** BullMQ finds a stalled job within this time. */
+const SEARCH_SETTLE_MS = 100_000;
+/** Long enough for a job that looks each minute for what is older than five. */
+export const SETTLE_MS = 360_000;
+
+interface Settings extends PartialFailureSettings {
+  readonly isOff: (check: TrialCheck) => boolean;
+}
+
+/** What one trial does: a fault at a call, or a delivery of the pair without any. */
+type Case = { readonly point: Point; readonly fault: Fault } | { readonly fault: null; readonly isReordered: boolean };
+
+/** A trial without faults, after a short wait and after a long one. */
+interface Control {
+  readonly soon: Observation;
+  readonly late: Observation;
+}
+
+/** The controls of a request serve all of its places. */
+export class FaultSearch {
+  private readonly bench: Bench;
+  private readonly settings: Settings;
+  private readonly known = new Map<string, FaultTrials | null>();
+
+  constructor(bench: Bench, settings: Settings) {
+    this.bench = bench;
+    this.settings = settings;
+  }
+
+  async try(pair: TrialPair, convicts: boolean): Promise<TriedPair> {
+    const { bench, settings, known } = this;
+    if (pair.fault?.kind === START) return tryStart(bench);
+    const name = JSON.stringify([pair.before, pair.requests]);
+    for (const restarts of new Set([pair.restarts === true, true])) {
+      if (known.get(name)) break;
+      const trials = new FaultTrials(bench, settings, { ...pair, restarts });
+      known.set(name, (await trials.prepare()) ? trials : null);
+    }
+    return (await known.get(name)?.run(pair, convicts)) ?? { orderCount: 0, suspect: null, isUntested: true };
+  }
+}
+
+class FaultTrials {
+  private readonly bench: Bench;
+  private readonly settings: Settings;
+  private readonly pair: TrialPair;
+  private readonly requests: readonly [PlanOperation, PlanOperation];
+  private readonly reads: readonly PlanOperation[];
+  private readonly soonMs: number;
+  private all!: Observation;
+  private none!: Observation;
+  private points: readonly Point[] = [];
+  /** By the length of the long wait. */
+  private readonly controls = new Map<number, { readonly all: Control; readonly none: Control }>();
+
+  constructor(bench: Bench, settings: Settings, pair: TrialPair) {
+    this.bench = bench;
+    this.settings = settings;
+    this.pair = pair;
+    this.requests = [bench.requestOf(pair.requests[0]), bench.requestOf(pair.requests[1])];
+    this.reads = pair.reads.map(bench.requestOf);
+    this.soonMs = pair.settleMs + RECOVERY_MS;
+  }
+
+  /** Runs the request without a fault, twice, to learn what differs anyway. False if it is refused, or does not repeat. */
+  async prepare(): Promise<boolean> {
+    const { variation, lab, isIgnored } = this.bench;
+    const [all, again] = [await this.control(true), await this.control(true)];
+    const [none, idle] = [await this.control(false), await this.control(false)];
+    variation.learn(all.soon, again.soon);
+    variation.learn(none.soon, idle.soon);
+    [this.all, this.none] = [all.soon, none.soon];
+    const isSound = ({ soon }: Control): boolean => soon.crash === null && soon.answers[0]?.isAccepted === true;
+    const { extent, unlikeAll } = this.stageOf(again.soon, 0).remains;
+    const isRemembered = unlikeAll !== null && this.pair.restarts !== true;
+    if (!isSound(all) || !isSound(again) || extent !== "all" || isRemembered) {
+      lab.spoil();
+      return false;
+    }
+    const others = pointsOf(lab.site, again.soon, isIgnored);
+    this.points = pointsOf(lab.site, all.soon, isIgnored).filter(({ at }) =>
+      others.some((other) => isSamePoint(other.at, at)),
+    );
+    return true;
+  }
+
+  async run({ fault }: TrialPair, convicts: boolean): Promise<TriedPair> {
+    const { bench, settings } = this;
+    const faults: FaultCount[] = [];
+    const request = bench.labelOf(this.requests[0].f);
+    let [orderCount, found] = [0, null as Suspect | null];
+    for (const each of this.casesOf(fault as NonNullable<TrialPair["fault"]>)) {
+      const longMs = Math.min(SEARCH_SETTLE_MS, settings.settleMs ?? Infinity);
+      let tried = await this.judged(each, longMs, false);
+      if (tried === null) {
+        // A token may have expired, or an earlier fault may have left something in memory.
+        bench.lab.spoil();
+        tried = await this.judged(each, longMs, false);
+      }
+      if (tried?.verdict?.isFailure === true) bench.lab.spoil();
+      if (convicts && tried?.verdict) tried = await this.judged(each, settings.settleMs ?? SETTLE_MS, true);
+      if (tried === null) continue;
+      const { attempt, verdict } = tried;
+      orderCount++;
+      faults.push(...countsOf(request, attempt, verdict));
+      if (verdict !== null && (found === null || verdict.isFailure)) found = { attempt, verdict };
+      if (verdict?.isFailure === true) break;
+    }
+    const suspect = found;
+    if (suspect === null) return { orderCount, faults, suspect, ...(orderCount === 0 && { isUntested: true }) };
+    const warning = suspect.verdict.isFailure ? undefined : warningText(suspect, bench);
+    const describe = () => findingOf(suspect, bench);
+    return { orderCount, faults, cause: causeOf(suspect, bench), suspect: { warning, describe } };
+  }
+
+  /** A repair changes the calls. A saved plan whose call is gone tries all of them. */
+  private casesOf(fault: NonNullable<TrialPair["fault"]>): Case[] {
+    if (!("at" in fault)) return [{ fault: null, isReordered: fault.kind === "reorder" }];
+    const casesAt = (points: readonly Point[]): Case[] =>
+      points.flatMap((point) =>
+        point.faults.filter((each) => endsProcess(each) === (fault.kind === "process")).map((each) => ({ point, fault: each })),
+      );
+    const own = casesAt(this.points.filter(({ at }) => isSamePoint(at, fault.at)));
+    return own.length > 0 ? own : casesAt(this.points);
+  }
+
+  /** Null if the fault has not happened. */
+  private async judged(
+    tried: Case,
+    longMs: number,
+    isFresh: boolean,
+  ): Promise<{ attempt: Attempt; verdict: Verdict | null } | null> {
+    const record = await this.during(isFresh, (trial) => this.attempt(trial, tried, longMs, isFresh));
+    if (record === null) return null;
+    let attempt = record(0);
+    let verdict = this.verdictOf(tried, attempt);
+    const needsControls = verdict !== null && !["crash", "hang", "unseen"].includes(verdict.kind);
+    if (needsControls && attempt.waitedMs >= longMs) {
+      // In a long time, periodic jobs change things too.
+      if (!this.controls.has(longMs)) {
+        const [all, none] = [await this.control(true, longMs, isFresh), await this.control(false, longMs, isFresh)];
+        this.bench.variation.learn(this.all, all.soon);
+        this.controls.set(longMs, { all, none });
+      }
+      attempt = record(longMs);
+      verdict = this.verdictOf(tried, attempt);
+    }
+    if (verdict?.isFailure === true && verdict.mayBeOptional === true && (await this.isRestOptional(tried)))
+      verdict = { ...verdict, isFailure: false };
+    return { attempt, verdict: verdict !== null && this.settings.isOff(checkOf(verdict)) ? null : verdict };
+  }
+
+  private verdictOf(tried: Case, attempt: Attempt): Verdict | null {
+    const { first } = attempt;
+    const { extent, unlikeAll, unlikeNone } = first.remains;
+    if (tried.fault === "slow-commit") {
+      const isUnseen = unlikeAll !== null && (unlikeNone === null || unlikeAll.read.status === 404);
+      return isUnseen && attempt.isAcknowledged ? { kind: "unseen", isFailure: true, stage: first } : null;
+    }
+    const isReordered = tried.fault === "webhook-late" || (tried.fault === null && tried.isReordered);
+    if (!isReordered || first.seen.crash !== null || extent === "more") return judge(attempt);
+    const isHarmful = unlikeAll !== null || (!attempt.isObservable && first.remains.extra.some(({ before }) => before !== null));
+    return extent === "all" ? null : { kind: "wrong-order", isFailure: isHarmful, stage: first };
+  }
+
+  /** @returns compares what it has seen with the controls that have waited so long */
+  private async attempt(
+    trial: OpenTrial,
+    tried: Case,
+    longMs: number,
+    isFresh: boolean,
+  ): Promise<((controlMs: number) => Attempt) | null> {
+    const { requests, reads, soonMs, pair } = this;
+    const { site } = this.bench.lab;
+    const { fault } = tried;
+    const [request, second] = requests;
+    const isReordered = fault === null && tried.isReordered;
+    let armed: ArmedFault | undefined;
+    site.calls.traceSources(isFresh);
+    const answer = await trial.ask(isReordered ? second : request, (operation) => {
+      if (fault !== null) armed = arm(site, operation, tried.point.at, fault);
+    });
+    const atOnce = fault === "slow-commit" ? await trial.look(reads) : null;
+    await trial.settle(soonMs);
+    // Its sender delivers a refused event again.
+    for (const next of isReordered ? [request, ...(answer.isAccepted ? [] : [second])] : []) {
+      await trial.ask(next);
+      await trial.settle(soonMs);
+    }
+    armed?.disarm();
+    const hit = armed?.hit ?? null;
+    if (hit !== null && hit.untilUs + soonMs * 1000 > site.nowUs())
+      await trial.settle((hit.untilUs - site.nowUs()) / 1000 + soonMs);
+    const isRefusal = fault === "error" || fault === "deadlock";
+    const hasMissed = hit === null || (isRefusal && hit.call.answer?.isError === false);
+    if (fault === null ? isTurnedAway(answer) : hasMissed) return null;
+
+    const acknowledged = isAcknowledged(answer, this.all.answers[0] as Answer);
+    let first = atOnce ?? (await trial.look(reads));
+    let waitedMs = soonMs;
+    const isOver = (): boolean => trial.crash !== null || hasHung(answer) || atOnce !== null;
+    const waitLong = async (): Promise<void> => {
+      site.calls.traceSources(false);
+      await trial.settle(Math.max(0, longMs - waitedMs));
+      site.calls.traceSources(isFresh);
+      waitedMs = Math.max(longMs, waitedMs);
+    };
+    const { extent, unlikeAll } = this.stageOf(first, 0).remains;
+    const isWhole = extent === "all" && unlikeAll === null;
+    const isSettled = (isWhole || (extent === "none" && !answer.isAccepted)) && !this.isUnreadable(first);
+    // A job whose worker was hit may run again much later.
+    const mayRunAgain = fault !== null && (tried.point.at.isLate || this.points.some(({ at }) => at.isLate && endsProcess(fault)));
+    if (!isOver() && (!isSettled || mayRunAgain)) {
+      await waitLong();
+      first = await trial.look(reads);
+    }
+    const firstWaitedMs = waitedMs;
+
+    let retry: Observation | null = null;
+    const isDone = this.stageOf(first, 0).remains.extent === "all" && pair.identity === undefined;
+    if (!isOver() && (fault === null ? !isReordered : !answer.isAccepted && !isDone)) {
+      const again = await trial.ask(request);
+      await trial.settle(soonMs);
+      // A lock of the first attempt may have to expire.
+      if (!again.isAccepted && fault !== null && waitedMs < longMs && trial.crash === null) {
+        await waitLong();
+        await trial.ask(request);
+        await trial.settle(soonMs);
+      }
+      retry = await trial.look(reads);
+    }
+    const calm = atOnce === null ? null : await trial.end().then(() => this.during(isFresh, (each) => this.readAtOnce(each)));
+    return (controlMs) => ({
+      fault,
+      hit: hit?.call ?? null,
+      hitsProvider: hit !== null && site.roleOf(hit.call.to) === "provider",
+      identity: pair.identity,
+      isAcknowledged: acknowledged,
+      isUnreadable: this.isUnreadable(first),
+      isObservable: this.stageOf(this.all, 0).remains.unlikeNone !== null,
+      first: this.stageOf(first, firstWaitedMs < longMs ? 0 : controlMs, { calm }),
+      retry: retry && this.stageOf(retry, controlMs, { isRetry: true }),
+      waitedMs,
+    });
+  }
+
+  private async readAtOnce(trial: OpenTrial): Promise<Observation> {
+    await trial.ask(this.requests[0]);
+    const seen = await trial.look(this.reads);
+    await trial.settle(this.soonMs);
+    return seen;
+  }
+
+  private isUnreadable({ reads }: Observation): boolean {
+    const usual = [...this.all.reads, ...this.none.reads].filter(hasFailed);
+    return reads.some((read) => hasFailed(read) && !usual.some(({ request }) => request === read.request));
+  }
+
+  /** Whether the service itself does without the rest: it does not wait for the next step, or answers with success if that fails. */
+  private async isRestOptional(tried: Case): Promise<boolean> {
+    if (tried.fault === null) return false;
+    const from = this.points.indexOf(tried.point) + Number(FAULTS[tried.fault].hitsAnswer);
+    const next = this.points.slice(from).find(({ isDurable }) => isDurable);
+    if (next === undefined || next.at.isLate) return next !== undefined;
+    return this.during(false, async (trial) => {
+      let armed: ArmedFault | undefined;
+      const answer = await trial.ask(this.requests[0], (operation) => {
+        armed = arm(this.bench.lab.site, operation, next.at, next.faults.includes("error") ? "error" : "lost-request");
+      });
+      await trial.settle(this.soonMs);
+      armed?.disarm();
+      const { extent } = this.stageOf(await trial.look([]), 0).remains;
+      return answer.isAccepted && extent !== "all";
+    });
+  }
+
+  /** @param controlMs 0 for the controls with the short wait */
+  private stageOf(
+    seen: Observation,
+    controlMs: number,
+    { isRetry = false, calm = null }: { isRetry?: boolean; calm?: Observation | null } = {},
+  ): Stage {
+    const { variation, lab } = this.bench;
+    const long = this.controls.get(controlMs);
+    const moment = isRetry ? "soon" : "late";
+    const controls: Controls = {
+      all: variation.outcomeOf(long?.all[moment] ?? this.all),
+      none: variation.outcomeOf(long?.none.late ?? this.none),
+      beside: variation.outcomeOf(long?.none[moment] ?? this.none),
+    };
+    const outcome = variation.outcomeOf(seen);
+    const remains = remainsOf(outcome, controls, {
+      isProvider: (machine) => lab.site.roleOf(machine) === "provider",
+      isCritical: (table) => this.settings.critical?.some((each) => isSamePair(each, table)) === true,
+    });
+    // A write that a calm run does not show at once is not meant to be seen at once.
+    const isMeant = calm === null || readDifference(variation.outcomeOf(calm), controls.all) === null;
+    return { seen, remains: isMeant ? remains : { ...remains, unlikeAll: null } };
+  }
+
+  private control(sends: boolean, longMs = 0, isFresh = false): Promise<Control> {
+    return this.during(isFresh, async (trial) => {
+      for (const request of sends ? new Set(this.requests) : []) {
+        await trial.ask(request);
+        await trial.settle(this.soonMs);
+      }
+      if (!sends) await trial.settle(this.soonMs);
+      const soon = await trial.look(this.reads);
+      if (longMs === 0) return { soon, late: soon };
+      await trial.settle(Math.max(0, longMs - this.soonMs));
+      return { soon, late: await trial.look(this.reads) };
+    });
+  }
+
+  private async during<T>(isFresh: boolean, work: (trial: OpenTrial) => Promise<T>): Promise<T> {
+    const { lab, requestOf } = this.bench;
+    if (isFresh) lab.spoil();
+    await lab.enter(this.pair.before.map(requestOf));
+    const trial = new OpenTrial(lab);
+    const result = await work(trial);
+    lab.site.calls.traceSources(false);
+    await trial.end();
+    if (this.pair.restarts === true) lab.spoil();
+    return result;
+  }
+}
+
+/** The retry after a fault is a trial of its own. */
+function countsOf(request: string, { fault, retry, identity }: Attempt, verdict: Verdict | null): FaultCount[] {
+  const count = (column: TrialFault, found: Verdict | null): FaultCount => ({
+    request,
+    fault: column,
+    held: Number(found === null),
+    warned: Number(found?.isFailure === false),
+    failed: Number(found?.isFailure === true),
+  });
+  if (fault === null) return [count(identity === "key" ? "retry" : "redelivery", verdict)];
+  const isOfRetry = verdict?.stage === retry;
+  return [
+    count(FAULTS[fault].column, isOfRetry ? null : verdict),
+    ...(retry === null ? [] : [count("retry", isOfRetry || verdict?.kind === "half-done" ? verdict : null)]),
+  ];
+}

@@ -1,0 +1,112 @@
+/** Sends the requests of trials, and waits for their answers and for the calls that they cause. */
+import type { Data } from "../../engine/contract/history.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { Sent } from "../../engine/contract/trials.ts";
+import { isErrorBody } from "../calls/error-body.ts";
+import type { LiveCall } from "../calls/live-call.ts";
+import { fieldsOf } from "../workloads/openapi/json.ts";
+import { withReferencesResolved } from "../workloads/request-source.ts";
+import type { Answer } from "./observation.ts";
+import type { Site } from "./site.ts";
+
+export interface Open {
+  readonly request: PlanOperation;
+  readonly operation: string;
+  readonly input: Data;
+  readonly callUs: number;
+  readonly sent: Sent;
+}
+
+/** A request has settled when none of its calls was under way for so long. */
+const QUIET_MS = 10;
+/** A call may wait for ever, as for the next job of a queue. */
+const QUIET_MS_MAX = 2000;
+
+export class Requester {
+  /** What references stand for, by the id of the request. */
+  readonly outputs = new Map<string, Data>();
+  private readonly site: Site;
+  private operationCount = 0;
+
+  constructor(site: Site) {
+    this.site = site;
+  }
+
+  send(request: PlanOperation, client: string, machine: number): Open {
+    const { driver, machines } = this.site;
+    const operation = `${client}#${++this.operationCount}`;
+    const input = withReferencesResolved(request.input ?? null, this.outputs);
+    const sent = driver.send(
+      { ...request, id: operation, client, input },
+      machines[machine % machines.length] as string,
+    );
+    return { request, operation, input, callUs: this.site.nowUs(), sent };
+  }
+
+  async answerTo(open: Open): Promise<Answer> {
+    await this.until(() => open.sent.ended !== null);
+    return answerOf(open);
+  }
+
+  /** Waits until they are answered, and until the work that they have caused has ended. @param answered called between the two */
+  async answersTo(
+    open: readonly (Open | undefined)[],
+    settleMs: number,
+    answered?: () => void,
+  ): Promise<(Answer | undefined)[]> {
+    const { site } = this;
+    await this.until(() => open.every((each) => each?.sent.ended !== null));
+    answered?.();
+    const fromUs = Math.min(site.nowUs(), ...open.map((each) => each?.callUs ?? Infinity));
+    await this.untilQuiet(
+      open.map((each) => each?.operation),
+      fromUs,
+    );
+    if (settleMs > 0) await site.driver.wait(settleMs);
+    return open.map((each) => each && answerOf(each));
+  }
+
+  async ask(request: PlanOperation, client: string): Promise<Answer> {
+    return (await this.answersTo([this.send(request, client, 0)], 0))[0] as Answer;
+  }
+
+  async untilQuiet(operations: readonly (string | undefined)[], fromUs: number): Promise<void> {
+    const { site } = this;
+    const limitUs = site.nowUs() + QUIET_MS_MAX * 1000;
+    const isQuiet = (): boolean =>
+      this.callsSince(fromUs).every(
+        ({ activity, end }) =>
+          !operations.includes(activity) || (end?.at.timeUs ?? Infinity) <= site.nowUs() - QUIET_MS * 1000,
+      );
+    await this.until(() => site.nowUs() >= limitUs || isQuiet());
+  }
+
+  async until(isDone: () => boolean): Promise<void> {
+    for (let waitedMs = 0; !isDone();) {
+      const stepMs = Math.max(QUIET_MS, Math.round(waitedMs / 4));
+      await this.site.driver.wait(stepMs);
+      waitedMs += stepMs;
+    }
+  }
+
+  callsSince(fromUs: number): LiveCall[] {
+    const { all } = this.site.calls;
+    return all.slice(all.findLastIndex(({ sentAt }) => sentAt.timeUs < fromUs) + 1);
+  }
+}
+
+function answerOf({ request, operation, input, callUs, sent }: Open): Answer {
+  const { answer, atUs } = sent.ended as NonNullable<Sent["ended"]>;
+  const { result, output = null, error } = answer;
+  const fields = fieldsOf(output);
+  const isResponse = typeof fields["status"] === "number";
+  const status =
+    result === "ok"
+      ? isResponse
+        ? Number(fields["status"])
+        : 200
+      : Number(/^HTTP (\d+)/.exec(error ?? "")?.[1] ?? 0);
+  const body = result === "ok" ? (isResponse && "body" in fields ? (fields["body"] as Data) : output) : error;
+  const isAccepted = status >= 200 && status < 400 && !isErrorBody(body);
+  return { request, operation, input, status, isAccepted, output, body, tookMs: (atUs - callUs) / 1000 };
+}

@@ -1,0 +1,63 @@
+/** What a machine file says about trials. */
+import type { CheckLevels } from "../../engine/contract/built-in-checks.ts";
+import type { Effect } from "../effects/effect.ts";
+
+export interface RaceSettings {
+  /** Pairs of operations whose races are known, as a finding names them: `"POST /likes"`, or `"DELETE /posts/{id} + POST /likes"`. */
+  readonly accept?: readonly string[];
+  /** Tables, collections or patterns of keys whose content does not matter. */
+  readonly ignore?: readonly string[];
+  /** Hand-written operations that run once before all trials, in this order, as to log in and to create what the others use. */
+  readonly setup?: readonly string[];
+  /** 2 if hand-written operations act as the `user` that they are given. Default: 1. */
+  readonly users?: 1 | 2;
+}
+
+export interface PartialFailureSettings {
+  /** Operations whose findings are known, such as `"POST /imports"`. `"start"` is the start of replicas. */
+  readonly accept?: readonly string[];
+  /** Tables, collections, patterns of keys or routes of providers whose content does not matter. */
+  readonly ignore?: readonly string[];
+  /** Operations that their sender delivers at least once. Default: those that are called a webhook or a callback. */
+  readonly webhooks?: readonly string[];
+  /** Effects at providers that must be exact, such as `"POST /sms"` or `"mails"`. Those that move money or goods always are. */
+  readonly critical?: readonly string[];
+  /** How long the system gets to finish or undo a request. Default: 6 minutes. */
+  readonly settleMs?: number;
+}
+
+export interface TrialSettings {
+  readonly checks?: CheckLevels;
+  readonly races?: RaceSettings;
+  readonly partialFailures?: PartialFailureSettings;
+}
+
+/** The bookkeeping of job queues. What the jobs do is what counts. */
+export const QUEUE_KEY = /^(?:bull|bq):/;
+
+/** Whether an effect is a part of the stored state. Keys that expire count by what reads show. */
+export function stateFilter(ignored: readonly string[]): {
+  isIgnored: (table: string) => boolean;
+  isState: (effect: Effect) => boolean;
+} {
+  const tables = new Set(ignored.map((table) => table.toLowerCase()));
+  const isIgnored = (table: string): boolean => tables.has(table.toLowerCase()) || QUEUE_KEY.test(table);
+  return { isIgnored, isState: ({ table, isTemporary }) => isTemporary !== true && !isIgnored(table) };
+}
+
+/** How the machine file names a pair, such as `POST /orders + DELETE /carts/{id}`. */
+export function pairName(labels: readonly string[]): string {
+  return [...new Set(labels)].sort().join(" + ");
+}
+
+/** A parameter may be written as `{id}` or as `:id`, and either operation may come first. */
+export function isSamePair(a: string, b: string): boolean {
+  const plain = (name: string): string =>
+    pairName(
+      name
+        .replaceAll(/\/:(\w+)/g, "/{$1}")
+        .trim()
+        .split(/\s+\+\s+/),
+    );
+  return plain(a) === plain(b);
+}

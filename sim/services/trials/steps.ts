@@ -1,0 +1,55 @@
+/** The calls and the values of a trial as a finding shows them. */
+import { basename } from "node:path";
+import { counted } from "../../engine/check/wording.ts";
+import type { Call } from "../../engine/contract/call.ts";
+import { shortened } from "../../engine/text/shortened.ts";
+
+export const STEPS_MAX = 12;
+export const VALUE_LENGTH_MAX = 80;
+const LENGTH_MAX = { request: 76, answer: 40 };
+
+export const placeOf = ({ source }: Call): string =>
+  source === null ? "" : `${basename(source.file)}:${source.line}`;
+
+const statementOf = ({ request }: Call): string =>
+  shortened(
+    request.summary.replace(/^select (?:distinct )?.{40,}? from /i, "select … from ").replace(/ returning .*/i, ""),
+    LENGTH_MAX.request,
+  );
+
+/** In the order in which they were carried out. */
+export function inOrder(calls: readonly Call[]): Call[] {
+  const orderOf = ({ answeredAt, sentAt }: Call): number => (answeredAt ?? sentAt).order;
+  return calls.toSorted((a, b) => orderOf(a) - orderOf(b));
+}
+
+/** @param markOf says who made a call */
+export function stepLines(calls: readonly Call[], markOf: (call: Call) => string): string[] {
+  const [markWidth, placeWidth] = [markOf, placeOf].map((textOf) =>
+    Math.max(0, ...calls.map((call) => textOf(call).length)),
+  ) as [number, number];
+  return calls.map((call) => {
+    const answer = call.answer?.summary ?? (call.fate === "delivered" ? "sent" : "no answer");
+    return `${markOf(call).padEnd(markWidth)}  ${placeOf(call).padEnd(placeWidth)}  ${statementOf(call)} → ${shortened(answer, LENGTH_MAX.answer)}`;
+  });
+}
+
+export const withoutMiddle = (lines: readonly string[]): string[] =>
+  lines.length <= STEPS_MAX ? [...lines] : [...lines.slice(0, STEPS_MAX / 2), "…", ...lines.slice(-STEPS_MAX / 2)];
+
+/** Of a long list, only the items that differ are shown. */
+export function withoutSharedItems<T extends { readonly got: string; readonly expected: readonly string[] }>(difference: T): T {
+  const { got, expected } = difference;
+  if ([got, ...expected].every(({ length }) => length <= VALUE_LENGTH_MAX)) return difference;
+  const lists = [got, ...expected].map((text) => text.split(", "));
+  const isShared = (item: string): boolean =>
+    new Set(lists.map((list) => list.filter((each) => each === item).length)).size === 1;
+  const [own = got, ...others] = lists.map((list) => {
+    const rest = list.filter((item) => !isShared(item));
+    return rest.length === list.length
+      ? list.join(", ")
+      : `${counted(list.length, "value")}${rest.length > 0 ? ` with ${rest.join(", ")}` : ""}`;
+  });
+  return { ...difference, got: own, expected: others };
+}
+
