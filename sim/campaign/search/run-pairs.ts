@@ -1,12 +1,12 @@
 /** Searches some pairs of requests in one run, and then runs the small plan of each suspect. */
 import { performance } from "node:perf_hooks";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { RACES, TRIAL_SCENARIOS, type TrialCatalog } from "../../engine/contract/trials.ts";
+import { type PairResult, RACES, TRIAL_SCENARIOS, type TrialCatalog } from "../../engine/contract/trials.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { searchPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
 import { optionsFor, planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
-import { run } from "../../engine/run/run.ts";
+import { run, type RunOptions } from "../../engine/run/run.ts";
 import type { Control } from "../../engine/threads/control.ts";
 import type { BatchTask } from "./executor.ts";
 import { expectedViolations } from "./findings.ts";
@@ -33,18 +33,15 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     wasStopped = true;
   }
 
-  function runPlan(plan: Plan): Promise<Outcome> {
-    const onPair = (index: number): void =>
-      control.show(slot, {
-        seed: plan.seed + index,
-        doneCount: tally.seedCount,
-        violatingCount: tally.violatingSeedCount,
-      });
-    onPair(0);
+  function runPlan(plan: Plan, afterPair?: RunOptions["afterPair"]): Promise<Outcome> {
+    let seed = plan.seed;
+    const show = (): void =>
+      control.show(slot, { seed: seed++, doneCount: tally.seedCount, violatingCount: tally.violatingSeedCount });
+    show();
     return run(plan, {
       ...optionsFor(registry, plan),
       warns: true,
-      onPair,
+      afterPair: (result) => (show(), afterPair?.(result) ?? true),
       isAborted: () => control.isStopRequested(),
     });
   }
@@ -56,37 +53,42 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
 
   const subject = trialSubjectOf(systemOf(registry, { system: job.system as string }), job.policy);
   const ordersInAll = catalog.pairs.reduce((sum, { orderCount }) => sum + orderCount, 0);
+  const isNew = ({ isSuspect, cause = "" }: PairResult): boolean => isSuspect && !convicted.has(cause);
+
+  /** Runs the small plan of a new suspect. */
+  async function tallyOf(seed: number, result: PairResult): Promise<JobTally> {
+    const confirmed = isNew(result) ? await runPlan(planOf(registry, job, seed)).catch(unlessStopped) : null;
+    const last = confirmed?.record.pairs?.[0] ?? result;
+    const { orderCount: orders, faults = [], isUntested } = last;
+    if (confirmed && last.isSuspect) convicted.add(result.cause ?? "");
+    const warning = confirmed === undefined ? NOT_CONFIRMED : last.warning;
+    const counts = {
+      pairs: confirmed === undefined ? 0 : Math.sign(orders),
+      orders,
+      ordersExpected: catalog.pairs[seed - 1]?.orderCount ?? 0,
+      pairsInAll: catalog.pairs.length,
+      ordersInAll,
+    };
+    const name = TRIAL_SCENARIOS[catalog.scenario].warning;
+    return {
+      ...(confirmed && isUntested !== true ? tallyOutcome(seed, confirmed, () => true) : { ...emptyTally, seedCount: 1 }),
+      ...(warning !== undefined && { warnings: [{ name, shape: [warning], seedCount: 1, seed, example: warning }] }),
+      ...(catalog.scenario === RACES
+        ? { races: counts }
+        : { faults: { ...counts, table: mergeFaultCounts(confirmed === undefined ? [] : faults) } }),
+    };
+  }
+
+  const isOver = (): boolean => wasStopped || (task.failsFast === true && failedSeeds.length > 0);
   try {
-    const search = await runPlan(searchPlan(subject, catalog, seeds.first, seeds.last));
-    for (const [index, result] of (search.record.pairs ?? []).entries()) {
-      const { isSuspect, cause = "" } = result;
-      const seed = seeds.first + index;
-      const plan = planOf(registry, job, seed);
-      const confirmed = isSuspect && !convicted.has(cause) ? await runPlan(plan).catch(unlessStopped) : null;
-      const { warning } = confirmed === undefined ? { warning: NOT_CONFIRMED } : (confirmed?.record.pairs?.[0] ?? result);
-      if (confirmed?.record.pairs?.[0]?.isSuspect === true) convicted.add(cause);
-      const { orderCount: orders, faults = [] } = confirmed?.record.pairs?.[0] ?? result;
-      const ordersExpected = catalog.pairs[seed - 1]?.orderCount ?? 0;
-      const pairs = confirmed === undefined ? 0 : Math.sign(orders);
-      const counts = { pairs, orders, ordersExpected, pairsInAll: catalog.pairs.length, ordersInAll };
-      const own: JobTally = {
-        ...(confirmed && confirmed.record.pairs?.[0]?.isUntested !== true
-          ? tallyOutcome(seed, confirmed, () => true)
-          : { ...emptyTally, seedCount: 1 }),
-        ...(warning !== undefined && {
-          warnings: [{ name: TRIAL_SCENARIOS[catalog.scenario].warning, shape: [warning], seedCount: 1, seed, example: warning }],
-        }),
-        ...(catalog.scenario === RACES
-          ? { races: counts }
-          : { faults: { ...counts, table: mergeFaultCounts(confirmed === undefined ? [] : faults) } }),
-      };
-      add(
-        seed,
-        index === 0
-          ? mergeTallies(own, { ...tallyOutcome(seed, search), seedCount: 0, untested: undefined })
-          : own,
-      );
-      if (task.failsFast === true && failedSeeds.length > 0) break;
+    // A search ends at a new suspect, so that the end of the time does not come between the two.
+    for (let first = seeds.first; first <= seeds.last && !isOver(); first = seeds.first + tally.seedCount) {
+      const results: PairResult[] = [];
+      const plan = searchPlan(subject, catalog, first, seeds.last);
+      const search = await runPlan(plan, (result) => results.push(result) > 0 && !isNew(result)).catch(unlessStopped);
+      if (search !== undefined)
+        tally = mergeTallies(tally, { ...tallyOutcome(first, search), seedCount: 0, untested: undefined });
+      for (const [index, result] of results.entries()) add(first + index, await tallyOf(first + index, result));
     }
   } catch (error) {
     const seed = seeds.first + tally.seedCount;

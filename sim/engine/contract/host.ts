@@ -25,8 +25,8 @@ export interface Extras {
   readonly warns?: boolean | undefined;
   /** Whether to count what runs of the user's code. */
   readonly covers?: boolean | undefined;
-  /** Called before each pair of a plan's trials, with its index. */
-  readonly onPair?: ((index: number) => void) | undefined;
+  /** Called after each pair of a plan's trials. @returns false to end them there */
+  readonly afterPair?: ((result: PairResult) => boolean) | undefined;
 }
 
 /**

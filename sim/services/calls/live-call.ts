@@ -1,4 +1,5 @@
 /** A call while its run goes on, and how it becomes plain data afterwards. */
+import { readFileSync } from "node:fs";
 import type {
   Call,
   CallAnswer,
@@ -111,7 +112,10 @@ function fateOf({ end, receivedAt, answeredAt }: LiveCall): CallFate {
   return end.fate === "abandoned" && answeredAt !== null ? "late" : end.fate;
 }
 
-/** A frame is a wrapper if it makes more kinds of calls than the line that has called it. */
+/**
+ * A frame is a wrapper if it makes more kinds of calls than the line that has called it. A few calls may not show that: so it also is
+ * one if only its caller names the table or the path.
+ */
 function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine | null {
   const kinds = new Map<string, Set<string>>();
   const pathOf = (stack: readonly SourceLine[], depth: number): string =>
@@ -127,10 +131,29 @@ function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine |
       kinds.set(path, (kinds.get(path) ?? new Set<string>()).add(request.kind));
     }
   }
-  return ({ origin: { stack } }) => {
+  const files = new Map<string, string[]>();
+  function mentions({ file, line }: SourceLine, word: string): boolean {
+    if (!files.has(file)) files.set(file, linesOf(file));
+    // The arguments may be on the next line.
+    const [own = "", next = ""] = files.get(file)?.slice(line - 1, line + 1) ?? [];
+    return (/[(,]\s*$/.test(own) ? own + next : own).toLowerCase().replaceAll("_", "").includes(word);
+  }
+  return ({ origin: { stack }, request: { access } }) => {
     const counts = stack.map((_, depth) => kinds.get(pathOf(stack, depth))?.size ?? Infinity);
-    return stack[counts.indexOf(Math.min(...counts))] ?? null;
+    const depth = counts.indexOf(Math.min(...counts));
+    const [name = ""] = [...(access?.writes ?? []), ...(access?.reads ?? [])];
+    const word = (name.toLowerCase().replaceAll("_", "").match(/(?<![\w-])[a-z]{4,}(?![\w-])/g)?.at(-1) ?? "").replace(/s$/, "");
+    return stack.slice(depth, depth + 2).find((frame) => mentions(frame, word)) ?? stack[depth] ?? null;
   };
+}
+
+function linesOf(file: string): string[] {
+  try {
+    return readFileSync(file, "utf8").split("\n");
+  } catch {
+    // It was only on a simulated disk.
+    return [];
+  }
 }
 
 function shown({ summary, headers, body = "" }: CallMessage): CallMessage {

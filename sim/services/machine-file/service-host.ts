@@ -229,7 +229,7 @@ export function createServiceHost(
       if (extras.survey !== undefined) return extras.survey(site).then(() => []);
       const wording = { secrets, labelOf: (f: string) => deployment.labels?.get(f) ?? f };
       const { runTrials } = await import("../trials/run-trials.ts");
-      return (trials = await runTrials(site, plan, deployment.trials, wording, extras.onPair)).pairs;
+      return (trials = await runTrials(site, plan, deployment.trials, wording, extras.afterPair)).pairs;
     },
     boot(env) {
       const instance = start(env);

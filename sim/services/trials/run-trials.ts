@@ -1,5 +1,6 @@
 /** Runs the trials of a plan. Only such plans load this folder. */
 import type { Violation } from "../../engine/contract/invariant.ts";
+import type { Extras } from "../../engine/contract/host.ts";
 import type { History } from "../../engine/contract/history.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import {
@@ -23,13 +24,12 @@ export interface TrialReport {
   findings(history: History): Violation[];
 }
 
-/** @param onPair called before each pair, with its index */
 export async function runTrials(
   site: Site,
   plan: Plan,
   { races = {}, partialFailures = {}, checks: levels = {} }: TrialSettings,
   wording: Wording,
-  onPair?: (index: number) => void,
+  afterPair?: Extras["afterPair"],
 ): Promise<TrialReport> {
   const trials = plan.trials as Trials;
   const requests = new Map(plan.operations.map((operation) => [operation.id, operation]));
@@ -53,8 +53,7 @@ export async function runTrials(
   const faults = new FaultSearch(bench, { ...partialFailures, isOff: (check) => levels[check] === "off" });
   const pairs: PairResult[] = [];
   const found: TrialFinding[] = [];
-  for (const [index, pair] of trials.pairs.entries()) {
-    onPair?.(index);
+  for (const pair of trials.pairs) {
     const name =
       pair.fault?.kind === START ? START : pairName(pair.requests.map((id) => wording.labelOf(requestOf(id).f)));
     const isAccepted = accept.some((each) => isSamePair(each, name));
@@ -69,6 +68,7 @@ export async function runTrials(
       isSuspect: isReported && warning === undefined,
       ...(isReported && warning !== undefined && { warning }),
     });
+    if (afterPair?.(pairs.at(-1) as PairResult) === false) break;
     if (result.isUntested === true && convicts) {
       const why =
         pair.fault === undefined

@@ -137,7 +137,8 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   ) {
     texts.push("The scenario injected no fault");
   }
-  if (unasked > 0) {
+  // A trial sends a request only if it needs it.
+  if (unasked > 0 && (tally.races ?? tally.faults) === undefined) {
     texts.push(
       `${count(unasked)} of ${count(total + unasked)} planned operations were never issued, because the runs ended ` +
         "first. The checks saw less: make the phases longer",

@@ -6,8 +6,9 @@ import { namelessText } from "../../../engine/shrink/signature.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { renamed } from "../aliases.ts";
-import type { TrialFinding, Wording } from "../bench.ts";
+import type { Bench, TrialFinding, Wording } from "../bench.ts";
 import { type Answer, answersOf, hasHung } from "../observation.ts";
+import { QUEUE_KEY } from "../settings.ts";
 import { placeOf, stepLines, STEPS_MAX, withoutSharedItems } from "../steps.ts";
 import { type Fault, isMail } from "./points.ts";
 import type { Left, ReadDifference } from "./remains.ts";
@@ -99,7 +100,7 @@ export function warningText(suspect: Suspect, wording: Wording): string {
 }
 
 function summaryOf({ attempt, verdict: { kind, stage } }: Suspect, when: string, { labelOf }: Wording): string {
-  const { fault, identity, retry, isAcknowledged } = attempt;
+  const { fault, identity, retry } = attempt;
   const answer = firstAnswerOf(attempt);
   const name = labelOf(answer.request.f);
   const { missing, rows, doubled, extra } = stage.remains;
@@ -119,7 +120,7 @@ function summaryOf({ attempt, verdict: { kind, stage } }: Suspect, when: string,
       return `${when}${name} answers ${answer.status} first, and its client does not see its own write.`;
     case "lost":
     case "incomplete": {
-      const what = kind === "lost" ? "has no effect" : `its change of ${tablesOf(missing.length > 0 ? missing : extra)} is lost`;
+      const what = kind === "lost" ? "has no effect" : `a part of its effect is lost (${tablesOf(missing.length > 0 ? missing : extra)})`;
       return isOfRetry
         ? `${when}${repeat} of ${name} gets ${again?.status}, but ${what}.`
         : `${when}${name} answers ${answer.status}, but ${what}.`;
@@ -132,23 +133,26 @@ function summaryOf({ attempt, verdict: { kind, stage } }: Suspect, when: string,
       return `${when}${name} has no effect, but ${repeat} gets ${statusText(again ?? answer)} for good.`;
     case "half-done": {
       const end = again === null ? "" : again.isAccepted ? `, and ${repeat} does not repair that` : `, and ${repeat} gets ${statusText(again)}`;
-      const how = isAcknowledged ? "records a failure but keeps" : "is left half done, with";
-      return `${when}${name} ${how} its change of ${tablesOf(rows)}${end}.`;
+      const how = stage.remains.extent === "recorded" ? "records a failure, but keeps" : "leaves only";
+      return `${when}${name} ${how} a part of its effect (${tablesOf(rows)})${end}.`;
     }
     case "repaired":
-      return `${when}${name} is left half done, with its change of ${tablesOf(rows)}, until it is retried.`;
+      return `${when}${name} leaves only a part of its effect (${tablesOf(rows)}), until it is retried.`;
     case "wrong-order":
       return `${when === "" ? `Two events of ${name} arrive in the wrong order, and` : when.trimEnd()} the older one wins, in ${tablesOf([...missing, ...extra])}.`;
   }
 }
 
-export function findingOf(suspect: Suspect, wording: Wording): TrialFinding {
+export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
   const { attempt, verdict } = suspect;
   const { fault, hit, retry, first } = attempt;
   const { seen } = retry ?? first;
   const answers = answersOf(seen);
   const live = seen.calls.toSorted((a, b) => a.sentAt.order - b.sentAt.order);
-  const calls = finishCalls(live, wording.secrets);
+  // The lines of a provider are the simulator's.
+  const calls = finishCalls(live, wording.secrets).map((call) =>
+    wording.lab.site.roleOf(call.from) === "program" ? call : { ...call, source: null },
+  );
   const target = hit === null ? undefined : calls[live.indexOf(hit)];
   const shown = chosenCalls(calls, target, suspect);
   const isDamage = ({ access }: Call): boolean =>
@@ -191,15 +195,19 @@ function chosenCalls(calls: readonly Call[], target: Call | undefined, { attempt
     operations.includes(call.activity) && call.protocol !== "tcp" && call.sentAt.timeUs <= answeredUs(call);
   const isEnd = (call: Call): boolean =>
     /^(?:commit|rollback)/i.test(call.kind) && calls.some((each) => each.transaction === call.transaction && isEffect(each));
+  const isQueues = ({ access, source }: Call): boolean => source === null && access.writes.some((key) => QUEUE_KEY.test(key));
   const own = calls.filter(
     (call) =>
       call === target ||
-      (call.from !== CLIENTS && !call.isHousekeeping && call.id !== call.transaction && (isOwn(call) || isEffect(call) || isEnd(call))),
+      (call.from !== CLIENTS && !isQueues(call) && !call.isHousekeeping && call.id !== call.transaction && (isOwn(call) || isEffect(call) || isEnd(call))),
   );
   const writes = own.filter((call) => call === target || isEffect(call) || isEnd(call) || call.answer?.isError === true);
   const chosen = own.length <= STEPS_MAX || attempt.fault === null && writes.length === 0 ? own : writes;
   const from = Math.max(0, Math.min(chosen.indexOf(target as Call) - STEPS_MAX / 2, chosen.length - STEPS_MAX));
-  return chosen.slice(from, from + STEPS_MAX);
+  const shown = chosen.slice(from, from + STEPS_MAX);
+  // The response comes after the calls that it has waited for.
+  const orderOf = (call: Call): number => (call.from === CLIENTS ? (call.answeredAt ?? call.sentAt) : call.sentAt).order;
+  return shown.toSorted((a, b) => orderOf(a) - orderOf(b));
 }
 
 function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: Wording): string[] {
