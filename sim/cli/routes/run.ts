@@ -104,6 +104,7 @@ VERDICTS
   cache-sim run
   cache-sim run --full
   cache-sim run races --system ./orders.sim.ts
+  cache-sim run partial-failures --system ./orders.sim.ts
   cache-sim run partition-heal ttl-expiry --seeds 1..1000
   cache-sim run my-scenarios/ --policy abd --strict --workers 8
   cache-sim run partition-heal --policy abd --seeds 1..500 --shrink

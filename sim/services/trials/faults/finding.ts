@@ -10,7 +10,7 @@ import type { Bench, TrialFinding, Wording } from "../bench.ts";
 import { type Answer, answersOf, hasHung } from "../observation.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import { placeOf, stepLines, STEPS_MAX, withoutSharedItems } from "../steps.ts";
-import { type Fault, isMail } from "./points.ts";
+import { type Fault, isMail, writesTo } from "./points.ts";
 import type { Left, ReadDifference } from "./remains.ts";
 import { type Attempt, lastAnswerOf, type Verdict } from "./verdict.ts";
 
@@ -148,16 +148,18 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
   const { fault, hit, retry, first } = attempt;
   const { seen } = retry ?? first;
   const answers = answersOf(seen);
-  const live = seen.calls.toSorted((a, b) => a.sentAt.order - b.sentAt.order);
+  // What a program does when it starts again is no part of its crash.
+  const endedUs = seen.crash === null ? Infinity : wording.lab.site.endings().find(({ atUs }) => atUs >= (seen.calls[0]?.sentAt.timeUs ?? 0))?.atUs;
+  const live = seen.calls.filter(({ sentAt }) => sentAt.timeUs <= (endedUs ?? Infinity)).toSorted((a, b) => a.sentAt.order - b.sentAt.order);
   // The lines of a provider are the simulator's.
   const calls = finishCalls(live, wording.secrets).map((call) =>
     wording.lab.site.roleOf(call.from) === "program" ? call : { ...call, source: null },
   );
   const target = hit === null ? undefined : calls[live.indexOf(hit)];
   const shown = chosenCalls(calls, target, suspect);
-  const isDamage = ({ access }: Call): boolean =>
-    [...verdict.stage.remains.doubled, ...verdict.stage.remains.extra].some(({ table }) => access.writes.includes(table.toLowerCase()));
-  const near = [target, shown.find(isDamage), shown.findLast(({ source }) => source !== null)];
+  const isDamage = (call: Call): boolean =>
+    [...verdict.stage.remains.doubled, ...verdict.stage.remains.extra].some(({ table }) => writesTo(call, table));
+  const near = [target, shown.find(isDamage), shown.findLast(({ source, id }) => source !== null && id <= (target?.id ?? Infinity))];
   const { source } = near.find((call) => call?.source) ?? {};
   const place = target === undefined || target.source === null ? "" : ` (${placeOf(target)})`;
   const when = fault === null || hit === null ? "" : `When ${FAULT_TEXTS[fault](callText(hit) + place)}, `;
@@ -185,9 +187,9 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
 function chosenCalls(calls: readonly Call[], target: Call | undefined, { attempt, verdict }: Suspect): Call[] {
   const { seen, remains } = verdict.stage;
   const operations = answersOf(seen).map(({ operation }) => operation);
-  const tables = [...remains.rows, ...remains.missing].map(({ table }) => table.toLowerCase());
+  const tables = [...remains.rows, ...remains.missing].map(({ table }) => table);
   const isEffect = (call: Call): boolean =>
-    call.access.writes.some((table) => tables.includes(table) || tables.some((each) => each.endsWith(` ${table}`))) ||
+    tables.some((table) => writesTo(call, table)) ||
     (call.protocol === "tcp" && isMail(call));
   const answeredUs = (call: Call): number =>
     calls.find(({ from, activity }) => from === CLIENTS && activity === call.activity)?.endedAt?.timeUs ?? Infinity;
@@ -214,8 +216,12 @@ function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: W
   if (kind === "crash" || kind === "hang") return [];
   const { rows, missing, extra, doubled, unlikeAll } = stage.remains;
   const asSent = new Map([...stage.seen.aliases].map(([now, first]) => [String(first), now]));
+  const counterpartOf = (row: Left): Left | undefined =>
+    (missing.includes(row) ? extra : kind !== "twice" && extra.includes(row) ? missing : []).find(
+      ({ table, key }) => table === row.table && key === row.key,
+    );
   function listed(title: string, list: readonly Left[]): string[] {
-    const texts = list.slice(0, ROWS_MAX).map((row) => shortened(renamed(rowText(row), asSent), LENGTH_MAX.row));
+    const texts = list.slice(0, ROWS_MAX).map((row) => shortened(renamed(rowText(row, counterpartOf(row)), asSent), LENGTH_MAX.row));
     const rest = list.length > ROWS_MAX ? `; and ${list.length - ROWS_MAX} more` : "";
     return list.length === 0 ? [] : [`${title}: ${texts.join("; ")}${rest}.`];
   }
@@ -240,10 +246,11 @@ function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: W
   return [...state, ...(isVisible ? [readText(unlikeAll)] : [])];
 }
 
-function rowText({ table, key, before, after, isOutside }: Left): string {
+/** @param counterpart the same row with other values. What both have is left out */
+function rowText({ table, key, before, after, isOutside }: Left, counterpart: Left | undefined): string {
   if (after === null) return `the deletion of row ${key} of ${table}`;
   const isTelling = ([name, value]: readonly [string, string]): boolean =>
-    before === null ? !/^(?:"?new\b|a time|null)/.test(value) && name !== "path" : before.get(name) !== value;
+    counterpart?.after?.get(name) !== value && (before === null ? !/^(?:"?new\b|a time|null)/.test(value) && name !== "path" : before.get(name) !== value);
   const fields = [...after].filter(isTelling).map(([name, value]) => `${name.replace(/^body\./, "")} ${value}`);
   const row = isOutside ? (table === "mails" ? "a mail" : table) : before === null ? `a new row of ${table}` : `row ${key} of ${table}`;
   return fields.length === 0 ? row : `${row} with ${fields.join(", ")}`;

@@ -5,6 +5,7 @@ import { type Effect, netOf } from "../../effects/effect.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
 import type { Lab } from "../lab.ts";
 import { type Answer, hasHung, inSequence, type Observation } from "../observation.ts";
+import { isWrite, writesTo } from "./points.ts";
 
 /** In references: the latest accepted request of the trial. So a read can ask for what that has created. */
 export const LATEST = "trial";
@@ -74,9 +75,9 @@ export class OpenTrial {
   /** Reads may fill a table of sessions or count views. But a worker may also finish while they run. */
   private isOfReads({ machine, table }: Effect): boolean {
     const { site, requester } = this.lab;
-    const isOfRead = ({ activity, request: { access, protocol } }: LiveCall): boolean =>
-      activity.startsWith("reader") &&
-      (access?.writes ?? []).some((name) => protocol === "redis" || name.toLowerCase() === table.toLowerCase());
+    const isOfRead = (call: LiveCall): boolean =>
+      call.activity.startsWith("reader") &&
+      (call.request.protocol === "redis" ? isWrite(call) : writesTo(call.request, table));
     const calls = requester.callsSince(this.fromUs).filter(({ to }) => site.services.get(to) === machine);
     return site.roleOf(machine) === "program" || calls.some(isOfRead);
   }

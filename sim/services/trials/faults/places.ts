@@ -38,6 +38,8 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
 
   async function observe(of: Surveyed, requests: readonly PlanOperation[], settleMs: number): Promise<Observation> {
     await lab.enter(of.before);
+    // The work of an earlier request may still be under way.
+    await lab.idle(of.settleMs + 1000);
     const trial = new OpenTrial(lab);
     for (const request of requests) {
       await trial.ask(request);

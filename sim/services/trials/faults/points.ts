@@ -49,9 +49,17 @@ const REPEATS_MAX = 2;
 const NO_CHANGE = /^(?:nil|no rows|(?:INSERT|UPDATE|DELETE) 0|OK, 0 affected)$|"n":0\b|"value":null/;
 
 const isCommit = ({ request }: LiveCall): boolean => /(?:^|; ?)(?:commit|end|exec)/i.test(request.kind);
-/** SMTP has no decoder. This command stands for the mail, and the next 250 for its acceptance. */
+/** SMTP has no decoder. This command stands for the mail, and the 250 after the 354 for its acceptance. */
 export const isMail = ({ request }: { readonly request: { readonly body?: string | undefined } }): boolean =>
-  /^DATA\b/.test(request.body ?? "");
+  /^MAIL FROM:/.test(request.body ?? "");
+
+/** The table of an effect may have its schema or database before it, and a route its method. */
+export function writesTo({ access }: Pick<LiveCall["request"], "access">, table: string): boolean {
+  const own = table.toLowerCase();
+  return (access?.writes ?? [])
+    .map((name) => name.toLowerCase())
+    .some((name) => own === name || own.endsWith(`.${name}`) || own.endsWith(` ${name}`));
+}
 
 export function isWrite(call: LiveCall): boolean {
   const { access, kind, protocol } = call.request;
@@ -82,7 +90,7 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
   const { operation, status } = answers[0] as Answer;
   const response = calls.find(({ from, activity }) => site.roleOf(from) === "clients" && activity === operation);
   const answeredAt = response?.answeredAt ?? { order: Infinity, timeUs: Infinity };
-  const tables = new Set(effects.map(({ table }) => table.toLowerCase()).filter((table) => !isIgnored(table)));
+  const tables = effects.map(({ table }) => table).filter((table) => !isIgnored(table));
   const isLate = (call: LiveCall): boolean => call.activity !== operation || call.sentAt.order > answeredAt.order;
   const polls = new Set(
     calls.filter((call) => isLate(call) && NO_CHANGE.test(call.answer?.summary ?? "")).map(({ request }) => request.kind),
@@ -98,7 +106,7 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
     if (site.roleOf(call.from) === "provider") return true;
     if (site.roleOf(call.to) === "provider") return effects.some(({ machine }) => machine === call.to);
     const isHandover = call.activity === operation && call.request.protocol === "redis";
-    return isHandover ? !writes.some((key) => QUEUE_KEY.test(key)) : writes.some((table) => tables.has(table));
+    return isHandover ? !writes.some((key) => QUEUE_KEY.test(key)) : tables.some((table) => writesTo(call.request, table));
   }
 
   const named = calls.map((call, at) => ({ call, name: nameOf(site, call, calls.slice(0, at)) }));
@@ -169,6 +177,7 @@ export function arm(site: Site, operation: string, { name, nth, isLate }: CallPo
   const { effect, hitsAnswer, lastsMs } = FAULTS[fault];
   const earlier: LiveCall[] = [];
   let count = 0;
+  let hasMailBegun = false;
   let target: LiveCall | undefined;
   let hit: ArmedFault["hit"] = null;
   const disarm = site.calls.listen((call, isAnswer, message) => {
@@ -178,9 +187,9 @@ export function arm(site: Site, operation: string, { name, nth, isLate }: CallPo
       if (call.transaction !== null) earlier.push(call);
     }
     if (target === undefined || hit !== null) return;
-    const isItsAnswer = isMail(target)
-      ? call.connection === target.connection && call.to === target.from && /^250\b/.test(call.request.body ?? "")
-      : call === target && isAnswer;
+    const reply = call.connection === target.connection && call.to === target.from ? (call.request.body ?? "") : "";
+    const isItsAnswer = isMail(target) ? hasMailBegun && reply.startsWith("250") : call === target && isAnswer;
+    hasMailBegun ||= /^354/m.test(reply);
     if (hitsAnswer ? !isItsAnswer : call !== target) return;
     if ((effect === "repeat" && message?.repeat === undefined) || message === undefined) return;
     const untilUs = site.nowUs() + lastsMs * 1000;

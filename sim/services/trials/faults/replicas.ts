@@ -1,10 +1,11 @@
 /** Judges the start of a service with several replicas. They begin at the same instant: at first on the empty database, then on the filled one. */
 import type { ProgramEnding } from "../../../engine/contract/invariant.ts";
-import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS } from "../../../engine/contract/trials.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialPair } from "../../../engine/contract/trials.ts";
 import { finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
 import type { Bench, TrialFinding, TriedPair } from "../bench.ts";
 import type { Site } from "../site.ts";
 import { inOrder, stepLines, STEPS_MAX } from "../steps.ts";
+import { OpenTrial } from "./open-trial.ts";
 
 export const START = "start";
 
@@ -25,7 +26,7 @@ interface Failure {
   readonly calls: readonly LiveCall[];
 }
 
-export async function tryStart(bench: Bench): Promise<TriedPair> {
+export async function tryStart(bench: Bench, { requests }: TrialPair): Promise<TriedPair> {
   const { lab } = bench;
   const { site } = lab;
   let orderCount = 1;
@@ -37,6 +38,11 @@ export async function tryStart(bench: Bench): Promise<TriedPair> {
     failure = deathIn(site, fromUs, lab.upUs, "again");
     orderCount++;
   }
+  await lab.enter([]);
+  const trial = new OpenTrial(lab);
+  await trial.ask(bench.requestOf(requests[0]));
+  await trial.settle(0);
+  await trial.end();
   const failed = Number(failure !== null);
   const faults = [{ request: "(replicas)", fault: START, held: orderCount - failed, warned: 0, failed }] as const;
   const found = failure;

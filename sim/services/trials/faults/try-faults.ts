@@ -44,7 +44,7 @@ export class FaultSearch {
 
   async try(pair: TrialPair, convicts: boolean): Promise<TriedPair> {
     const { bench, settings, known } = this;
-    if (pair.fault?.kind === START) return tryStart(bench);
+    if (pair.fault?.kind === START) return tryStart(bench, pair);
     const name = JSON.stringify([pair.before, pair.requests]);
     for (const restarts of new Set([pair.restarts === true, true])) {
       if (known.get(name)) break;

@@ -115,9 +115,12 @@ function judgeRetried(attempt: Attempt): Verdict | null {
   if (retry === null) return null;
   const answer = lastAnswerOf(retry);
   const after = retry.remains;
+  const isVisible = unlikeAll !== null && unlikeNone !== null;
   if (after.extent === "all") {
     const isNoted = extent !== "partial" || identity !== undefined || lastAnswerOf(first).isAccepted;
-    return isNoted ? null : { kind: "repaired", isFailure: false, stage: first };
+    // Nothing obliges the client to retry. New rows, such as the tags of an article, take nothing away.
+    const isFailure = isVisible && rows.some(({ before }) => before !== null);
+    return isNoted ? null : { kind: "repaired", isFailure, stage: first };
   }
   if (after.extent === "more" && identity !== undefined && (extent === "all" || isCritical(after.doubled)))
     return twice(attempt, retry);
@@ -134,7 +137,6 @@ function judgeRetried(attempt: Attempt): Verdict | null {
 
   // A part is there, and the retry has not made it whole.
   const { missing } = first.remains;
-  const isVisible = unlikeAll !== null && unlikeNone !== null;
   const isFinished = answer.isAccepted && hasAllTables(after);
   const isHarmful = isVisible || isCritical(isFinished ? after.doubled : [...rows, ...missing]);
   if (isHarmful || isTurnedAway(answer)) return { kind: "half-done", isFailure: isHarmful, stage: first };
