@@ -52,11 +52,12 @@ export async function drawFromFile(
   const trials = trialScenarioCalled(word, cwd);
   if (trials !== undefined && policy !== undefined && seed !== undefined)
     return drawPair(trials, subjectPath(policy, cwd), seed);
-  const file = trials !== undefined
-    ? word
-    : under === undefined
-      ? scenarioFile(word, cwd)
-      : (shippedFile(word, cwd) ?? word);
+  const file =
+    trials !== undefined
+      ? word
+      : under === undefined
+        ? scenarioFile(word, cwd)
+        : (shippedFile(word, cwd) ?? word);
   if (file.toLowerCase().endsWith(".plan.json")) {
     throw new UsageError(
       `${file} is a plan, which has its own policy and seed: leave out --policy and --seed`,
@@ -92,10 +93,13 @@ export async function drawFromFile(
 async function drawPair(name: TrialScenario, subject: string, seed: number): Promise<Replayable> {
   const registry = await registryFor([subject]);
   const job = await trialJobOf(registry, subject, name);
-  if (typeof job === "string") throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
+  if (typeof job === "string")
+    throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
   const count = job.trials?.pairs.length ?? 0;
   if (seed < 1 || seed > count)
-    throw new UsageError(`--seed ${seed}: expected the number of ${TRIAL_SCENARIOS[name].seed}, 1 to ${count}`);
+    throw new UsageError(
+      `--seed ${seed}: expected the number of ${TRIAL_SCENARIOS[name].seed}, 1 to ${count}`,
+    );
   return { plan: planOf(registry, job, seed), registry };
 }
 

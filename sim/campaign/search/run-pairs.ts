@@ -14,8 +14,7 @@ import { type BatchResult, hasFailed, tallyFailure } from "./run-batch.ts";
 import { emptyTally, type JobTally, mergeTallies, tallyOutcome } from "./tally.ts";
 import { mergeFaultCounts } from "./trial-tally.ts";
 
-const NOT_CONFIRMED =
-  "A trial is suspect, but the campaign was stopped before it was confirmed.";
+const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
 
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { job, seeds, slot } = task;
@@ -36,7 +35,11 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   function runPlan(plan: Plan, afterPair?: RunOptions["afterPair"]): Promise<Outcome> {
     let seed = plan.seed;
     const show = (): void =>
-      control.show(slot, { seed: seed++, doneCount: tally.seedCount, violatingCount: tally.violatingSeedCount });
+      control.show(slot, {
+        seed: seed++,
+        doneCount: tally.seedCount,
+        violatingCount: tally.violatingSeedCount,
+      });
     show();
     return run(plan, {
       ...optionsFor(registry, plan),
@@ -71,8 +74,12 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     };
     const name = TRIAL_SCENARIOS[catalog.scenario].warning;
     return {
-      ...(confirmed && isUntested !== true ? tallyOutcome(seed, confirmed, () => true) : { ...emptyTally, seedCount: 1 }),
-      ...(warning !== undefined && { warnings: [{ name, shape: [warning], seedCount: 1, seed, example: warning }] }),
+      ...(confirmed && isUntested !== true
+        ? tallyOutcome(seed, confirmed, () => true)
+        : { ...emptyTally, seedCount: 1 }),
+      ...(warning !== undefined && {
+        warnings: [{ name, shape: [warning], seedCount: 1, seed, example: warning }],
+      }),
       ...(catalog.scenario === RACES
         ? { races: counts }
         : { faults: { ...counts, table: mergeFaultCounts(confirmed === undefined ? [] : faults) } }),
@@ -85,10 +92,13 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     for (let first = seeds.first; first <= seeds.last && !isOver(); first = seeds.first + tally.seedCount) {
       const results: PairResult[] = [];
       const plan = searchPlan(subject, catalog, first, seeds.last);
-      const search = await runPlan(plan, (result) => results.push(result) > 0 && !isNew(result)).catch(unlessStopped);
+      const search = await runPlan(plan, (result) => results.push(result) > 0 && !isNew(result)).catch(
+        unlessStopped,
+      );
       if (search !== undefined)
         tally = mergeTallies(tally, { ...tallyOutcome(first, search), seedCount: 0, untested: undefined });
-      for (const [index, result] of results.entries()) add(first + index, await tallyOf(first + index, result));
+      for (const [index, result] of results.entries())
+        add(first + index, await tallyOf(first + index, result));
     }
   } catch (error) {
     const seed = seeds.first + tally.seedCount;

@@ -38,7 +38,13 @@ export function mergeFaultCounts(counts: readonly FaultCount[]): FaultCount[] {
   for (const { request, fault, held, warned, failed } of counts) {
     const cell = `${request}\n${TRIAL_FAULTS.indexOf(fault)}`;
     const sum = sums.get(cell) ?? { held: 0, warned: 0, failed: 0 };
-    sums.set(cell, { request, fault, held: sum.held + held, warned: sum.warned + warned, failed: sum.failed + failed });
+    sums.set(cell, {
+      request,
+      fault,
+      held: sum.held + held,
+      warned: sum.warned + warned,
+      failed: sum.failed + failed,
+    });
   }
   return [...sums].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, sum]) => sum);
 }

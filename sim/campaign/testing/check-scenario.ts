@@ -142,9 +142,7 @@ export async function checkScenario(
       );
       const { pairs = [] } = (await run(plan, optionsFor(registry, plan))).record;
       const isTried = pairs.some(({ orderCount }) => orderCount > 0);
-      untested.push(
-        isTried ? null : { reason: "no-success", summary: "No request was accepted twice" },
-      );
+      untested.push(isTried ? null : { reason: "no-success", summary: "No request was accepted twice" });
       yield* pairs.flatMap(({ isSuspect, warning }, at) =>
         isSuspect || warning !== undefined ? from + at : [],
       );

@@ -33,7 +33,9 @@ export async function runScenarios(
 ): Promise<ExitCode> {
   const { process } = context;
   const { stdout, stderr } = process;
-  const { jobs, registry, invariantFiles } = await prepareCampaign(context, flags, words, { hasTrials: true });
+  const { jobs, registry, invariantFiles } = await prepareCampaign(context, flags, words, {
+    hasTrials: true,
+  });
   requireFolder("--reports", flags.reports);
   if (flags.corpus !== undefined) requireFolder("--corpus", flags.corpus);
   const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);

@@ -9,7 +9,8 @@ const SUMMARIES = {
   reconnects: "A program uses its backend again once that is back.",
   "graceful-shutdown": "After SIGTERM, a program answers the requests that it has read.",
   [NO_RACES]: "Overlapping requests end as one of their sequential orders does.",
-  [ALL_OR_NONE]: "A request that meets a fault has all of its effect or none, and all if it was acknowledged.",
+  [ALL_OR_NONE]:
+    "A request that meets a fault has all of its effect or none, and all if it was acknowledged.",
 };
 
 export type CheckName = keyof typeof SUMMARIES;

@@ -1,7 +1,13 @@
 /** The plans of trials. Nothing in them is drawn: a seed is the number of a pair. */
 import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../contract/plan.ts";
 import type { System, SystemMachines } from "../contract/system.ts";
-import { isTrialCheck, TRIAL_SCENARIOS, type TrialCatalog, trialChecksOf, type Trials } from "../contract/trials.ts";
+import {
+  isTrialCheck,
+  TRIAL_SCENARIOS,
+  type TrialCatalog,
+  trialChecksOf,
+  type Trials,
+} from "../contract/trials.ts";
 
 /** A request without an answer after this time hangs. */
 const DEADLINE_MS = 30_000;
@@ -39,7 +45,12 @@ export function searchPlan(subject: TrialSubject, catalog: TrialCatalog, first: 
 
 export function trialPlan(
   { machines: { services, outside = [], clients }, system, policy, invariants }: TrialSubject,
-  { scenario, operations, readyMs, ignoredTables }: Pick<TrialCatalog, "scenario" | "operations" | "readyMs" | "ignoredTables">,
+  {
+    scenario,
+    operations,
+    readyMs,
+    ignoredTables,
+  }: Pick<TrialCatalog, "scenario" | "operations" | "readyMs" | "ignoredTables">,
   seed: number,
   trials: Pick<Trials, "setup" | "pairs" | "isSearch">,
 ): Plan {

@@ -58,7 +58,10 @@ export async function drivePhases(
   }
 }
 
-function runTrials(simulation: Simulation, isAborted: RunOptions["isAborted"]): Promise<readonly PairResult[]> {
+function runTrials(
+  simulation: Simulation,
+  isAborted: RunOptions["isAborted"],
+): Promise<readonly PairResult[]> {
   const { plan, host, kernel, clients } = simulation;
   if (host?.runTrials === undefined)
     throw new RangeError(`${plan.system}: only simulated Node.js services have trials`);

@@ -127,7 +127,8 @@ export class Connection implements Conversation {
     const substitute = this.substituter?.(bytes.subarray(start, end), error, call.request) ?? null;
     if (substitute === null) return bytes;
     const surplus = substitute.request.length - (end - start);
-    for (const mark of this.marks.client) if (mark.position >= to + this.surplusBytes) mark.position += surplus;
+    for (const mark of this.marks.client)
+      if (mark.position >= to + this.surplusBytes) mark.position += surplus;
     this.surplusBytes += surplus;
     this.substituteAnswer = substitute.answer;
     return Buffer.concat([bytes.subarray(0, start), substitute.request, bytes.subarray(end)]);
@@ -201,7 +202,10 @@ export class Connection implements Conversation {
     const { step, listeners, hasSenders } = this.log;
     if (!hasSenders) return;
     const canRepeat = !isAnswer && call.request.protocol === "http" && !this.isEncrypted;
-    const message = this.senders[writer]?.begin(canRepeat, writer === "client" ? this.failOf(call) : undefined);
+    const message = this.senders[writer]?.begin(
+      canRepeat,
+      writer === "client" ? this.failOf(call) : undefined,
+    );
     for (const listener of listeners) listener(call, isAnswer, message);
     if (step === undefined) return;
     const name = this.secrets.hide(stepName(call.request, isAnswer));

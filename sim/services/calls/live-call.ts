@@ -142,7 +142,13 @@ function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine |
     const counts = stack.map((_, depth) => kinds.get(pathOf(stack, depth))?.size ?? Infinity);
     const depth = counts.indexOf(Math.min(...counts));
     const [name = ""] = [...(access?.writes ?? []), ...(access?.reads ?? [])];
-    const word = (name.toLowerCase().replaceAll("_", "").match(/(?<![\w-])[a-z]{4,}(?![\w-])/g)?.at(-1) ?? "").replace(/s$/, "");
+    const word = (
+      name
+        .toLowerCase()
+        .replaceAll("_", "")
+        .match(/(?<![\w-])[a-z]{4,}(?![\w-])/g)
+        ?.at(-1) ?? ""
+    ).replace(/s$/, "");
     return stack.slice(depth, depth + 2).find((frame) => mentions(frame, word)) ?? stack[depth] ?? null;
   };
 }

@@ -95,7 +95,10 @@ export function backendCall(
   if (kind === "http")
     return {
       maker: kind,
-      settings: { ...settings, routes: Object.fromEntries([...routes].map((route) => [route, () => ({ id: crypto.randomUUID() })])) },
+      settings: {
+        ...settings,
+        routes: Object.fromEntries([...routes].map((route) => [route, () => ({ id: crypto.randomUUID() })])),
+      },
     };
   if (kind === "redis" && !isInstalled(redisServer({}).software))
     return {

@@ -85,7 +85,9 @@ export function watchCalls(
       ),
     ],
     check: (record) => [
-      ...(record.plan.trials === undefined && record.plan.invariants.includes(NO_DUPLICATE_EFFECTS) ? [NOT_CHECKED] : []),
+      ...(record.plan.trials === undefined && record.plan.invariants.includes(NO_DUPLICATE_EFFECTS)
+        ? [NOT_CHECKED]
+        : []),
       ...(observer === null ? [] : runChecks(checks, { ...traffic, record, observer, programs, serviceOf })),
       ...[
         ...(intent.invariants.length > 0 ? [file] : []),

@@ -63,7 +63,8 @@ export function withPairFinder(
     ...system,
     async findPairs(subject, scenario) {
       const own: readonly TrialCheck[] = TRIAL_SCENARIOS[scenario].checks;
-      if (own.every((name) => checks?.[name] === "off")) return `${own.join(" and ")} ${own.length > 1 ? "are" : "is"} off`;
+      if (own.every((name) => checks?.[name] === "off"))
+        return `${own.join(" and ")} ${own.length > 1 ? "are" : "is"} off`;
       const listsRaces = scenario === RACES;
       let surveyed = known.get(subject);
       if (surveyed === undefined || (listsRaces && !surveyed.listsRaces))

@@ -127,13 +127,20 @@ export function createServiceHost(
       });
     },
   };
-  const backendPrograms = new Map([...backends].map(([name, prepare]) => [name, prepare({ ...backendRun, takeRefusal: () => refusing.delete(name) })]));
+  const backendPrograms = new Map(
+    [...backends].map(([name, prepare]) => [
+      name,
+      prepare({ ...backendRun, takeRefusal: () => refusing.delete(name) }),
+    ]),
+  );
 
   function roleOf(name: string): Role {
     const machine = byName.get(name);
     if (machine === undefined) return "clients";
     if (machine.file !== null) return machine.port === null ? "program" : "store";
-    return ["http", "s3", "smtp"].includes(backendPrograms.get(machine.service)?.store?.kind ?? "") ? "provider" : "store";
+    return ["http", "s3", "smtp"].includes(backendPrograms.get(machine.service)?.store?.kind ?? "")
+      ? "provider"
+      : "store";
   }
 
   let effects: EffectWatcher | undefined;

@@ -252,7 +252,9 @@ export function servicesOf(file: string, module: object): ServiceSystem {
   const checked = systemSchema.safeParse(module.system);
   if (checked.success) {
     // Other fields are the user's own. But a slip in one of these would check less, without a word.
-    const missing = ["checks", "invariants", "partialFailures", "races", "variants"].filter((name) => !(name in checked.data));
+    const missing = ["checks", "invariants", "partialFailures", "races", "variants"].filter(
+      (name) => !(name in checked.data),
+    );
     const slip = Object.keys(checked.data).find(
       (name) => !(name in systemSchema.shape) && suggest(name, missing) !== undefined,
     );

@@ -1,6 +1,11 @@
 /** Starts a system, finds the requests that it accepts, and lists what each scenario of trials is to try. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import { PARTIAL_FAILURES, RACES, type TrialCatalog, type TrialScenario } from "../../engine/contract/trials.ts";
+import {
+  PARTIAL_FAILURES,
+  RACES,
+  type TrialCatalog,
+  type TrialScenario,
+} from "../../engine/contract/trials.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
 import { listPlaces } from "./faults/places.ts";
@@ -168,4 +173,3 @@ function logsOf(operations: readonly Surveyed[]): string[] {
     );
   });
 }
-

@@ -128,14 +128,21 @@ export class Lab {
       .callsSince(fromUs)
       .filter(({ activity }) => open.some((each) => each?.operation === activity));
     const crash = this.crashSince(endingCount);
-    const isBroken =
-      crash !== null || answers.some((answer) => answer !== undefined && hasHung(answer));
+    const isBroken = crash !== null || answers.some((answer) => answer !== undefined && hasHung(answer));
     const effects = await this.effects.take();
     const reads: Answer[] = [];
     for (const read of isBroken ? [] : trial.reads) reads.push(await this.requester.ask(read, "reader"));
     const ofReads = reads.length === 0 ? [] : await this.effects.take();
     if (isBroken || !(await this.effects.undo([...effects, ...ofReads]))) this.spoil();
-    return this.asAtFirst({ order: trial.order, answers, effects, reads, calls, crash, isAsOrdered: isAsOrdered() });
+    return this.asAtFirst({
+      order: trial.order,
+      answers,
+      effects,
+      reads,
+      calls,
+      crash,
+      isAsOrdered: isAsOrdered(),
+    });
   }
 
   /** Values that differ after a restart, such as the UUIDs of the setup, are reported as they were at first. */
@@ -249,4 +256,3 @@ async function untilListening(site: Site, hasGivenUp = (): boolean => false): Pr
   }
   await site.driver.wait(WARM_UP_MS);
 }
-

@@ -55,7 +55,9 @@ export async function runTrials(
   const found: TrialFinding[] = [];
   for (const pair of trials.pairs) {
     const name =
-      pair.fault?.kind === START ? START : pairName(pair.requests.map((id) => wording.labelOf(requestOf(id).f)));
+      pair.fault?.kind === START
+        ? START
+        : pairName(pair.requests.map((id) => wording.labelOf(requestOf(id).f)));
     const isAccepted = accept.some((each) => isSamePair(each, name));
     const convicts = trials.isSearch !== true && !isAccepted;
     const { suspect, ...result } = await (pair.fault === undefined

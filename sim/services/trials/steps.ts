@@ -13,7 +13,9 @@ export const placeOf = ({ source }: Call): string =>
 
 const statementOf = ({ request }: Call): string =>
   shortened(
-    request.summary.replace(/^select (?:distinct )?.{40,}? from /i, "select … from ").replace(/ returning .*/i, ""),
+    request.summary
+      .replace(/^select (?:distinct )?.{40,}? from /i, "select … from ")
+      .replace(/ returning .*/i, ""),
     LENGTH_MAX.request,
   );
 
@@ -35,10 +37,14 @@ export function stepLines(calls: readonly Call[], markOf: (call: Call) => string
 }
 
 export const withoutMiddle = (lines: readonly string[]): string[] =>
-  lines.length <= STEPS_MAX ? [...lines] : [...lines.slice(0, STEPS_MAX / 2), "…", ...lines.slice(-STEPS_MAX / 2)];
+  lines.length <= STEPS_MAX
+    ? [...lines]
+    : [...lines.slice(0, STEPS_MAX / 2), "…", ...lines.slice(-STEPS_MAX / 2)];
 
 /** Of a long list, only the items that differ are shown. */
-export function withoutSharedItems<T extends { readonly got: string; readonly expected: readonly string[] }>(difference: T): T {
+export function withoutSharedItems<T extends { readonly got: string; readonly expected: readonly string[] }>(
+  difference: T,
+): T {
   const { got, expected } = difference;
   if ([got, ...expected].every(({ length }) => length <= VALUE_LENGTH_MAX)) return difference;
   const lists = [got, ...expected].map((text) => text.split(", "));
@@ -52,4 +58,3 @@ export function withoutSharedItems<T extends { readonly got: string; readonly ex
   });
   return { ...difference, got: own, expected: others };
 }
-

@@ -29,10 +29,7 @@ const systemOf = (name: string, machines: string, checks = {}): string =>
   );
 
 const web = systemOf("web", "peer: app");
-const sql = systemOf(
-  "sql",
-  `db: postgres({ schema: "create table log (n int)" })`,
-);
+const sql = systemOf("sql", `db: postgres({ schema: "create table log (n int)" })`);
 const redis = systemOf("redis", "redis: redis()");
 
 const down = (kind: string, machine: string) => ({

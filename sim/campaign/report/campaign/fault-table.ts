@@ -46,17 +46,28 @@ export function faultCellText(count: FaultCount | undefined): string {
 export function renderFaultTables(rows: readonly CampaignRow[], isFull: boolean, page: Page): string[] {
   const { style, width } = page;
   const styleOf = (count: FaultCount | undefined) =>
-    count === undefined ? style.faint : count.failed > 0 ? style.bad : count.warned > 0 ? style.notable : undefined;
+    count === undefined
+      ? style.faint
+      : count.failed > 0
+        ? style.bad
+        : count.warned > 0
+          ? style.notable
+          : undefined;
   return faultTablesOf(rows).flatMap(({ subject, faults, rows: all }, _, tables) => {
     const shown = isFull ? all : all.slice(0, ROWS_MAX);
     const lines = shown.map(({ request, cells }) => [
       visibleAtMost(request, REQUEST_WIDTH_MAX),
       ...cells.map((count) => ({ text: faultCellText(count), set: styleOf(count) })),
     ]);
-    const rest = all.length > shown.length ? `; --full has ${counted(all.length - shown.length, "more request")}` : "";
+    const rest =
+      all.length > shown.length ? `; --full has ${counted(all.length - shown.length, "more request")}` : "";
     return [
       "",
-      ...titledLines([tables.length > 1 ? visibleAtMost(subject, REQUEST_WIDTH_MAX) : "request", ...faults], lines, page),
+      ...titledLines(
+        [tables.length > 1 ? visibleAtMost(subject, REQUEST_WIDTH_MAX) : "request", ...faults],
+        lines,
+        page,
+      ),
       ...wrap(FAULT_LEGEND + rest, width).map(style.faint),
     ];
   });

@@ -87,7 +87,9 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, d
     ...faultTablesOf(document.rows).flatMap(({ subject, faults, rows }) => [
       `| ${[cell(subject), ...faults].join(" | ")} |`,
       `| --- |${" --- |".repeat(faults.length)}`,
-      ...rows.slice(0, listedMax).map(({ request, cells }) => `| ${[cell(request), ...cells.map(faultCellText)].join(" | ")} |`),
+      ...rows
+        .slice(0, listedMax)
+        .map(({ request, cells }) => `| ${[cell(request), ...cells.map(faultCellText)].join(" | ")} |`),
       "",
       `${FAULT_LEGEND}.`,
       "",

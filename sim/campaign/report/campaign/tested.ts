@@ -36,7 +36,10 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
   });
 }
 
-function listedCounts<Counts extends RaceCounts>({ ordersExpected, ...counts }: Counts): Omit<Counts, "ordersExpected"> {
+function listedCounts<Counts extends RaceCounts>({
+  ordersExpected,
+  ...counts
+}: Counts): Omit<Counts, "ordersExpected"> {
   return { ...counts, ordersInAll: counts.ordersInAll + Math.max(0, counts.orders - ordersExpected) };
 }
 

@@ -45,7 +45,12 @@ export function renderPlan(plan: Plan, page: Page): string[] {
             `end at ${exactSpan(phases.endMs)}`,
           ],
         ]
-      : ["trials", `the requests ${plan.trials.pairs[0]?.fault === undefined ? "in each order" : "with and without each fault"}; restarts between them count as crashes`.split(" ")],
+      : [
+          "trials",
+          `the requests ${plan.trials.pairs[0]?.fault === undefined ? "in each order" : "with and without each fault"}; restarts between them count as crashes`.split(
+            " ",
+          ),
+        ],
     ...clockFacts(plan),
     ...settingFacts(plan),
     ["checked", plan.invariants.join(", ").split(" ")],

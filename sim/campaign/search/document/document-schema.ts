@@ -40,14 +40,19 @@ const violation = z.strictObject({
   operations: z.array(operation).describe("The few operations that cannot all be right."),
   steps: z.array(text).optional().describe("Of a trial: its calls in their order."),
   cause: text.optional().describe("What tells this bug from others."),
-  source: z.strictObject({ file: text, line: count }).optional().describe("The line that is nearest to the bug."),
+  source: z
+    .strictObject({ file: text, line: count })
+    .optional()
+    .describe("The line that is nearest to the bug."),
   notes: z.array(text),
   endedBy: name.optional().describe("What ended the policy's promise in that run."),
 });
 
 const trialCounts = { pairs: count, pairsInAll: count, orders: count, ordersInAll: count };
 const faultTable = z
-  .array(z.strictObject({ request: text, fault: z.enum(TRIAL_FAULTS), held: count, warned: count, failed: count }))
+  .array(
+    z.strictObject({ request: text, fault: z.enum(TRIAL_FAULTS), held: count, warned: count, failed: count }),
+  )
   .describe("How the trials of each request with each kind of fault have ended.");
 
 const problem = <Example extends z.ZodType>(example: Example) =>
@@ -141,7 +146,9 @@ const tally = z.strictObject({
     .strictObject({ ...trialCounts, ordersExpected: count, table: faultTable })
     .optional()
     .describe("Of the search for partial failures: a pair is a place for faults, and an order is one fault."),
-  races: z.strictObject({ ...trialCounts, ordersExpected: count }).optional()
+  races: z
+    .strictObject({ ...trialCounts, ordersExpected: count })
+    .optional()
     .describe(
       "Of the search for races: the pairs of requests and the overlapping orders that it has tried, and how many there are.",
     ),

@@ -161,7 +161,9 @@ export function documentOf(report: CampaignReport, options: DocumentOptions): Ca
     const names = new Set([...invariants, ...own.map(({ name }) => name)]);
     const hasTrials = jobs.some((job) => job.scenario.name === scenario && job.trials !== undefined);
     return [...names].filter(
-      (name) => !isExpected(policy, name, replication) && (hasTrials ? trialChecksOf(scenario).includes(name) : !isTrialCheck(name)),
+      (name) =>
+        !isExpected(policy, name, replication) &&
+        (hasTrials ? trialChecksOf(scenario).includes(name) : !isTrialCheck(name)),
     );
   };
   return {

@@ -54,7 +54,10 @@ export async function loadS3(file: string, host: string, settings: S3Settings): 
       store,
       async start(modules) {
         const module = (await server.start(modules)) as { readonly serve: typeof serve };
-        Object.assign(store, await module.serve(settings, { s3rver, host, identity, isTroubled, takeRefusal }));
+        Object.assign(
+          store,
+          await module.serve(settings, { s3rver, host, identity, isTroubled, takeRefusal }),
+        );
         return module;
       },
     };

@@ -43,7 +43,11 @@ type Reply = (error: unknown, result?: object) => void;
 const TLS_PORT = 465;
 const PORTS = [25, TLS_PORT, 587];
 const CODES = { busy: 421, broken: 451, unavailable: 421 };
-const TEXTS = { busy: "Too many messages, try again later", broken: "Local error in processing", unavailable: "Service not available" };
+const TEXTS = {
+  busy: "Too many messages, try again later",
+  broken: "Local error in processing",
+  unavailable: "Service not available",
+};
 
 const peerOf = ({ remoteAddress, remotePort }: Session | Socket): string => `${remoteAddress}:${remotePort}`;
 

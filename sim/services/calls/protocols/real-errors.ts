@@ -17,7 +17,8 @@ function postgresMessage(type: string, body: string): Buffer {
 }
 
 export const failPostgres: Substituter = (bytes, error) => {
-  const endOf = (at: number): number => at + 1 + (at + 5 > bytes.length ? Infinity : bytes.readUInt32BE(at + 1));
+  const endOf = (at: number): number =>
+    at + 1 + (at + 5 > bytes.length ? Infinity : bytes.readUInt32BE(at + 1));
   let last = 0;
   while (endOf(last) < bytes.length) last = endOf(last);
   if (endOf(last) !== bytes.length) return null;
@@ -43,7 +44,8 @@ const MYSQL_ERRORS = {
 /** @param hasAttributes whether a query begins with the number of its attributes */
 export function failMysql(hasAttributes: () => boolean): Substituter {
   return (bytes, error) => {
-    const endOf = (at: number): number => at + 4 + (at + 4 > bytes.length ? Infinity : bytes.readUIntLE(at, 3));
+    const endOf = (at: number): number =>
+      at + 4 + (at + 4 > bytes.length ? Infinity : bytes.readUIntLE(at, 3));
     let last = 0;
     while (endOf(last) < bytes.length) last = endOf(last);
     if (endOf(last) !== bytes.length) return null;

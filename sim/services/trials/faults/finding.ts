@@ -49,25 +49,30 @@ const MARKS: Readonly<Record<Fault, string>> = {
   "webhook-late": "late",
 };
 
-const OUTBOX = "store the work in the same transaction (an outbox), and let a worker repeat it until it is done";
+const OUTBOX =
+  "store the work in the same transaction (an outbox), and let a worker repeat it until it is done";
 const REPAIRS: Readonly<Record<Verdict["kind"], string>> = {
-  crash: "catch the error of the call, also in work that nobody awaits, and listen for `error` on pools and their clients",
+  crash:
+    "catch the error of the call, also in work that nobody awaits, and listen for `error` on pools and their clients",
   hang: "answer on every path, also in the `catch`, and release the connection in a `finally`",
   unreadable: "one transaction for all writes, and release or replace the connection after an error",
   stale: "a TTL on the cached value",
   unseen: "answer only after the commit",
   lost: `answer only after the commit, and pass errors on. PostgreSQL rolls a transaction back after an error, also if the program has caught it. For later work: ${OUTBOX}`,
   incomplete: `one transaction for all writes, and pass errors on; or ${OUTBOX}`,
-  twice: "store the id of the event, job or request under a unique index in the same transaction as its effect, and send providers the same idempotency key with each attempt",
+  twice:
+    "store the id of the event, job or request under a unique index in the same transaction as its effect, and send providers the same idempotency key with each attempt",
   stuck: "take keys and locks in the same transaction as the work, or let them expire",
   "half-done": "one transaction for all writes of the request",
   repaired: "one transaction for all writes of the request",
-  "wrong-order": "store the time or version of the last event, and ignore older ones; or fetch the present state from the sender",
+  "wrong-order":
+    "store the time or version of the last event, and ignore older ones; or fetch the present state from the sender",
 };
 const PROVIDER_REPAIR =
   "store the intent first, call the provider with an idempotency key, and let a worker finish or undo what stays pending";
 
-export const checkOf = ({ kind }: Verdict): TrialCheck => (kind === "twice" ? NO_DUPLICATE_EFFECTS : ALL_OR_NONE);
+export const checkOf = ({ kind }: Verdict): TrialCheck =>
+  kind === "twice" ? NO_DUPLICATE_EFFECTS : ALL_OR_NONE;
 
 const firstAnswerOf = ({ first }: Attempt): Answer => first.seen.answers[0] as Answer;
 const statusText = ({ status }: Answer): string => (status === 0 ? "no answer" : String(status));
@@ -79,7 +84,9 @@ function callText({ from, to, request }: Pick<LiveCall, "from" | "to" | "request
   if (from === CLIENTS) return "the response";
   if (protocol === "tcp" && isMail({ request })) return "the mail";
   if (protocol !== "postgres" && protocol !== "mysql")
-    return protocol.startsWith("http") ? `${shortened(kind, LENGTH_MAX.call)} to ${to}` : shortened(kind, LENGTH_MAX.call);
+    return protocol.startsWith("http")
+      ? `${shortened(kind, LENGTH_MAX.call)} to ${to}`
+      : shortened(kind, LENGTH_MAX.call);
   const verb = (/\w+/.exec(kind)?.[0] ?? "").toLowerCase();
   const [table] = [...(access?.writes ?? []), ...(access?.reads ?? [])];
   const link = { insert: "into", select: "from", delete: "from" }[verb] ?? "of";
@@ -99,13 +106,20 @@ export function warningText(suspect: Suspect, wording: Wording): string {
   return summaryOf(suspect, fault === null ? "" : "After a fault, ", wording);
 }
 
-function summaryOf({ attempt, verdict: { kind, stage } }: Suspect, when: string, { labelOf }: Wording): string {
+function summaryOf(
+  { attempt, verdict: { kind, stage } }: Suspect,
+  when: string,
+  { labelOf }: Wording,
+): string {
   const { fault, identity, retry } = attempt;
   const answer = firstAnswerOf(attempt);
   const name = labelOf(answer.request.f);
   const { missing, rows, doubled, extra } = stage.remains;
   const again = retry === null ? null : lastAnswerOf(retry);
-  const repeat = identity === "event" ? "a second delivery" : `a retry${identity === "key" ? " with the same idempotency key" : ""}`;
+  const repeat =
+    identity === "event"
+      ? "a second delivery"
+      : `a retry${identity === "key" ? " with the same idempotency key" : ""}`;
   const isOfRetry = stage === retry;
   switch (kind) {
     case "crash":
@@ -120,7 +134,10 @@ function summaryOf({ attempt, verdict: { kind, stage } }: Suspect, when: string,
       return `${when}${name} answers ${answer.status} first, and its client does not see its own write.`;
     case "lost":
     case "incomplete": {
-      const what = kind === "lost" ? "has no effect" : `a part of its effect is lost (${tablesOf(missing.length > 0 ? missing : extra)})`;
+      const what =
+        kind === "lost"
+          ? "has no effect"
+          : `a part of its effect is lost (${tablesOf(missing.length > 0 ? missing : extra)})`;
       return isOfRetry
         ? `${when}${repeat} of ${name} gets ${again?.status}, but ${what}.`
         : `${when}${name} answers ${answer.status}, but ${what}.`;
@@ -132,7 +149,12 @@ function summaryOf({ attempt, verdict: { kind, stage } }: Suspect, when: string,
     case "stuck":
       return `${when}${name} has no effect, but ${repeat} gets ${statusText(again ?? answer)} for good.`;
     case "half-done": {
-      const end = again === null ? "" : again.isAccepted ? `, and ${repeat} does not repair that` : `, and ${repeat} gets ${statusText(again)}`;
+      const end =
+        again === null
+          ? ""
+          : again.isAccepted
+            ? `, and ${repeat} does not repair that`
+            : `, and ${repeat} gets ${statusText(again)}`;
       const how = stage.remains.extent === "recorded" ? "records a failure, but keeps" : "leaves only";
       return `${when}${name} ${how} a part of its effect (${tablesOf(rows)})${end}.`;
     }
@@ -149,8 +171,13 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
   const { seen } = retry ?? first;
   const answers = answersOf(seen);
   // What a program does when it starts again is no part of its crash.
-  const endedUs = seen.crash === null ? Infinity : wording.lab.site.endings().find(({ atUs }) => atUs >= (seen.calls[0]?.sentAt.timeUs ?? 0))?.atUs;
-  const live = seen.calls.filter(({ sentAt }) => sentAt.timeUs <= (endedUs ?? Infinity)).toSorted((a, b) => a.sentAt.order - b.sentAt.order);
+  const endedUs =
+    seen.crash === null
+      ? Infinity
+      : wording.lab.site.endings().find(({ atUs }) => atUs >= (seen.calls[0]?.sentAt.timeUs ?? 0))?.atUs;
+  const live = seen.calls
+    .filter(({ sentAt }) => sentAt.timeUs <= (endedUs ?? Infinity))
+    .toSorted((a, b) => a.sentAt.order - b.sentAt.order);
   // The lines of a provider are the simulator's.
   const calls = finishCalls(live, wording.secrets).map((call) =>
     wording.lab.site.roleOf(call.from) === "program" ? call : { ...call, source: null },
@@ -158,8 +185,14 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
   const target = hit === null ? undefined : calls[live.indexOf(hit)];
   const shown = chosenCalls(calls, target, suspect);
   const isDamage = (call: Call): boolean =>
-    [...verdict.stage.remains.doubled, ...verdict.stage.remains.extra].some(({ table }) => writesTo(call, table));
-  const near = [target, shown.find(isDamage), shown.findLast(({ source, id }) => source !== null && id <= (target?.id ?? Infinity))];
+    [...verdict.stage.remains.doubled, ...verdict.stage.remains.extra].some(({ table }) =>
+      writesTo(call, table),
+    );
+  const near = [
+    target,
+    shown.find(isDamage),
+    shown.findLast(({ source, id }) => source !== null && id <= (target?.id ?? Infinity)),
+  ];
   const { source } = near.find((call) => call?.source) ?? {};
   const place = target === undefined || target.source === null ? "" : ` (${placeOf(target)})`;
   const when = fault === null || hit === null ? "" : `When ${FAULT_TEXTS[fault](callText(hit) + place)}, `;
@@ -167,10 +200,18 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
   const isOutside = verdict.kind === "half-done" && verdict.stage.remains.rows.some((row) => row.isOutside);
   const mark = fault === null ? "" : MARKS[fault];
   const markOf = (call: Call): string =>
-    call === target ? mark : answers.slice(1).some(({ operation }) => operation === call.activity) ? "again" : "";
+    call === target
+      ? mark
+      : answers.slice(1).some(({ operation }) => operation === call.activity)
+        ? "again"
+        : "";
   return {
     invariant: checkOf(verdict),
-    summary: summaryOf(suspect, verdict.kind === "crash" && when !== "" ? `${when.slice(0, -2)} in ${name}, ` : when, wording),
+    summary: summaryOf(
+      suspect,
+      verdict.kind === "crash" && when !== "" ? `${when.slice(0, -2)} in ${name}, ` : when,
+      wording,
+    ),
     cause: causeOf(suspect, wording),
     ...(source && { source: { file: source.file, line: source.line } }),
     steps: stepLines(shown, markOf),
@@ -184,31 +225,47 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
 }
 
 /** The calls around the fault, and those that have changed something. */
-function chosenCalls(calls: readonly Call[], target: Call | undefined, { attempt, verdict }: Suspect): Call[] {
+function chosenCalls(
+  calls: readonly Call[],
+  target: Call | undefined,
+  { attempt, verdict }: Suspect,
+): Call[] {
   const { seen, remains } = verdict.stage;
   const operations = answersOf(seen).map(({ operation }) => operation);
   const tables = [...remains.rows, ...remains.missing].map(({ table }) => table);
   const isEffect = (call: Call): boolean =>
-    tables.some((table) => writesTo(call, table)) ||
-    (call.protocol === "tcp" && isMail(call));
+    tables.some((table) => writesTo(call, table)) || (call.protocol === "tcp" && isMail(call));
   const answeredUs = (call: Call): number =>
-    calls.find(({ from, activity }) => from === CLIENTS && activity === call.activity)?.endedAt?.timeUs ?? Infinity;
+    calls.find(({ from, activity }) => from === CLIENTS && activity === call.activity)?.endedAt?.timeUs ??
+    Infinity;
   const isOwn = (call: Call): boolean =>
     operations.includes(call.activity) && call.protocol !== "tcp" && call.sentAt.timeUs <= answeredUs(call);
   const isEnd = (call: Call): boolean =>
-    /^(?:commit|rollback)/i.test(call.kind) && calls.some((each) => each.transaction === call.transaction && isEffect(each));
-  const isQueues = ({ access, source }: Call): boolean => source === null && access.writes.some((key) => QUEUE_KEY.test(key));
+    /^(?:commit|rollback)/i.test(call.kind) &&
+    calls.some((each) => each.transaction === call.transaction && isEffect(each));
+  const isQueues = ({ access, source }: Call): boolean =>
+    source === null && access.writes.some((key) => QUEUE_KEY.test(key));
   const own = calls.filter(
     (call) =>
       call === target ||
-      (call.from !== CLIENTS && !isQueues(call) && !call.isHousekeeping && call.id !== call.transaction && (isOwn(call) || isEffect(call) || isEnd(call))),
+      (call.from !== CLIENTS &&
+        !isQueues(call) &&
+        !call.isHousekeeping &&
+        call.id !== call.transaction &&
+        (isOwn(call) || isEffect(call) || isEnd(call))),
   );
-  const writes = own.filter((call) => call === target || isEffect(call) || isEnd(call) || call.answer?.isError === true);
-  const chosen = own.length <= STEPS_MAX || attempt.fault === null && writes.length === 0 ? own : writes;
-  const from = Math.max(0, Math.min(chosen.indexOf(target as Call) - STEPS_MAX / 2, chosen.length - STEPS_MAX));
+  const writes = own.filter(
+    (call) => call === target || isEffect(call) || isEnd(call) || call.answer?.isError === true,
+  );
+  const chosen = own.length <= STEPS_MAX || (attempt.fault === null && writes.length === 0) ? own : writes;
+  const from = Math.max(
+    0,
+    Math.min(chosen.indexOf(target as Call) - STEPS_MAX / 2, chosen.length - STEPS_MAX),
+  );
   const shown = chosen.slice(from, from + STEPS_MAX);
   // The response comes after the calls that it has waited for.
-  const orderOf = (call: Call): number => (call.from === CLIENTS ? (call.answeredAt ?? call.sentAt) : call.sentAt).order;
+  const orderOf = (call: Call): number =>
+    (call.from === CLIENTS ? (call.answeredAt ?? call.sentAt) : call.sentAt).order;
   return shown.toSorted((a, b) => orderOf(a) - orderOf(b));
 }
 
@@ -221,18 +278,24 @@ function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: W
       ({ table, key }) => table === row.table && key === row.key,
     );
   function listed(title: string, list: readonly Left[]): string[] {
-    const texts = list.slice(0, ROWS_MAX).map((row) => shortened(renamed(rowText(row, counterpartOf(row)), asSent), LENGTH_MAX.row));
+    const texts = list
+      .slice(0, ROWS_MAX)
+      .map((row) => shortened(renamed(rowText(row, counterpartOf(row)), asSent), LENGTH_MAX.row));
     const rest = list.length > ROWS_MAX ? `; and ${list.length - ROWS_MAX} more` : "";
     return list.length === 0 ? [] : [`${title}: ${texts.join("; ")}${rest}.`];
   }
   function readText({ read, field, ...values }: ReadDifference): string {
-    const { got, expected: [expected = ""] } = withoutSharedItems({ got: values.got, expected: [values.expected] });
+    const {
+      got,
+      expected: [expected = ""],
+    } = withoutSharedItems({ got: values.got, expected: [values.expected] });
     const value = (text: string): string => shortened(renamed(text, asSent), LENGTH_MAX.value);
     return field === "(status)"
       ? `${labelOf(read.request.f)} gets ${got}; without the fault, ${expected}.`
       : `${labelOf(read.request.f)} shows ${field || "the body"} as ${value(got)}; ${attempt.fault === null ? "expected" : "without the fault, it is"} ${value(expected)}.`;
   }
-  const isVisible = unlikeAll !== null && kind !== "stuck" && (kind !== "half-done" || stage.remains.unlikeNone !== null);
+  const isVisible =
+    unlikeAll !== null && kind !== "stuck" && (kind !== "half-done" || stage.remains.unlikeNone !== null);
   const seconds = Math.round(attempt.waitedMs / 1000);
   const state =
     kind === "twice"
@@ -240,7 +303,10 @@ function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: W
       : kind === "unseen"
         ? []
         : [
-            ...listed(kind === "wrong-order" ? "Left" : `Left after ${seconds} s`, kind === "wrong-order" ? extra : rows),
+            ...listed(
+              kind === "wrong-order" ? "Left" : `Left after ${seconds} s`,
+              kind === "wrong-order" ? extra : rows,
+            ),
             ...listed("Missing", missing),
           ];
   return [...state, ...(isVisible ? [readText(unlikeAll)] : [])];
@@ -250,8 +316,19 @@ function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: W
 function rowText({ table, key, before, after, isOutside }: Left, counterpart: Left | undefined): string {
   if (after === null) return `the deletion of row ${key} of ${table}`;
   const isTelling = ([name, value]: readonly [string, string]): boolean =>
-    counterpart?.after?.get(name) !== value && (before === null ? !/^(?:"?new\b|a time|null)/.test(value) && name !== "path" : before.get(name) !== value);
-  const fields = [...after].filter(isTelling).map(([name, value]) => `${name.replace(/^body\./, "")} ${value}`);
-  const row = isOutside ? (table === "mails" ? "a mail" : table) : before === null ? `a new row of ${table}` : `row ${key} of ${table}`;
+    counterpart?.after?.get(name) !== value &&
+    (before === null
+      ? !/^(?:"?new\b|a time|null)/.test(value) && name !== "path"
+      : before.get(name) !== value);
+  const fields = [...after]
+    .filter(isTelling)
+    .map(([name, value]) => `${name.replace(/^body\./, "")} ${value}`);
+  const row = isOutside
+    ? table === "mails"
+      ? "a mail"
+      : table
+    : before === null
+      ? `a new row of ${table}`
+      : `row ${key} of ${table}`;
   return fields.length === 0 ? row : `${row} with ${fields.join(", ")}`;
 }

@@ -69,7 +69,15 @@ export class OpenTrial {
     this.effects = [...effects, ...meanwhile.filter((effect) => !this.isOfReads(effect))];
     this.effectsOfReads.push(...meanwhile.filter((effect) => this.isOfReads(effect)));
     const order = inSequence(...answers.keys());
-    return lab.asAtFirst({ order, answers: [...answers], effects, reads: shown, calls, crash, isAsOrdered: true });
+    return lab.asAtFirst({
+      order,
+      answers: [...answers],
+      effects,
+      reads: shown,
+      calls,
+      crash,
+      isAsOrdered: true,
+    });
   }
 
   /** Reads may fill a table of sessions or count views. But a worker may also finish while they run. */

@@ -28,7 +28,8 @@ const WEBHOOK = /(?:^|[\W_])(?:web-?hooks?|hooks?|callbacks?|ipn)(?:$|[\W_])/i;
 const SUBSCRIPTION = /(?:test|ping|retry|redeliver\w*|replay|subscri\w+|endpoints?|rotate\w*|secret)$/i;
 const KEY_NAME = /idempoten/i;
 /** The fields by which an event tells its place among others. */
-const SEQUENCE = /^(?:created|timestamp|time|sequence|seq|version|revision)$|(?:created|occurred|updated|sent|event|changed)_?(?:at|on|time)$/i;
+const SEQUENCE =
+  /^(?:created|timestamp|time|sequence|seq|version|revision)$|(?:created|occurred|updated|sent|event|changed)_?(?:at|on|time)$/i;
 
 export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions): Promise<ListedPair[]> {
   const { site } = lab;
@@ -36,7 +37,11 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
   const [deliveries, calls, processes]: [ListedPair[], ListedPair[], ListedPair[]] = [[], [], []];
   const readCounts = new Map<string, number>();
 
-  async function observe(of: Surveyed, requests: readonly PlanOperation[], settleMs: number): Promise<Observation> {
+  async function observe(
+    of: Surveyed,
+    requests: readonly PlanOperation[],
+    settleMs: number,
+  ): Promise<Observation> {
     await lab.enter(of.before);
     // The work of an earlier request may still be under way.
     await lab.idle(of.settleMs + 1000);
@@ -52,7 +57,8 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
   }
 
   const sentIn = ({ calls: all }: Observation): Request | undefined =>
-    all.find(({ from, request }) => site.roleOf(from) === "clients" && request.isHousekeeping !== true)?.request;
+    all.find(({ from, request }) => site.roleOf(from) === "clients" && request.isHousekeeping !== true)
+      ?.request;
   const countOf = ({ effects }: Observation): number =>
     effects.filter(({ table, isTemporary }) => isTemporary !== true && !isIgnored(table)).length;
 
@@ -60,12 +66,16 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
   async function withKey(of: Surveyed): Promise<PlanOperation | null> {
     const keyOf = (seen: Observation): unknown => {
       const { headers = {}, body = "" } = sentIn(seen) ?? {};
-      return Object.entries(headers).find(([name]) => KEY_NAME.test(name))?.[1] ?? /"\w*idempoten\w*":"([^"]+)"/i.exec(body)?.[1];
+      return (
+        Object.entries(headers).find(([name]) => KEY_NAME.test(name))?.[1] ??
+        /"\w*idempoten\w*":"([^"]+)"/i.exec(body)?.[1]
+      );
     };
     const own = keyOf(of.seen);
     // A hand-written operation may draw a new key each time.
     if (own !== undefined) return keyOf(await observe(of, [of.request], 0)) === own ? of.request : null;
-    const keyed = sentIn(of.seen)?.kind.startsWith("P") === true ? await survey.variant(of, { hasKey: true }) : null;
+    const keyed =
+      sentIn(of.seen)?.kind.startsWith("P") === true ? await survey.variant(of, { hasKey: true }) : null;
     const key = keyed === null ? undefined : keyOf(keyed.seen);
     if (keyed === null || typeof key !== "string") return null;
     const isUsed =
@@ -80,17 +90,35 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
     if (options.webhooks !== undefined) return options.webhooks.some((each) => isSamePair(each, label));
     const { kind = "", body = "" } = sentIn(seen) ?? {};
     const isManaged = survey.operations.some(
-      (other) => other.request.f !== request.f && /^[^P]|^P[UA]/.test(sentIn(other.seen)?.kind ?? "P") && sentIn(other.seen)?.kind.split(" ")[1]?.replace(/\/:id$/, "") === kind.split(" ")[1],
+      (other) =>
+        other.request.f !== request.f &&
+        /^[^P]|^P[UA]/.test(sentIn(other.seen)?.kind ?? "P") &&
+        sentIn(other.seen)
+          ?.kind.split(" ")[1]
+          ?.replace(/\/:id$/, "") === kind.split(" ")[1],
     );
-    return kind.startsWith("POST ") && WEBHOOK.test(kind) && !SUBSCRIPTION.test(kind) && !isManaged && !/^\{\}$|^$|"\w*url":/i.test(body);
+    return (
+      kind.startsWith("POST ") &&
+      WEBHOOK.test(kind) &&
+      !SUBSCRIPTION.test(kind) &&
+      !isManaged &&
+      !/^\{\}$|^$|"\w*url":/i.test(body)
+    );
   }
 
   /** A later event about the same thing, which leaves another state. */
   async function laterEvent(of: Surveyed, first: PlanOperation): Promise<PlanOperation | null> {
     const stateAfter = async (...requests: PlanOperation[]): Promise<string | null> => {
       const { answers, effects } = await observe(of, requests, of.settleMs);
-      const words = effects.flatMap(({ row }) => leavesOf(row)).filter(([path, value]) => !/id$/i.test(path) && !SEQUENCE.test(path.replace(/.*\./, "")) && !/\d{4}/.test(String(value)));
-      return answers.every((answer) => answer?.isAccepted) ? JSON.stringify([...new Set(words.map(String))].sort()) : null;
+      const words = effects
+        .flatMap(({ row }) => leavesOf(row))
+        .filter(
+          ([path, value]) =>
+            !/id$/i.test(path) && !SEQUENCE.test(path.replace(/.*\./, "")) && !/\d{4}/.test(String(value)),
+        );
+      return answers.every((answer) => answer?.isAccepted)
+        ? JSON.stringify([...new Set(words.map(String))].sort())
+        : null;
     };
     if (JSON.stringify(madeLater(first.input, first.input)) === JSON.stringify(first.input)) return null;
     const alone = await stateAfter(first);
@@ -99,7 +127,12 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
       const other = await survey.variant(of, { values, amount: 2 });
       if (other === null) continue;
       const { f, key, user } = other.request;
-      const later = survey.planned({ f, key, input: madeLater(other.request.input, first.input), ...(user && { user }) });
+      const later = survey.planned({
+        f,
+        key,
+        input: madeLater(other.request.input, first.input),
+        ...(user && { user }),
+      });
       const state = await stateAfter(first, later);
       if (state === null || state === alone) continue;
       fallback ??= later;
@@ -112,7 +145,8 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
   function readsAfter(of: Surveyed, request: PlanOperation): PlanOperation[] {
     const created = lab.setup.filter(({ f }) => f === request.f).map(({ id }) => id);
     const ofNew = survey.operations.flatMap(({ isRead, before, request: read }) => {
-      const id = isRead && before.length === 0 ? referencesOf(read).find((each) => created.includes(each)) : undefined;
+      const id =
+        isRead && before.length === 0 ? referencesOf(read).find((each) => created.includes(each)) : undefined;
       if (id === undefined) return [];
       const input = JSON.parse(JSON.stringify(read.input).replaceAll(`{{${id}/`, `{{${LATEST}/`)) as Data;
       return survey.planned({ f: read.f, key: read.key, input, ...(request.user && { user: request.user }) });
@@ -134,9 +168,13 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
     if (countOf(seen) === 0 || seen.answers[0]?.isAccepted !== true) continue;
     const points = pointsOf(site, seen, isIgnored);
     // A worker that polls may just have done so.
-    const lateUs = (points.findLast(({ at }) => at.isLate)?.call.sentAt.timeUs ?? 0) - (seen.calls[0]?.sentAt.timeUs ?? 0);
+    const lateUs =
+      (points.findLast(({ at }) => at.isLate)?.call.sentAt.timeUs ?? 0) - (seen.calls[0]?.sentAt.timeUs ?? 0);
     const reads = readsAfter(of, request);
-    const candidates: Candidate[] = [of, ...survey.operations.filter((each) => reads.some(({ f }) => f === each.request.f))];
+    const candidates: Candidate[] = [
+      of,
+      ...survey.operations.filter((each) => reads.some(({ f }) => f === each.request.f)),
+    ];
     const place = (fault: TrialPair["fault"], orderCount: number, second = request): ListedPair => ({
       pair: {
         before: of.before.map(({ id }) => id),
@@ -167,7 +205,13 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
       ? []
       : [
           {
-            pair: { before: [], requests: [any.request.id, any.request.id], reads: [], settleMs: 0, fault: { kind: START } },
+            pair: {
+              before: [],
+              requests: [any.request.id, any.request.id],
+              reads: [],
+              settleMs: 0,
+              fault: { kind: START },
+            },
             orderCount: 2,
             candidates: [],
             requests: [any.request],
@@ -183,10 +227,14 @@ const kindsIn = (input: Data | undefined): string =>
 
 /** `input`, with its times and sequence numbers after those of `earlier`. */
 function madeLater(input: Data | undefined, earlier: Data | undefined, name = ""): Data {
-  if (Array.isArray(input)) return input.map((each: Data, at) => madeLater(each, fieldsOf(earlier)[at] as Data));
+  if (Array.isArray(input))
+    return input.map((each: Data, at) => madeLater(each, fieldsOf(earlier)[at] as Data));
   if (typeof input === "object" && input !== null)
     return Object.fromEntries(
-      Object.entries(input).map(([field, each]) => [field, madeLater(each as Data, fieldsOf(earlier)[field] as Data, field)]),
+      Object.entries(input).map(([field, each]) => [
+        field,
+        madeLater(each as Data, fieldsOf(earlier)[field] as Data, field),
+      ]),
     );
   if (!SEQUENCE.test(name)) return input ?? null;
   if (typeof earlier === "number") return earlier + 1;

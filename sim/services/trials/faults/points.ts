@@ -88,12 +88,17 @@ function nameOf(site: Site, call: LiveCall, earlier: readonly LiveCall[]): strin
 export function pointsOf(site: Site, seen: Observation, isIgnored: (table: string) => boolean): Point[] {
   const { calls, answers, effects } = seen;
   const { operation, status } = answers[0] as Answer;
-  const response = calls.find(({ from, activity }) => site.roleOf(from) === "clients" && activity === operation);
+  const response = calls.find(
+    ({ from, activity }) => site.roleOf(from) === "clients" && activity === operation,
+  );
   const answeredAt = response?.answeredAt ?? { order: Infinity, timeUs: Infinity };
   const tables = effects.map(({ table }) => table).filter((table) => !isIgnored(table));
-  const isLate = (call: LiveCall): boolean => call.activity !== operation || call.sentAt.order > answeredAt.order;
+  const isLate = (call: LiveCall): boolean =>
+    call.activity !== operation || call.sentAt.order > answeredAt.order;
   const polls = new Set(
-    calls.filter((call) => isLate(call) && NO_CHANGE.test(call.answer?.summary ?? "")).map(({ request }) => request.kind),
+    calls
+      .filter((call) => isLate(call) && NO_CHANGE.test(call.answer?.summary ?? ""))
+      .map(({ request }) => request.kind),
   );
 
   /** Later work belongs to the request if it makes one of its effects. */
@@ -101,12 +106,16 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
     const { writes = [] } = call.request.access ?? {};
     if (!isLate(call)) return true;
     if (isEdge(call))
-      return calls.some((each) => each.transaction === call.transaction && isWrite(each) && isOfRequest(each));
+      return calls.some(
+        (each) => each.transaction === call.transaction && isWrite(each) && isOfRequest(each),
+      );
     if (polls.has(call.request.kind) || !isWrite(call)) return false;
     if (site.roleOf(call.from) === "provider") return true;
     if (site.roleOf(call.to) === "provider") return effects.some(({ machine }) => machine === call.to);
     const isHandover = call.activity === operation && call.request.protocol === "redis";
-    return isHandover ? !writes.some((key) => QUEUE_KEY.test(key)) : tables.some((table) => writesTo(call.request, table));
+    return isHandover
+      ? !writes.some((key) => QUEUE_KEY.test(key))
+      : tables.some((table) => writesTo(call.request, table));
   }
 
   const named = calls.map((call, at) => ({ call, name: nameOf(site, call, calls.slice(0, at)) }));
@@ -116,7 +125,8 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
     const nth = named
       .slice(0, index)
       .filter((each) => each.name === name && (isLate(call) || each.call.activity === operation)).length;
-    const isDurable = site.roleOf(call.from) === "program" && (isEdge(call) || (isWrite(call) && call.transaction === null));
+    const isDurable =
+      site.roleOf(call.from) === "program" && (isEdge(call) || (isWrite(call) && call.transaction === null));
     return nth < (isWrite(call) ? REPEATS_MAX : 1) || name.includes(" commit after ")
       ? [{ at: { name, nth, isLate: isLate(call) }, call, isDurable }]
       : [];
@@ -124,7 +134,8 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
 
   /** The client is answered without waiting for it. */
   function isNotAwaited({ sentAt, end, transaction }: LiveCall): boolean {
-    const began = calls.find((each) => transaction !== null && each.transaction === transaction)?.sentAt ?? sentAt;
+    const began =
+      calls.find((each) => transaction !== null && each.transaction === transaction)?.sentAt ?? sentAt;
     return status !== 202 && began.timeUs <= answeredAt.timeUs && (end?.at.order ?? 0) > answeredAt.order;
   }
 
@@ -136,14 +147,18 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
     }
     const isOfTransaction = (each: (typeof found)[number]): boolean =>
       call.transaction !== null && each.call.transaction === call.transaction && isWrite(each.call);
-    const canBeRefused = site.roleOf(call.to) === "provider" || (site.roleOf(call.to) === "store" && canFail(call));
+    const canBeRefused =
+      site.roleOf(call.to) === "provider" || (site.roleOf(call.to) === "store" && canFail(call));
     const isSql = call.request.protocol === "postgres" || call.request.protocol === "mysql";
     const isFirstOfItsKind = !earlier.some(
       (each) => each.call.to === call.to && (each.call.transaction === null) === (call.transaction === null),
     );
     const rules: [Fault, boolean][] = [
       ["error", canBeRefused],
-      ["deadlock", canBeRefused && isSql && isWrite(call) && call.transaction !== null && !later.some(isOfTransaction)],
+      [
+        "deadlock",
+        canBeRefused && isSql && isWrite(call) && call.transaction !== null && !later.some(isOfTransaction),
+      ],
       ["lost-request", isDurable || isFirstOfItsKind],
       ["lost-answer", isDurable],
       ["slow", isDurable],
@@ -173,7 +188,12 @@ export interface ArmedFault {
 }
 
 /** Waits for the call, and hits it once. */
-export function arm(site: Site, operation: string, { name, nth, isLate }: CallPoint, fault: Fault): ArmedFault {
+export function arm(
+  site: Site,
+  operation: string,
+  { name, nth, isLate }: CallPoint,
+  fault: Fault,
+): ArmedFault {
   const { effect, hitsAnswer, lastsMs } = FAULTS[fault];
   const earlier: LiveCall[] = [];
   let count = 0;
@@ -187,14 +207,21 @@ export function arm(site: Site, operation: string, { name, nth, isLate }: CallPo
       if (call.transaction !== null) earlier.push(call);
     }
     if (target === undefined || hit !== null) return;
-    const reply = call.connection === target.connection && call.to === target.from ? (call.request.body ?? "") : "";
-    const isItsAnswer = isMail(target) ? hasMailBegun && reply.startsWith("250") : call === target && isAnswer;
+    const reply =
+      call.connection === target.connection && call.to === target.from ? (call.request.body ?? "") : "";
+    const isItsAnswer = isMail(target)
+      ? hasMailBegun && reply.startsWith("250")
+      : call === target && isAnswer;
     hasMailBegun ||= /^354/m.test(reply);
     if (hitsAnswer ? !isItsAnswer : call !== target) return;
     if ((effect === "repeat" && message?.repeat === undefined) || message === undefined) return;
     const untilUs = site.nowUs() + lastsMs * 1000;
     hit = { call: target, untilUs };
-    site.driver.inject(effect, name, { machine: name === RESPONSE ? target.to : target.from, message, untilUs });
+    site.driver.inject(effect, name, {
+      machine: name === RESPONSE ? target.to : target.from,
+      message,
+      untilUs,
+    });
   });
   return {
     get hit() {

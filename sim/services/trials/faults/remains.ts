@@ -48,11 +48,13 @@ export interface Judging {
 
 /** What workers note about their attempts. */
 const ATTEMPTS = /attempt|tries|retr(?:y|ie)|error|locked|lease|claimed|worker/i;
-const FAILED = /^"[\w -]{0,20}(?:fail|error|reject|cancel|declin|abort|refund|revers|void|dead|rolled)[\w -]{0,20}"$/i;
+const FAILED =
+  /^"[\w -]{0,20}(?:fail|error|reject|cancel|declin|abort|refund|revers|void|dead|rolled)[\w -]{0,20}"$/i;
 const FAILURE_FIELD = /(?:error|fail(?:ed|ure))_?(?:at|message|reason|code)?$/i;
 const FAILURE_TABLE = /fail|dead_?letter|dlq/i;
 /** Other calls to providers may only ask, log or notify. */
-const MONEY = /charge|pay(?!load)|refund|transfer|capture|debit|withdraw|invoice|subscription|purchase|order|ship|booking/i;
+const MONEY =
+  /charge|pay(?!load)|refund|transfer|capture|debit|withdraw|invoice|subscription|purchase|order|ship|booking/i;
 const MONEY_FIELD = /^(?:amount|cents|currency)|(?:amount|cents)$/i;
 const TELEMETRY = /track|analytic|metric|event|log|quote|rate|estimate|tax|valid|check\b|search/i;
 const COMPENSATION = /^DELETE |refund|cancel|void|revers|release/i;
@@ -78,12 +80,17 @@ export function remainsOf(outcome: Outcome, { all, none, beside }: Controls, jud
   const effects = [outcome, all].flatMap(({ observation }) => observation.effects);
   function leftIn({ rows }: Outcome, idle: Outcome): Left[] {
     const changed = rows.filter(
-      ({ before, after }) => before === null || after === null || textOf(contentOf(before)) !== textOf(contentOf(after)),
+      ({ before, after }) =>
+        before === null || after === null || textOf(contentOf(before)) !== textOf(contentOf(after)),
     );
     return without(changed, idle.rows).map((row) => {
       const effect = effects.find(({ table }) => table === row.table) as Effect;
       const isOutside = judging.isProvider(effect.machine) && effect.keyFields.length === 0;
-      return { ...row, isOutside, isCritical: judging.isCritical(row.table) || (isOutside && movesMoney(effect)) };
+      return {
+        ...row,
+        isOutside,
+        isCritical: judging.isCritical(row.table) || (isOutside && movesMoney(effect)),
+      };
     });
   }
   const whole = leftIn(all, beside);
@@ -91,8 +98,11 @@ export function remainsOf(outcome: Outcome, { all, none, beside }: Controls, jud
   const found = leftIn(outcome, none);
   const rows = found.filter(isOfRequest);
   // A refund takes back a charge.
-  const machineOf = ({ table }: RowChange): unknown => effects.find((effect) => effect.table === table)?.machine;
-  for (const undoing of found.filter((row) => row.isOutside && !isOfRequest(row) && COMPENSATION.test(row.table)))
+  const machineOf = ({ table }: RowChange): unknown =>
+    effects.find((effect) => effect.table === table)?.machine;
+  for (const undoing of found.filter(
+    (row) => row.isOutside && !isOfRequest(row) && COMPENSATION.test(row.table),
+  ))
     rows.splice(rows.findLastIndex((row) => row.isOutside && machineOf(row) === machineOf(undoing)) >>> 0, 1);
 
   const [missing, extra] = [without(whole, rows), without(rows, whole)];
@@ -126,9 +136,12 @@ function movesMoney({ table, row }: Effect): boolean {
 
 /** Such as a balance that has grown by twice the amount. */
 function isMultipleOf({ before, after }: RowChange, once: RowChange): boolean {
-  const numberIn = (fields: Fields | null, name: string): number => Number(fields?.get(name)?.replaceAll('"', ""));
+  const numberIn = (fields: Fields | null, name: string): number =>
+    Number(fields?.get(name)?.replaceAll('"', ""));
   return [...(contentOf(after)?.keys() ?? [])].some((name) => {
-    const times = (numberIn(after, name) - numberIn(before, name)) / (numberIn(once.after, name) - numberIn(before, name));
+    const times =
+      (numberIn(after, name) - numberIn(before, name)) /
+      (numberIn(once.after, name) - numberIn(before, name));
     return Number.isFinite(times) && times > 1.5;
   });
 }
@@ -143,7 +156,8 @@ function failureMarksIn({ rows, observation }: Outcome): string[] {
   );
   const tables = observation.effects.filter(
     ({ table, count, row }) =>
-      count > 0 && (FAILURE_TABLE.test(table) || (QUEUE_KEY.test(table) && String(row["key"]).endsWith(":failed"))),
+      count > 0 &&
+      (FAILURE_TABLE.test(table) || (QUEUE_KEY.test(table) && String(row["key"]).endsWith(":failed"))),
   );
   return [...inRows, ...tables.map(({ table }) => table)];
 }
@@ -159,9 +173,13 @@ export function readDifference(outcome: Outcome, control: Outcome): ReadDifferen
     const index = control.observation.reads.findIndex(({ request }) => request.id === read.request.id);
     const statuses = [read.status, control.observation.reads[index]?.status ?? 401];
     if (statuses.some((status) => [401, 403, 429].includes(status))) continue;
-    const [own, other] = [outcome.reads[at], control.reads[index]].map((each) => contentOf(each ?? null)) as [Fields, Fields];
+    const [own, other] = [outcome.reads[at], control.reads[index]].map((each) => contentOf(each ?? null)) as [
+      Fields,
+      Fields,
+    ];
     const field = [...own.keys(), ...other.keys()].find((name) => own.get(name) !== other.get(name));
-    if (field !== undefined) return { read, field, got: own.get(field) ?? MISSING, expected: other.get(field) ?? MISSING };
+    if (field !== undefined)
+      return { read, field, got: own.get(field) ?? MISSING, expected: other.get(field) ?? MISSING };
   }
   return null;
 }
@@ -173,7 +191,9 @@ export function isAcknowledged(answer: Answer, usual: Answer): boolean {
       status,
       status >= 300 && String(fieldsOf(output)["location"]).replaceAll(/[\w-]*\d[\w-]*/g, ""),
       Object.entries(fieldsOf(body)).filter(
-        ([name, value]) => FAILED.test(JSON.stringify(value) ?? "") || (value === false && !/dup|repe|repl|already/i.test(name)),
+        ([name, value]) =>
+          FAILED.test(JSON.stringify(value) ?? "") ||
+          (value === false && !/dup|repe|repl|already/i.test(name)),
       ),
     ]);
   return answer.isAccepted && flagsOf(answer) === flagsOf(usual);

@@ -44,7 +44,9 @@ export async function tryStart(bench: Bench, { requests }: TrialPair): Promise<T
   await trial.settle(0);
   await trial.end();
   const failed = Number(failure !== null);
-  const faults = [{ request: "(replicas)", fault: START, held: orderCount - failed, warned: 0, failed }] as const;
+  const faults = [
+    { request: "(replicas)", fault: START, held: orderCount - failed, warned: 0, failed },
+  ] as const;
   const found = failure;
   const suspect = found && { warning: undefined, describe: () => findingOf(found, bench) };
   return { orderCount, faults, cause: START, suspect };
@@ -56,7 +58,9 @@ function deathIn(site: Site, fromUs: number, toUs: number, when: string): Failur
     site.endings().filter((each) => each.machine === machine && each.atUs >= fromUs && each.atUs <= toUs);
   for (const replicas of replicasIn(site)) {
     const usual = Math.min(...replicas.map((machine) => endingsOf(machine).length));
-    for (const { machine, how, lastWords, atUs } of replicas.flatMap((each) => endingsOf(each).slice(usual))) {
+    for (const { machine, how, lastWords, atUs } of replicas.flatMap((each) =>
+      endingsOf(each).slice(usual),
+    )) {
       const calls = site.calls.all.filter(
         ({ from, sentAt: { timeUs } }) => replicas.includes(from) && timeUs >= fromUs && timeUs <= atUs,
       );
@@ -76,10 +80,18 @@ async function seedsIn({ lab }: Bench): Promise<Failure | null> {
     answer?.isError === false &&
     !/^(?:INSERT 0|OK, 0 affected)$/.test(answer.summary);
   for (const replicas of replicasIn(site)) {
-    const calls = site.calls.all.filter(({ from, sentAt }) => replicas.includes(from) && sentAt.timeUs <= lab.upUs);
+    const calls = site.calls.all.filter(
+      ({ from, sentAt }) => replicas.includes(from) && sentAt.timeUs <= lab.upUs,
+    );
     const isKept = ({ transaction }: LiveCall): boolean =>
       transaction === null ||
-      calls.some((end) => end.transaction === transaction && isEdge(end) && end.answer?.status !== "ROLLBACK" && /^commit/i.test(end.request.kind));
+      calls.some(
+        (end) =>
+          end.transaction === transaction &&
+          isEdge(end) &&
+          end.answer?.status !== "ROLLBACK" &&
+          /^commit/i.test(end.request.kind),
+      );
     const inserts = calls.filter((call) => isInsert(call) && isKept(call));
     const shared = inserts.filter((call) =>
       inserts.some((other) => other.from !== call.from && other.request.summary === call.request.summary),
@@ -100,7 +112,9 @@ async function seedsIn({ lab }: Bench): Promise<Failure | null> {
 }
 
 function findingOf({ invariant, summary, calls }: Failure, { secrets }: Bench): TrialFinding {
-  const made = finishCalls(calls, secrets).filter(({ isHousekeeping, protocol }) => !isHousekeeping && protocol !== "tcp");
+  const made = finishCalls(calls, secrets).filter(
+    ({ isHousekeeping, protocol }) => !isHousekeeping && protocol !== "tcp",
+  );
   const shown = inOrder(made).slice(-STEPS_MAX);
   const { source } = shown.findLast(({ answer }) => answer?.isError === true) ?? shown.at(-1) ?? {};
   return {

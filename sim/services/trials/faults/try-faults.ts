@@ -6,7 +6,16 @@ import { type Answer, hasFailed, hasHung, type Observation } from "../observatio
 import { isSamePair, type PartialFailureSettings } from "../settings.ts";
 import { causeOf, checkOf, findingOf, type Suspect, warningText } from "./finding.ts";
 import { OpenTrial } from "./open-trial.ts";
-import { arm, type ArmedFault, endsProcess, type Fault, FAULTS, isSamePoint, type Point, pointsOf } from "./points.ts";
+import {
+  arm,
+  type ArmedFault,
+  endsProcess,
+  type Fault,
+  FAULTS,
+  isSamePoint,
+  type Point,
+  pointsOf,
+} from "./points.ts";
 import { type Controls, isAcknowledged, readDifference, remainsOf } from "./remains.ts";
 import { START, tryStart } from "./replicas.ts";
 import { type Attempt, isTurnedAway, judge, type Stage, type Verdict } from "./verdict.ts";
@@ -23,7 +32,8 @@ interface Settings extends PartialFailureSettings {
 }
 
 /** What one trial does: a fault at a call, or a delivery of the pair without any. */
-type Case = { readonly point: Point; readonly fault: Fault } | { readonly fault: null; readonly isReordered: boolean };
+type Case =
+  { readonly point: Point; readonly fault: Fault } | { readonly fault: null; readonly isReordered: boolean };
 
 /** A trial without faults, after a short wait and after a long one. */
 interface Control {
@@ -85,7 +95,8 @@ class FaultTrials {
     variation.learn(all.soon, again.soon);
     variation.learn(none.soon, idle.soon);
     [this.all, this.none] = [all.soon, none.soon];
-    const isSound = ({ soon }: Control): boolean => soon.crash === null && soon.answers[0]?.isAccepted === true;
+    const isSound = ({ soon }: Control): boolean =>
+      soon.crash === null && soon.answers[0]?.isAccepted === true;
     const { extent, unlikeAll } = this.stageOf(again.soon, 0).remains;
     const isRemembered = unlikeAll !== null && this.pair.restarts !== true;
     if (!isSound(all) || !isSound(again) || extent !== "all" || isRemembered) {
@@ -122,7 +133,8 @@ class FaultTrials {
       if (verdict?.isFailure === true) break;
     }
     const suspect = found;
-    if (suspect === null) return { orderCount, faults, suspect, ...(orderCount === 0 && { isUntested: true }) };
+    if (suspect === null)
+      return { orderCount, faults, suspect, ...(orderCount === 0 && { isUntested: true }) };
     const warning = suspect.verdict.isFailure ? undefined : warningText(suspect, bench);
     const describe = () => findingOf(suspect, bench);
     return { orderCount, faults, cause: causeOf(suspect, bench), suspect: { warning, describe } };
@@ -133,7 +145,9 @@ class FaultTrials {
     if (!("at" in fault)) return [{ fault: null, isReordered: fault.kind === "reorder" }];
     const casesAt = (points: readonly Point[]): Case[] =>
       points.flatMap((point) =>
-        point.faults.filter((each) => endsProcess(each) === (fault.kind === "process")).map((each) => ({ point, fault: each })),
+        point.faults
+          .filter((each) => endsProcess(each) === (fault.kind === "process"))
+          .map((each) => ({ point, fault: each })),
       );
     const own = casesAt(this.points.filter(({ at }) => isSamePoint(at, fault.at)));
     return own.length > 0 ? own : casesAt(this.points);
@@ -153,7 +167,10 @@ class FaultTrials {
     if (needsControls && attempt.waitedMs >= longMs) {
       // In a long time, periodic jobs change things too.
       if (!this.controls.has(longMs)) {
-        const [all, none] = [await this.control(true, longMs, isFresh), await this.control(false, longMs, isFresh)];
+        const [all, none] = [
+          await this.control(true, longMs, isFresh),
+          await this.control(false, longMs, isFresh),
+        ];
         this.bench.variation.learn(this.all, all.soon);
         this.controls.set(longMs, { all, none });
       }
@@ -174,7 +191,9 @@ class FaultTrials {
     }
     const isReordered = tried.fault === "webhook-late" || (tried.fault === null && tried.isReordered);
     if (!isReordered || first.seen.crash !== null || extent === "more") return judge(attempt);
-    const isHarmful = unlikeAll !== null || (!attempt.isObservable && first.remains.extra.some(({ before }) => before !== null));
+    const isHarmful =
+      unlikeAll !== null ||
+      (!attempt.isObservable && first.remains.extra.some(({ before }) => before !== null));
     return extent === "all" ? null : { kind: "wrong-order", isFailure: isHarmful, stage: first };
   }
 
@@ -224,7 +243,9 @@ class FaultTrials {
     const isWhole = extent === "all" && unlikeAll === null;
     const isSettled = (isWhole || (extent === "none" && !answer.isAccepted)) && !this.isUnreadable(first);
     // A job whose worker was hit may run again much later.
-    const mayRunAgain = fault !== null && (tried.point.at.isLate || this.points.some(({ at }) => at.isLate && endsProcess(fault)));
+    const mayRunAgain =
+      fault !== null &&
+      (tried.point.at.isLate || this.points.some(({ at }) => at.isLate && endsProcess(fault)));
     if (!isOver() && (!isSettled || mayRunAgain)) {
       await waitLong();
       first = await trial.look(reads);
@@ -244,7 +265,10 @@ class FaultTrials {
       }
       retry = await trial.look(reads);
     }
-    const calm = atOnce === null ? null : await trial.end().then(() => this.during(isFresh, (each) => this.readAtOnce(each)));
+    const calm =
+      atOnce === null
+        ? null
+        : await trial.end().then(() => this.during(isFresh, (each) => this.readAtOnce(each)));
     return (controlMs) => ({
       fault,
       hit: hit?.call ?? null,
@@ -280,7 +304,12 @@ class FaultTrials {
     return this.during(false, async (trial) => {
       let armed: ArmedFault | undefined;
       const answer = await trial.ask(this.requests[0], (operation) => {
-        armed = arm(this.bench.lab.site, operation, next.at, next.faults.includes("error") ? "error" : "lost-request");
+        armed = arm(
+          this.bench.lab.site,
+          operation,
+          next.at,
+          next.faults.includes("error") ? "error" : "lost-request",
+        );
       });
       await trial.settle(this.soonMs);
       armed?.disarm();
@@ -341,7 +370,11 @@ class FaultTrials {
 }
 
 /** The retry after a fault is a trial of its own. */
-function countsOf(request: string, { fault, retry, identity }: Attempt, verdict: Verdict | null): FaultCount[] {
+function countsOf(
+  request: string,
+  { fault, retry, identity }: Attempt,
+  verdict: Verdict | null,
+): FaultCount[] {
   const count = (column: TrialFault, found: Verdict | null): FaultCount => ({
     request,
     fault: column,

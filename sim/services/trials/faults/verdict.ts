@@ -63,8 +63,11 @@ export function judge(attempt: Attempt): Verdict | null {
   if (last.seen.crash !== null) return { kind: "crash", isFailure: true, stage: last };
   if (answersOf(last.seen).some(hasHung)) return { kind: "hang", isFailure: true, stage: last };
   if (first.remains.extent === "more") return twice(attempt, first);
-  const verdict = isAcknowledged && retry === null ? judgeAcknowledged(attempt, first) : judgeRetried(attempt);
-  return isUnreadable && verdict?.isFailure !== true ? { kind: "unreadable", isFailure: true, stage: first } : verdict;
+  const verdict =
+    isAcknowledged && retry === null ? judgeAcknowledged(attempt, first) : judgeRetried(attempt);
+  return isUnreadable && verdict?.isFailure !== true
+    ? { kind: "unreadable", isFailure: true, stage: first }
+    : verdict;
 }
 
 /** After a fault, a mail or a notification can only be sent at least once or at most once. */
@@ -84,7 +87,8 @@ function judgeAcknowledged({ fault, hitsProvider }: Attempt, stage: Stage): Verd
   const { extent, missing, extra, rows, unlikeAll } = stage.remains;
   if (extent === "all") return unlikeAll === null ? null : { kind: "stale", isFailure: false, stage };
   if (extent === "recorded") {
-    const isChargedAnyway = hitsProvider && fault !== null && !endsProcess(fault) && isChargedInVain(stage, fault);
+    const isChargedAnyway =
+      hitsProvider && fault !== null && !endsProcess(fault) && isChargedInVain(stage, fault);
     return isChargedAnyway ? { kind: "half-done", isFailure: true, stage } : null;
   }
   if (rows.length === 0) return { kind: "lost", isFailure: true, stage };
@@ -106,7 +110,10 @@ function isChargedInVain({ remains, seen }: Stage, fault: Fault): boolean {
   const isDone = fault === "lost-answer" || fault === "slow";
   const unanswered = seen.calls.filter(({ end }) => end?.fate !== "answered").map(({ to }) => to);
   const critical = remains.rows.filter((row) => row.isCritical).map(({ table }) => table);
-  return isDone && seen.effects.some(({ machine, table }) => critical.includes(table) && unanswered.includes(machine));
+  return (
+    isDone &&
+    seen.effects.some(({ machine, table }) => critical.includes(table) && unanswered.includes(machine))
+  );
 }
 
 function judgeRetried(attempt: Attempt): Verdict | null {
@@ -147,5 +154,10 @@ function judgeRetried(attempt: Attempt): Verdict | null {
   // Nothing can bring about the rest any more. Leftovers of a deletion, and a notification that a crash has taken, do no harm.
   const isReported = hitsProvider && fault !== null && !endsProcess(fault) && hasFailed(lastAnswerOf(first));
   const isNeeded = missing.some(({ after: row, isOutside }) => row !== null && (!isOutside || isReported));
-  return { kind: "half-done", isFailure: isNeeded || unlikeAll !== null, stage: first, mayBeOptional: unlikeAll === null };
+  return {
+    kind: "half-done",
+    isFailure: isNeeded || unlikeAll !== null,
+    stage: first,
+    mayBeOptional: unlikeAll === null,
+  };
 }

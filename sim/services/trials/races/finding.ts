@@ -10,8 +10,14 @@ import { counted } from "../../../engine/check/wording.ts";
 import { renamed } from "../aliases.ts";
 import type { TrialFinding, Wording } from "../bench.ts";
 import { pairName } from "../settings.ts";
-import { inOrder, stepLines, STEPS_MAX, VALUE_LENGTH_MAX, withoutMiddle, withoutSharedItems } from "../steps.ts";
-
+import {
+  inOrder,
+  stepLines,
+  STEPS_MAX,
+  VALUE_LENGTH_MAX,
+  withoutMiddle,
+  withoutSharedItems,
+} from "../steps.ts";
 
 const LOCK = "a lock that is taken before the read (SELECT … FOR UPDATE)";
 const CONDITION = "a conditional update (UPDATE … WHERE with the check in it, then look at the row count)";
@@ -39,10 +45,7 @@ export function warningText(suspect: Suspect, { labelOf }: Wording): string {
   return summaryOf(suspect, ({ request }) => labelOf(request.f));
 }
 
-export function findingOf(
-  suspect: Suspect,
-  wording: Wording,
-): TrialFinding {
+export function findingOf(suspect: Suspect, wording: Wording): TrialFinding {
   const { verdict, race } = suspect;
   const { observation } = race;
   const answers = answersOf(observation);

@@ -262,7 +262,10 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       query: filled(drawn.query, false),
       header:
         choice.hasKey === true || STYLES[choice.style]?.hasKey === true
-          ? { ...fieldsOf(filled(drawn.header, false)), [IDEMPOTENCY_KEY]: idempotencyKeyOf(JSON.stringify([f, choice])) }
+          ? {
+              ...fieldsOf(filled(drawn.header, false)),
+              [IDEMPOTENCY_KEY]: idempotencyKeyOf(JSON.stringify([f, choice])),
+            }
           : filled(drawn.header, false),
       body: half === undefined ? body : Object.fromEntries(fields.filter(isKept)),
     };

@@ -135,7 +135,10 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
       const used = credentials;
       let first = await sendOnce(route, input, caller);
       if (demandsKey(first.status, first.body)) {
-        const header = { ...input.header, [IDEMPOTENCY_KEY]: idempotencyKeyOf(`${caller.id} ${first.startMs}`) };
+        const header = {
+          ...input.header,
+          [IDEMPOTENCY_KEY]: idempotencyKeyOf(`${caller.id} ${first.startMs}`),
+        };
         exchanges.splice(exchanges.indexOf(first), 1);
         first = await sendOnce(route, { ...input, header }, caller);
       }
