@@ -241,7 +241,7 @@ function nextLines({ file, next }: InitResult): string[] {
   return [
     next.endsWith(" --write")
       ? "The file is unchanged. To write the changes:"
-      : "Next, look for bugs. This searches for races first, then injects crashes, partitions and delays:",
+      : "Next, look for bugs. This searches for races and partial failures, then injects random faults:",
     `  ${next}`,
   ];
 }

@@ -38,9 +38,10 @@ export const run = {
                          none in those tagged general (dense, for programs)
   cache-sim run NAME...  runs these scenarios
 
-For a Node.js service, these defaults start with the scenario races: requests
-that overlap must end as one of their sequential orders does. It needs no
-invariant, and its seeds are the numbers of the pairs of requests.
+For a Node.js service, these defaults start with two scenarios that need no
+invariant. In races, requests that overlap must end as one of their sequential
+orders does. In partial-failures, a request that meets a fault must have all of
+its effect or none. Their seeds number the pairs of requests, or the calls.
 
 It prints the findings, then a table: of more than eight scenarios, the totals
 of each policy. --full prints every row, a replay command for each expected

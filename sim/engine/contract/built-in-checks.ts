@@ -1,6 +1,6 @@
 /** The checks that all programs get. They warn, unless a system makes them invariants. `sim/services/calls/checks` carries them out. */
 import type { Invariant, RunRecord, Violation } from "./invariant.ts";
-import { ALL_OR_NONE, isTrialCheck, NO_DUPLICATE_EFFECTS, NO_RACES, type TrialCheck } from "./trials.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES } from "./trials.ts";
 
 const SUMMARIES = {
   [NO_DUPLICATE_EFFECTS]: "No retry, redelivery or job that runs again takes effect twice.",
@@ -17,8 +17,8 @@ export type CheckName = keyof typeof SUMMARIES;
 export const CHECK_NAMES = Object.keys(SUMMARIES) as readonly CheckName[];
 
 /** These read the calls of any run. The others need trials. */
-export type CallCheckName = Exclude<CheckName, TrialCheck>;
-export const CALL_CHECK_NAMES = CHECK_NAMES.filter((name) => !isTrialCheck(name));
+export type CallCheckName = Exclude<CheckName, typeof NO_RACES | typeof ALL_OR_NONE>;
+export const CALL_CHECK_NAMES = CHECK_NAMES.filter((name) => name !== NO_RACES && name !== ALL_OR_NONE);
 
 export type CheckLevels = Readonly<Partial<Record<CheckName, "warn" | "fail" | "off">>>;
 

@@ -48,6 +48,17 @@ export const trialChecksOf = (scenario: string): readonly string[] =>
 export const isTrialCheck = (name: string): name is TrialCheck =>
   name === NO_RACES || name === ALL_OR_NONE || name === NO_DUPLICATE_EFFECTS;
 
+/**
+ * Those of a system's invariants that a scenario checks. A machine file that fails on duplicates, and does not know of partial
+ * failures, expects every scenario to check them.
+ *
+ * @param scenario null for one with a file
+ */
+export function checkedIn(scenario: string | null, names: readonly string[]): string[] {
+  if (scenario !== null) return names.filter((name) => trialChecksOf(scenario).includes(name));
+  return names.filter((name) => !isTrialCheck(name) || (name === NO_DUPLICATE_EFFECTS && !names.includes(ALL_OR_NONE)));
+}
+
 /** The columns of the table of requests against faults. */
 export const TRIAL_FAULTS = [
   "error",

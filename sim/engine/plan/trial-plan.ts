@@ -5,7 +5,7 @@ import {
   isTrialCheck,
   TRIAL_SCENARIOS,
   type TrialCatalog,
-  trialChecksOf,
+  checkedIn,
   type Trials,
 } from "../contract/trials.ts";
 
@@ -78,7 +78,7 @@ export function trialPlan(
     trials: { readyMs, ignoredTables, ...trials },
     faults: [],
     phases: { healMs: 0, settleMs: END_MS, endMs: END_MS },
-    invariants: invariants.filter((name) => trialChecksOf(scenario).includes(name)),
+    invariants: checkedIn(scenario, invariants),
     rules: ["antithesis-output", "seeded-randomness", "strict-syncs"],
   };
 }

@@ -21,7 +21,7 @@ import { adaptedScenario } from "./adapted-scenario.ts";
 import type { Job } from "./job.ts";
 import { placedScenario } from "./placed-scenario.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
-import { isTrialCheck } from "../contract/trials.ts";
+import { checkedIn } from "../contract/trials.ts";
 import { pairPlan, trialSubjectOf } from "../plan/trial-plan.ts";
 
 /**
@@ -105,9 +105,7 @@ export function planOf(
     seed,
     policy,
     system: withNamedSteps(found.system, scenario, registry),
-    invariants: invariantsOf(registry, found.system)
-      .map(({ name }) => name)
-      .filter((name) => !isInvariantFile(name) && !isTrialCheck(name)),
+    invariants: checkedIn(null, invariantsOf(registry, found.system).map(({ name }) => name)).filter((name) => !isInvariantFile(name)),
   });
   return { ...plan, invariants: [...new Set([...plan.invariants, ...invariantFiles])] };
 }

@@ -12,6 +12,8 @@ export interface BackendRun extends TroubleSource {
   readonly names: () => Names;
   /** Ends the run with an error, for a failure that is no bug of the system under test. */
   readonly abort: (error: Error) => void;
+  /** A route of `http()` is about to handle a POST or PATCH. @returns what to call when it has */
+  readonly watchRoute?: (machine: string, request: string, state: unknown) => (() => void) | undefined;
 }
 
 export interface BackendProgram extends Program {

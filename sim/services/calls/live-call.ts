@@ -50,6 +50,7 @@ export const isEdge = ({ request: { edge, kind } }: LiveCall): boolean =>
 
 /** Whether a database can answer it with an error, and be left as after a real one. Redis would run the rest of a `MULTI`. */
 export const canFail = (call: LiveCall): boolean =>
+  !call.isEncrypted &&
   call.request.isHousekeeping !== true &&
   !isEdge(call) &&
   (call.request.protocol !== "redis" || call.transaction === null);

@@ -96,13 +96,10 @@ export class TappedSocket implements SocketTap {
 
   secured(tls: TlsStream): void {
     this.tls = tls;
-    const writeBuffer = Reflect.get(tls, "writeBuffer") as (request: unknown, bytes: Uint8Array) => unknown;
     for (const [name, bytesOf] of Object.entries(TLS_WRITES)) {
       wrapMethod(tls, name, (write: (...args: [unknown, never, boolean]) => unknown) => (...args) => {
-        const substitute = withoutPool(() => this.decode(bytesOf(args[1], args[2])));
-        if (substitute === undefined) return write.apply(tls, args);
-        // The request keeps the bytes alive.
-        return writeBuffer.call(tls, Object.assign(args[0] as object, { substitute }), substitute);
+        withoutPool(() => this.decode(bytesOf(args[1], args[2])));
+        return write.apply(tls, args);
       });
     }
   }

@@ -12,7 +12,6 @@ import { usesGraphql } from "../nodejs/program/sources.ts";
 import type { Deployment } from "./service-host.ts";
 import { unknownOperations } from "./tested/operation-names.ts";
 import { type Intent, testedIn } from "./tested/tested.ts";
-import { NO_DUPLICATE_EFFECTS, PARTIAL_FAILURES } from "../../engine/contract/trials.ts";
 
 export interface CallWatch {
   /** Null without checks. */
@@ -27,15 +26,6 @@ export interface CallWatch {
   /** See `RunCoverage.calls`. */
   kinds(): string[];
 }
-
-/** For a plan that was saved while this check read the calls of any run. */
-const NOT_CHECKED: Violation = {
-  invariant: "not-checked",
-  key: null,
-  summary: `This plan names ${NO_DUPLICATE_EFFECTS}, which only the scenario ${PARTIAL_FAILURES} checks. Run that, and save its plan.`,
-  operations: [],
-  notes: [],
-};
 
 /** What the sources of a system say is the same in all of its runs. */
 const read = new WeakMap<Intent, Map<string, unknown>>();
@@ -85,9 +75,6 @@ export function watchCalls(
       ),
     ],
     check: (record) => [
-      ...(record.plan.trials === undefined && record.plan.invariants.includes(NO_DUPLICATE_EFFECTS)
-        ? [NOT_CHECKED]
-        : []),
       ...(observer === null ? [] : runChecks(checks, { ...traffic, record, observer, programs, serviceOf })),
       ...[
         ...(intent.invariants.length > 0 ? [file] : []),

@@ -39,6 +39,7 @@ import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
 import type { TrialReport } from "../trials/run-trials.ts";
 import type { TrialSettings } from "../trials/settings.ts";
 import type { Role, Site } from "../trials/site.ts";
+import { isTrialCheck } from "../../engine/contract/trials.ts";
 
 /** All that is loaded before a run. */
 export interface Deployment {
@@ -101,7 +102,7 @@ export function createServiceHost(
     (name) =>
       plan.trials === undefined &&
       deployment.checks[name] !== "off" &&
-      (extras.warns === true || plan.invariants.includes(name)),
+      ((extras.warns === true && !isTrialCheck(name)) || plan.invariants.includes(name)),
   );
   let endCounting: (() => FileCoverage[]) | undefined;
   let code: FileCoverage[] | undefined;
@@ -120,6 +121,7 @@ export function createServiceHost(
   const backendRun: BackendRun = {
     isTroubled,
     names: () => begun.world.sockets.names,
+    watchRoute: (...route) => watch?.observer?.watchRoute(...route),
     abort(error) {
       const { kernel } = begun;
       kernel.schedule(kernel.nowUs, 0, WORLD_LANE, kernel.cause, () => {

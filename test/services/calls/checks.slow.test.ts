@@ -19,7 +19,7 @@ const lines = readFileSync(join(root, APP), "utf8").split("\n");
 const systemOf = (name: string, machines: string, checks = {}): string =>
   fileOf(
     `${name}.sim.mjs`,
-    `import { defineSystem, postgres, program, redis } from "cache-sim/node";
+    `import { defineSystem, http, postgres, program, redis } from "cache-sim/node";
     const app = program("../../${APP}");
     export const system = defineSystem({
       machines: { app, ${machines} },
@@ -28,8 +28,15 @@ const systemOf = (name: string, machines: string, checks = {}): string =>
     });`,
   );
 
-const web = systemOf("web", "peer: app");
-const sql = systemOf("sql", `db: postgres({ schema: "create table log (n int)" })`);
+const web = systemOf(
+  "web",
+  `peer: app, provider: http({ trouble: {}, delayMs: [300, 300], state: () => ({ count: 0 }), routes: {
+    "POST /charges": ({ state }) => void state.count++, "POST /flags": ({ state }) => void (state.flag = true) } })`,
+);
+const sql = systemOf(
+  "sql",
+  `db: postgres({ schema: "create table log (n int); create table once (n int unique)" })`,
+);
 const redis = systemOf("redis", "redis: redis()");
 
 const down = (kind: string, machine: string) => ({
@@ -69,6 +76,26 @@ async function prepare(policy: string, input: string, length: number, fault?: ob
   return [plan, { ...optionsFor(registry, plan), warns: true }] as const;
 }
 
+const withDuplicates = (plan: Plan): Plan => ({ ...plan, invariants: [...plan.invariants, "no-duplicate-effects"] });
+
+test.each([
+  ["charge", "retried POST /charges on provider", web],
+  ["create", "retried POST /created on peer", web],
+  ["count", "retried POST /increment on app", redis],
+  ["insert", "retried insert into log", sql],
+])("%s: only a plan that names no-duplicate-effects finds that app %s", async (route, text, system) => {
+  const [plan, options] = await prepare(system, route, 1);
+  expect((await run(plan, options)).record.checkFindings).toEqual([]);
+  const { record } = await run(withDuplicates(plan), options);
+  expect(record.checkFindings).toMatchObject([{ summary: expect.stringContaining(`app ${text}`) }]);
+});
+
+test("a machine file that fails on duplicates has them checked in every scenario, until it names all-or-none", async () => {
+  const named = async (name: string, checks: object) => (await prepare(systemOf(name, "", checks), "tick", 1))[0].invariants;
+  expect(await named("old", { "no-duplicate-effects": "fail" })).toContain("no-duplicate-effects");
+  expect(await named("new", { "no-duplicate-effects": "fail", "all-or-none": "fail" })).not.toContain("no-duplicate-effects");
+});
+
 test.each<[string, string, string, number, object?]>([
   ["wait", "waits without a timeout for GET /never", web, 1, down("half-open", "peer")],
   ["begin", "left a transaction open on db", sql, 1],
@@ -93,6 +120,12 @@ test.each<[string, string, string, number, object?]>([
 });
 
 test.each<[string, string, number, object?]>([
+  ["chargeWithKey", web, 1],
+  ["chargeOnce", web, 3],
+  ["setFlag", web, 1],
+  ["rpc", web, 1],
+  ["upsert", sql, 1],
+  ["insertTwo", sql, 2],
   ["wait", web, 1],
   ["waitLong", web, 1, down("half-open", "peer")],
   ["race", web, 1, down("half-open", "peer")],
@@ -107,9 +140,10 @@ test.each<[string, string, number, object?]>([
   ["subscribe", redis, 6, down("crash", "redis")],
   ["drain", web, 1, SIGTERM],
 ])("%s is no mistake", async (route, system, count, fault?) => {
-  const { record } = await run(...(await prepare(system, route, count, fault)));
+  const [plan, options] = await prepare(system, route, count, fault);
+  const { record } = await run(withDuplicates(plan), options);
   expect(record.history.filter(({ error }) => error?.includes("500"))).toEqual([]);
-  expect(warningsOf(record)).toEqual([]);
+  expect(record.checkFindings).toEqual([]);
 });
 
 test("a check can fail runs or be off, and a misspelt one is refused", async () => {

@@ -18,7 +18,7 @@ import { renderFindings } from "./findings.ts";
 import { renderRecoveries } from "./recovery.ts";
 import { campaignLegend, createCampaignTable } from "./table.ts";
 import { renderWarnings } from "./warnings.ts";
-import { isTrialCheck } from "../../../engine/contract/trials.ts";
+import { isTrialScenario } from "../../../engine/contract/trials.ts";
 import { renderFaultTables } from "./fault-table.ts";
 
 export interface TerminalOptions {
@@ -49,7 +49,7 @@ export function renderCampaign(
     ...renderCoverage(rows, campaign.seeds, page),
   ];
   const failure = groupCompared(comparison).news.find(
-    ({ finding }) => finding.kind === "violation" && !isTrialCheck(finding.name),
+    ({ finding }) => finding.kind === "violation" && !isTrialScenario(finding.scenario),
   )?.finding;
   return [
     ...renderFindings(findings, commandOf, page, isFull),

@@ -10,7 +10,7 @@ import type { System } from "../../../engine/contract/system.ts";
 import { reachableIn } from "../reachable.ts";
 import type { CampaignRow } from "../ledger.ts";
 import { identify, type JobIdentity } from "./identity.ts";
-import { isTrialCheck, trialChecksOf } from "../../../engine/contract/trials.ts";
+import { checkedIn } from "../../../engine/contract/trials.ts";
 import type { FaultCounts, RaceCounts } from "../trial-tally.ts";
 
 export const DOCUMENT_KIND = "cache-sim campaign";
@@ -160,11 +160,7 @@ export function documentOf(report: CampaignReport, options: DocumentOptions): Ca
     const own = findSubject(options.systems, policy)?.system.invariants ?? [];
     const names = new Set([...invariants, ...own.map(({ name }) => name)]);
     const hasTrials = jobs.some((job) => job.scenario.name === scenario && job.trials !== undefined);
-    return [...names].filter(
-      (name) =>
-        !isExpected(policy, name, replication) &&
-        (hasTrials ? trialChecksOf(scenario).includes(name) : !isTrialCheck(name)),
-    );
+    return checkedIn(hasTrials ? scenario : null, [...names]).filter((name) => !isExpected(policy, name, replication));
   };
   return {
     kind: DOCUMENT_KIND,

@@ -87,7 +87,7 @@ export function http<State = undefined>(settings: HttpSettings<State>): HttpMach
 export async function loadHttp(definition: Program, service: string): Promise<BackendMachine> {
   const server = await loadBackendProgram("http-server");
   const identity = identityFor(service);
-  return ({ isTroubled, takeRefusal }) => {
+  return ({ isTroubled, takeRefusal, watchRoute }) => {
     const store: RouteAccess = { kind: "http", state: undefined, watch: null };
     return {
       file: definition.file,
@@ -102,6 +102,7 @@ export async function loadHttp(definition: Program, service: string): Promise<Ba
           identity,
           store,
           takeRefusal,
+          watchRoute: watchRoute?.bind(null, service),
         });
         return module;
       },

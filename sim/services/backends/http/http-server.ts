@@ -23,10 +23,12 @@ export interface HttpServing extends TroubleSource {
   readonly identity: HttpTls;
   /** Missing in a run on real processes. */
   readonly store?: RouteAccess;
+  /** See `BackendRun`. */
+  readonly watchRoute?: ((request: string, state: unknown) => (() => void) | undefined) | undefined;
 }
 
 export function serve(settings: HttpSettings, serving: HttpServing): void {
-  const { isTroubled, identity, store } = serving;
+  const { isTroubled, identity, store, watchRoute } = serving;
   const { state, routes, trouble = { repeated: USUAL_SHARE }, tls } = settings;
   const known = Object.entries(routes).map(([name, answer]) => ({ ...readRoute(name), name, answer }));
   const kept = state?.();
@@ -97,8 +99,11 @@ export function serve(settings: HttpSettings, serving: HttpServing): void {
           void webhook(to, JSON.stringify(data), () => watched?.isUndone === true, options);
         },
       };
+      const isWatched = kept !== undefined && (method === "POST" || method === "PATCH");
+      const handled = isWatched ? watchRoute?.(`${method} ${url} ${text}`, kept) : undefined;
       const watched = store?.watch?.(name, call);
       const returned = await answer(call);
+      handled?.();
       const response = responseOf(returned);
       watched?.answered(response.status);
       return response;

@@ -1,4 +1,5 @@
-/** Notes what the checks need besides calls: timers and shutdowns. */
+/** Notes what the checks need besides calls: timers, shutdowns, and whether repeated requests change a provider. */
+import { inspect } from "node:util";
 import type { SourceLine } from "../../../engine/contract/call.ts";
 import type { Kernel } from "../../../engine/kernel/kernel.ts";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
@@ -28,14 +29,18 @@ export interface Shutdown {
 
 /** Bounds the memory of a long run. Only the later half of the timers that are over is kept. */
 const TIMERS_MAX = 100_000;
+const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null, customInspect: false };
 
 export class Observer {
   readonly shutdowns: Shutdown[] = [];
+  /** By machine and time: whether a route of `http()` has changed its state. Null for a request that came for the first time. */
+  readonly routeEffects = new Map<string, boolean | null>();
   /** After the end, only those of programs that were still running. */
   readonly timers = new Map<TappedTimer, SeenTimer>();
   /** How many connections the owners of these timers had at the end. */
   readonly connectionCounts = new Map<ProgramInstance, number>();
   private timerCount = 0;
+  private readonly requests = new Set<string>();
   private readonly signalledUs = new WeakMap<ProgramInstance, number>();
   private readonly kernel: Kernel;
   private readonly stacks: UserStacks | null;
@@ -82,6 +87,15 @@ export class Observer {
       stack,
     });
   };
+
+  /** See `BackendRun.watchRoute`. */
+  watchRoute(machine: string, request: string, state: unknown): (() => void) | undefined {
+    const [moment, identity] = [`${machine} ${this.kernel.nowUs}`, `${machine} ${request}`];
+    this.routeEffects.set(moment, null);
+    if (!this.requests.has(identity)) return void this.requests.add(identity);
+    const before = inspect(state, WHOLE);
+    return () => void this.routeEffects.set(moment, inspect(state, WHOLE) !== before);
+  }
 
   /** Call it before the programs are ended. */
   stop(): void {

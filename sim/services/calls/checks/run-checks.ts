@@ -2,12 +2,14 @@
 import type { CallCheckName } from "../../../engine/contract/built-in-checks.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import type { CheckedRun, CheckFinding } from "./checked-run.ts";
+import { duplicateEffects } from "./duplicate-effects.ts";
 import { droppedRequests } from "./graceful-shutdown.ts";
 import { hangingCalls } from "./hanging-calls.ts";
 import { leaks } from "./leaks.ts";
 import { missingReconnects } from "./reconnects.ts";
 
 const CHECKS: Readonly<Record<CallCheckName, (run: CheckedRun) => Iterable<CheckFinding>>> = {
+  "no-duplicate-effects": duplicateEffects,
   "no-hanging-calls": hangingCalls,
   "no-leaks": leaks,
   reconnects: missingReconnects,

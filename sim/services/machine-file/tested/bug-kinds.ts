@@ -39,7 +39,7 @@ export const BUG_KINDS: readonly BugKind[] = [
   { name: "uncaught errors", checks: ["no-unhandled-rejection"], needs: [] },
   { name: "failed assertions", checks: ["assertions-hold"], needs: ["assertion"] },
   { name: "schema violations", checks: ["responses-fit-schema"], needs: [] },
-  { name: "duplicate effects", checks: [NO_DUPLICATE_EFFECTS], needs: [] },
+  { name: "duplicate effects", checks: [NO_DUPLICATE_EFFECTS], needs: ["backend-call"] },
   { name: "hanging calls", checks: ["no-hanging-calls"], needs: ["backend-call"] },
   { name: "missing reconnects", checks: ["reconnects"], needs: ["lost-connection"] },
   { name: "leaks", checks: ["no-leaks"], needs: [] },

@@ -231,7 +231,7 @@ function chosenCalls(
   { attempt, verdict }: Suspect,
 ): Call[] {
   const { seen, remains } = verdict.stage;
-  const operations = answersOf(seen).map(({ operation }) => operation);
+  const operations = new Set(answersOf(seen).map(({ operation }) => operation));
   const tables = [...remains.rows, ...remains.missing].map(({ table }) => table);
   const isEffect = (call: Call): boolean =>
     tables.some((table) => writesTo(call, table)) || (call.protocol === "tcp" && isMail(call));
@@ -239,7 +239,7 @@ function chosenCalls(
     calls.find(({ from, activity }) => from === CLIENTS && activity === call.activity)?.endedAt?.timeUs ??
     Infinity;
   const isOwn = (call: Call): boolean =>
-    operations.includes(call.activity) && call.protocol !== "tcp" && call.sentAt.timeUs <= answeredUs(call);
+    operations.has(call.activity) && call.protocol !== "tcp" && call.sentAt.timeUs <= answeredUs(call);
   const isEnd = (call: Call): boolean =>
     /^(?:commit|rollback)/i.test(call.kind) &&
     calls.some((each) => each.transaction === call.transaction && isEffect(each));

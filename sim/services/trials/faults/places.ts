@@ -143,10 +143,10 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
 
   /** The usual reads, and those of what the request creates. */
   function readsAfter(of: Surveyed, request: PlanOperation): PlanOperation[] {
-    const created = lab.setup.filter(({ f }) => f === request.f).map(({ id }) => id);
+    const created = new Set(lab.setup.filter(({ f }) => f === request.f).map(({ id }) => id));
     const ofNew = survey.operations.flatMap(({ isRead, before, request: read }) => {
       const id =
-        isRead && before.length === 0 ? referencesOf(read).find((each) => created.includes(each)) : undefined;
+        isRead && before.length === 0 ? referencesOf(read).find((each) => created.has(each)) : undefined;
       if (id === undefined) return [];
       const input = JSON.parse(JSON.stringify(read.input).replaceAll(`{{${id}/`, `{{${LATEST}/`)) as Data;
       return survey.planned({ f: read.f, key: read.key, input, ...(request.user && { user: request.user }) });
@@ -233,7 +233,7 @@ function madeLater(input: Data | undefined, earlier: Data | undefined, name = ""
     return Object.fromEntries(
       Object.entries(input).map(([field, each]) => [
         field,
-        madeLater(each as Data, fieldsOf(earlier)[field] as Data, field),
+        madeLater(each, fieldsOf(earlier)[field] as Data, field),
       ]),
     );
   if (!SEQUENCE.test(name)) return input ?? null;

@@ -51,7 +51,7 @@ const NO_CHANGE = /^(?:nil|no rows|(?:INSERT|UPDATE|DELETE) 0|OK, 0 affected)$|"
 const isCommit = ({ request }: LiveCall): boolean => /(?:^|; ?)(?:commit|end|exec)/i.test(request.kind);
 /** SMTP has no decoder. This command stands for the mail, and the 250 after the 354 for its acceptance. */
 export const isMail = ({ request }: { readonly request: { readonly body?: string | undefined } }): boolean =>
-  /^MAIL FROM:/.test(request.body ?? "");
+  request.body?.startsWith("MAIL FROM:") === true;
 
 /** The table of an effect may have its schema or database before it, and a route its method. */
 export function writesTo({ access }: Pick<LiveCall["request"], "access">, table: string): boolean {

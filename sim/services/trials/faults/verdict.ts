@@ -108,11 +108,11 @@ function judgeAcknowledged({ fault, hitsProvider }: Attempt, stage: Stage): Verd
 /** The service took a call for failed that the provider has carried out. */
 function isChargedInVain({ remains, seen }: Stage, fault: Fault): boolean {
   const isDone = fault === "lost-answer" || fault === "slow";
-  const unanswered = seen.calls.filter(({ end }) => end?.fate !== "answered").map(({ to }) => to);
-  const critical = remains.rows.filter((row) => row.isCritical).map(({ table }) => table);
+  const unanswered = new Set(seen.calls.filter(({ end }) => end?.fate !== "answered").map(({ to }) => to));
+  const critical = new Set(remains.rows.filter((row) => row.isCritical).map(({ table }) => table));
   return (
     isDone &&
-    seen.effects.some(({ machine, table }) => critical.includes(table) && unanswered.includes(machine))
+    seen.effects.some(({ machine, table }) => critical.has(table) && unanswered.has(machine))
   );
 }
 
