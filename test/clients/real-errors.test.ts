@@ -35,7 +35,15 @@ test.each([
   ["mongodb", "fail", systemOf("mongodb", "mongodb()"), "insert two", ["ok", "11601", "ok", 0]],
 ])("%s meets %s, and its connection goes on", async (input, effect, policy, step, expected) => {
   const registry = await load(policy);
-  const fault = { kind: "aimed", effect, target: `app sends ${step}`, number: 1, startMs: 0, endMs: 4000, lastsMs: 0 };
+  const fault = {
+    kind: "aimed",
+    effect,
+    target: `app sends ${step}`,
+    number: 1,
+    startMs: 0,
+    endMs: 4000,
+    lastsMs: 0,
+  };
   const plan: Plan = {
     ...planOf(registry, { scenario: loadedScenario("calm"), policy }, 1),
     deadlineMs: 3000,

@@ -56,7 +56,9 @@ export const isTrialCheck = (name: string): name is TrialCheck =>
  */
 export function checkedIn(scenario: string | null, names: readonly string[]): string[] {
   if (scenario !== null) return names.filter((name) => trialChecksOf(scenario).includes(name));
-  return names.filter((name) => !isTrialCheck(name) || (name === NO_DUPLICATE_EFFECTS && !names.includes(ALL_OR_NONE)));
+  return names.filter(
+    (name) => !isTrialCheck(name) || (name === NO_DUPLICATE_EFFECTS && !names.includes(ALL_OR_NONE)),
+  );
 }
 
 /** The columns of the table of requests against faults. */

@@ -105,7 +105,10 @@ export function planOf(
     seed,
     policy,
     system: withNamedSteps(found.system, scenario, registry),
-    invariants: checkedIn(null, invariantsOf(registry, found.system).map(({ name }) => name)).filter((name) => !isInvariantFile(name)),
+    invariants: checkedIn(
+      null,
+      invariantsOf(registry, found.system).map(({ name }) => name),
+    ).filter((name) => !isInvariantFile(name)),
   });
   return { ...plan, invariants: [...new Set([...plan.invariants, ...invariantFiles])] };
 }

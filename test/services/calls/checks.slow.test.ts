@@ -76,7 +76,10 @@ async function prepare(policy: string, input: string, length: number, fault?: ob
   return [plan, { ...optionsFor(registry, plan), warns: true }] as const;
 }
 
-const withDuplicates = (plan: Plan): Plan => ({ ...plan, invariants: [...plan.invariants, "no-duplicate-effects"] });
+const withDuplicates = (plan: Plan): Plan => ({
+  ...plan,
+  invariants: [...plan.invariants, "no-duplicate-effects"],
+});
 
 test.each([
   ["charge", "retried POST /charges on provider", web],
@@ -85,15 +88,18 @@ test.each([
   ["insert", "retried insert into log", sql],
 ])("%s: only a plan that names no-duplicate-effects finds that app %s", async (route, text, system) => {
   const [plan, options] = await prepare(system, route, 1);
-  expect((await run(plan, options)).record.checkFindings).toEqual([]);
+  expect((await run(plan, options)).record.checkFindings).toBeUndefined();
   const { record } = await run(withDuplicates(plan), options);
   expect(record.checkFindings).toMatchObject([{ summary: expect.stringContaining(`app ${text}`) }]);
 });
 
 test("a machine file that fails on duplicates has them checked in every scenario, until it names all-or-none", async () => {
-  const named = async (name: string, checks: object) => (await prepare(systemOf(name, "", checks), "tick", 1))[0].invariants;
+  const named = async (name: string, checks: object) =>
+    (await prepare(systemOf(name, "", checks), "tick", 1))[0].invariants;
   expect(await named("old", { "no-duplicate-effects": "fail" })).toContain("no-duplicate-effects");
-  expect(await named("new", { "no-duplicate-effects": "fail", "all-or-none": "fail" })).not.toContain("no-duplicate-effects");
+  expect(await named("new", { "no-duplicate-effects": "fail", "all-or-none": "fail" })).not.toContain(
+    "no-duplicate-effects",
+  );
 });
 
 test.each<[string, string, string, number, object?]>([
@@ -143,7 +149,7 @@ test.each<[string, string, number, object?]>([
   const [plan, options] = await prepare(system, route, count, fault);
   const { record } = await run(withDuplicates(plan), options);
   expect(record.history.filter(({ error }) => error?.includes("500"))).toEqual([]);
-  expect(record.checkFindings).toEqual([]);
+  expect(record.checkFindings).toBeUndefined();
 });
 
 test("a check can fail runs or be off, and a misspelt one is refused", async () => {

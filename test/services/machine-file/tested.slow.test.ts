@@ -115,7 +115,7 @@ test("a service of which no write succeeds is untested, and every format says wh
     invariants: ["no-doubles"],
   });
   expect(tested.find(({ policy }) => policy.endsWith("#swallowed"))).toMatchObject({
-    lookedFor: expect.arrayContaining(["duplicate effects"]),
+    lookedFor: expect.arrayContaining(["hanging calls"]),
   });
   expect(warnings[0]).toMatchObject({
     name: "unknown-operation",

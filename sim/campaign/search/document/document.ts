@@ -160,7 +160,9 @@ export function documentOf(report: CampaignReport, options: DocumentOptions): Ca
     const own = findSubject(options.systems, policy)?.system.invariants ?? [];
     const names = new Set([...invariants, ...own.map(({ name }) => name)]);
     const hasTrials = jobs.some((job) => job.scenario.name === scenario && job.trials !== undefined);
-    return checkedIn(hasTrials ? scenario : null, [...names]).filter((name) => !isExpected(policy, name, replication));
+    return checkedIn(hasTrials ? scenario : null, [...names]).filter(
+      (name) => !isExpected(policy, name, replication),
+    );
   };
   return {
     kind: DOCUMENT_KIND,

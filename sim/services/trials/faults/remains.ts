@@ -157,7 +157,8 @@ function failureMarksIn({ rows, observation }: Outcome): string[] {
   const tables = observation.effects.filter(
     ({ table, count, row }) =>
       count > 0 &&
-      (FAILURE_TABLE.test(table) || (QUEUE_KEY.test(table) && JSON.stringify(row["key"]).endsWith(':failed"'))),
+      (FAILURE_TABLE.test(table) ||
+        (QUEUE_KEY.test(table) && JSON.stringify(row["key"]).endsWith(':failed"'))),
   );
   return [...inRows, ...tables.map(({ table }) => table)];
 }

@@ -110,10 +110,7 @@ function isChargedInVain({ remains, seen }: Stage, fault: Fault): boolean {
   const isDone = fault === "lost-answer" || fault === "slow";
   const unanswered = new Set(seen.calls.filter(({ end }) => end?.fate !== "answered").map(({ to }) => to));
   const critical = new Set(remains.rows.filter((row) => row.isCritical).map(({ table }) => table));
-  return (
-    isDone &&
-    seen.effects.some(({ machine, table }) => critical.has(table) && unanswered.has(machine))
-  );
+  return isDone && seen.effects.some(({ machine, table }) => critical.has(table) && unanswered.has(machine));
 }
 
 function judgeRetried(attempt: Attempt): Verdict | null {

@@ -46,9 +46,12 @@ const routes = {
   async mongodb() {
     const db = new (await import("mongodb")).MongoClient("mongodb://db/app").db();
     const outcomes = [];
-    for (const name of ["one", "two", "one"]) outcomes.push(await outcomeOf(db.collection(name).insertOne({})));
+    for (const name of ["one", "two", "one"])
+      outcomes.push(await outcomeOf(db.collection(name).insertOne({})));
     return [...outcomes, await db.collection("two").countDocuments()];
   },
 };
 
-createServer(async ({ url }, response) => response.end(JSON.stringify(await routes[url.slice(1)]()))).listen(80);
+createServer(async ({ url }, response) => response.end(JSON.stringify(await routes[url.slice(1)]()))).listen(
+  80,
+);
