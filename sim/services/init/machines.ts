@@ -97,7 +97,7 @@ export function backendCall(
       maker: kind,
       settings: {
         ...settings,
-        routes: Object.fromEntries([...routes].map((route) => [route, () => ({ id: crypto.randomUUID() })])),
+        routes: Object.fromEntries([...routes, "*"].map((route) => [route, () => ({ id: crypto.randomUUID() })])),
       },
     };
   if (kind === "redis" && !isInstalled(redisServer({}).software))

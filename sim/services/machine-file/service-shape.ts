@@ -135,7 +135,7 @@ const BACKENDS = {
       z
         .string()
         .regex(
-          /^[A-Z]+ \/\S*$/,
+          /^(?:[A-Z]+ \/\S*|\*)$/,
           'expected a method and a path, such as "POST /charges"; write a space in the path as %20',
         ),
       aFunction,

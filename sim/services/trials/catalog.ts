@@ -23,7 +23,7 @@ const OPERATIONS_MAX = 100;
 const [SETTLE_MS, IDLE_MS] = [6000, 12_000];
 /** By their names, these are logs if no request changes or deletes their rows. */
 const LOG =
-  /(?:^|[\W_])(?:audits?|logs?|events?|history|histories|activity|activities|metrics?|analytics|outbox)(?:$|[\W_])|[a-z](?:Logs?|Events?|History)$|^(?:audit|activity|event|access|request)logs?$/i;
+  /(?:^|[\W_])(?:audits?|logs?|events?|history|histories|activity|activities|metrics?|analytics|telemetry|track|outbox)(?:$|[\W_])|[a-z](?:Logs?|Events?|History)$|^(?:audit|activity|event|access|request)logs?$/i;
 /** So is a table to which more operations than this add rows. */
 const LOG_WRITERS = 3;
 /** Counters that requests keep by the way. */

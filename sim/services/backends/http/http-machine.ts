@@ -48,7 +48,7 @@ export interface HttpSettings<State = unknown> {
   readonly state?: () => State;
   /**
    * By method and path, as `POST /charges/:id/refunds`. What a route returns is sent: a `Response` as it is, all else as JSON, and 204 for
-   * nothing.
+   * nothing. The route `*` answers all other requests.
    */
   readonly routes: Readonly<Record<string, (call: HttpCall<State>) => unknown>>;
   /** How long an answer takes, 5 to 50 ms by default. */

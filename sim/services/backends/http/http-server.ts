@@ -30,7 +30,8 @@ export interface HttpServing extends TroubleSource {
 export function serve(settings: HttpSettings, serving: HttpServing): void {
   const { isTroubled, identity, store, watchRoute } = serving;
   const { state, routes, trouble = { repeated: USUAL_SHARE }, tls } = settings;
-  const known = Object.entries(routes).map(([name, answer]) => ({ ...readRoute(name), name, answer }));
+  const { "*": other, ...named } = routes;
+  const known = Object.entries(named).map(([name, answer]) => ({ ...readRoute(name), name, answer }));
   const kept = state?.();
   if (store !== undefined) store.state = kept;
 
@@ -69,7 +70,9 @@ export function serve(settings: HttpSettings, serving: HttpServing): void {
     const own = known.some((route) => route.method === method && route.pattern.test(pathname));
     // Node.js leaves the body out of the answer.
     const answering = method === "HEAD" && !own ? "GET" : method;
-    for (const { method: wanted, pattern, name, answer } of known) {
+    const route = `${answering} ${pathname.replaceAll(/[^/]+/g, (part) => (/^v\d+$|^[a-z_.-]+$/i.test(part) ? part : ":id"))}`;
+    const rest = other === undefined ? [] : [{ method: answering, pattern: /^/, name: route, answer: other }];
+    for (const { method: wanted, pattern, name, answer } of [...known, ...rest]) {
       const found = answering === wanted ? pattern.exec(pathname) : null;
       if (found === null) continue;
       const text = await textOf(request);

@@ -12,7 +12,7 @@ import { QUEUE_KEY } from "../settings.ts";
 import { placeOf, stepLines, STEPS_MAX, withoutSharedItems } from "../steps.ts";
 import { type Fault, isMail, writesTo } from "./points.ts";
 import type { Left, ReadDifference } from "./remains.ts";
-import { type Attempt, lastAnswerOf, type Verdict } from "./verdict.ts";
+import { type Attempt, lastAnswerOf, missingRouteIn, type Verdict } from "./verdict.ts";
 
 export interface Suspect {
   readonly attempt: Attempt;
@@ -103,7 +103,9 @@ export function causeOf({ attempt, verdict }: Suspect, { labelOf }: Wording): st
 /** Without the call, so that it is the same for all places of a request. */
 export function warningText(suspect: Suspect, wording: Wording): string {
   const { fault } = suspect.attempt;
-  return summaryOf(suspect, fault === null ? "" : "After a fault, ", wording);
+  const route = missingRouteIn(suspect.verdict.stage.seen);
+  const advice = route === undefined ? "" : ` It calls ${route}, which the stand-in lacks: add that route to get a verdict.`;
+  return summaryOf(suspect, fault === null ? "" : "After a fault, ", wording) + advice;
 }
 
 function summaryOf(

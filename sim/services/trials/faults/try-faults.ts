@@ -18,7 +18,7 @@ import {
 } from "./points.ts";
 import { type Controls, isAcknowledged, readDifference, remainsOf } from "./remains.ts";
 import { START, tryStart } from "./replicas.ts";
-import { type Attempt, isTurnedAway, judge, type Stage, type Verdict } from "./verdict.ts";
+import { type Attempt, isTurnedAway, judge, missingRouteIn, type Stage, type Verdict } from "./verdict.ts";
 
 /** A restart, a new connection and a first retry are over by then. */
 const RECOVERY_MS = 3000;
@@ -178,6 +178,9 @@ class FaultTrials {
       verdict = this.verdictOf(tried, attempt);
     }
     if (verdict?.isFailure === true && verdict.mayBeOptional === true && (await this.isRestOptional(tried)))
+      verdict = { ...verdict, isFailure: false };
+    // What the service would do next is unknown if the stand-in of a provider lacks that route.
+    if (verdict !== null && verdict.kind !== "crash" && missingRouteIn(verdict.stage.seen) !== undefined)
       verdict = { ...verdict, isFailure: false };
     return { attempt, verdict: verdict !== null && this.settings.isOff(checkOf(verdict)) ? null : verdict };
   }

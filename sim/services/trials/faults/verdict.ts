@@ -56,6 +56,12 @@ export const lastAnswerOf = ({ seen }: Stage): Answer => answersOf(seen).at(-1) 
 /** Such as a session that a restart has ended. */
 export const isTurnedAway = ({ status }: Answer): boolean => [401, 403, 429].includes(status);
 
+/** Such as `POST /refunds`, which only a fault brings about. */
+export function missingRouteIn({ calls }: Observation): string | undefined {
+  const call = calls.find(({ answer }) => answer?.status === "404" && answer.summary.includes("there is no route"));
+  return call && `${call.request.kind} to ${call.to}`;
+}
+
 /** Null if all has held. */
 export function judge(attempt: Attempt): Verdict | null {
   const { first, retry, isAcknowledged, isUnreadable } = attempt;
