@@ -30,6 +30,8 @@ export interface Outgoing {
   readonly repeat?: (() => () => void) | undefined;
   /** The backend answers with an error, and does nothing. Only for requests to backends. */
   readonly fail?: ((error: BackendError) => void) | undefined;
+  /** PostgreSQL takes some time over it before it commits, where it otherwise takes none. */
+  readonly prolong?: (() => void) | undefined;
 }
 
 /** Where a fault hits a step, and until when. */

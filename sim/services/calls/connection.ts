@@ -17,6 +17,7 @@ import {
 import { Input } from "../wire/input.ts";
 import { type Attribution, canFail, type LiveCall } from "./live-call.ts";
 import { detect } from "./protocols/detect.ts";
+import { prolongPostgres } from "./protocols/real-errors.ts";
 import { type Sender, stepName } from "./steps.ts";
 import { bytesText } from "./values.ts";
 
@@ -74,7 +75,11 @@ export class Connection implements Conversation {
   /** Where the client's latest request ends. */
   private askedBytes = 0;
   /** A request in the present write that is to fail, and where it lies. */
-  private failing: { call: LiveCall; error: BackendError; from: number; to: number } | null = null;
+  private failing: {
+    substitute: (bytes: Buffer) => ReturnType<Substituter>;
+    from: number;
+    to: number;
+  } | null = null;
   private substituteAnswer: Buffer | undefined;
   /** How many bytes more the server gets than the client has written. */
   private surplusBytes = 0;
@@ -120,11 +125,14 @@ export class Connection implements Conversation {
     return this.failing === null ? sent : this.withSubstitute(sent, this.failing);
   }
 
-  private withSubstitute(bytes: Buffer, { call, error, from, to }: NonNullable<typeof this.failing>): Buffer {
+  private withSubstitute(
+    bytes: Buffer,
+    { substitute: substituteOf, from, to }: NonNullable<typeof this.failing>,
+  ): Buffer {
     this.failing = null;
     const offset = this.writtenBytes.client - bytes.length;
     const [start, end] = [Math.max(0, from - offset), to - offset];
-    const substitute = this.substituter?.(bytes.subarray(start, end), error, call.request) ?? null;
+    const substitute = substituteOf(bytes.subarray(start, end));
     if (substitute === null) return bytes;
     const surplus = substitute.request.length - (end - start);
     for (const mark of this.marks.client)
@@ -204,7 +212,7 @@ export class Connection implements Conversation {
     const canRepeat = !isAnswer && call.request.protocol === "http" && !this.isEncrypted;
     const message = this.senders[writer]?.begin(
       canRepeat,
-      writer === "client" ? this.failOf(call) : undefined,
+      writer === "client" ? this.substitutesFor(call) : undefined,
     );
     for (const listener of listeners) listener(call, isAnswer, message);
     if (step === undefined) return;
@@ -213,10 +221,16 @@ export class Connection implements Conversation {
     this.mark(writer, call, () => step(this.machines[otherThan(writer)], "receives", name));
   }
 
-  private failOf(call: LiveCall): Outgoing["fail"] {
-    if (this.substituter === undefined) return this.log.refusalBy(call.to);
+  private substitutesFor(call: LiveCall): Pick<Outgoing, "fail" | "prolong"> {
+    if (this.substituter === undefined) return { fail: this.log.refusalBy(call.to) };
+    if (!canFail(call)) return {};
     const [from, to] = [this.askedBytes, this.client.position];
-    return canFail(call) ? (error) => void (this.failing = { call, error, from, to }) : undefined;
+    const replaceBy = (substituter: Substituter, error: BackendError): void =>
+      void (this.failing = { substitute: (bytes) => substituter(bytes, error, call.request), from, to });
+    return {
+      fail: replaceBy.bind(null, this.substituter),
+      prolong: call.request.protocol === "postgres" ? () => replaceBy(prolongPostgres, "cancel") : undefined,
+    };
   }
 
   private decode(side: Side): boolean {

@@ -26,10 +26,10 @@ export class Sender {
   }
 
   /** A message begins. */
-  begin(canRepeat: boolean, fail?: Outgoing["fail"]): Outgoing {
+  begin(canRepeat: boolean, substitutes?: Pick<Outgoing, "fail" | "prolong">): Outgoing {
     this.copy = null;
     return {
-      fail,
+      ...substitutes,
       lose: () => this.socket.hinder?.("lost"),
       holdUntil: (untilUs) => this.socket.hinder?.(untilUs),
       repeat: canRepeat ? () => this.resend.bind(this, (this.copy ??= [])) : undefined,

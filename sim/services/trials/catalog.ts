@@ -165,9 +165,11 @@ function logsOf(operations: readonly Surveyed[]): string[] {
       effects.some((other) => other.f === f && other.table !== table && !other.isTemporary),
     );
     const isFile = table.endsWith(".log");
+    const isLogin = /^POST \S*\/(?:access_)?token$/.test(table);
     const isAppended = own.every(({ count }) => count > 0);
     return (
       isFile ||
+      isLogin ||
       (isByProduct && STATISTICS.test(table)) ||
       (isAppended && isByProduct && (LOG.test(table) || new Set(own.map(({ f }) => f)).size > LOG_WRITERS))
     );

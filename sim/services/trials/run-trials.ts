@@ -12,7 +12,7 @@ import {
 } from "../../engine/contract/trials.ts";
 import type { Bench, TrialFinding, Wording } from "./bench.ts";
 import { FaultSearch } from "./faults/try-faults.ts";
-import { START } from "./faults/replicas.ts";
+import { START, watchFirstStart } from "./faults/replicas.ts";
 import { Lab } from "./lab.ts";
 import { Variation } from "./outcome.ts";
 import { tryPair } from "./races/try-pair.ts";
@@ -41,9 +41,9 @@ export async function runTrials(
   const { fault } = trials.pairs[0] ?? {};
   const { checks, warning: warningName } = TRIAL_SCENARIOS[fault === undefined ? RACES : PARTIAL_FAILURES];
   const { accept = [], ignore = [] } = fault === undefined ? races : partialFailures;
-  site.calls.traceSources(fault?.kind === START && trials.isSearch !== true);
+  const started = fault?.kind === START ? watchFirstStart(site, trials.isSearch !== true) : undefined;
   const lab = await Lab.open(site, trials.readyMs);
-  site.calls.traceSources(false);
+  started?.();
   lab.setupSettleMs = Math.max(0, ...trials.pairs.map(({ settleMs }) => settleMs));
   for (const request of trials.setup.map(requestOf)) await lab.keep(request);
   await lab.idle(lab.setupSettleMs);

@@ -81,3 +81,10 @@ test.runIf(isFull)(
     });
   },
 );
+
+test("two replicas that create a table if it does not exist meet in the server", async () => {
+  const args = ["run", "partial-failures", "--system", "./replicas.sim.ts", "--seed", "1", "--workers", "1"];
+  const { code, stdout } = await cli([...args, "--reports", reports], { cwd });
+  expect(stdout.replaceAll(/\s+/g, " ")).toMatch(/api-\d ends with code 1: .*pg_type_typname_nsp_index/);
+  expect(code).toBe(1);
+});

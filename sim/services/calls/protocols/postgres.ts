@@ -125,6 +125,8 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
 
   /** The last statement before a `Sync` is answered with that, since its commit may still fail. */
   function completed(tag: string): void {
+    // A block that follows a statement, as that of `prolongPostgres`, says nothing of it.
+    if (tag === "DO" && result !== null) return;
     result = rows.answer(tag.replaceAll(/ \d+/g, ""), tag.replace("INSERT 0", "INSERT"));
     rows = new Rows();
     if (expected[0]?.type === "execute" && expected[1]?.type !== "sync") answerFirst(result);

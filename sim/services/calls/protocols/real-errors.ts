@@ -35,6 +35,18 @@ export const failPostgres: Substituter = (bytes, error) => {
   return { request: Buffer.concat([bytes.subarray(0, last), ...messages]) };
 };
 
+/** The statements of a simple query are one transaction. Others stay as they are. */
+export const prolongPostgres: Substituter = (bytes) => {
+  if (
+    bytes.length < 6 ||
+    bytes.toString("latin1", 0, 1) !== "Q" ||
+    bytes.readUInt32BE(1) + 1 !== bytes.length
+  )
+    return null;
+  const sql = bytes.toString("utf8", 5, bytes.length - 1);
+  return { request: postgresMessage("Q", `${sql}\n; DO $$ BEGIN PERFORM pg_sleep(0.02); END $$\0`) };
+};
+
 /** A deadlock would also roll the transaction back, which one statement cannot do. A wait for a lock that times out does not. */
 const MYSQL_ERRORS = {
   cancel: ["70100", 1317, "Query execution was interrupted"],

@@ -10,9 +10,9 @@ import type { Bench, TrialFinding, Wording } from "../bench.ts";
 import { type Answer, answersOf, hasHung } from "../observation.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import { placeOf, stepLines, STEPS_MAX, withoutSharedItems } from "../steps.ts";
-import { type Fault, isMail, writesTo } from "./points.ts";
+import { type Fault, isMail, NO_CHANGE, writesTo } from "./points.ts";
 import type { Left, ReadDifference } from "./remains.ts";
-import { type Attempt, lastAnswerOf, missingRouteIn, type Verdict } from "./verdict.ts";
+import { type Attempt, hasAllTables, lastAnswerOf, missingRouteIn, type Verdict } from "./verdict.ts";
 
 export interface Suspect {
   readonly attempt: Attempt;
@@ -104,7 +104,10 @@ export function causeOf({ attempt, verdict }: Suspect, { labelOf }: Wording): st
 export function warningText(suspect: Suspect, wording: Wording): string {
   const { fault } = suspect.attempt;
   const route = missingRouteIn(suspect.verdict.stage.seen);
-  const advice = route === undefined ? "" : ` It calls ${route}, which the stand-in lacks: add that route to get a verdict.`;
+  const advice =
+    route === undefined
+      ? ""
+      : ` It calls ${route}, which the stand-in lacks: add that route to get a verdict.`;
   return summaryOf(suspect, fault === null ? "" : "After a fault, ", wording) + advice;
 }
 
@@ -155,7 +158,9 @@ function summaryOf(
         again === null
           ? ""
           : again.isAccepted
-            ? `, and ${repeat} does not repair that`
+            ? retry !== null && hasAllTables(retry.remains)
+              ? `, which ${repeat} leaves behind`
+              : `, and ${repeat} does not repair that`
             : `, and ${repeat} gets ${statusText(again)}`;
       const how = stage.remains.extent === "recorded" ? "records a failure, but keeps" : "leaves only";
       return `${when}${name} ${how} a part of its effect (${tablesOf(rows)})${end}.`;
@@ -236,7 +241,8 @@ function chosenCalls(
   const operations = new Set(answersOf(seen).map(({ operation }) => operation));
   const tables = [...remains.rows, ...remains.missing].map(({ table }) => table);
   const isEffect = (call: Call): boolean =>
-    tables.some((table) => writesTo(call, table)) || (call.protocol === "tcp" && isMail(call));
+    (tables.some((table) => writesTo(call, table)) && !NO_CHANGE.test(call.answer?.summary ?? "")) ||
+    (call.protocol === "tcp" && isMail(call));
   const answeredUs = (call: Call): number =>
     calls.find(({ from, activity }) => from === CLIENTS && activity === call.activity)?.endedAt?.timeUs ??
     Infinity;

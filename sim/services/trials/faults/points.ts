@@ -46,7 +46,7 @@ export const RESPONSE = "response";
 const NAME_LENGTH_MAX = 200;
 /** A loop makes the same call many times. */
 const REPEATS_MAX = 2;
-const NO_CHANGE = /^(?:nil|no rows|(?:INSERT|UPDATE|DELETE) 0|OK, 0 affected)$|"n":0\b|"value":null/;
+export const NO_CHANGE = /^(?:nil|no rows|(?:INSERT|UPDATE|DELETE) 0|OK, 0 affected)$|"n":0\b|"value":null/;
 
 const isCommit = ({ request }: LiveCall): boolean => /(?:^|; ?)(?:commit|end|exec)/i.test(request.kind);
 /** SMTP has no decoder. This command stands for the mail, and the 250 after the 354 for its acceptance. */

@@ -1,6 +1,6 @@
 /** Compares what a request has left with its whole effect, and with none. */
 import type { Effect } from "../../effects/effect.ts";
-import { fieldsOf } from "../../workloads/openapi/json.ts";
+import { fieldsOf, wordsOf } from "../../workloads/openapi/json.ts";
 import type { Answer } from "../observation.ts";
 import { BOOKKEEPING, type Fields, type Outcome, type RowChange, textOf } from "../outcome.ts";
 import { QUEUE_KEY } from "../settings.ts";
@@ -47,24 +47,31 @@ export interface Judging {
 }
 
 /** What workers note about their attempts. */
-const ATTEMPTS = /attempt|tries|retr(?:y|ie)|error|locked|lease|claimed|worker/i;
+const ATTEMPTS = /\b(?:attempts?|tries|retry|retries|errors?|locked by)\b/;
 const FAILED =
-  /^"[\w -]{0,20}(?:fail|error|reject|cancel|declin|abort|refund|revers|void|dead|rolled)[\w -]{0,20}"$/i;
+  /^"[\w -]{0,20}(?:fail|error|reject|cancel|declin|abort|refund|revers|void|dead|rolled|expired|abandon|time.?out|timed.out)[\w -]{0,20}"$/i;
 const FAILURE_FIELD = /(?:error|fail(?:ed|ure))_?(?:at|message|reason|code)?$/i;
 const FAILURE_TABLE = /fail|dead_?letter|dlq/i;
 /** Other calls to providers may only ask, log or notify. */
 const MONEY =
-  /charge|pay(?!load)|refund|transfer|capture|debit|withdraw|invoice|subscription|purchase|order|ship|booking/i;
+  /\b(?:charge|pay|payment|payout|refund|transfer|capture|debit|withdraw|withdrawal|invoice|subscription|purchase|order|shipment|booking)s?\b/;
 const MONEY_FIELD = /^(?:amount|cents|currency)|(?:amount|cents)$/i;
-const TELEMETRY = /track|analytic|metric|event|log|quote|rate|estimate|tax|valid|check\b|search/i;
+/** As the last word of a route. */
+const QUERY =
+  /\b(?:track|analytics|metric|event|log|quote|rate|estimate|tax|validate|verify|check|search|preview)s?$/;
 const COMPENSATION = /^DELETE |refund|cancel|void|revers|release/i;
 export const MISSING = "missing";
+
+/** `locked by` for `lockedBy`, so that a pattern can match whole words. */
+export const wordsIn = (name: string): string => wordsOf(name).join(" ");
 
 /** New ids are named after the content of their rows, which would spread each difference to all rows that refer to them. */
 const withoutNames = (text: string): string => text.replaceAll(/"?new [^\s"]+ \d+"?/g, "new");
 
 function contentOf(fields: Fields | null): Fields | null {
-  const content = [...(fields ?? [])].filter(([name]) => !BOOKKEEPING.test(name) && !ATTEMPTS.test(name));
+  const content = [...(fields ?? [])].filter(
+    ([name]) => !BOOKKEEPING.test(name) && !ATTEMPTS.test(wordsIn(name.replace(/.*\./, ""))),
+  );
   return fields && new Map(content.map(([name, value]) => [name, withoutNames(value)]));
 }
 
@@ -131,7 +138,7 @@ export function remainsOf(outcome: Outcome, { all, none, beside }: Controls, jud
 
 function movesMoney({ table, row }: Effect): boolean {
   const hasAmount = Object.keys(fieldsOf(row["body"])).some((name) => MONEY_FIELD.test(name));
-  return table !== "mails" && !TELEMETRY.test(table) && (MONEY.test(table) || hasAmount);
+  return table !== "mails" && !QUERY.test(wordsIn(table)) && (MONEY.test(wordsIn(table)) || hasAmount);
 }
 
 /** Such as a balance that has grown by twice the amount. */
@@ -144,6 +151,14 @@ function isMultipleOf({ before, after }: RowChange, once: RowChange): boolean {
       (numberIn(once.after, name) - numberIn(before, name));
     return Number.isFinite(times) && times > 1.5;
   });
+}
+
+/** Such as a stock or a balance. */
+export function changesNumber({ before, after }: RowChange): boolean {
+  return [...(contentOf(after) ?? [])].some(
+    ([name, value]) =>
+      /^"?-?[\d.]+"?$/.test(value) && before !== null && !["null", value].includes(before.get(name) ?? value),
+  );
 }
 
 /** The marks of a failure: a status, an error in a column, or a row among the failed jobs. */

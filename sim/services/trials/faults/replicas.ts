@@ -20,6 +20,28 @@ export function replicasIn(site: Site): string[][] {
     .filter(({ length }) => length > 1);
 }
 
+/**
+ * Two `CREATE TABLE IF NOT EXISTS` conflict only if they overlap inside the server, where work takes no virtual time.
+ *
+ * @param hasSources finds the lines of calls, which takes time
+ * @returns ends it
+ */
+export function watchFirstStart({ calls }: Site, hasSources: boolean): () => void {
+  calls.traceSources(hasSources);
+  const stop = calls.listen(({ request, transaction }, isAnswer, message) => {
+    if (
+      !isAnswer &&
+      transaction === null &&
+      /^create (?!.*concurrently).*?\bif not exists\b/i.test(request.kind)
+    )
+      message?.prolong?.();
+  });
+  return () => {
+    stop();
+    calls.traceSources(false);
+  };
+}
+
 interface Failure {
   readonly invariant: string;
   readonly summary: string;

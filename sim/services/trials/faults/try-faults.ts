@@ -244,7 +244,7 @@ class FaultTrials {
     };
     const { extent, unlikeAll } = this.stageOf(first, 0).remains;
     const isWhole = extent === "all" && unlikeAll === null;
-    const isSettled = (isWhole || (extent === "none" && !answer.isAccepted)) && !this.isUnreadable(first);
+    const isSettled = (isWhole || (extent === "none" && !acknowledged)) && !this.isUnreadable(first);
     // A job whose worker was hit may run again much later.
     const mayRunAgain =
       fault !== null &&
@@ -257,7 +257,7 @@ class FaultTrials {
 
     let retry: Observation | null = null;
     const isDone = this.stageOf(first, 0).remains.extent === "all" && pair.identity === undefined;
-    if (!isOver() && (fault === null ? !isReordered : !answer.isAccepted && !isDone)) {
+    if (!isOver() && (fault === null ? !isReordered : !acknowledged && !isDone)) {
       const again = await trial.ask(request);
       await trial.settle(soonMs);
       // A lock of the first attempt may have to expire.

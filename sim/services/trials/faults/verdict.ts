@@ -3,7 +3,7 @@ import type { TrialPair } from "../../../engine/contract/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { type Answer, answersOf, hasFailed, hasHung, type Observation } from "../observation.ts";
 import { endsProcess, type Fault } from "./points.ts";
-import type { Left, Remains } from "./remains.ts";
+import { changesNumber, type Left, type Remains, wordsIn } from "./remains.ts";
 
 /** A trial at one moment, compared with its controls. */
 export interface Stage {
@@ -49,8 +49,11 @@ export interface Verdict {
   readonly mayBeOptional?: boolean;
 }
 
+/** The next login brings a token, and nobody waits for the others. */
+const REPLACEABLE = /\b(?:token|session|notification|audit|log)s?\b/;
+
 const isCritical = (rows: readonly Left[]): boolean => rows.some((row) => row.isCritical);
-const hasAllTables = ({ missing, extra }: Remains): boolean =>
+export const hasAllTables = ({ missing, extra }: Remains): boolean =>
   missing.every((row) => extra.some(({ table }) => table === row.table));
 export const lastAnswerOf = ({ seen }: Stage): Answer => answersOf(seen).at(-1) as Answer;
 /** Such as a session that a restart has ended. */
@@ -58,7 +61,9 @@ export const isTurnedAway = ({ status }: Answer): boolean => [401, 403, 429].inc
 
 /** Such as `POST /refunds`, which only a fault brings about. */
 export function missingRouteIn({ calls }: Observation): string | undefined {
-  const call = calls.find(({ answer }) => answer?.status === "404" && answer.summary.includes("there is no route"));
+  const call = calls.find(
+    ({ answer }) => answer?.status === "404" && answer.summary.includes("there is no route"),
+  );
   return call && `${call.request.kind} to ${call.to}`;
 }
 
@@ -84,7 +89,7 @@ function twice({ fault, isObservable, identity }: Attempt, stage: Stage): Verdic
   const isFailure =
     isCritical(doubled) ||
     (isAvoidable && stored.length < doubled.length) ||
-    stored.some(({ before }) => before !== null) ||
+    (stored.some(({ before }) => before !== null) && (!isObservable || stored.length > 1)) ||
     (stored.length > 0 && (unlikeAll !== null || (!isObservable && identity === "key")));
   return { kind: "twice", isFailure, stage };
 }
@@ -95,7 +100,9 @@ function judgeAcknowledged({ fault, hitsProvider }: Attempt, stage: Stage): Verd
   if (extent === "recorded") {
     const isChargedAnyway =
       hitsProvider && fault !== null && !endsProcess(fault) && isChargedInVain(stage, fault);
-    return isChargedAnyway ? { kind: "half-done", isFailure: true, stage } : null;
+    return isChargedAnyway || lacksCompensation(stage.remains)
+      ? { kind: "half-done", isFailure: true, stage }
+      : null;
   }
   if (rows.length === 0) return { kind: "lost", isFailure: true, stage };
   // It has stored what it could without the provider, such as a link without its preview.
@@ -109,6 +116,15 @@ function judgeAcknowledged({ fault, hitsProvider }: Attempt, stage: Stage): Verd
   const isStored = [...missing, ...extra].some(({ isOutside }) => !isOutside);
   const isFailure = !isDegraded && ((isStored && unlikeAll !== null) || isCritical(missing));
   return { kind: "incomplete", isFailure, stage };
+}
+
+/** The main step has failed, and a stock or a balance stays as if it had not. */
+function lacksCompensation({ rows, missing, extra, unlikeNone }: Remains): boolean {
+  return (
+    isCritical(missing) &&
+    unlikeNone !== null &&
+    rows.some((row) => changesNumber(row) && !extra.includes(row))
+  );
 }
 
 /** The service took a call for failed that the provider has carried out. */
@@ -136,7 +152,9 @@ function judgeRetried(attempt: Attempt): Verdict | null {
     return twice(attempt, retry);
   if (extent === "all") return null;
   if (extent === "recorded")
-    return isCritical(rows) ? { kind: "half-done", isFailure: true, stage: first } : null;
+    return isCritical(rows) || lacksCompensation(first.remains)
+      ? { kind: "half-done", isFailure: true, stage: first }
+      : null;
   if (extent === "none") {
     if (isTurnedAway(answer)) return null;
     if (!answer.isAccepted) return { kind: "stuck", isFailure: true, stage: retry };
@@ -156,7 +174,10 @@ function judgeRetried(attempt: Attempt): Verdict | null {
   }
   // Nothing can bring about the rest any more. Leftovers of a deletion, and a notification that a crash has taken, do no harm.
   const isReported = hitsProvider && fault !== null && !endsProcess(fault) && hasFailed(lastAnswerOf(first));
-  const isNeeded = missing.some(({ after: row, isOutside }) => row !== null && (!isOutside || isReported));
+  const isNeeded = missing.some(
+    ({ table, after: row, isOutside }) =>
+      row !== null && (isOutside ? isReported : !REPLACEABLE.test(wordsIn(table))),
+  );
   return {
     kind: "half-done",
     isFailure: isNeeded || unlikeAll !== null,
