@@ -15,10 +15,17 @@ import { sendSecrets } from "../engine/threads/thread-secrets.ts";
 import type { CompareTask } from "../experiments/compare/compare-all.ts";
 import type { CellTask } from "../experiments/study/cell.ts";
 import type { ValidationTask } from "./commands/validate-command.ts";
+import type { DiagnoseTask } from "./commands/diagnose-task.ts";
 import type { PageTask } from "./commands/page-thread.ts";
 
 type Task =
-  (BatchTask & { readonly kind: "batch" }) | TrialTask | PageTask | CellTask | CompareTask | ValidationTask;
+  | (BatchTask & { readonly kind: "batch" })
+  | TrialTask
+  | DiagnoseTask
+  | PageTask
+  | CellTask
+  | CompareTask
+  | ValidationTask;
 
 // The first element belongs to the thread pool.
 const [, setup] = workerData as [unknown, WorkerSetup];
@@ -56,6 +63,10 @@ async function work(task: Task): Promise<unknown> {
     case "trial": {
       const { runExperiment } = await import("../campaign/explain/experiment.ts");
       return runExperiment(await withFilesOfPlan(registry, task.experiment.candidate), task.experiment);
+    }
+    case "diagnose": {
+      const { diagnose } = await import("./commands/diagnose-task.ts");
+      return diagnose(task, await withFilesOfPlan(registry, task.plan));
     }
     case "page":
       return pageOf(task, await withFilesOfPlan(registry, task.plan));

@@ -5,6 +5,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { causeOf, principalsAmong } from "./finding-causes.ts";
 import type { Finding } from "./findings.ts";
 import { comparableShape } from "../../engine/shrink/signature.ts";
+import { isTrialScenario } from "../../engine/contract/trials.ts";
 
 /** All findings with the same cause, in whatever scenarios and ways it shows. */
 export interface FindingGroup {
@@ -31,7 +32,7 @@ export function groupFindings(
 ): FindingGroup[] {
   const principalOf = principalsAmong(among);
   const groups = groupBy(findings, (finding) => causeOf(finding, principalOf));
-  return [...groups].map(([cause, group]) => {
+  const all = [...groups].map(([cause, group]) => {
     const principals = group.filter((finding) => finding.name === principalOf(finding));
     const toLookAt = smallestProof(principals.length > 0 ? principals : group);
     return {
@@ -41,6 +42,31 @@ export function groupFindings(
       seedCount: seedsOf(group.filter(({ name }) => name === toLookAt.name)),
     };
   });
+  return joinedByLine(all);
+}
+
+/**
+ * One bug may break several invariants. Findings with the same line and explanation are one. Trials know their cause, so two of
+ * them never are, and they lead.
+ */
+function joinedByLine(groups: readonly FindingGroup[]): FindingGroup[] {
+  const isOfTrial = ({ finding }: FindingGroup): boolean => isTrialScenario(finding.scenario);
+  function lineOf({ finding: { policy, diagnosis } }: FindingGroup): string | null {
+    const isExplained = diagnosis?.isCertain === true || typeof diagnosis?.explanation === "string";
+    return isExplained && diagnosis?.source ? JSON.stringify([policy, diagnosis.source]) : null;
+  }
+  const leaderOf = (group: FindingGroup): FindingGroup => {
+    if (isOfTrial(group) || lineOf(group) === null) return group;
+    const same = groups.filter((other) => lineOf(other) === lineOf(group));
+    const alike = same.filter(
+      ({ finding }) => finding.diagnosis?.explanation === group.finding.diagnosis?.explanation,
+    );
+    return same.find(isOfTrial) ?? alike.reduce((a, b) => (b.id < a.id ? b : a));
+  };
+  return [...groupBy(groups, leaderOf)].map(([leader, joined]) => ({
+    ...leader,
+    findings: joined.flatMap(({ findings }) => findings),
+  }));
 }
 
 /** The fields that identify a fingerprint. */
@@ -99,7 +125,10 @@ function seedsOf(findings: readonly Finding[]): number {
 }
 
 function smallestProof(findings: readonly Finding[]): Finding {
-  return findings.toSorted((a, b) => proofSize(a) - proofSize(b))[0] as Finding;
+  return (
+    findings.find(({ diagnosis }) => diagnosis) ??
+    (findings.toSorted((a, b) => proofSize(a) - proofSize(b))[0] as Finding)
+  );
 }
 
 function proofSize({ violation }: Finding): number {

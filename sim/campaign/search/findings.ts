@@ -12,6 +12,7 @@ import { missedExpectations, type JudgedScope } from "./expectations/missed-expe
 import { findSubject, type Registry, promisesFor } from "../../engine/registry/registry.ts";
 import type { CampaignRow } from "./ledger.ts";
 import type { JobTally, ProblemKind } from "./tally.ts";
+import type { Diagnosis } from "./diagnosis.ts";
 
 /**
  * - `violation`: an invariant was broken.
@@ -44,6 +45,8 @@ export interface Finding {
   /** One sentence. */
   readonly summary: string;
   readonly violation: Violation | null;
+  /** Of services: its story and its line, if it is the example of its cause. */
+  readonly diagnosis?: Diagnosis;
   /** The first event that differed when the run was repeated, if it is known. */
   readonly divergence: Divergence | null;
   /** True for a measurement: the subject does not promise the invariant, or not in these runs. */

@@ -33,6 +33,9 @@ export function reportStore(folder: string): PlanStore {
   };
 }
 
+/** The plan of each finding of services, as `ID.plan.json`. It says which invariant it breaks, so it can be copied to the regressions. */
+export const findingStore = (reports: string): PlanStore => reportStore(join(reports, "findings"));
+
 /** Plans with an expected result, each in `NAME.json`. */
 export function regressionStore(folder: string): PlanStore {
   return { ...reportStore(folder), files: () => filesIn(folder, /\.json$/i) };

@@ -160,7 +160,9 @@ export function tallyOutcome(
     gates: tallyExpectations(seed, outcome, expectations),
     violations: problemsOf(
       seed,
-      violations.filter(({ endedBy }) => endedBy === undefined),
+      violations
+        .filter(({ endedBy }) => endedBy === undefined)
+        .map((each, at) => (at > 0 && record.endings !== undefined ? { ...each, isLater: true } : each)),
       shapeOf,
     ),
     excused: problemsOf(

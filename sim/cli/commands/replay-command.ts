@@ -42,6 +42,8 @@ import { loadedOrThrow, UsageError } from "../usage-error.ts";
 import { registryOfPlan, withSystem } from "../user-subjects.ts";
 import { withMovedReleases } from "../user-releases.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
+import { openedOn } from "../../engine/trace/opened-on.ts";
+import { requireInvariant } from "../require-invariant.ts";
 
 /** Runs one plan, records every event, and shows the run. */
 async function replayPlan(context: CliContext, given: ReplayFlags, ...words: string[]): Promise<ExitCode> {
@@ -104,6 +106,8 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
     debugging?.end();
     interrupt.release();
   }
+  const wanted = requireInvariant(flags.invariant, context.process.cwd(), { plan, registry });
+  replayed = openedOn(replayed, wanted ?? plan.regression?.invariant);
   const whyExpected = reasonOf(registry, plan, flags.strict);
   const shown = withoutSecrets(replayed);
   const views = viewLines(shown, flags, page);

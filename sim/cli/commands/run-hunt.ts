@@ -88,7 +88,7 @@ export async function runHunt(
     const page = pageFor(stdout, context.process.env);
     const summary = campaignSummary(hunt.report(), { ...comparison, keptPlans: [] }, page);
     printLines(stdout, [
-      ...renderWarnings(document.rows, page),
+      ...renderWarnings(document, page),
       "",
       summary,
       visible(`report: ${files.page}; the same command resumes the hunt`),

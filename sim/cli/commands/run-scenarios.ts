@@ -102,16 +102,22 @@ export async function runScenarios(
   });
 
   await checkpoints.end();
-  const document = documentOfCampaign(ran);
-  const comparison = compareWith(document, baseline);
-  const findings = documentFindings(document);
-  const plans = findingPlans(registry, jobs, findings);
+  const searched = documentOfCampaign(ran);
+  const plans = findingPlans(registry, jobs, documentFindings(searched));
+  const hasServices = registry.systems.some(({ machines }) => machines !== undefined);
   if (flags.corpus !== undefined) addToCorpus(context, plans, ran.corpus, flags.corpus, flags.strict);
   // Pages and shrinking may take minutes, in which a build server may end the process.
-  if (flags.html || flags.shrink) {
+  if (flags.html || flags.shrink || hasServices) {
     checkpoints.write(ran);
     await checkpoints.end();
   }
+  const diagnoses = hasServices
+    ? await (
+        await import("./diagnose-findings.ts")
+      ).diagnoseFindings(context, searched, plans, flags, executor)
+    : [];
+  const document = { ...searched, ...(diagnoses.length > 0 && { diagnoses }) };
+  const comparison = compareWith(document, baseline);
   printLines(stdout, renderCampaign({ document, comparison, invariantFiles, isFull: flags.full }, page));
   const saved = await saveFindings(context, plans, flags);
   printLines(stdout, [

@@ -36,7 +36,7 @@ export interface FindingPlans {
   readonly registry: Registry;
   readonly findings: readonly Finding[];
   /** Draws the plan of a finding's seed again; null if that fails. */
-  readonly planOf: (finding: Finding) => Plan | null;
+  readonly planOf: (finding: Pick<Finding, "scenario" | "policy" | "seed">) => Plan | null;
   /** The file of the scenario, as commands name it. */
   readonly fileOf: (finding: Finding) => string;
 }
@@ -46,7 +46,7 @@ export function findingPlans(
   jobs: readonly FileJob[],
   findings: readonly Finding[],
 ): FindingPlans {
-  const jobOf = (finding: Finding): FileJob | undefined =>
+  const jobOf = (finding: Pick<Finding, "scenario" | "policy">): FileJob | undefined =>
     jobs.find(({ scenario, policy }) => scenario.name === finding.scenario && policy === finding.policy);
   return {
     registry,

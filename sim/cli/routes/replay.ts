@@ -12,7 +12,7 @@ import {
   toggle,
   withDefault,
 } from "../route.ts";
-import { invariantFile, programs, real, RUN_USAGE, strict, times, whichRun } from "./parameters.ts";
+import { programs, real, RUN_USAGE, strict, times, whichRun } from "./parameters.ts";
 
 export const replay = {
   brief: "Run one plan again and show what happened",
@@ -65,7 +65,7 @@ FORMATS of --export
 ${EXIT_CODES}`,
   flags: {
     ...whichRun,
-    invariant: invariantFile,
+    invariant: text("NAME", "Invariant to show first; NAME or FILE"),
     real,
     programs,
     times,

@@ -47,6 +47,9 @@ It prints the findings, then a table: of more than eight scenarios, the totals
 of each policy. --full prints every row, a replay command for each expected
 violation, the legend, recovery times and coverage.
 
+For services, each finding comes with its story and your line. After the search,
+shrinking the findings gets a quarter of its time, or --shrink-budget.
+
 The command writes the plans of failed seeds to the reports folder. --plans adds
 those of expected violations, and --html an HTML report for each plan.
 
@@ -61,7 +64,7 @@ SEEDS
   5f3c2e1:200   200 seeds derived from a string, such as a commit hash
 
 The report depends on the scenarios, policies and seeds only, not on the number
-of workers; timings have a section of their own. --max-failures counts scenario
+of workers; timings and stories have own sections. --max-failures counts scenario
 by scenario, seed by seed. With --baseline, an earlier JSON report, only new
 problems fail, and the output lists coverage that was lost, and what happens
 clearly more or less often.
@@ -141,6 +144,7 @@ ${EXIT_CODES}`,
     regressions: choice(["all", "none"], "Replay all regressions, or none"),
     strict,
     shrink: toggle("Shrink unexpected failures"),
+    shrinkBudget: parsed(parseTimeBudget, "TIME", "Time to shrink findings of services"),
     reports: withDefault("reports", text("DIR", "Folder for plans and reports")),
     plans: toggle("Write plans of all violations"),
     html: toggle("Write all plans and HTML reports"),

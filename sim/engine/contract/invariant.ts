@@ -207,6 +207,8 @@ export interface Violation {
   readonly cause?: string | undefined;
   /** The line of the user's code that is nearest to the bug. */
   readonly source?: { readonly file: string; readonly line: number } | undefined;
+  /** In a report of services: its run has another violation before it, so its command must name it. */
+  readonly isLater?: boolean | undefined;
   /** Further facts a reader needs, one sentence each. */
   readonly notes: readonly string[];
   /**

@@ -41,7 +41,7 @@ export function renderCalls({ calls }: Replay, page: Page): string[] {
   return [page.style.strong(`${counted(calls.length, "call")}, times in ms`), ...stepLines(steps, page)];
 }
 
-function stepLines(steps: readonly CallStep[], { style, width }: Page): string[] {
+export function stepLines(steps: readonly CallStep[], { style, width }: Page): string[] {
   const rows = steps.map(({ timeUs, machine, operation, source }) =>
     [instant(timeUs), machine ?? "", operation ?? "", source === null ? "" : lineText(source)].map(visible),
   );

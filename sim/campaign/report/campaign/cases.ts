@@ -115,12 +115,13 @@ export function caseText({ problems, file }: Case): string {
 
 /** The command that shows a finding again. */
 export function findingCommand(
-  { policy, system, strategy, releases, seed, kind, name }: Finding,
+  { policy, system, strategy, releases, seed, kind, name, violation }: Finding,
   file: string,
   invariantFiles: readonly string[] = isInvariantFile(name) ? [name] : [],
   flags: readonly string[] = [],
 ): string {
-  const invariants = invariantFiles.flatMap((each) => ["--invariant", each]);
+  const named = violation?.isLater === true && invariantFiles.length === 0 ? [name] : invariantFiles;
+  const invariants = named.flatMap((each) => ["--invariant", each]);
   return replayCommand(file, { policy, system }, seed, [
     ...strategyFlag(strategy),
     ...releaseFlags(releases),

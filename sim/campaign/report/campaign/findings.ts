@@ -6,7 +6,7 @@ import type { Finding } from "../../search/findings.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { KeptPlan } from "../../search/document/document.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
-import { operationLines, stepLines } from "../run/certificate.ts";
+import { operationLines } from "../run/certificate.ts";
 import { renderDivergence } from "../run/divergence.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
@@ -14,6 +14,9 @@ import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { testedLines } from "./tested.ts";
+import { ownStoryOf } from "../../search/diagnosis.ts";
+import { commandLine } from "../text/command-line.ts";
+import { causeSentences } from "./cause-text.ts";
 
 type ReplayCommand = (finding: Finding) => string;
 
@@ -98,7 +101,7 @@ export function renderFailures(
       "",
       style.bad(visible(groupTitle(group))) + style.faint(visible(`  ${groupSeeds(group)}`)),
       ...paragraph(group.finding.summary, page),
-      ...raceLines(group.finding, page),
+      ...storyLines(group.finding, page),
       ...othersLines(group, page),
       ...divergenceLines(group.finding, page),
       INDENT + style.command(replayCommand(group.finding)),
@@ -106,10 +109,27 @@ export function renderFailures(
   ];
 }
 
-/** A race is small enough to be shown whole. */
-function raceLines({ violation }: Finding, page: Page): string[] {
-  if (violation?.steps === undefined) return [];
-  return [...stepLines(violation), ...violation.notes.flatMap((note) => paragraph(note, page))];
+/** The story, the line, and why. A trial has its own, also in a report without diagnoses. */
+function storyLines({ violation, diagnosis }: Finding, page: Page): string[] {
+  const story = diagnosis ?? (violation?.steps === undefined ? null : ownStoryOf(violation));
+  if (story === null) return [];
+  const { shrunk, plan, summary } = diagnosis ?? {};
+  const small = shrunk
+    ? [
+        ...paragraph(
+          `Shrunk to ${counted(shrunk.operationCount, "operation")} and ${counted(shrunk.faultCount, "fault")}: ${summary}`,
+          page,
+        ),
+      ]
+    : [];
+  return [
+    ...small,
+    ...indented(story.steps.map(visible), INDENT.repeat(2)),
+    ...[...causeSentences(story), ...story.notes].flatMap((text) => paragraph(text, page)),
+    ...(shrunk && plan !== undefined
+      ? [INDENT + page.style.command(commandLine(["npx", "cache-sim", "replay", plan]))]
+      : []),
+  ];
 }
 
 function othersLines(group: FindingGroup, { style, width }: Page): string[] {

@@ -78,7 +78,7 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, d
           ...vanished.slice(0, listedMax).map((group) => `- ${cell(groupTitle(group))} :tada:`),
           "",
         ]),
-    ...listedWarnings(document.rows)
+    ...listedWarnings(document)
       .slice(0, listedMax)
       .flatMap((warning) => item(warningTitle(warning), warning.summary, warning.replay)),
     ...campaignWarnings(document.rows)

@@ -21,7 +21,7 @@ export function renderOutput(
 ): string {
   switch (format) {
     case "json": {
-      const warnings = listedWarnings(document.rows);
+      const warnings = listedWarnings(document);
       const tested = listedTested(document.rows);
       return documentText({
         ...document,
@@ -79,6 +79,7 @@ function listedFindings(document: CampaignDocument, comparison: BaselineComparis
         replay,
         policies: subjects,
         fingerprints,
+        ...(finding.diagnosis !== undefined && { diagnosis: finding.diagnosis }),
       };
     }),
   );

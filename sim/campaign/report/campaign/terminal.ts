@@ -49,7 +49,8 @@ export function renderCampaign(
     ...renderCoverage(rows, campaign.seeds, page),
   ];
   const failure = groupCompared(comparison).news.find(
-    ({ finding }) => finding.kind === "violation" && !isTrialScenario(finding.scenario),
+    ({ finding }) =>
+      finding.kind === "violation" && !isTrialScenario(finding.scenario) && !finding.diagnosis?.shrunk,
   )?.finding;
   return [
     ...renderFindings(findings, commandOf, page, isFull),
@@ -58,7 +59,7 @@ export function renderCampaign(
     ...(isFull ? details() : []),
     ...renderFaultTables(rows, isFull, page),
     ...renderAimedSteps(rows, isFull, page),
-    ...renderWarnings(rows, page),
+    ...renderWarnings(document, page),
     ...renderExpectations(rows, campaign.shard === null, page),
     ...renderComparison(comparison, page),
     ...(failure === undefined

@@ -8,7 +8,7 @@ import { mergeTested } from "../../../engine/contract/tested.ts";
 import type { Page } from "../text/page.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
-import type { DocumentRow } from "../../search/document/document.ts";
+import type { CampaignDocument } from "../../search/document/document.ts";
 import { renderCheckWarnings } from "./check-warnings.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 
@@ -55,11 +55,11 @@ function assertionWarnings(rows: readonly CampaignRow[]): string[] {
   return neverHappened(new Set(lists.flat())).map((name) => `Never happened: ${name}`);
 }
 
-export function renderWarnings(rows: readonly DocumentRow[], page: Page): string[] {
+export function renderWarnings(document: CampaignDocument, page: Page): string[] {
   const { width, style } = page;
-  const lines = campaignWarnings(rows).flatMap((text) => wrap(visible(text), width));
+  const lines = campaignWarnings(document.rows).flatMap((text) => wrap(visible(text), width));
   return [
-    ...renderCheckWarnings(rows, page),
+    ...renderCheckWarnings(document, page),
     ...(lines.length === 0 ? [] : ["", ...lines.map(style.notable)]),
   ];
 }

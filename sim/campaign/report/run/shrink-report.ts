@@ -84,6 +84,6 @@ export function shrinkProgressText({ plan, counts, elapsedMs }: ShrinkProgress):
 }
 
 /** A story for a regression that has none yet. */
-export function plainStory({ summary }: Violation): string {
-  return `${summary}.`;
+export function plainStory({ summary }: Pick<Violation, "summary">): string {
+  return summary.endsWith(".") ? summary : `${summary}.`;
 }

@@ -4,6 +4,7 @@ import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
 import { FINDING_KINDS } from "../findings.ts";
 import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
 import { TRIAL_FAULTS } from "../../../engine/contract/trials.ts";
+import { diagnosisSchema } from "../diagnosis.ts";
 
 /** The schema of a campaign's report. It is published as docs/schemas/campaign.schema.json. */
 
@@ -44,6 +45,7 @@ const violation = z.strictObject({
     .strictObject({ file: text, line: count })
     .optional()
     .describe("The line that is nearest to the bug."),
+  isLater: z.boolean().optional().describe("Its run has another violation before it."),
   notes: z.array(text),
   endedBy: name.optional().describe("What ended the policy's promise in that run."),
 });
@@ -230,6 +232,7 @@ export const documentSchema = z
           isKnown: z.boolean().describe("Whether the baseline has it."),
           replay: text.describe("The command that shows it."),
           policies: z.array(name).optional(),
+          diagnosis: diagnosisSchema.optional(),
           fingerprints: z
             .array(
               z.strictObject({
@@ -260,6 +263,7 @@ export const documentSchema = z
           scenario: name,
           seed,
           replay: text,
+          diagnosis: diagnosisSchema.optional(),
         }),
       )
       .optional()
@@ -281,6 +285,10 @@ export const documentSchema = z
       )
       .optional()
       .describe("Of services: what was tested of each variant; made from the rows."),
+    diagnoses: z
+      .array(diagnosisSchema)
+      .optional()
+      .describe("Of services: the story and the line of each finding. They depend on the machine."),
     timings: z
       .strictObject({ workers: count, elapsedMs: z.number(), busyMs: z.array(z.number()) })
       .describe("All that depends on the machine."),

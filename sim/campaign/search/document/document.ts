@@ -12,6 +12,7 @@ import type { CampaignRow } from "../ledger.ts";
 import { identify, type JobIdentity } from "./identity.ts";
 import { checkedIn } from "../../../engine/contract/trials.ts";
 import type { FaultCounts, RaceCounts } from "../trial-tally.ts";
+import { type Diagnosis, diagnosisOf } from "../diagnosis.ts";
 
 export const DOCUMENT_KIND = "cache-sim campaign";
 export const DOCUMENT_VERSION = 1;
@@ -37,6 +38,8 @@ export interface CampaignDocument {
   /** The regressions and plans of the corpus that fail the campaign. */
   readonly keptPlans: readonly KeptPlan[];
   readonly rows: readonly DocumentRow[];
+  /** Of the findings and warnings of services. Like timings, they depend on the machine. */
+  readonly diagnoses?: readonly Diagnosis[] | undefined;
   /** For programs that read the report. They are computed from the rows whenever a document is written. */
   readonly findings?: readonly ListedFinding[];
   readonly warnings?: readonly ListedWarning[];
@@ -78,12 +81,14 @@ export interface ListedFinding {
   readonly policies?: readonly string[];
   /** The ways in which it shows. */
   readonly fingerprints?: readonly ListedFingerprint[];
+  /** Its story, and its line. */
+  readonly diagnosis?: Diagnosis | undefined;
 }
 
 /** What a built-in check of programs warns of. */
 export type ListedWarning = Pick<
   ListedFinding,
-  "name" | "policy" | "summary" | "seedCount" | "scenario" | "seed" | "replay"
+  "name" | "policy" | "summary" | "seedCount" | "scenario" | "seed" | "replay" | "diagnosis"
 >;
 
 /** What a campaign has tested of a system of services, or of one of its variants. */
@@ -187,10 +192,14 @@ export function documentOf(report: CampaignReport, options: DocumentOptions): Ca
 }
 
 /** The findings of all rows. Each row says which of them are expected. */
-export function documentFindings({ rows, campaign }: CampaignDocument): Finding[] {
+export function documentFindings({ rows, campaign, diagnoses }: CampaignDocument): Finding[] {
   const scope = campaign.shard === null ? "whole" : "runs";
   const found = rows.flatMap((row) => rowFindings(row, expectationIn(row, campaign.isStrict), scope));
-  return [...untestedFindings(rows), ...found];
+  const diagnosed = found.map((finding) => {
+    const diagnosis = diagnosisOf(diagnoses, finding);
+    return diagnosis === undefined ? finding : { ...finding, diagnosis };
+  });
+  return [...untestedFindings(rows), ...diagnosed];
 }
 
 export function expectationIn({ mustHold }: DocumentRow, isStrict: boolean): IsExpected {

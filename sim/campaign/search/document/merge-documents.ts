@@ -34,6 +34,9 @@ export function mergeDocuments({ parts, missing }: Pick<Shards, "parts" | "missi
     },
     keptPlans: mergeKeptPlans(documents),
     rows: rows.map(({ row }) => row),
+    ...(documents.some(({ diagnoses }) => diagnoses) && {
+      diagnoses: documents.flatMap(({ diagnoses = [] }) => diagnoses),
+    }),
     timings: {
       workers: documents.reduce((sum, { timings }) => sum + timings.workers, 0),
       elapsedMs: Math.max(...documents.map(({ timings }) => timings.elapsedMs)),

@@ -36,6 +36,7 @@ export function runChecks(
         key: null,
         summary,
         operations: operation === undefined ? [] : [operation],
+        ...(stack[0] && { source: { file: stack[0].file, line: stack[0].line } }),
         notes,
       });
     }

@@ -1,0 +1,51 @@
+/** What `run` finds out about a finding of services after the search. It depends on the time that there was, so it is no part of a row. */
+import { z } from "zod";
+import type { Violation } from "../../engine/contract/invariant.ts";
+
+const sourceSchema = z.strictObject({ file: z.string(), line: z.int().min(1) });
+
+const findingStorySchema = z.strictObject({
+  source: sourceSchema.nullable().describe("The line of the user's code that is nearest to the bug."),
+  steps: z.array(z.string()).describe("The calls, faults and output that show it, one line each."),
+  explanation: z.string().nullable().describe("Why it happens, if that is known."),
+  isCertain: z.boolean().describe("False if the explanation and the line only fit the calls."),
+  notes: z.array(z.string()).describe("The damage, the usual repairs, and how to accept it."),
+});
+
+export const diagnosisSchema = z.strictObject({
+  scenario: z.string(),
+  policy: z.string(),
+  seed: z.number(),
+  name: z.string().describe("The invariant, or the warning."),
+  ...findingStorySchema.shape,
+  summary: z.string().describe("As the run of `plan` says it."),
+  shrunk: z
+    .strictObject({ operationCount: z.int(), faultCount: z.int() })
+    .nullable()
+    .describe("Null if there was no time to shrink it, or no need."),
+  plan: z.string().optional().describe("The file of its plan, with the invariant that it breaks."),
+  page: z.string().optional().describe("The file of its HTML report."),
+});
+
+export type FindingStory = z.infer<typeof findingStorySchema>;
+export type Diagnosis = z.infer<typeof diagnosisSchema>;
+
+type Example = Pick<Diagnosis, "scenario" | "policy" | "seed" | "name">;
+
+export function diagnosisOf(all: readonly Diagnosis[] | undefined, of: Example): Diagnosis | undefined {
+  return all?.find(
+    ({ scenario, policy, seed, name }) =>
+      scenario === of.scenario && policy === of.policy && seed === of.seed && name === of.name,
+  );
+}
+
+/** A trial and a built-in check know their own story. */
+export function ownStoryOf({ source, steps, notes }: Violation): FindingStory {
+  return {
+    source: source ?? null,
+    steps: [...(steps ?? [])],
+    explanation: null,
+    isCertain: true,
+    notes: [...notes],
+  };
+}

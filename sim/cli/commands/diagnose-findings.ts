@@ -1,0 +1,146 @@
+/** After the search of services: gets the story and the line of each finding, within a share of the campaign's time. */
+import { join } from "node:path";
+import { listedWarnings } from "../../campaign/report/campaign/check-warnings.ts";
+import { commandLine } from "../../campaign/report/text/command-line.ts";
+import { type Diagnosis, ownStoryOf } from "../../campaign/search/diagnosis.ts";
+import { type CampaignDocument, documentFindings } from "../../campaign/search/document/document.ts";
+import { groupFindings } from "../../campaign/search/finding-groups.ts";
+import type { Finding } from "../../campaign/search/findings.ts";
+import { findingStore, keepPage } from "../../campaign/search/plan-store.ts";
+import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
+import { plainStory } from "../../campaign/report/run/shrink-report.ts";
+import type { PlanRegression } from "../../engine/contract/plan.ts";
+import { isTrialScenario } from "../../engine/contract/trials.ts";
+import { findSubject } from "../../engine/registry/registry.ts";
+import { type CliContext, printLines } from "../context.ts";
+import { catchInterrupt } from "../interrupt.ts";
+import { createStatusLine } from "../status-line.ts";
+import { writeProblem } from "../write-problem.ts";
+import type { Diagnosed, DiagnoseTask } from "./diagnose-task.ts";
+import type { RunFlags } from "./run-command.ts";
+import type { FindingPlans } from "./save-findings.ts";
+
+/** Of the time that the search took. */
+const SHARE = 0.25;
+/** After the first repairs, users run the campaign again. */
+const FAILURES_MAX = 10;
+/** Shrinking begins and ends with two runs each, and a run with its sources takes as long as three. */
+const RUNS = { fixed: 4, story: 3, worthShrinking: 4 };
+/** A smaller plan may loop for ever. */
+const PATIENCE_MS = 60_000;
+
+interface Subject extends Pick<Finding, "scenario" | "policy" | "seed" | "name" | "summary"> {
+  /** Null for a warning. */
+  readonly failure: { readonly id: string; readonly finding: Finding } | null;
+}
+
+/** Failures always get their story. Shrinking, and the stories of warnings, get the time that is left. */
+export async function diagnoseFindings(
+  { process, takeOver }: CliContext,
+  document: CampaignDocument,
+  plans: FindingPlans,
+  flags: RunFlags,
+  executor: WorkerPool,
+): Promise<Diagnosis[]> {
+  const isOfServices = ({ policy }: { readonly policy: string }): boolean =>
+    findSubject(plans.registry.systems, policy)?.system.machines !== undefined;
+  const failures = groupFindings(documentFindings(document).filter(({ isExpected }) => !isExpected))
+    .filter(({ finding }) => finding.kind === "violation" && isOfServices(finding))
+    .map(({ id, finding }): Subject => ({ ...finding, failure: { id, finding } }));
+  const warnings = listedWarnings(document).map((each): Subject => ({ ...each, failure: null }));
+  const queue = [...failures, ...warnings.filter(isOfServices)];
+  if (queue.length === 0 || document.stoppedBy === "signal") return [];
+
+  const pool = executor as unknown as WorkerPool<DiagnoseTask, Diagnosed | null>;
+  const store = findingStore(flags.reports);
+  const endMs = performance.now() + (flags.shrinkBudget ?? SHARE * document.timings.elapsedMs);
+  const interrupt = catchInterrupt(process, takeOver);
+  const status = createStatusLine(process.stderr, "when slow");
+  const found = new Map<Subject, Diagnosis>();
+  const problems = new Set<string>();
+
+  function runMsOf({ scenario, policy }: Subject): number {
+    const at = document.rows.findIndex((row) => row.scenario === scenario && row.policy === policy);
+    return (document.timings.busyMs[at] ?? 0) / Math.max(1, document.rows[at]?.tally.seedCount ?? 1);
+  }
+
+  /** Those that are still to come share what is left. */
+  function shrinkMsOf(subject: Subject): number {
+    const waiting = failures
+      .slice(failures.indexOf(subject), FAILURES_MAX)
+      .filter(({ scenario }) => !isTrialScenario(scenario));
+    if (subject.failure === null || !waiting.includes(subject)) return 0;
+    const shareMs = (endMs - performance.now()) / Math.ceil(waiting.length / pool.workerCount);
+    const leftMs = shareMs - (RUNS.fixed / 2 + RUNS.story) * runMsOf(subject);
+    return leftMs >= (RUNS.fixed / 2 + RUNS.worthShrinking) * runMsOf(subject) ? leftMs : 0;
+  }
+
+  async function perform(task: DiagnoseTask, runMs: number): Promise<Diagnosed | null> {
+    const limit = AbortSignal.timeout(Math.ceil(task.shrinkMs + PATIENCE_MS + 30 * runMs));
+    const result = await pool.perform(task, AbortSignal.any([interrupt.signal, limit])).catch(() => null);
+    const isToRepeat = result === null && task.shrinkMs > 0 && !interrupt.signal.aborted;
+    return isToRepeat ? perform({ ...task, shrinkMs: 0 }, runMs) : result;
+  }
+
+  async function diagnose(subject: Subject): Promise<void> {
+    const { scenario, policy, seed, name, summary, failure } = subject;
+    const plan = plans.planOf(subject);
+    if (plan === null) return;
+    const file = `${failure?.id}.plan.json`;
+    const { violation = null, shape = null } = failure?.finding ?? {};
+    const shrinkMs = flags.shrink ? 0 : shrinkMsOf(subject);
+    // The page of a plan that is not shrunk is that of its run.
+    const pageCommand =
+      flags.html && shrinkMs > 0
+        ? commandLine(["npx", "cache-sim", "replay", join(store.folder, file)])
+        : null;
+    const hasTime = failure === null ? performance.now() < endMs : failures.indexOf(subject) < FAILURES_MAX;
+    const task = {
+      kind: "diagnose",
+      plan,
+      name,
+      summary,
+      shrinkMs,
+      pageCommand,
+      isStrict: flags.strict,
+    } as const;
+    const result =
+      violation?.steps === undefined
+        ? hasTime && (await perform(task, runMsOf(subject)))
+        : { plan, story: { ...ownStoryOf(violation), summary, shrunk: null }, page: null };
+    const diagnosis: Diagnosis | null = result ? { scenario, policy, seed, name, ...result.story } : null;
+    if (diagnosis !== null) found.set(subject, diagnosis);
+    if (failure === null) return;
+    try {
+      const regression: PlanRegression = {
+        story: plainStory({ summary }),
+        expected: "passes",
+        invariant: name,
+        shape: [...(shape ?? [name])],
+      };
+      const path = store.keep(file, { ...(result ? result.plan : plan), regression });
+      const page = result ? result.page : null;
+      const pagePath = keepPage(path, page);
+      if (diagnosis !== null)
+        found.set(subject, { ...diagnosis, plan: path, ...(page !== null && { page: pagePath }) });
+    } catch (error) {
+      problems.add(writeProblem(store.folder, error));
+    }
+  }
+
+  let next = 0;
+  async function work(): Promise<void> {
+    while (next < queue.length && !interrupt.signal.aborted) {
+      status.show(`finding the cause of ${next + 1} of ${queue.length} findings`);
+      await diagnose(queue[next++] as Subject);
+    }
+  }
+  try {
+    await Promise.all(Array.from({ length: pool.workerCount }, work));
+  } finally {
+    status.clear();
+    interrupt.release();
+  }
+  printLines(process.stderr, [...problems]);
+  return queue.flatMap((subject) => found.get(subject) ?? []);
+}

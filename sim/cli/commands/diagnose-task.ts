@@ -1,0 +1,62 @@
+/** In a worker: makes the plan of one finding small, runs it with its sources, and tells its story. */
+import { findingStory } from "../../campaign/report/calls/finding-story.ts";
+import type { Diagnosis } from "../../campaign/search/diagnosis.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import { warningsOf } from "../../engine/contract/built-in-checks.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
+import { optionsFor, type Registry } from "../../engine/registry/registry.ts";
+import { shrink } from "../../engine/shrink/shrink.ts";
+import { openedOn } from "../../engine/trace/opened-on.ts";
+import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
+import { replayWithinRoom } from "../watch-replay.ts";
+
+export interface DiagnoseTask {
+  readonly kind: "diagnose";
+  readonly plan: Plan;
+  /** The invariant, or the warning. */
+  readonly name: string;
+  readonly summary: string;
+  /** 0 to leave the plan as it is. */
+  readonly shrinkMs: number;
+  /** The command that its page shows. Null for no page. */
+  readonly pageCommand: string | null;
+  readonly isStrict: boolean;
+}
+
+export interface Diagnosed {
+  readonly plan: Plan;
+  readonly story: Omit<Diagnosis, "scenario" | "policy" | "seed" | "name" | "plan" | "page">;
+  readonly page: string | null;
+}
+
+/** Null if the run does not show it again. */
+export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<Diagnosed | null> {
+  const { name, shrinkMs, pageCommand, isStrict } = task;
+  const isMeant = ({ invariant }: Violation): boolean => invariant === name;
+  const shrinking = shrinkMs > 0 ? await shrink(task.plan, { registry, isMeant, timeMsMax: shrinkMs }) : null;
+  const plan = shrinking?.kind === "shrunk" ? shrinking.plan : task.plan;
+  const replayed = openedOn(
+    await replayWithinRoom(plan, { ...optionsFor(registry, plan), warns: true }),
+    name,
+  );
+  const shown = withoutSecrets(replayed);
+  const all = [...shown.outcome.violations, ...warningsOf(shown.outcome.record)];
+  const named = all.filter(isMeant);
+  // The plan of a trial has one finding, whose name depends on the machine file's `checks`.
+  const violation =
+    named.find(({ summary }) => summary === task.summary) ?? named[0] ?? (plan.trials && all[0]);
+  if (violation === undefined) return null;
+  const counts = { operationCount: plan.operations.length, faultCount: plan.faults.length };
+  const story = {
+    ...findingStory(shown, violation),
+    summary: violation.summary,
+    shrunk: plan === task.plan ? null : counts,
+  };
+  if (pageCommand === null) return { plan, story, page: null };
+  const { htmlPage } = await import("../../campaign/report/html/index.ts");
+  const writer = { code: packageVersion(), node: process.version };
+  const whyExpected = reasonOf(registry, plan, isStrict);
+  return { plan, story, page: htmlPage(replayed, { command: pageCommand, whyExpected, writer }) };
+}
