@@ -56,3 +56,6 @@ export interface WatchedRequest {
   readonly isUndone: boolean;
   answered(status: number): void;
 }
+
+/** In the answers of the route `*` of `http()`, which cannot know what was asked. */
+export const OTHER_ROUTE_HEADER = "x-stand-in";

@@ -3,7 +3,7 @@ import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import { setTimeout as wait } from "node:timers/promises";
 import { inspect } from "node:util";
-import type { RouteAccess } from "../store-access.ts";
+import { OTHER_ROUTE_HEADER, type RouteAccess } from "../store-access.ts";
 import { awaitFate, drawFate, type TroubleSource, USUAL_SHARE } from "../trouble.ts";
 import type { HttpCall, HttpSettings, HttpTls, WebhookOptions } from "./http-machine.ts";
 
@@ -108,6 +108,8 @@ export function serve(settings: HttpSettings, serving: HttpServing): void {
       const returned = await answer(call);
       handled?.();
       const response = responseOf(returned);
+      if (pattern === rest[0]?.pattern && !(returned instanceof Response))
+        response.headers.set(OTHER_ROUTE_HEADER, "*");
       watched?.answered(response.status);
       return response;
     }

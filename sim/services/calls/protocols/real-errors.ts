@@ -2,6 +2,7 @@
  * Makes a database fail one call. The server gets another request in its place, and so ends up as after the real error:
  * PostgreSQL aborts the transaction, MySQL only the statement, and pipelined answers keep their order.
  */
+import { exists, hasFlag } from "@ioredis/commands";
 import { serialize } from "bson";
 import type { Substituter } from "../decoder.ts";
 
@@ -69,10 +70,11 @@ export function failMysql(hasAttributes: () => boolean): Substituter {
   };
 }
 
-export const failRedis: Substituter = (bytes, _error, { access }) => {
+export const failRedis: Substituter = (bytes, _error, { kind }) => {
   if (bytes.toString("latin1", 0, 1) !== "*") return null;
+  const [command = ""] = kind.toLowerCase().split(" ");
   const text =
-    access?.writes.length === 0
+    !exists(command) || !hasFlag(command, "denyoom")
       ? "LOADING Redis is loading the dataset in memory"
       : "OOM command not allowed when used memory > 'maxmemory'.";
   const words = ["EVAL", `return redis.error_reply("${text}")`, "0"];

@@ -138,7 +138,16 @@ export function remainsOf(outcome: Outcome, { all, none, beside }: Controls, jud
 
 function movesMoney({ table, row }: Effect): boolean {
   const hasAmount = Object.keys(fieldsOf(row["body"])).some((name) => MONEY_FIELD.test(name));
-  return table !== "mails" && !QUERY.test(wordsIn(table)) && (MONEY.test(wordsIn(table)) || hasAmount);
+  // An intent or a checkout session moves nothing until it is confirmed.
+  const isUnconfirmed =
+    /\b(?:intent|session)s?$/.test(wordsIn(table)) &&
+    !/^"?true"?$/.test(JSON.stringify(fieldsOf(row["body"])["confirm"]));
+  return (
+    table !== "mails" &&
+    !isUnconfirmed &&
+    !QUERY.test(wordsIn(table)) &&
+    (MONEY.test(wordsIn(table)) || hasAmount)
+  );
 }
 
 /** Such as a balance that has grown by twice the amount. */

@@ -4,6 +4,7 @@ import type { LiveCall } from "../../calls/live-call.ts";
 import { type Answer, answersOf, hasFailed, hasHung, type Observation } from "../observation.ts";
 import { endsProcess, type Fault } from "./points.ts";
 import { changesNumber, type Left, type Remains, wordsIn } from "./remains.ts";
+import { OTHER_ROUTE_HEADER } from "../../backends/store-access.ts";
 
 /** A trial at one moment, compared with its controls. */
 export interface Stage {
@@ -59,11 +60,13 @@ export const lastAnswerOf = ({ seen }: Stage): Answer => answersOf(seen).at(-1) 
 /** Such as a session that a restart has ended. */
 export const isTurnedAway = ({ status }: Answer): boolean => [401, 403, 429].includes(status);
 
-/** Such as `POST /refunds`, which only a fault brings about. */
+/** A request that only a fault brings about, and that a stand-in has refused, or has answered without knowing. */
 export function missingRouteIn({ calls }: Observation): string | undefined {
-  const call = calls.find(
-    ({ answer }) => answer?.status === "404" && answer.summary.includes("there is no route"),
-  );
+  const isUnknown = ({ request, answer }: LiveCall): boolean =>
+    answer?.status === "404"
+      ? answer.summary.includes("there is no route")
+      : answer?.headers?.[OTHER_ROUTE_HEADER] !== undefined && request.access?.writes.length === 0;
+  const call = calls.find(isUnknown);
   return call && `${call.request.kind} to ${call.to}`;
 }
 
