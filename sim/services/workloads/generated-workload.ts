@@ -121,6 +121,23 @@ export function withFinalOperation(plan: Plan, f: string, machine: string, deadl
   };
 }
 
+export const FINAL_CHECK = "final-check";
+/** The deadline of the final check, in those of one request. */
+export const TIMEOUTS = 18;
+export const TIMEOUT_MS_MIN = 5000;
+
+export const withFinalCheck = (plan: Plan, machine: string): Plan =>
+  withFinalOperation(
+    plan,
+    FINAL_CHECK,
+    machine,
+    TIMEOUTS * Math.max(TIMEOUT_MS_MIN, 5 * Math.ceil(plan.deadlineMs)),
+  );
+
+/** @param pattern an entry of `exclude`, in which `*` stands for any text */
+export const wildcardOf = (pattern: string): RegExp =>
+  new RegExp(`^${pattern.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`);
+
 const NAMES_SHOWN = 8;
 
 /** A list for a note. */

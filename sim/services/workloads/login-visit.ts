@@ -1,6 +1,6 @@
 /** What a browser does during a login: it keeps cookies, and sends a CSRF token back. */
 import { isErrorBody } from "../calls/error-body.ts";
-import { leavesOf } from "./openapi/json.ts";
+import { jsonOf, leavesOf } from "./openapi/json.ts";
 
 export interface LoginAnswer {
   readonly isAccepted: boolean;
@@ -21,7 +21,7 @@ export interface LoginVisit {
 }
 
 export const LOGIN_PAGE = /\b(?:log|sign)[-_]?in\b/i;
-const CSRF = /[cx]srf|authenticity/i;
+export const CSRF = /[cx]srf|authenticity|verificationtoken|antiforgery/i;
 const ANSWER_LENGTH_MAX = 200;
 
 export function createLoginVisit(
@@ -51,11 +51,7 @@ export function createLoginVisit(
     });
     const { status } = response;
     const text = await response.text();
-    for (const cookie of response.headers.getSetCookie()) {
-      const [, name = "", value = ""] = /^([^=;]*)=?([^;]*)/.exec(cookie) ?? [];
-      if (value === "") cookies.delete(name);
-      else cookies.set(name, value);
-    }
+    keepCookies(cookies, response.headers);
     const location = response.headers.get("location");
     const target = location === null ? "" : targetOf(location, url + path);
     if ((status === 307 || status === 308) && !hasMoved) return send(target, fields, isForm, true);
@@ -92,6 +88,23 @@ export function createLoginVisit(
   return { headers, send, fetchCsrf };
 }
 
+/** A cookie that is removed has an empty value. Domains, paths and `Secure` do not count: there is only the one service. */
+export function cookiesIn(headers: readonly (readonly [string, string])[]): [name: string, value: string][] {
+  return headers
+    .flatMap(([name, value]) => (name === "set-cookie" ? value.split("\n") : []))
+    .map((line) => {
+      const [, name = "", value = ""] = /^\s*([^=;]*)=?([^;]*)/.exec(line) ?? [];
+      return [name, /;\s*(?:max-age=(?:0|-)|expires=[^;]* 19\d\d )/i.test(line) ? "" : value];
+    });
+}
+
+export function keepCookies(jar: Map<string, string>, headers: Headers): void {
+  for (const [name, value] of cookiesIn([...headers])) {
+    if (value === "") jar.delete(name);
+    else jar.set(name, value);
+  }
+}
+
 /** The path and the query. The host is dropped: it is the service's name in production. */
 export function targetOf(link: string, base: string): string {
   const { pathname, search } = new URL(URL.canParse(link, base) ? link : "/", base);
@@ -105,12 +118,4 @@ function fieldsInPage(html: string): (readonly [string, string])[] {
     );
     return name === undefined || value === undefined ? [] : [[name, value] as const];
   });
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
 }

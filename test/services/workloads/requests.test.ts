@@ -219,6 +219,7 @@ describe("the requests of trials", () => {
     );
     expect(a["tagList"]).toHaveLength(1);
     expect(b).toEqual({ tagList: a["tagList"], title: expect.any(String) });
-    expect(b["title"]).not.toBe(a["title"]);
+    expect(a).toEqual({ tagList: b["tagList"], title: expect.any(String) });
+    expect(new Set([a["title"], b["title"]]).size).toBe(2);
   });
 });

@@ -1,6 +1,7 @@
 /** A request and its response, as the client has seen them. */
 import { isErrorBody } from "../../calls/error-body.ts";
 import type { Input } from "./inputs.ts";
+import { fieldsOf, textOf } from "./json.ts";
 import type { Route } from "./routes.ts";
 
 export interface Exchange {
@@ -40,4 +41,10 @@ export function answerText({ status, body }: Exchange): string {
   const text =
     typeof body === "string" ? body.replaceAll(/<head\b.*?<\/head>|<[^<>]*>/gs, " ") : JSON.stringify(body);
   return (status === 0 ? `no answer (${text})` : `HTTP ${status} ${text}`).replaceAll(/\s+/g, " ").trim();
+}
+
+/** Of a request without an answer, such as `ECONNRESET`. */
+export function errorText(error: unknown): string {
+  const { cause, message = error } = fieldsOf(error);
+  return textOf(fieldsOf(cause)["code"]) || String(message);
 }

@@ -1,7 +1,7 @@
 /** The last operation of a run: reads what was created and deleted, and then calls each operation once more. */
 import { isSecretName } from "../../../engine/text/secret-names.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
-import type { WorkloadCall } from "../generated-workload.ts";
+import { TIMEOUT_MS_MIN, TIMEOUTS, type WorkloadCall } from "../generated-workload.ts";
 import type { Problem } from "../problem-invariants.ts";
 import type { Baseline } from "./baseline.ts";
 import { answerText, type Created, type Exchange, isFailure, isSuccess } from "./exchange.ts";
@@ -20,9 +20,6 @@ interface Checked {
   readonly problems: Problem[];
 }
 
-/** The deadline of the final check, in those of one request. */
-export const TIMEOUTS = 18;
-export const TIMEOUT_MS_MIN = 5000;
 const ANSWER_LENGTH_MAX = 300;
 
 export async function finalCheck(

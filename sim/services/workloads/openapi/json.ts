@@ -55,14 +55,20 @@ export const stemOf = (noun: string): string => plainName(noun).replace(/(?<=.)(
 export const LONG_INTEGER = /^-?\d{16,}$/;
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
-/** Integers above 2^53 become texts, so that ids stay exact. What is no JSON stays as it is. */
+/** What is no JSON stays as it is. */
 export function jsonOf(text: string): unknown {
+  const value = parsedJson(text);
+  return value === undefined ? text : value;
+}
+
+/** Undefined if it is no JSON. Integers above 2^53 become texts, so that ids stay exact. */
+export function parsedJson(text: string): unknown {
   const quoted = (token: string): string =>
     LONG_INTEGER.test(token) && !Number.isSafeInteger(Number(token)) ? `"${token}"` : token;
   try {
     const value: unknown = JSON.parse(text);
     return /\d{16}/.test(text) ? JSON.parse(text.replaceAll(TOKEN, quoted)) : value;
   } catch {
-    return text;
+    return undefined;
   }
 }

@@ -5,22 +5,24 @@ import type { Draw } from "../../../engine/kernel/draw.ts";
 import { didYouMean } from "../../../engine/text/suggest.ts";
 import { OPENAPI_CHECKS, type OpenapiCheck } from "../declarations.ts";
 import {
+  FINAL_CHECK,
   type GeneratedWorkload,
   noteOf,
   notesOf,
   settingsOf,
-  withFinalOperation,
+  wildcardOf,
+  withFinalCheck,
   type WorkloadContext,
   WorkloadError,
 } from "../generated-workload.ts";
 import { invariantOf } from "../problem-invariants.ts";
 import { type Baseline, measureBaseline } from "./baseline.ts";
 import { answerText, isFailure } from "./exchange.ts";
-import { finalCheck, schemaProblems, TIMEOUT_MS_MIN, TIMEOUTS } from "./final-check.ts";
+import { finalCheck, schemaProblems } from "./final-check.ts";
 import { drawInput, shrinkInput } from "./inputs.ts";
 import { fieldsOf } from "./json.ts";
 import { loadRoutes } from "./load-routes.ts";
-import { FINAL_CHECK, type Route, withCreations } from "./routes.ts";
+import { type Route, withCreations } from "./routes.ts";
 import { createSchemaCheck, responseSchemas } from "./schema-check.ts";
 import { uncheckedKeywords } from "./schema-keywords.ts";
 import { type Api, createSession } from "./session.ts";
@@ -112,13 +114,7 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
       start: (client) => createTrialClient(api, client),
     },
     planning: {
-      complete: (plan) =>
-        withFinalOperation(
-          plan,
-          FINAL_CHECK,
-          machines[0],
-          TIMEOUTS * Math.max(TIMEOUT_MS_MIN, 5 * Math.ceil(plan.deadlineMs)),
-        ),
+      complete: (plan) => withFinalCheck(plan, machines[0]),
       async shrinkInput({ f, input }, stillFails) {
         const route = byName.get(f);
         if (route !== undefined)
@@ -152,7 +148,7 @@ const namesOf = ({ label, operationId, name }: Route): string[] => [label, opera
 
 /** @param pattern an entry of `exclude` */
 export function matching(routes: readonly Route[], pattern: string): Route[] {
-  const test = new RegExp(`^${pattern.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`);
+  const test = wildcardOf(pattern);
   return routes.filter((route) => namesOf(route).some((name) => test.test(name)));
 }
 

@@ -1,13 +1,12 @@
 /** Gets the operations of a service: from its description, its GraphQL schema and its tRPC router. */
 import type { OpenapiSettings } from "../declarations.ts";
-import { type Client, noteOf, type WorkloadContext, WorkloadError } from "../generated-workload.ts";
+import { type Client, FINAL_CHECK, noteOf, TIMEOUT_MS_MIN, type WorkloadContext, WorkloadError } from "../generated-workload.ts";
 import { watchSchema } from "../graphql/watch-schema.ts";
 import { watchRouter } from "../trpc/watch-router.ts";
 import type { Watch } from "../watch-package.ts";
-import { TIMEOUT_MS_MIN } from "./final-check.ts";
 import { type Procedure, procedureRoutes } from "./procedures.ts";
 import { readDescription } from "./read-description.ts";
-import { FINAL_CHECK, type Route, routesOf } from "./routes.ts";
+import { type Route, routesOf } from "./routes.ts";
 import { type Ask, findDescription } from "./served-description.ts";
 import { credentialsOf } from "./session.ts";
 

@@ -1,4 +1,5 @@
 /** The operations of a description, and which of them create and read the same kind of resource. */
+import { FINAL_CHECK } from "../generated-workload.ts";
 import type { Input } from "./inputs.ts";
 import { type Fields, fieldsOf, listOf, stemOf, textOf } from "./json.ts";
 
@@ -41,7 +42,6 @@ export interface Creation {
   readonly links: Fields;
 }
 
-export const FINAL_CHECK = "final-check";
 export const JSON_TYPE = /^[^;]*[/+]json\b|^\*\/\*/i;
 export const SLOT = /\{([^{}]+)\}/g;
 

@@ -2,7 +2,7 @@
 import type { OpenapiSettings } from "../declarations.ts";
 import type { Client } from "../generated-workload.ts";
 import { encodeRequest, pathOf } from "./encode-request.ts";
-import { type Exchange, isFailure, isSuccess } from "./exchange.ts";
+import { errorText, type Exchange, isFailure, isSuccess } from "./exchange.ts";
 import type { Input } from "./inputs.ts";
 import { fieldsOf, isObject, jsonOf, textOf } from "./json.ts";
 import { createKnownIds, type KnownIds } from "./known-ids.ts";
@@ -186,9 +186,4 @@ async function readResponse(response: Response, exchange: Exchange, { mismatchOf
   exchange.body = jsonOf(text);
   if (schema === undefined) return;
   exchange.mismatch = exchange.body === text ? "body: It is not JSON." : mismatchOf(schema, JSON.parse(text));
-}
-
-function errorText(error: unknown): string {
-  const { cause, message = error } = fieldsOf(error);
-  return textOf(fieldsOf(cause)["code"]) || String(message);
 }

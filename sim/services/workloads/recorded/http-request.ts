@@ -87,18 +87,3 @@ export function labelOf(request: HttpRequest): string {
   const graphql = graphqlOf(request);
   return `${request.method} ${path}${graphql === undefined ? "" : ` ${graphql.name}`}`;
 }
-
-/** Undefined if it is no JSON. An integer that a number cannot hold becomes a text. */
-export function jsonOf(text: string): unknown {
-  const quoted = (token: string): string =>
-    token.startsWith('"') || Number.isSafeInteger(Number(token)) ? token : `"${token}"`;
-  try {
-    return JSON.parse(
-      /\d{16}/.test(text)
-        ? text.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.])-?\d{16,}(?![\d.eE])/g, quoted)
-        : text,
-    );
-  } catch {
-    return undefined;
-  }
-}

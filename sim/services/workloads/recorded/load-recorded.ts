@@ -7,23 +7,24 @@ import { shortened } from "../../../engine/text/shortened.ts";
 import { didYouMean } from "../../../engine/text/suggest.ts";
 import { RECORDED_CHECKS } from "../declarations.ts";
 import {
+  FINAL_CHECK,
   type GeneratedWorkload,
   listed,
   noteOf,
   notesOf,
   type Outcome,
   settingsOf,
-  withFinalOperation,
+  wildcardOf,
+  withFinalCheck,
   type WorkloadContext,
   WorkloadError,
 } from "../generated-workload.ts";
 import { fieldsOf } from "../openapi/json.ts";
-import { FINAL_CHECK } from "../openapi/routes.ts";
 import { invariantOf } from "../problem-invariants.ts";
 import { isRead, labelOf } from "./http-request.ts";
 import { readScript } from "./read-script.ts";
 import { type Baseline, measureBaseline } from "./replay/baseline.ts";
-import { finalCheck, TIMEOUT_MS_MIN, TIMEOUTS } from "./replay/final-check.ts";
+import { finalCheck } from "./replay/final-check.ts";
 import { type Log, Player } from "./replay/player.ts";
 import { isDeletion, linksTo } from "./replay/sources.ts";
 import type { Template } from "./replay/template.ts";
@@ -156,13 +157,7 @@ export async function loadRecorded(
       start: (client) => createTrialClient(first.service, templates, client),
     },
     planning: {
-      complete: (plan) =>
-        withFinalOperation(
-          plan,
-          FINAL_CHECK,
-          machines[0],
-          TIMEOUTS * Math.max(TIMEOUT_MS_MIN, 5 * Math.ceil(plan.deadlineMs)),
-        ),
+      complete: (plan) => withFinalCheck(plan, machines[0]),
     },
     start(client, variant, _plan, memory: { state?: UserState; log?: Log }) {
       const baseline = baselines.get(variant) as Baseline;
@@ -190,12 +185,7 @@ export async function loadRecorded(
 
 function matching(steps: readonly Step[], pattern: string): Step[] {
   const namesOf = (step: Step): string[] => [labelOf(step), step.name];
-  const test = new RegExp(
-    `^${pattern
-      .replaceAll(/\/:\w+|\/\{\w+\}/g, "/{id}")
-      .replaceAll(/[^\w*]/g, "\\$&")
-      .replaceAll("*", ".*")}$`,
-  );
+  const test = wildcardOf(pattern.replaceAll(/\/:\w+|\/\{\w+\}/g, "/{id}"));
   const found = steps.filter((step) => namesOf(step).some((name) => test.test(name)));
   if (found.length > 0) return found;
   throw new WorkloadError(

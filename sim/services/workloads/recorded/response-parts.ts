@@ -3,8 +3,9 @@ import { unescape } from "node:querystring";
 import { Parser } from "htmlparser2";
 import { isErrorBody } from "../../calls/error-body.ts";
 import { graphqlStatus } from "../../calls/procedure-calls.ts";
-import type { Fields } from "../openapi/json.ts";
-import { graphqlOf, type HttpRequest, isGenerated, isRead, jsonOf } from "./http-request.ts";
+import { cookiesIn } from "../login-visit.ts";
+import { type Fields, parsedJson } from "../openapi/json.ts";
+import { graphqlOf, type HttpRequest, isGenerated, isRead } from "./http-request.ts";
 
 export interface RawResponse {
   readonly status: number;
@@ -64,7 +65,7 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
       ? {}
       : isPage
         ? partsOfPage(text)
-        : { body: jsonOf(text) ?? text.slice(0, TEXT_LENGTH_MAX) };
+        : { body: parsedJson(text) ?? text.slice(0, TEXT_LENGTH_MAX) };
   const parts: Parts = {
     ...ofBody,
     header: Object.fromEntries(headers.filter(([name]) => !USUAL_HEADER.test(name))),
@@ -82,16 +83,6 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
 
 export const isRefusal = ({ status, parts, error }: Reply): boolean =>
   status >= 400 || error !== undefined || isErrorBody(parts.body);
-
-/** A cookie that is removed has an empty value. Domains, paths and `Secure` do not count: there is only the one service. */
-export function cookiesIn(headers: RawResponse["headers"]): [name: string, value: string][] {
-  return headers
-    .flatMap(([name, value]) => (name === "set-cookie" ? value.split("\n") : []))
-    .map((line) => {
-      const [, name = "", value = ""] = /^\s*([^=;]*)=?([^;]*)/.exec(line) ?? [];
-      return [name, /;\s*(?:max-age=(?:0|-)|expires=[^;]* 19\d\d )/i.test(line) ? "" : value];
-    });
-}
 
 function namedSegments(path: string): [word: string, segment: string][] {
   const segments = path.split("/");

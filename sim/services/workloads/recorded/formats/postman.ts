@@ -1,12 +1,15 @@
 /**
- * Reads a Postman collection, version 2.0 or 2.1. Its scripts are not run. Where one saves a field of the response in a
- * variable, the request gets a response with just that field, so that later requests link to it.
+ * Reads a Postman collection with Postman's own library, which users install themselves. Scripts are not run. Where one saves a
+ * field of the response in a variable, the request gets a response with just that field, so that later requests link to it.
  */
 import { METHODS } from "node:http";
+import { createRequire } from "node:module";
+import { resolve } from "node:path";
+import { BackendError } from "../../../backends/backend-error.ts";
+import { findPackages } from "../../../backends/optional-packages.ts";
 import { type Node, oxc, walk } from "../../../nodejs/program/transform/syntax.ts";
 import { WorkloadError } from "../../generated-workload.ts";
-import { type Fields, fieldsOf, isObject, listOf, textOf } from "../../openapi/json.ts";
-import { jsonOf } from "../http-request.ts";
+import { type Fields, fieldsOf, parsedJson, textOf } from "../../openapi/json.ts";
 import {
   absoluteUrl,
   basicAuthorization,
@@ -15,7 +18,52 @@ import {
   type RecordedRequest,
 } from "./recorded-request.ts";
 
-/** Samples for Postman's dynamic variables, such as `{{$randomEmail}}`. */
+/** The part of `postman-collection` that is used here. Its own declarations lack most of it. */
+interface Library {
+  readonly Collection: new (definition: object) => { forEachItem(visit: (item: Item) => void): void };
+  readonly Property: {
+    findSubstitutions(text: string): string[];
+    replaceSubstitutions(text: string, variables: object[]): string;
+  };
+}
+
+interface Pair {
+  readonly key?: string | null;
+  readonly id?: string;
+  value?: unknown;
+  readonly disabled?: boolean;
+  readonly type?: string;
+  readonly src?: unknown;
+}
+
+interface Pairs {
+  all(): Pair[];
+}
+
+interface Item {
+  readonly request: {
+    readonly method: string;
+    readonly url: { readonly variables: Pairs; toString(): string };
+    readonly headers: Pairs;
+    readonly body?: Fields & { readonly urlencoded?: Pairs; readonly formdata?: Pairs };
+  };
+  getAuth(): { readonly type: string; parameters(): Pairs } | undefined;
+  getEvents(name: "test"): { readonly script?: { toSource(): string | undefined } }[];
+  forEachParent(options: { withRoot: true }, visit: (parent: { variables?: Pairs }) => void): void;
+}
+
+function loadLibrary(): Library {
+  try {
+    const [file] = findPackages("the library for Postman collections", resolve("package.json"), [
+      "postman-collection@5",
+    ]);
+    return createRequire(file)(file) as Library;
+  } catch (error) {
+    throw error instanceof BackendError ? new WorkloadError(error.message) : error;
+  }
+}
+
+/** Samples for Postman's dynamic variables, such as `{{$randomEmail}}`, which the library would draw at random. */
 const DYNAMIC: readonly (readonly [name: RegExp, sample: (count: number) => string])[] = [
   [/guid|uuid/i, (count) => `00000000-0000-4000-8000-${String(count).padStart(12, "0")}`],
   [/email/i, (count) => `random${count}@example.com`],
@@ -27,51 +75,56 @@ const DYNAMIC: readonly (readonly [name: RegExp, sample: (count: number) => stri
   [/./, (count) => `Random text ${count}`],
 ];
 
-/** A variable may name another. */
-const NESTING_MAX = 5;
+/** A constant of a script may name another. */
+const NESTING_MAX = 20;
 
 /** @throws WorkloadError */
 export function parsePostman(document: unknown): RecordedRequest[] {
   // Postman's API wraps it.
-  const collection = fieldsOf(fieldsOf(document)["collection"] ?? document);
-  if (!Array.isArray(collection["item"])) throw new WorkloadError(whyNoCollection(collection));
+  const definition = fieldsOf(fieldsOf(document)["collection"] ?? document);
+  if (!Array.isArray(definition["item"])) throw new WorkloadError(whyNoCollection(definition));
+  const { Collection, Property } = loadLibrary();
   const requests: RecordedRequest[] = [];
   const unknown = createUnknowns();
-  const saved = new Map<string, string>();
+  const saved: Record<string, string> = {};
   let dynamicCount = 0;
+  const sampleOf = (name: string): string =>
+    name.startsWith("$")
+      ? (DYNAMIC.find(([rule]) => rule.test(name))?.[1](++dynamicCount) ?? "")
+      : unknown(name);
 
-  function visit(item: Fields, outerAuth: unknown, outerVariables: ReadonlyMap<string, string>): void {
-    const variables = new Map([
-      ...outerVariables,
-      ...pairsOf(item["variable"]).filter(([, value]) => value !== ""),
-    ]);
-    const request =
-      typeof item["request"] === "string" ? { url: item["request"] } : fieldsOf(item["request"]);
-    const own = request["auth"] ?? item["auth"];
-    const auth = isObject(own) && own["type"] !== "inherit" ? own : outerAuth;
-    for (const inner of listOf(item["item"])) visit(fieldsOf(inner), auth, variables);
-    if (request["url"] === undefined) return;
-    const filled = (text: string, depth = 0): string =>
-      text.replaceAll(/\{\{([^{}]+)\}\}/g, (_, name: string) => {
-        if (name.startsWith("$")) return DYNAMIC.find(([rule]) => rule.test(name))?.[1](++dynamicCount) ?? "";
-        const value = saved.get(name) ?? variables.get(name);
-        return value === undefined || depth === NESTING_MAX ? unknown(name) : filled(value, depth + 1);
-      });
-    const made = requestOf(request, fieldsOf(auth), filled);
+  function add(item: Item): void {
+    if (item.request.url.toString() === "") return;
+    const given: [string, string][] = [];
+    item.forEachParent({ withRoot: true }, ({ variables }) => given.unshift(...pairsOf(variables)));
+    const known = { ...Object.fromEntries(given.filter(([, value]) => value !== "")), ...saved };
+    function filled(text: string): string {
+      const names = Property.findSubstitutions([text, ...Object.values(known)].join());
+      const samples = Object.fromEntries(names.map((name) => [name, () => sampleOf(name)]));
+      return Property.replaceSubstitutions(text, [known, samples]);
+    }
+    const made = requestOf(item, filled);
     if (made === undefined) throw new WorkloadError(`request ${requests.length + 1} has no valid URL`);
     if (!METHODS.includes(made.method))
       throw new WorkloadError(`request ${requests.length + 1} has no valid method`);
     const body = {};
     for (const [variable, path] of savedBy(item)) {
-      saved.set(variable, unknown(`${variable} of ${requests.length}`));
+      saved[variable] = unknown(`${variable} of ${requests.length}`);
       const outer = path.slice(0, -1).reduce<object>((at, name) => fieldsOf((Object(at)[name] ??= {})), body);
-      if (path.length > 0) Reflect.set(outer, path.at(-1) as string, Number(saved.get(variable)));
+      if (path.length > 0) Reflect.set(outer, path.at(-1) as string, Number(saved[variable]));
     }
     const response = { status: 200, headers: [], text: JSON.stringify(body) };
     requests.push(Object.keys(body).length === 0 ? made : { ...made, response });
   }
 
-  visit(collection, undefined, new Map());
+  try {
+    new Collection(definition).forEachItem(add);
+  } catch (error) {
+    // The message of the library may quote the collection.
+    throw error instanceof WorkloadError
+      ? error
+      : new WorkloadError("it is no valid Postman collection: export it again");
+  }
   return requests;
 }
 
@@ -82,49 +135,28 @@ function whyNoCollection({ requests, values, openapi, swagger }: Fields): string
   return 'expected a HAR file, with "log", or a Postman collection, with "item"';
 }
 
-/** Version 2.0 writes some of these lists as objects. */
-function pairsOf(list: unknown): [string, string][] {
-  const entries = isObject(list)
-    ? Object.entries(list).map(([key, value]): Fields => ({ key, value }))
-    : listOf(list).map(fieldsOf);
-  return entries
-    .filter(({ disabled }) => disabled !== true)
-    .map(({ key, id, value }) => [
-      textOf(key ?? id),
-      typeof value === "string" ? value : (JSON.stringify(value ?? undefined) ?? ""),
-    ]);
-}
+const enabled = (list: Pairs | undefined): Pair[] =>
+  (list?.all() ?? []).filter(({ disabled }) => disabled !== true);
+const pairOf = ({ key, id, value }: Pair): [string, string] => [
+  textOf(key ?? id),
+  typeof value === "string" ? value : (JSON.stringify(value ?? undefined) ?? ""),
+];
+const pairsOf = (list: Pairs | undefined): [string, string][] => enabled(list).map(pairOf);
 
-function addressOf(url: unknown): string {
-  if (typeof url === "string") return url;
-  const { raw, protocol, host, port, path, query, variable } = fieldsOf(url);
-  const joined = (part: unknown, separator: string): string =>
-    [part ?? []].flat().map(textOf).join(separator);
-  const search = pairsOf(query)
-    .map((pair) => pair.join("="))
-    .join("&");
-  const address =
-    host === undefined
-      ? textOf(raw)
-      : `${protocol ? `${textOf(protocol)}://` : ""}${joined(host, ".")}${port ? `:${textOf(port)}` : ""}/${joined(path, "/").replace(/^\//, "")}?${search}`;
-  const values = new Map(pairsOf(variable));
-  return address.replaceAll(/(?<=\/):(\w+)/g, (_, name: string) => values.get(name) || `{{${name}}}`);
-}
-
-function requestOf(
-  request: Fields,
-  auth: Fields,
-  filled: (text: string) => string,
-): RecordedRequest | undefined {
-  const filledPairs = (list: unknown): [string, string][] =>
+function requestOf(item: Item, filled: (text: string) => string): RecordedRequest | undefined {
+  const { request } = item;
+  const filledPairs = (list: Pairs | undefined): [string, string][] =>
     pairsOf(list).map(([key, value]) => [key, filled(value)]);
-  const address = absoluteUrl(filled(addressOf(request["url"])).replace(/(?<!:)\/\//, "/"));
+  for (const variable of request.url.variables.all())
+    variable.value = pairOf(variable)[1] || `{{${variable.key}}}`;
+  const address = absoluteUrl(filled(request.url.toString()).replace(/(?<!:)\/\//, "/"));
   if (address === undefined) return undefined;
   const url = new URL(address);
   const headers = Object.fromEntries(
-    filledPairs(request["header"]).map(([name, value]) => [name.toLowerCase(), value]),
+    filledPairs(request.headers).map(([name, value]) => [name.toLowerCase(), value]),
   );
-  const type = textOf(auth["type"]);
+  const auth = item.getAuth();
+  const type = auth?.type ?? "";
   const {
     token,
     accessToken,
@@ -133,54 +165,47 @@ function requestOf(
     key = "",
     value = "",
     in: where,
-  } = Object.fromEntries(filledPairs(auth[type]));
+  } = Object.fromEntries(filledPairs(auth?.parameters()));
   if (type === "basic") headers["authorization"] = basicAuthorization(`${username}:${password}`);
   else if (/^(?:bearer|oauth2|jwt)$/.test(type))
     headers["authorization"] = `Bearer ${token || accessToken || filled("{{token}}")}`;
   else if (type === "apikey" && where === "query") url.searchParams.set(key, value);
   else if (type === "apikey") headers[key.toLowerCase()] = value;
 
-  const { mode, raw, urlencoded, formdata, graphql, options, disabled } = fieldsOf(request["body"]);
+  const { mode, raw, urlencoded, formdata, graphql, options, disabled } = request.body ?? {};
   let body: RecordedRequest["body"];
   if (mode === "urlencoded")
     [body, headers["content-type"]] = [filledPairs(urlencoded), "application/x-www-form-urlencoded"];
   else if (mode === "formdata") {
-    const files = listOf(formdata)
-      .map(fieldsOf)
-      .filter((each) => each["type"] === "file");
-    body = filledPairs(formdata).map(([name, text]): FormField => {
-      const file = files.find((each) => each["key"] === name);
-      return [name, file === undefined ? text : { $file: textOf([file["src"]].flat()[0]) }];
+    body = enabled(formdata).map((field): FormField => {
+      const [name, text] = pairOf(field);
+      return [name, field.type === "file" ? { $file: textOf([field.src].flat()[0]) } : filled(text)];
     });
     headers["content-type"] = "multipart/form-data";
   } else if (mode === "graphql") {
     const { query, variables } = fieldsOf(graphql);
-    body = JSON.stringify({ query: filled(textOf(query)), variables: jsonOf(filled(textOf(variables))) });
+    body = JSON.stringify({ query: filled(textOf(query)), variables: parsedJson(filled(textOf(variables))) });
     headers["content-type"] = "application/json";
   } else if (textOf(raw) !== "") {
     // Postman allows comments in JSON.
     const plain = filled(textOf(raw)).replaceAll(/("(?:[^"\\]|\\.)*")|\/\/.*|\/\*[^]*?\*\//g, "$1");
-    const isJson = fieldsOf(fieldsOf(options)["raw"])["language"] === "json" || jsonOf(plain) !== undefined;
+    const isJson = fieldsOf(fieldsOf(options)["raw"])["language"] === "json" || parsedJson(plain) !== undefined;
     body = isJson ? plain : filled(textOf(raw));
     headers["content-type"] ??= isJson ? "application/json" : "text/plain";
   }
-  const method = textOf(request["method"]).trim().toUpperCase() || "GET";
+  const method = request.method.trim() || "GET";
   return { method, url: url.href, headers, body: disabled === true || method === "GET" ? undefined : body };
 }
 
 /** The variables that the tests of a request set, each with its path in the body of the response if that is plain to see. */
-function savedBy({ event }: Fields): [variable: string, path: string[]][] {
-  const code = listOf(event)
-    .map(fieldsOf)
-    .flatMap(({ listen, script }) =>
-      listen === "test" ? [fieldsOf(script)["exec"]].flat().map(textOf) : [],
-    );
+function savedBy(item: Item): [variable: string, path: string[]][] {
+  const code = item.getEvents("test").flatMap(({ script }) => script?.toSource() ?? []);
   if (code.length === 0) return [];
   const constants = new Map<string, Node>();
   const found: [string, string[]][] = [];
 
   function pathOf(node: Node | undefined, depth = 0): string[] | undefined {
-    if (node === undefined || depth > 4 * NESTING_MAX) return undefined;
+    if (node === undefined || depth > NESTING_MAX) return undefined;
     if (node.type === "ChainExpression") return pathOf(node.expression, depth + 1);
     if (node.type === "Identifier") return pathOf(constants.get(node.name), depth + 1);
     if (node.type === "CallExpression")

@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { decodeStream, TextError } from "@phyxius/text";
 import { unpack } from "../../../../engine/files/unpack.ts";
 import { WorkloadError } from "../../generated-workload.ts";
-import { jsonOf } from "../http-request.ts";
+import { parsedJson } from "../../openapi/json.ts";
 import { type Attachments, BODY_BYTES_MAX, readHar } from "./har.ts";
 import type { RecordedRequest } from "./recorded-request.ts";
 
@@ -68,7 +68,7 @@ const tooLarge = (limit: number): WorkloadError =>
 
 async function requestsIn(text: string): Promise<RecordedRequest[]> {
   if (/^\s*[[{]/.test(text)) {
-    const document = jsonOf(text);
+    const document = parsedJson(text);
     if (document === undefined)
       throw new WorkloadError("it is no valid JSON, or it is cut off: export it again");
     return (await import("./postman.ts")).parsePostman(document);

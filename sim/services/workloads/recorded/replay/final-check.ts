@@ -1,5 +1,5 @@
 /** The last operation of a run: reads what was created and deleted, and then replays the script once more. */
-import type { WorkloadCall } from "../../generated-workload.ts";
+import { TIMEOUTS, type WorkloadCall } from "../../generated-workload.ts";
 import type { Problem } from "../../problem-invariants.ts";
 import { leavesOf } from "../../openapi/json.ts";
 import type { Baseline } from "./baseline.ts";
@@ -21,9 +21,6 @@ interface Checked {
 /** Without a deletion, the resource must exist. */
 type Expectation = readonly [resource: Played, deletion?: Played];
 
-/** The deadline of the final check, in those of one request. */
-export const TIMEOUTS = 18;
-export const TIMEOUT_MS_MIN = 5000;
 const EXPIRY = /[eE]xpir|^ttl|_ttl|Ttl|TTL/;
 
 export async function finalCheck(

@@ -1,7 +1,7 @@
 /** What a slot may be filled with, judging by the responses of a replay. The service then decides. */
+import { CSRF } from "../../login-visit.ts";
 import { plainName } from "../../openapi/json.ts";
 import {
-  CSRF,
   fitOf,
   ID_NAME,
   isCredentialName,

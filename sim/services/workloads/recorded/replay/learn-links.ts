@@ -1,7 +1,8 @@
 /** Replays a script once, in its order, and repairs the links that do not work against a new database. */
 import { isDeepStrictEqual } from "node:util";
 import { waitUntilListening } from "../../listening.ts";
-import { CSRF, isCredentialName } from "../script/offers.ts";
+import { CSRF } from "../../login-visit.ts";
+import { isCredentialName } from "../script/offers.ts";
 import { type Step, VISITOR } from "../script/script.ts";
 import type { LinkFinder } from "./find-links.ts";
 import type { Known, Played, Player } from "./player.ts";

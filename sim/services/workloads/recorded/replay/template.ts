@@ -1,8 +1,9 @@
 /** A step that is ready to be sent: its slots are the places whose values differ from one request to the next. */
 import type { Data } from "../../../../engine/contract/history.ts";
+import { CSRF } from "../../login-visit.ts";
 import { type Fields, fieldsOf, type Id, isId, isObject } from "../../openapi/json.ts";
 import { type HttpRequest, isRead, labelOf, mapValues, type Place } from "../http-request.ts";
-import { CSRF, ID_NAME, isCredentialName, KEY_NAME, VERSION } from "../script/offers.ts";
+import { ID_NAME, isCredentialName, KEY_NAME, VERSION } from "../script/offers.ts";
 import { type Link, PLACEHOLDER, type Placeholder, placeholderOf, type Step } from "../script/script.ts";
 
 export type Content =

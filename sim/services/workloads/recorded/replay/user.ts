@@ -3,10 +3,10 @@ import { unescape } from "node:querystring";
 import { shortened } from "../../../../engine/text/shortened.ts";
 import type { OpenapiSettings } from "../../declarations.ts";
 import type { Client } from "../../generated-workload.ts";
-import { LOGIN_PAGE } from "../../login-visit.ts";
-import { fieldsOf, textOf } from "../../openapi/json.ts";
+import { keepCookies, LOGIN_PAGE } from "../../login-visit.ts";
+import { errorText } from "../../openapi/exchange.ts";
 import type { HttpRequest } from "../http-request.ts";
-import { cookiesIn, isRefusal, type Reply, replyOf } from "../response-parts.ts";
+import { isRefusal, type Reply, replyOf } from "../response-parts.ts";
 import { type Link, MAIN_ACCOUNT, type Step, VISITOR } from "../script/script.ts";
 import { PASSWORD } from "../script/stand-ins.ts";
 import { inputOf, locate, MADE_UP_PASSWORD } from "./inputs.ts";
@@ -231,15 +231,11 @@ export class User {
       reply = replyOf(request, raw);
       // A visitor who signs up stays a visitor.
       if (keepsSession && (step.account !== VISITOR || template.isRead)) {
-        for (const [name, value] of cookiesIn(raw.headers)) {
-          if (value === "") session.cookies.delete(name);
-          else session.cookies.set(name, value);
-        }
+        keepCookies(session.cookies, response.headers);
         this.noteTokens(template, reply, this.service.templates.values());
       }
     } catch (error) {
-      const { cause, message = error } = fieldsOf(error);
-      reply = { status: 0, parts: { body: textOf(fieldsOf(cause)["code"]) || String(message) } };
+      reply = { status: 0, parts: { body: errorText(error) } };
     }
     return {
       template,

@@ -1,9 +1,9 @@
 /** Of the earlier responses that have a value, chooses the one from which a request took it. Small numbers and words agree by chance. */
 import { isCommon } from "../../../../engine/text/secret-names.ts";
+import { CSRF } from "../../login-visit.ts";
 import { plainName } from "../../openapi/json.ts";
 import { type HttpRequest, isRead, labelOf, type Place } from "../http-request.ts";
 import {
-  CSRF,
   fitOf,
   ID_NAME,
   isIdOffer,

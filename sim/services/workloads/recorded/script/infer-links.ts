@@ -1,12 +1,13 @@
 /** Turns each recorded request into a step: a value that an earlier response gave becomes a link, and a private one a placeholder. */
 import { isCommon, isRandom, isSecret } from "../../../../engine/text/secret-names.ts";
+import { CSRF } from "../../login-visit.ts";
 import { type Fields, type Id, textOf } from "../../openapi/json.ts";
 import { isUnknown } from "../formats/recorded-request.ts";
 import { type HttpRequest, isGenerated, isRead, type Place } from "../http-request.ts";
 import { type Account, type Attributed, passwordKey } from "./accounts.ts";
 import { chooseOffer, namesResource } from "./choose-offer.ts";
 import { mapInnerValues, valuesOf } from "./inner-values.ts";
-import { CSRF, ID_NAME, isCredentialName, JWT, KEY_NAME, type Offer, offersOf } from "./offers.ts";
+import { ID_NAME, isCredentialName, JWT, KEY_NAME, type Offer, offersOf } from "./offers.ts";
 import { MAIN_ACCOUNT, type Step } from "./script.ts";
 import { EMAIL, GENERIC, PASSWORD, People, standInFor, UUID } from "./stand-ins.ts";
 

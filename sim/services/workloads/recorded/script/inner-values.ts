@@ -1,10 +1,10 @@
 /** Reaches the values inside of other values: in a GraphQL document, in a text that is JSON, and beside the fixed parts of a text. */
 import { unescape } from "node:querystring";
+import { parsedJson } from "../../openapi/json.ts";
 import {
   type Change,
   graphqlOf,
   type HttpRequest,
-  jsonOf,
   mapData,
   mapValues,
   type Place,
@@ -26,7 +26,7 @@ export function mapInnerValues(request: HttpRequest, change: Change): HttpReques
         if (/^[#\s]/.test(token)) return " ";
         const place = { ...outer, path: ["query", name], name };
         if (!token.startsWith('"')) return String(change(Number(token), place));
-        const text = jsonOf(token);
+        const text = parsedJson(token);
         return JSON.stringify(change(typeof text === "string" ? text : token.slice(3, -3), place));
       })
       .trim();
@@ -44,7 +44,7 @@ export function mapInnerValues(request: HttpRequest, change: Change): HttpReques
     const [, scheme, token = ""] =
       (place.part === "headers" && /^(Bearer|Basic|Token|JWT|ApiKey|Api-Key) +(.+)$/i.exec(value)) || [];
     if (scheme !== undefined) return `${scheme} ${String(change(token, place))}`;
-    const json = place.part !== "headers" && /^(?:[[{]|".*"$)/.test(value) ? jsonOf(value) : undefined;
+    const json = place.part !== "headers" && /^(?:[[{]|".*"$)/.test(value) ? parsedJson(value) : undefined;
     return json === undefined ? change(value, place) : JSON.stringify(mapData(json, place, inner));
   };
   return mapValues(request, inner);

@@ -1,5 +1,6 @@
 /** The values that responses offer to later requests, and how well one fits a place by their names. */
 import { secrecyOf, SECRECY } from "../../../../engine/text/secret-names.ts";
+import { CSRF } from "../../login-visit.ts";
 import { type Id, isId, plainName, stemOf } from "../../openapi/json.ts";
 import { type HttpRequest, isGenerated, isRead, labelOf, type Place } from "../http-request.ts";
 import type { Parts } from "../response-parts.ts";
@@ -13,7 +14,6 @@ export interface Offer {
   readonly value: Id;
 }
 
-export const CSRF = /[cx]srf|authenticity|verificationtoken|antiforgery/i;
 export const JWT = /^eyJ[\w-]+\.[\w-]+\.[\w-]*$/;
 export const ID_NAME = /(?:^|[_.-])(?:ids?|uuids?|pk)$|[a-z\d](?:Ids?|IDs?|Uuids?|UUID)$|^(?:ID|UUID)$/;
 /** Chosen by people, and often unique. */

@@ -2,9 +2,9 @@
 import { counted } from "../../../../engine/check/wording.ts";
 import { trpcStatus } from "../../../calls/procedure-calls.ts";
 import { noteOf, WorkloadError } from "../../generated-workload.ts";
-import { type Fields, fieldsOf, isObject } from "../../openapi/json.ts";
+import { type Fields, fieldsOf, isObject, parsedJson } from "../../openapi/json.ts";
 import type { FormField, RecordedRequest } from "../formats/recorded-request.ts";
-import { graphqlOf, type HttpRequest, isRead, jsonOf, labelOf } from "../http-request.ts";
+import { graphqlOf, type HttpRequest, isRead, labelOf } from "../http-request.ts";
 import { type RawResponse, type Reply, replyOf } from "../response-parts.ts";
 import { fieldsOfForm } from "./missing-bodies.ts";
 
@@ -137,7 +137,7 @@ function decoded({ method, headers, body }: RecordedRequest, url: URL): HttpRequ
       body: fieldsFrom(typeof body === "string" ? multipartFields(body) : body),
     };
   if (typeof body !== "string") return { ...plain, encoding: "form", body: fieldsFrom(body) };
-  const json = /json/.test(type) || /^\s*[[{]/.test(body) ? jsonOf(body) : undefined;
+  const json = /json/.test(type) || /^\s*[[{]/.test(body) ? parsedJson(body) : undefined;
   if (json !== undefined) return { ...plain, encoding: "json", body: json };
   return /urlencoded/.test(type)
     ? { ...plain, encoding: "form", body: fieldsFrom([...new URLSearchParams(body)]) }
@@ -147,7 +147,7 @@ function decoded({ method, headers, body }: RecordedRequest, url: URL): HttpRequ
 function fieldsFrom(pairs: readonly FormField[]): Fields {
   const fields = new Map<string, unknown[]>();
   for (const [name, value] of pairs) {
-    const json = typeof value === "string" && /^[[{]/.test(value) ? jsonOf(value) : undefined;
+    const json = typeof value === "string" && /^[[{]/.test(value) ? parsedJson(value) : undefined;
     if (!fields.has(name)) fields.set(name, []);
     fields.get(name)?.push(json ?? value);
   }
@@ -173,7 +173,7 @@ function unbatched(request: HttpRequest, response: RawResponse | undefined): Hos
   const isGraphql =
     Array.isArray(body) && body.length > 0 && body.every((each) => graphqlOf({ ...request, body: each }));
   if (!isTrpc && !isGraphql) return [{ request, response }];
-  const results = jsonOf(response?.text ?? "");
+  const results = parsedJson(response?.text ?? "");
   const responseAt = (at: number): RawResponse | undefined => {
     const result: unknown = Array.isArray(results) ? results[at] : undefined;
     return (

@@ -1,13 +1,13 @@
 /** Makes a short script of the requests to a service: with links, without repetitions, and with the sign-in apart. */
 import { noteOf } from "../../generated-workload.ts";
-import { LOGIN_PAGE } from "../../login-visit.ts";
+import { CSRF, LOGIN_PAGE } from "../../login-visit.ts";
 import { textOf } from "../../openapi/json.ts";
 import { isRead, labelOf } from "../http-request.ts";
 import { isRefusal } from "../response-parts.ts";
 import { type Attributed, attribute } from "./accounts.ts";
 import { Linker } from "./infer-links.ts";
 import { valuesOf } from "./inner-values.ts";
-import { CSRF, isCredentialName } from "./offers.ts";
+import { isCredentialName } from "./offers.ts";
 import { placeholdersIn, sourcesOf, type Step, uniqueName, VISITOR, withPlaceholders } from "./script.ts";
 import type { Exchange, Selection } from "./select-requests.ts";
 import { PASSWORD } from "./stand-ins.ts";
