@@ -38,7 +38,7 @@ function project(files: Parameters<typeof projectOf>[0]) {
   };
 }
 
-test("init asks for an account, keeps its password out of the file, and keeps edits", async () => {
+test("init asks for an account, keeps its name and password out of the file, and keeps edits", async () => {
   const password = "it's-9#Secret";
   const { cwd, init, text, edit } = project({
     "server.js": serverOf(
@@ -67,6 +67,7 @@ test("init asks for an account, keeps its password out of the file, and keeps ed
   expect(text()).toContain('"POST /notes": { title: "string" }');
   expect(text()).not.toContain("TODO");
   expect(text() + second.stdout).not.toContain("9#Secret");
+  expect(text()).not.toContain("ann@shop");
   expect(readFileSync(join(cwd, ".cache-sim/.gitignore"), "utf8")).toBe("*\n");
   expect(statSync(join(cwd, ".cache-sim/shop.env")).mode & 0o077).toBe(0);
 
@@ -79,7 +80,7 @@ test("init asks for an account, keeps its password out of the file, and keeps ed
   expect(await init("--write")).toMatchObject({ code: 0, isWritten: true });
   expect(text()).toContain('"GET /notes": null');
 
-  edit("ann@shop", "bob@shop");
+  edit("secretAnswers.LOGIN_USER", '"bob@shop.example"');
   const refused = await init("--write");
   expect(refused).toMatchObject({ code: 1, status: "blocked", changes: [] });
   expect(refused.question?.problem).toContain("login failed");
@@ -205,6 +206,20 @@ const LOGINS: [string, string, Record<string, string>][] = [
     "the first administrator",
     'signUp: ["/create-admin"',
     { "server.js": serverOf(BEARER, `app.post("/create-admin", ${SIGN_UP}); ${signIn(IS_USER)}`) },
+  ],
+  [
+    "a route with a longer name, and a token that is the id of what it creates",
+    'signIn: ["/session/login_action"',
+    {
+      ".env.example": "ADMIN_EMAIL=boss@a.example\nADMIN_PASSWORD=example",
+      "server.js": serverOf(
+        'q.get("authorization") === "Bearer 5f0c1a52-7a3e-4c11"',
+        signIn(
+          'email && password === "example"',
+          'r.json({ payload: { id: "5f0c1a52-7a3e-4c11" } })',
+        ).replace("/login", "/session/login_action"),
+      ),
+    },
   ],
   [
     "a session with a CSRF token that changes at the login",

@@ -2,7 +2,7 @@
 
 /** A body with any other field may be a resource that has an error in it, such as a job. */
 const ENVELOPE =
-  /^(?:errors?|userErrors|errorCode|message|msg|reason|details|code|status|statusCode|ok|success|data|result|extensions|jsonrpc|__typename|timestamp|path|requestId|traceId)$/;
+  /^(?:errors?|userErrors|errorCode|errno|errcode|errmsg|message|msg|reason|details|code|status|statusCode|ok|success|data|result|extensions|jsonrpc|__typename|timestamp|path|requestId|traceId)$/;
 
 const valuesOf = (value: unknown): unknown[] =>
   (typeof value === "object" && value !== null ? Object.values(value) : [value || null]).filter(
@@ -24,5 +24,13 @@ export function isErrorBody(body: unknown): boolean {
   const hasError =
     ["error", "errors", "userErrors"].some((name) => valuesOf(fields[name]).length > 0) ||
     ["__typename", "errorCode"].some((name) => /(?<!^no_?)error$/i.test(String(fields[name])));
-  return hasError || ok === false || success === false || status === "error";
+  // An envelope may have a number that is 0 for a success.
+  const { errno, errcode, code, message, msg } = fields;
+  const hasErrorNumber =
+    Boolean(Number(errno ?? errcode)) ||
+    (typeof code === "number" &&
+      data === null &&
+      !/^(?:0|20\d+)$/.test(String(code)) &&
+      !/^ok|success|^undefined$|成功/i.test(String(message ?? msg)));
+  return hasError || hasErrorNumber || ok === false || success === false || status === "error";
 }

@@ -13,6 +13,10 @@ const statusBy = (rules: Rules, text: string): number | undefined =>
 const isErrorStatus = (value: unknown): value is number =>
   typeof value === "number" && value >= 400 && value < 600;
 
+/** Some APIs take all their procedures by `GET`, such as `GET /api/createPad`. */
+export const WRITING_GET =
+  /^GET \S*\/(?:create|add|append|set|update|delete|remove|copy|move|save|restore)[A-Z]\w+$/;
+
 /** @param body of an HTTP request. @returns undefined if it has no GraphQL document */
 export function graphqlAccess(body: string | undefined): "read" | "write" | undefined {
   if (body?.includes('"query"') !== true) return undefined;
@@ -53,6 +57,7 @@ const BY_MESSAGE: Rules = [
   [/cannot (?:read|set|destructure|return null)|is not (?:a function|defined|iterable)/i, 500],
   [/unauthenticated|unauthori[sz]ed|not (?:authenticated|(?:logged|signed) in)|authentication/i, 401],
   [/must (?:be )?(?:log|sign)|(?:log|sign) ?in (?:first|required)|\bjwt\b|invalid (?:session )?token/i, 401],
+  [/(?:missing|no) (?:\w+ )?token|token (?:is )?(?:missing|invalid|expired)/i, 401],
   [/forbidden|denied|permission|not (?:authori[sz]ed|allowed|permitted)/i, 403],
   [
     /not found|no such|does(?: not|n't) exist|could(?: not|n't) (?:be )?f(?:i|ou)nd|^no \w+ (?:found|with)/i,

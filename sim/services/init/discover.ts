@@ -21,7 +21,7 @@ import { withBodyReads } from "./observe/body-reads.ts";
 import { type Boot, boot, type Setting } from "./observe/boot.ts";
 import { createCaller } from "./observe/caller.ts";
 import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
-import { type Api, exploreApi, waitUntilReady } from "./observe/explore-api.ts";
+import { type Api, exploreApi, type Leads, waitUntilReady } from "./observe/explore-api.ts";
 import type { Frameworks } from "./observe/frameworks.ts";
 import { readManifest } from "./project/manifest.ts";
 
@@ -80,6 +80,7 @@ async function bootUntilSettled(
     .flatMap((text) => /^(?:[A-Z]+ )?(\/[\w:/-]+)$/.exec(text)?.[1] ?? [])
     .slice(0, PATHS_MAX);
 
+  const learned: Leads["learned"] = new Map();
   const seeded = accountsInSeeds(folder);
   function loginLeads({ declared }: Client): LoginLeads {
     const accounts = [...accountsInVariables(draft.apps[0]), ...seeded];
@@ -92,7 +93,10 @@ async function bootUntilSettled(
       own: own?.login,
       account: account && {
         ...account,
-        isPrivate: !accounts.some(({ password }) => password === account.password),
+        isPrivate: !accounts.some(
+          ({ email, name, password }) =>
+            password === account.password && [email, name].includes(account.email ?? account.name ?? ""),
+        ),
       },
       accounts,
       variables: publicVariables(draft.apps[0]),
@@ -126,6 +130,7 @@ async function bootUntilSettled(
           login: loginLeads(client),
           given: existing?.operations,
           example: answered.example,
+          learned,
         };
         const caller = createCaller(client, name, port, reads);
         const { recording } = answered;

@@ -6,12 +6,17 @@ import { writeSourceWhole } from "../../engine/files/write-file.ts";
 import { isSetting } from "../../engine/text/secret-names.ts";
 import { mapLeaves } from "../../engine/text/secrets.ts";
 import { mapFields } from "../workloads/openapi/json.ts";
+import { EMAIL, GENERIC } from "../workloads/recorded/script/stand-ins.ts";
 import type { Discovery } from "./discover.ts";
 import { InitError, isFile, type Variables } from "./draft.ts";
 import { publicVariables } from "./known-accounts.ts";
 import { secretReference, secretsFileOf } from "./machine-file.ts";
+import { IDENTITY } from "./observe/account-routes.ts";
 import type { Login } from "./observe/find-login.ts";
 import type { Answers } from "./questions.ts";
+
+/** Such as `admin`, which is nobody's own name. */
+const isGeneric = (user: string): boolean => GENERIC.test(user.replace(/@example\.com$/, ""));
 
 export const secretVariables = ({ env = {} }: Answers): Variables =>
   Object.fromEntries(Object.entries(env).filter(([name, value]) => !isSetting(name, value)));
@@ -57,11 +62,12 @@ export function withoutSecrets(
     // A password that was refused must not replace one that works.
     if (rest.problem !== undefined && (isPrivate || settings.headers !== undefined)) return rest;
     const { headers: fixed, ...others } = settings;
-    const plain = mapLeaves(others, (text, name) =>
-      /pass|pwd|secret|token|key$/i.test(name) && text !== "*" && (isPrivate || isOfVariable(text))
-        ? refer(freeName("LOGIN_PASSWORD", text), text)
-        : text,
-    );
+    const plain = mapLeaves(others, (text, name) => {
+      if (/pass|pwd|secret|token|key$/i.test(name) && text !== "*" && (isPrivate || isOfVariable(text)))
+        return refer(freeName("LOGIN_PASSWORD", text), text);
+      const namesUser = IDENTITY.test(name) || name === "name" || EMAIL.test(text);
+      return isPrivate && namesUser && !isGeneric(text) ? refer(freeName("LOGIN_USER", text), text) : text;
+    });
     return { ...rest, settings: { ...plain, ...(fixed && { headers: inHeaders(fixed, true) }) } };
   }
   const { api } = discovery;
@@ -72,7 +78,8 @@ export function withoutSecrets(
         name in (api.recorded?.variables ?? {}) ? "" : refer(name, String(value)),
       ),
       ...mapFields(api.recorded.variables, (value, name) =>
-        name.endsWith("PASSWORD") && (api.recorded?.isPrivate === true || isOfVariable(String(value)))
+        (name.endsWith("PASSWORD") || !isGeneric(String(value))) &&
+        (api.recorded?.isPrivate === true || isOfVariable(String(value)))
           ? refer(name, String(value))
           : String(value),
       ),

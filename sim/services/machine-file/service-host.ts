@@ -21,6 +21,7 @@ import { type StartedInstance, startInstance } from "../nodejs/start-instance.ts
 import { givenSecrets, Secrets } from "../../engine/text/secrets.ts";
 import type { DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import type { LiveCall } from "../calls/live-call.ts";
 import type { SystemEffects } from "../effects/effect.ts";
 import type { EffectWatcher } from "../effects/watch-effects.ts";
 import { type ClientMachine, createClientMachine, type Generated } from "./client-machine.ts";
@@ -50,7 +51,14 @@ export interface Deployment {
   /** The system's own file. */
   readonly clients: Program;
   /** @param memory lasts for the run, whereas the machine of the clients restarts after a power loss */
-  readonly generated?: (clients: StartedInstance, plan: Plan, memory: object) => Generated;
+  readonly generated?: (
+    clients: StartedInstance,
+    plan: Plan,
+    memory: object,
+    calls: () => readonly LiveCall[],
+  ) => Generated;
+  /** Whether `generated` needs the calls. */
+  readonly decodesCalls?: boolean;
   /** The backends, by the name of their service. */
   readonly backends: ReadonlyMap<string, BackendMachine>;
   /** What only a generated workload knows. */
@@ -205,7 +213,11 @@ export function createServiceHost(
       if (deployment.recordsEffects === true) (await loadEffects()).record();
       if (extras.covers === true)
         endCounting = (await import("./code-counter.ts")).countCode(clientProgram.file);
-      const isAsked = extras.warns === true || extras.covers === true || plan.trials !== undefined;
+      const isAsked =
+        extras.warns === true ||
+        extras.covers === true ||
+        plan.trials !== undefined ||
+        deployment.decodesCalls === true;
       if (calls === undefined && !needsSteps(plan) && checks.length === 0 && !isAsked) return;
       const step = needsSteps(plan) ? world.moments.note.bind(world.moments) : undefined;
       watch = (await import("./call-watch.ts")).watchCalls(
@@ -243,7 +255,11 @@ export function createServiceHost(
     boot(env) {
       const instance = start(env);
       if (env.id === CLIENTS)
-        clients = createClientMachine(instance, audit, deployment.generated?.(instance, plan, clientMemory));
+        clients = createClientMachine(
+          instance,
+          audit,
+          deployment.generated?.(instance, plan, clientMemory, () => watch?.tap.all ?? []),
+        );
       return SILENT;
     },
     terminate(machine) {

@@ -4,6 +4,7 @@ import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../engine/contract/plan
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { run, type RunOptions } from "../../engine/run/run.ts";
+import type { LiveCall } from "../calls/live-call.ts";
 import { globalObjectOf } from "../nodejs/global-object.ts";
 import type { Program } from "../nodejs/program/program.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
@@ -42,7 +43,16 @@ export async function runWithoutFaults(
       ...deployment,
       recordsEffects: false,
       programs: new Map([...deployment.programs].map(([service, program]) => [service, counted(program)])),
-      generated: (instance) => (_call, declared) => work(clientOf(instance, declared, () => startCount)),
+      decodesCalls: true,
+      generated: (instance, _plan, _memory, calls) => (_call, declared) =>
+        work({
+          ...clientOf(instance, declared),
+          startCount: () => startCount,
+          watchWrites() {
+            const { length } = calls();
+            return () => calls().slice(length).some(storesData);
+          },
+        }),
     },
   );
   const { record } = await run(baselinePlan(deployment, variant), {
@@ -53,7 +63,15 @@ export async function runWithoutFaults(
   return record;
 }
 
-export function clientOf(instance: StartedInstance, declared: object, startCount = (): number => 0): Client {
+/** A refusal writes these too, as for its flash message. */
+const BOOKKEEPING = /session|limit|attempt|(?<![a-z])logs?(?![a-z])/i;
+
+const storesData = ({ request: { protocol, access }, answer }: LiveCall): boolean =>
+  /^(?:postgres|mysql|mongo)/.test(protocol) &&
+  answer?.isError === false &&
+  access?.writes.some((table) => !BOOKKEEPING.test(table)) === true;
+
+export function clientOf(instance: StartedInstance, declared: object): Client {
   const own = globalObjectOf(instance) as typeof globalThis;
   return {
     instance,
@@ -61,7 +79,8 @@ export function clientOf(instance: StartedInstance, declared: object, startCount
     fetch: (...request) => own.fetch(...request),
     sleep: (ms) => new Promise((done) => void own.setTimeout(done, ms)),
     timeout: (ms) => own.AbortSignal.timeout(Math.ceil(ms)),
-    startCount,
+    startCount: () => 0,
+    watchWrites: () => () => false,
     nowMs: () => instance.machine.timers.now().monoMs,
   };
 }

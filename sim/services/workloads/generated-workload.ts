@@ -26,6 +26,8 @@ export interface Client {
   readonly nowMs: () => number;
   /** How often programs have started. Only a run without faults counts that. */
   readonly startCount: () => number;
+  /** The function tells whether a program has written to a database since. Only a run without faults sees that. */
+  readonly watchWrites: () => () => boolean;
 }
 
 export interface WorkloadCall extends OperationRequest {

@@ -105,6 +105,15 @@ export function keepCookies(jar: Map<string, string>, headers: Headers): void {
   }
 }
 
+/** How a form is answered, whether it was accepted or not. */
+export const isFormRedirect = ({
+  status,
+  location = "",
+}: {
+  status: number;
+  location?: string | undefined;
+}): boolean => (status === 302 || status === 303) && !LOGIN_PAGE.test(location);
+
 /** The path and the query. The host is dropped: it is the service's name in production. */
 export function targetOf(link: string, base: string): string {
   const { pathname, search } = new URL(URL.canParse(link, base) ? link : "/", base);

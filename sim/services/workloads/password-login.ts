@@ -38,6 +38,7 @@ const TOKENS = [
   /^(?:token|jwt)\.(?:value|key)$/i,
 ];
 const JWT = /^(?:\w+ )?eyJ[\w-]+\.[\w-]+\.[\w-]*$/;
+const TOKEN_LENGTH_MIN = 16;
 const TOKEN_HEADER = /^authorization$|-(?:auth|access|session)-token$/;
 
 /** A `login` for `openapi()` and `routes()`. */
@@ -65,7 +66,7 @@ export function passwordLogin({
       const visit = createLoginVisit({ url, fetch, signal }, headers);
       if (csrf !== undefined) await visit.fetchCsrf(csrf);
       const answer = await visit.send(path, body, isForm);
-      const token = tokenIn(answer);
+      const token = tokenIn(answer) ?? (/token|session/i.test(path) ? idIn(answer) : undefined);
       const isIn = answer.isAccepted && (token !== undefined || answer.headers.getSetCookie().length > 0);
       return { visit, token, isIn, description: answer.description };
     }
@@ -125,6 +126,13 @@ function tokenIn({ body, headers }: LoginAnswer): string | undefined {
     ...leaves.filter(({ value }) => JWT.test(value)),
   ][0]?.value.replace(/^\w+ /, "");
 }
+
+/** A token may be a resource, whose id is the secret. */
+const idIn = ({ body }: LoginAnswer): string | undefined =>
+  namedLeaves(body).find(
+    ({ names: [name, path = ""], value }) =>
+      name === "id" && !/user|account/i.test(path) && value.length >= TOKEN_LENGTH_MIN,
+  )?.value;
 
 /** The outermost first, without what belongs to a refresh token. */
 function namedLeaves(body: unknown): { names: string[]; value: string }[] {

@@ -106,3 +106,17 @@ test("a field that is read keeps its own name", async () => {
 test("a mistyped request of routes() is refused", () => {
   expect(() => routes({ "get notes": null })).toThrow('such as "GET /notes/:id", got "get notes"');
 });
+
+test("the errors of Ajv give formats, bounds and choices", async () => {
+  const check = new Ajv({ formats: { amount: /^\d+\.\d\d$/ } }).compile({
+    type: "object",
+    required: ["price", "seats", "size"],
+    properties: {
+      price: { type: "string", format: "amount" },
+      seats: { type: "integer", exclusiveMinimum: 500 },
+      size: { enum: ["s", "m"] },
+    },
+  });
+  const { shape } = await learn((body) => (check({ ...(body as object) }) ? null : check.errors));
+  expect(shape).toEqual({ price: "10.00", seats: 501, size: "s|m" });
+});

@@ -7,6 +7,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { textOf } from "../../../sim/services/workloads/openapi/json.ts";
 import { parseCurl } from "../../../sim/services/workloads/recorded/formats/curl.ts";
+import { isRead } from "../../../sim/services/workloads/recorded/http-request.ts";
 import { readScript, requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
 
 const FIXTURES = "test/fixtures/recorded";
@@ -355,4 +356,29 @@ test("refuses a file beyond the limit without reading it", async () => {
   const path = fileOf("", "large.har");
   truncateSync(path, 500_000_001);
   await expect(written(path)).rejects.toThrow("FILE: it is larger than the limit of 500 MB");
+});
+
+test("a name that a request gives to its own kind is a link, and a second login is no sign-up", async () => {
+  const login = entry("POST /enter", { user: "marta", password: "Hunter2" }, {});
+  const { requests, variables } = await written(
+    harOf(
+      login,
+      entry("POST /collections", { collection: "books" }, {}),
+      entry("POST /items/books", { pages: 3 }, {}),
+      login,
+    ),
+  );
+  expect(requests[1]).toMatchObject({ request: "POST /items/{{post-collections.sent.collection}}" });
+  expect(variables).toEqual({ CACHE_SIM_USER: "marta", CACHE_SIM_PASSWORD: "Hunter2" });
+});
+
+test("without responses, a field that is named after a kind is looked for, and a GET may write", async () => {
+  const lines = [
+    "curl 'http://a/api/createShelf?kind=wood'",
+    `curl http://a/product/insert --json '{"pieces":2}'`,
+    `curl http://a/variants --json '{"product":7,"pieces":7}'`,
+  ];
+  const { steps } = await readScript(fileOf(lines.join("\n")), { name: "FILE" });
+  expect(steps.map(isRead)).toEqual([false, false, false]);
+  expect(steps[2]?.body).toEqual({ product: "{{find.product.1=7|number}}", pieces: 7 });
 });

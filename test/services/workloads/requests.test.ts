@@ -1,8 +1,10 @@
 import { describe, expect, test } from "vitest";
+import { isErrorBody } from "../../../sim/services/calls/error-body.ts";
 import { createApiRequests } from "../../../sim/services/workloads/openapi/colliding-requests.ts";
 import { encodeRequest } from "../../../sim/services/workloads/openapi/encode-request.ts";
 import { drawInput } from "../../../sim/services/workloads/openapi/inputs.ts";
 import { type Fields, fieldsOf, jsonOf } from "../../../sim/services/workloads/openapi/json.ts";
+import { createKnownIds } from "../../../sim/services/workloads/openapi/known-ids.ts";
 import { readDescription } from "../../../sim/services/workloads/openapi/read-description.ts";
 import { type Route, routesOf, withCreations } from "../../../sim/services/workloads/openapi/routes.ts";
 import { findDescription } from "../../../sim/services/workloads/openapi/served-description.ts";
@@ -222,4 +224,43 @@ describe("the requests of trials", () => {
     expect(a).toEqual({ tagList: b["tagList"], title: expect.any(String) });
     expect(new Set([a["title"], b["title"]]).size).toBe(2);
   });
+});
+
+const tableRoutes = (table: Record<string, Shape>): ((label: string) => Route) => {
+  const routes = withCreations(routesOf(descriptionOf(table)));
+  return (label) => routes.find((each) => each.label === label) as Route;
+};
+
+test("a JSON Patch replaces a field that the resource is created with", () => {
+  const route = tableRoutes({
+    "POST /notes": { slug: "string", done: "boolean" },
+    "PATCH /notes/:id": [{ op: "add|remove", path: "string" }],
+  })("PATCH /notes/{id}");
+  expect(drawInput(route, new Map(), 1).body).toEqual([
+    { op: "replace", path: "/done", value: expect.any(Boolean) },
+  ]);
+});
+
+test("a collection that the client names is the same in later requests", () => {
+  const routeOf = tableRoutes({
+    "POST /classes/:className": {},
+    "GET /classes/:className/:objectId": null,
+    "PUT /classes/:className/:objectId": {},
+  });
+  const ids = createKnownIds(new Set());
+  const [route, input] = [routeOf("POST /classes/{className}"), { path: { className: "games" } }];
+  const body = { objectId: "x7" };
+  ids.learn({ operation: "a", route, input, path: "", startMs: 0, endMs: 0, status: 201, body });
+  const put = routeOf("PUT /classes/{className}/{objectId}");
+  expect(ids.fill(put, drawInput(put, new Map(), 1), "b").path).toEqual({ className: "games", ...body });
+});
+
+test.each([
+  [{ errno: 401, errmsg: "no" }, true],
+  [{ errno: 0, errmsg: "" }, false],
+  [{ code: 1, message: "no such pad", data: null }, true],
+  [{ code: 0, message: "done", data: null }, false],
+  [{ code: 1, msg: "success", data: null }, false],
+])("whether %j is an error in spite of its status", (body, isError) => {
+  expect(isErrorBody(body)).toBe(isError);
 });

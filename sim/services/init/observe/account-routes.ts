@@ -11,15 +11,16 @@ import { type Answer, isAccepted, learnBody, PASSWORD, shapeOf } from "./learn-b
 const SIGN_IN = [
   /\/(?:log|sign)[-_]?in\/?$/i,
   /\/(?:log|sign)[-_]?in\/(?:e?mail|password|local|credentials)\/?$|\/auth\/(?:local|password|e?mail)\/?$/i,
+  /\/(?:(?:do|user|admin|password)[-_]?(?:log|sign)[-_]?in|(?:log|sign)[-_]?in[-_]?(?:action|submit|user|check|post))\/?$/i,
   /\/(?:sessions?|tokens?|auth|authenticate|authentication)\/?$/i,
 ];
 /** These create the first administrator, and only while there is no user. */
 export const SET_UP = [
   /\/(?:(?:create|register|first|init|setup)[-_]?(?:first[-_]?)?(?:admin|owner|user)|admin[-_](?:sign[-_]?up|register))\/?$/i,
-  /\/(?:setup|install|init|initiali[sz]e|bootstrap|onboarding)(?:\/(?:admin|owner|user))?\/?$/i,
+  /\/(?:setup|install|init|initiali[sz]e|bootstrap|onboarding)(?:[/_-](?:admin|owner|user|action|submit))?\/?$/i,
 ];
 export const SIGN_UP = [
-  /\/(?:register|registration|sign[-_]?up)(?:\/(?:e?mail|local|password))?\/?$/i,
+  /\/(?:register|registration|sign[-_]?up)(?:[/_-](?:e?mail|local|password|action|submit|user))?\/?$/i,
   /\/(?:users?|accounts?)\/?$/i,
 ];
 /** Libraries mount these as middleware, which no framework lists. */
@@ -33,7 +34,7 @@ const USUAL_PATHS = [
   "/login",
 ];
 const ROUTES_MAX = 3;
-const IDENTITY =
+export const IDENTITY =
   /^(?:e?mail(?:_?address)?|user(?:_?(?:name|email|id))?|login(?:_?\w+)?|ident\w+|account|\w+_?or_?\w+)$/i;
 
 export const fullPath = ({ basePath, path }: Route): string => basePath.replace(/\/$/, "") + path;
@@ -95,7 +96,7 @@ export async function findSignIns(caller: Caller, routes: readonly Route[]): Pro
     const completed = hasPassword(shape) ? shape : withPassword(shape);
     if (hasPassword(completed)) found.push({ path, body: caller.draw(completed) as object, isForm });
     // A library may have copied the body before it was read, or the route takes only forms.
-    else if (SIGN_IN.slice(0, 2).some((pattern) => pattern.test(path)))
+    else if (SIGN_IN.slice(0, -1).some((pattern) => pattern.test(path)))
       for (const asForm of [false, true])
         for (const name of ["email", "username"])
           found.push({ path, body: { [name]: "", password: PASSWORD }, isForm: asForm });

@@ -1,6 +1,7 @@
 /** Sends the requests with which `init` explores a simulated program. They are drawn and encoded as those of `routes()` will be. */
 import type { Client } from "../../workloads/generated-workload.ts";
 import { waitUntilListening } from "../../workloads/listening.ts";
+import { isFormRedirect } from "../../workloads/login-visit.ts";
 import { encodeRequest, pathOf } from "../../workloads/openapi/encode-request.ts";
 import { drawInput } from "../../workloads/openapi/inputs.ts";
 import { createKnownIds } from "../../workloads/openapi/known-ids.ts";
@@ -30,7 +31,7 @@ export interface Caller {
 export const TIMEOUT_MS = 3000;
 /** All waits for rate limits together. A boot lasts an hour at most. */
 const WAIT_MS_MAX = 35 * 60_000;
-/** A restart loads all modules again, so a route that kills the program or hangs gets few requests. */
+/** A restart loads all modules again, so a route that kills the program or hangs gets few requests. More, while it shows missing fields. */
 const SILENCES_MAX = 4;
 
 const postOf = (shape: Shape): Route => routesOf(descriptionOf({ "POST /": shape }))[0] as Route;
@@ -86,11 +87,12 @@ export function createCaller(client: Client, machine: string, port: number, read
       const { method, target, headers, body } = encodeRequest(route, input);
       const key = method === "GET" ? {} : { [IDEMPOTENCY_KEY]: idempotencyKeyOf(operation) };
       const isWatched = shape && body !== null && route.procedure === undefined;
+      const hasWritten = client.watchWrites();
       const answer = decoded(
         route,
         await send(target, { method, headers: { ...key, ...headers }, body: isWatched ? body + MARK : body }),
       );
-      if (answer.status === 0) silences.set(given.label, silent + 1);
+      if (answer.status === 0) silences.set(given.label, silent + (answer.reads.length > 0 ? 0.25 : 1));
       ids.learn({
         operation,
         route,
@@ -101,7 +103,7 @@ export function createCaller(client: Client, machine: string, port: number, read
         status: answer.status,
         body: jsonOf(answer.text),
       });
-      return answer;
+      return method !== "GET" && isFormRedirect(answer) && hasWritten() ? { ...answer, status: 200 } : answer;
     },
   };
   return caller;

@@ -16,11 +16,11 @@ export interface Description {
 }
 
 const FILE = /(?:openapi|swagger|^api(?:-?(?:docs?|spec))?\.).*(?:json|ya?ml)$/i;
-export const ABOUT_DOCS = /swagger|openapi|\b(?:docs?|documentation|reference|spec)\b|-(?:json|yaml)$/i;
+export const ABOUT_DOCS = /swagger|openapi|\b(?:docs?|documentation|reference|specs?|oas)\b|-(?:json|yaml)$/i;
 /** Middleware serves these without a route. */
 const USUAL_PATHS =
   `/openapi.json /swagger.json /api-docs.json /openapi.yaml /api-docs /docs /swagger /api/docs
-  /documentation /reference`.split(/\s+/);
+  /api/openapi.json /documentation /reference`.split(/\s+/);
 const VIEWER_NAME = /redoc|scalar|explorer/i;
 /** Of the routes and mounts whose names say nothing. */
 const OTHERS_MAX = 40;
@@ -95,8 +95,11 @@ export function chooseDescription(
     const posts = routes.filter(({ method }) => method === "POST");
     const hasBodies =
       posts.length === 0 || posts.some(({ body }) => body !== undefined && !isBlank(body.media["schema"]));
-    if (routes.length > 0 && (known.size === 0 || (2 * matches(best) >= known.size && hasBodies)))
+    if (routes.length > 0 && (known.size === 0 || (2 * matches(best) >= known.size && hasBodies))) {
+      // It may have been shorter before the login.
+      for (const note of notes) if (note.startsWith(`${source} is not used`)) notes.delete(note);
       return best;
+    }
     notes.add(
       `${source} is not used: it describes ${hasBodies ? `${matches(best)} of the program's ${known.size} routes` : "no request bodies"}`,
     );

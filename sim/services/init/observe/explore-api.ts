@@ -14,7 +14,7 @@ import { findLogin, type Login, type LoginLeads } from "./find-login.ts";
 import { findOperations } from "./find-operations.ts";
 import type { Frameworks, Registered } from "./frameworks.ts";
 import { asGiven, below, isSameRoute, routeFor } from "./given-operations.ts";
-import { type Answer, isAccepted, learnBody, shapeOf } from "./learn-body.ts";
+import { type Answer, type Attempt, isAccepted, learnAgain, shapeOf } from "./learn-body.ts";
 import type { ProcedureApi } from "./procedure-apis.ts";
 
 export interface Api {
@@ -48,6 +48,8 @@ export interface Leads {
   /** What the machine file has already. */
   readonly given: GivenOperations | undefined;
   readonly example: ExampleRequest | undefined;
+  /** The bodies of routes, from one boot to the next. */
+  readonly learned: Map<string, Attempt>;
 }
 
 export const waitUntilReady = (caller: Caller, healthPath = "/"): Promise<boolean> =>
@@ -55,7 +57,7 @@ export const waitUntilReady = (caller: Caller, healthPath = "/"): Promise<boolea
 
 export async function exploreApi(
   caller: Caller,
-  { healthPath, given, example, ...leads }: Leads,
+  { healthPath, given, example, learned, ...leads }: Leads,
 ): Promise<Api> {
   await waitUntilReady(caller, healthPath);
   const own = given?.table ?? {};
@@ -96,7 +98,10 @@ export async function exploreApi(
   const open = await list();
   const login = await findLogin(caller, open.routes, open.all, leads.login);
   // A description or a schema may be behind the login.
-  const isHidden = open.wasRefused && open.description === undefined && !open.procedures?.routes.length;
+  const isHidden =
+    open.wasRefused &&
+    open.description?.source.startsWith("GET /") !== false &&
+    !open.procedures?.routes.length;
   const { description, procedures, table, routes } =
     isHidden && Object.keys(caller.credentials).length > 0 ? await list() : open;
   const deletesAll = ({ method, path, isItem, procedure }: Route): boolean =>
@@ -128,7 +133,10 @@ export async function exploreApi(
       route.isItem && Object.keys(start).length === 0
         ? table[request.replace(/^\w+ (.*)\/:\w+$/, "POST $1")]
         : undefined;
-    const { shape, answer } = await learnBody(created ?? start, (body) => caller.call(route, body));
+    const { shape, answer } = await learnAgain(learned.get(request), created ?? start, (body) =>
+      caller.call(route, body),
+    );
+    learned.set(request, { shape, answer });
     if (!(isWritten || request in own) || isAccepted(answer)) table[request] = shape;
     return answer;
   }

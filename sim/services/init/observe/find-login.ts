@@ -89,6 +89,7 @@ const UNCONFIRMED = /verif|confirm|activat/i;
 /** Hashing a password takes real time, and many programs lock an address out. */
 const ACCOUNTS_MAX = 6;
 const GUARDS_MAX = 16;
+const PROBES_MAX = 100;
 
 const isGuarded = ({ status, text, location = "" }: Answer): boolean =>
   [401, 403, 419].includes(status) ||
@@ -198,17 +199,21 @@ const bestOf = ({ tried, guards }: Search): Tried | undefined =>
 const isDone = (search: Search): boolean => (bestOf(search)?.score ?? -1) >= 2 * search.guards.length;
 
 async function findGuards(caller: Caller, routes: readonly Route[]): Promise<Guard[]> {
-  const guards: Guard[] = [];
-  for (const route of routes) {
+  const harmless = routes.filter((route) => {
     const isPost =
       route.method === "POST" && !isAboutAccounts(route) && !/refresh|hook|callback/i.test(route.path);
-    if ((route.method !== "GET" && !isPost) || changesAccount(route) || UNCONFIRMED.test(route.path))
-      continue;
+    return (route.method === "GET" || isPost) && !changesAccount(route) && !UNCONFIRMED.test(route.path);
+  });
+  const guards: Guard[] = [];
+  for (const route of sample(harmless, PROBES_MAX)) {
     const answer = await caller.call(route);
     if (isGuarded(answer)) guards.push({ route, status: answer.status });
   }
-  return guards.filter((_, at) => at % Math.ceil(guards.length / GUARDS_MAX) === 0);
+  return sample(guards, GUARDS_MAX);
 }
+
+const sample = <T>(all: readonly T[], countMax: number): T[] =>
+  all.filter((_, at) => at % Math.ceil(all.length / countMax) === 0);
 
 async function rate({ caller, guards, tried }: Search, login: Login, credentials: Headers): Promise<Tried> {
   const before = caller.credentials;

@@ -52,6 +52,8 @@ export async function findOperations(caller: Caller, leads: Leads, chosen?: stri
   const hasOthers =
     api === undefined || all.filter(({ method }) => method !== "GET").length > api.routes.length;
   const served = hasOthers ? await servedDescription(ask, frameworks, paths, file, notes) : [];
+  // A description may list only what its reader is allowed to do.
+  wasRefused ||= served.length > 0;
   // `/docs` may also be a collection.
   const registered = all.filter(
     ({ path }) =>

@@ -1,5 +1,6 @@
 /** Finds a body that a route accepts: adds the fields that the program reads or asks for, and changes those that it complains of. */
 import { fieldsOf, isObject, listOf, mapFields, plainName, textOf } from "../../workloads/openapi/json.ts";
+import { REFERENCE } from "../../workloads/openapi/known-ids.ts";
 import { partsOf } from "../../workloads/openapi/schema-keywords.ts";
 import { FORMATS, type Shape } from "../../workloads/route-table.ts";
 import { demandsIn } from "./validator-issues.ts";
@@ -55,6 +56,9 @@ const OTHERS: readonly (Shape | undefined)[] = [
   "url",
   undefined,
 ];
+
+/** An id is usually refused since there is no such resource, whatever its type is. */
+const OF_IDS: typeof OTHERS = ["string", "uuid", ["string"], undefined];
 
 function guess(path: string): Shape {
   const name = path
@@ -115,7 +119,24 @@ const complaintsIn = (answer: Answer): string[] =>
     .map(([, one, path = one ?? ""]) => camelCase(path.replace(/^body\./, "")))
     .filter((path) => !/^(?:body|value|params|query)\b/.test(path));
 
-interface Attempt {
+/** Without the values that it quotes. */
+const saidIn = ({ answer }: Attempt): string => plain(answer).replaceAll(/\d+|\b[a-z]{8}\b/g, "");
+
+/** As `learnBody`. @param earlier its last result for this route. It stays if the service accepts it, or answers as it did then */
+export async function learnAgain(
+  earlier: Attempt | undefined,
+  start: Shape,
+  ask: (body: Shape) => Promise<Answer>,
+): Promise<Attempt> {
+  if (earlier === undefined) return learnBody(start, ask);
+  const now = { shape: earlier.shape, answer: await ask(earlier.shape) };
+  const isSame =
+    now.answer.status === earlier.answer.status &&
+    (isAccepted(now.answer) || saidIn(now) === saidIn(earlier));
+  return isSame ? now : learnBody(start, ask);
+}
+
+export interface Attempt {
   readonly shape: Shape;
   readonly answer: Answer;
 }
@@ -197,7 +218,11 @@ export async function learnBody(start: Shape, ask: (body: Shape) => Promise<Answ
     // Without a hint, only the likeliest are worth a request. A body with one field is often an envelope.
     for (const field of [
       ...choices,
-      ...(isNamed ? OTHERS : ["integer", ...(paths.length === 1 ? [{}] : []), undefined]),
+      ...(REFERENCE.test(lastName(path))
+        ? OF_IDS
+        : isNamed
+          ? OTHERS
+          : ["integer", ...(paths.length === 1 ? [{}] : []), undefined]),
     ]) {
       const next = await attempt(withField(shape, path.split("."), field));
       const inner = paths.length === 1 && isObject(field) ? missingIn(next.answer) : [];
@@ -234,10 +259,9 @@ async function withFewestFields(
   const [only, ...others] = Object.keys(fieldsOf(full));
   const outer = only !== undefined && others.length === 0 && isObject(fieldsOf(full)[only]) ? [only] : [];
   const open = new Map(Object.entries(fieldsOf(outer.length === 0 ? full : fieldsOf(full)[only ?? ""])));
-  if (open.size === 0) return undefined;
-  const attempt = async (shape: Shape = {}): Promise<Attempt> => ({ shape, answer: await ask(shape) });
-  // Without the values that it quotes.
-  const saidIn = (each: Attempt): string => plain(each.answer).replaceAll(/\d+|\b[a-z]{8}\b/g, "");
+  if ([...open.keys()].every((name) => REFERENCE.test(name))) return undefined;
+  let requests = 0;
+  const attempt = async (shape: Shape = {}) => (requests++, { shape, answer: await ask(shape) });
   let now = await attempt(withField({}, outer, {}));
   for (let count = 0; count < REQUIRED_MAX && !isAccepted(now.answer); count++) {
     const before = now;
@@ -245,6 +269,7 @@ async function withFewestFields(
       if (!pathsIn(now.shape).map(lastName).includes(name)) open.set(name, open.get(name) ?? guess(name));
     const rank = (name: string): number => (mentions(before.answer, name) ? 0 : 1);
     for (const name of [...open.keys()].toSorted((a, b) => rank(a) - rank(b))) {
+      if (requests >= REQUESTS_MAX) return undefined;
       const withValue = (field: unknown) =>
         attempt(withField(before.shape, [...outer, name], field as Shape));
       const first = await withValue(open.get(name));

@@ -1,5 +1,5 @@
-/** Reads the issues of Zod and of validators like it as data: each names a field and what it has to be. */
-import { type Fields, isObject, jsonOf, listOf, textOf } from "../../workloads/openapi/json.ts";
+/** Reads the issues of Zod, Ajv and validators like them as data: each names a field and what it has to be. */
+import { type Fields, fieldsOf, isObject, jsonOf, listOf, textOf } from "../../workloads/openapi/json.ts";
 import { type Shape, TEXT_LENGTH } from "../../workloads/route-table.ts";
 
 export interface Demand {
@@ -27,6 +27,12 @@ const FORMATS: Readonly<Record<string, Shape>> = {
   date: "date",
   datetime: "date-time",
 };
+const OWN_FORMATS: readonly (readonly [RegExp, Shape])[] = [
+  [/mail/i, "email"],
+  [/^uri/i, "url"],
+  [/object.?id|mongo/i, "0123456789abcdef01234567"],
+  [/amount|price|money|decimal/i, "10.00"],
+];
 const LENGTH_MAX = 500;
 
 /** @param text the body of an answer */
@@ -38,7 +44,11 @@ export function demandsIn(text: string): Demand[] {
     if (typeof value === "string" && /^\s*\[/.test(value)) all.push(...listOf(jsonOf(value)));
     else if (isObject(value) && Array.isArray(value["path"]) && "code" in value)
       demands.push(...demandsOf(value));
-    else if (typeof value === "object" && value !== null) all.push(...(Object.values(value) as unknown[]));
+    else if (isObject(value) && "keyword" in value && isObject(value["params"])) {
+      // ajv-errors wraps them.
+      if (value["keyword"] === "errorMessage") all.push(value["params"]);
+      else demands.push(...demandsOfAjv(value));
+    } else if (typeof value === "object" && value !== null) all.push(...(Object.values(value) as unknown[]));
   }
   return demands;
 }
@@ -50,6 +60,34 @@ function demandsOf(issue: Fields): Demand[] {
   const shape = shapeFor(issue);
   return shape === undefined || path.length === 0 ? [] : [{ path, shape }];
 }
+
+/** Version 6 has `dataPath`, as a pointer or as code. A missing field is left to the guess by its name. */
+function demandsOfAjv({ keyword, instancePath, dataPath, params }: Fields): Demand[] {
+  const path = (textOf(instancePath ?? dataPath).match(/[\w$-]+/g) ?? []).map((name) =>
+    name.replace(/^\d+$/, "0"),
+  );
+  const { type, format, allowedValues, additionalProperty, limit, comparison } = fieldsOf(params);
+  if (keyword === "additionalProperties")
+    return [{ path: [...path, String(additionalProperty)], shape: undefined }];
+  const bound = /^(?:exclusive)?(min|max)(imum|Length)$/i.exec(textOf(keyword));
+  const shape =
+    bound === null
+      ? keyword === "format"
+        ? formatShape(textOf(format))
+        : shapeFor({ code: "invalid_type", values: allowedValues, expected: String(type).split(",")[0] })
+      : shapeFor({
+          code: bound[1]?.toLowerCase() === "min" ? "too_small" : "too_big",
+          origin: bound[2] === "Length" ? "string" : "number",
+          minimum: limit,
+          maximum: limit,
+          inclusive: comparison !== ">" && comparison !== "<",
+        });
+  return shape === undefined || path.length === 0 ? [] : [{ path, shape }];
+}
+
+/** Programs add formats of their own. */
+const formatShape = (format: string): Shape | undefined =>
+  FORMATS[format.replace("-", "")] ?? OWN_FORMATS.find(([test]) => test.test(format))?.[1];
 
 /** Zod 3 and 4 have other names for the same. */
 function shapeFor({

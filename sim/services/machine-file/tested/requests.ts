@@ -1,7 +1,7 @@
 /** What a request of a client is for, and whether the service did it. Read from the wire, so it holds for any client library. */
 import { isErrorBody } from "../../calls/error-body.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
-import { graphqlAccess, graphqlStatus } from "../../calls/procedure-calls.ts";
+import { graphqlAccess, graphqlStatus, WRITING_GET } from "../../calls/procedure-calls.ts";
 
 /** `unknown` is a protocol that does not tell. */
 export type Purpose = "health" | "sign-in" | "read" | "write" | "unknown";
@@ -16,7 +16,7 @@ export interface ClientRequest {
 const HEALTH =
   /^(?:GET|HEAD) (?:\/[\w.-]+){0,2}?\/(?:_?health[\w-]*|read(?:yz?|iness)|live(?:z|ness)?|alive|ping|status|up|version|metrics|info)(?:\/[\w-]+)?\/?$|^(?:GET|HEAD) \/$/i;
 const SIGN_IN =
-  /\/(?:(?:log|sign)[-_]?(?:in|out|up)|register|authenticate|auth|token|refresh(?:[-_]?token)?)\/?$/i;
+  /\/(?:(?:log|sign)[-_]?(?:in|out|up)(?:[-_]?(?:action|submit))?|register|authenticate|auth|token|refresh(?:[-_]?token)?)\/?$/i;
 const SIGN_UP = /\/(?:sign[-_]?up|register|users|accounts)\/?$/i;
 /** These are posted only because they have a body. */
 const POSTED_READ = /^POST .*[/:]_?(?:search|query|find|lookup|validate|preview|ping|echo|health)\/?$/i;
@@ -35,6 +35,7 @@ function purposeOf({ request: { protocol, kind, body = "", access } }: LiveCall)
   if (access === undefined) return protocol === "tcp" || protocol === "websocket" ? "unknown" : "read";
   const isWrite = access.writes.length > 0;
   if (protocol !== "http" && protocol !== "http2") return isWrite ? "write" : "read";
+  if (WRITING_GET.test(kind)) return "write";
   if (!isWrite) return HEALTH.test(kind) ? "health" : "read";
   if (!kind.startsWith("POST ")) return "write";
   if (SIGN_IN.test(kind) || /"password":|(?:^|&)password=/.test(body)) return "sign-in";
@@ -43,7 +44,9 @@ function purposeOf({ request: { protocol, kind, body = "", access } }: LiveCall)
 
 /** @param kind such as `POST /notes` */
 export const isWriteKind = (kind: string): boolean =>
-  kind.startsWith("POST ") ? !SIGN_IN.test(kind) && !POSTED_READ.test(kind) : !/^(?:GET|HEAD) /.test(kind);
+  kind.startsWith("POST ")
+    ? !SIGN_IN.test(kind) && !POSTED_READ.test(kind)
+    : !/^(?:GET|HEAD) /.test(kind) || WRITING_GET.test(kind);
 
 /** It is a write only in a service that has no other, since it would hide that all others are refused. */
 export const isSignUp = ({ purpose, call }: ClientRequest): boolean =>

@@ -3,9 +3,10 @@ import { createDraw } from "../../../engine/kernel/draw.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { listed, noteOf, type Outcome, WorkloadError } from "../generated-workload.ts";
 import { waitUntilListening } from "../listening.ts";
+import { isFormRedirect } from "../login-visit.ts";
 import { answerText, type Exchange, isFailure, isSuccess } from "./exchange.ts";
 import { expectationsOf } from "./expectations.ts";
-import { indexBy } from "./index-by.ts";
+import { append, indexBy } from "./index-by.ts";
 import { drawInput, type Input } from "./inputs.ts";
 import { hasLists, listedRoutes } from "./lists.ts";
 import { isMissing, logIn, read, readBack, type Reader, type Reading, send } from "./read-back.ts";
@@ -31,33 +32,65 @@ export interface Baseline {
 const ROUNDS = 4;
 /** In each round. More are created than changed, so that some stay untouched. */
 const CREATIONS = 4;
+/** In a larger API, the later rounds leave out what is not needed. */
+const ROUTES_MAX = 100;
+/** With these, the run ends in a few minutes of CPU time, and within its hour of virtual time. */
+const REQUESTS_MAX = 1200;
+const DURATION_MS_MAX = 30 * 60_000;
 const TIMEOUT_MS = 2000;
 /** Longer than the shipped scenarios for services, so that what expires in those does so here. */
 const WAIT_MS = 30_000;
 const ANSWER_LENGTH_MAX = 100;
 
-export async function measureBaseline(session: Session): Promise<Baseline> {
-  const { api, client, exchanges } = session;
-  const reader: Reader = { session, id: "baseline", machine: api.machines[0], timeoutMs: TIMEOUT_MS };
-  const refusal = await logIn(reader);
-  if (refusal !== null) throw new WorkloadError(`without faults, ${refusal}`);
-  const calls: (Exchange & { readonly drawn: Input })[] = [];
+interface Call extends Exchange {
+  readonly drawn: Input;
+  /** It was answered with a redirect, and has written to a database. */
+  readonly isAcceptedForm: boolean;
+}
+
+const hasWorked = (call: Call): boolean => isSuccess(call) || call.isAcceptedForm;
+
+/** @param earlier its calls so far */
+function repeatsOf(route: Route, round: number, earlier: readonly Call[], isLarge: boolean): number {
+  if (!isLarge || round === 0) return route.creates === undefined ? 1 : CREATIONS;
+  if (!earlier.some(hasWorked))
+    return Number(round === 1 || !earlier.every(({ status }) => [0, 401, 403, 501].includes(status)));
+  // Changes need resources, and what they have stored may break a read.
+  return Number(route.creates !== undefined || (route.method === "GET" && round === ROUNDS - 1));
+}
+
+async function callAll(reader: Reader): Promise<{ calls: Call[]; hidden: Set<Exchange>; cut?: string }> {
+  const { session } = reader;
+  const { api, client } = session;
+  const calls: Call[] = [];
+  const byRoute = new Map<Route, Call[]>();
   /** Such as drafts. The final check tells them from lost resources. */
   const hidden = new Set<Exchange>();
   const rank = ({ creates, method }: Route): number => (creates ? 0 : method === "DELETE" ? 1 : 2);
   const deletingEarly = api.routes.toSorted((a, b) => rank(a) - rank(b));
+  const isLarge = api.routes.length > ROUTES_MAX;
+  const endMs = client.nowMs() + DURATION_MS_MAX;
   for (let round = 0; round < ROUNDS; round++) {
+    if (isLarge && round > 1 && calls.length >= REQUESTS_MAX)
+      return { calls, hidden, cut: `${round} of ${ROUNDS} rounds` };
     // Every other round deletes before it updates, since an update may hide or rename a resource.
     for (const route of round % 2 === 0 ? api.routes : deletingEarly) {
-      for (let count = 0; count < (route.creates === undefined ? 1 : CREATIONS); count++) {
+      if (client.nowMs() > endMs)
+        return { calls, hidden, cut: `${DURATION_MS_MAX / 60_000} minutes of virtual time` };
+      const repeats = repeatsOf(route, round, byRoute.get(route) ?? [], isLarge);
+      for (let count = 0; count < repeats; count++) {
         const id = `${route.name} ${round} ${count}`;
         const drawn = drawInput(
           route,
           api.values,
           4 * createDraw(id).int("seed", 0, 1e8) + ((round + count) % 4),
         );
+        const hasWritten = client.watchWrites();
         const answer = await send({ ...reader, id }, route, session.fill(route, drawn, id));
-        calls.push({ ...answer, drawn });
+        const isAcceptedForm = route.method !== "GET" && isFormRedirect(answer) && hasWritten();
+        const call = { ...answer, drawn, isAcceptedForm };
+        calls.push(call);
+        append(byRoute, route, call);
         if (answer.created && isMissing(await read(reader, { ...answer, created: answer.created })))
           hidden.add(answer);
         if (answer.status === 0) await waitUntilListening(client, reader.machine, api.port);
@@ -65,8 +98,19 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
       }
     }
   }
+  return { calls, hidden };
+}
+
+export async function measureBaseline(session: Session): Promise<Baseline> {
+  const { api, client, exchanges } = session;
+  const reader: Reader = { session, id: "baseline", machine: api.machines[0], timeoutMs: TIMEOUT_MS };
+  const refusal = await logIn(reader);
+  if (refusal !== null) throw new WorkloadError(`without faults, ${refusal}`);
+  const { calls, hidden, cut } = await callAll(reader);
   const expectations = expectationsOf(exchanges, () => true);
   if (expectations.length > 0 || hasLists(session)) await client.sleep(WAIT_MS);
+  // Its background work may have ended the program meanwhile.
+  await waitUntilListening(client, reader.machine, api.port);
   const secondRefusal = await logIn(reader);
   // With one machine, so that replicas that disagree are a finding.
   const readings = await readBack(
@@ -76,10 +120,10 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
   const inLists = await listedRoutes(reader);
 
   const callsOf = indexBy(calls, ({ route }) => [route]);
-  const succeeded = api.routes.filter((route) => callsOf(route).some(isSuccess));
+  const succeeded = api.routes.filter((route) => callsOf(route).some(hasWorked));
   const failed = api.routes.flatMap((route) => callsOf(route).find(isFailure) ?? []);
   const refused = api.routes.filter(
-    (route) => !callsOf(route).some((each) => isSuccess(each) || isFailure(each)),
+    (route) => !callsOf(route).some((each) => hasWorked(each) || isFailure(each)),
   );
   const durable = judge(
     readings
@@ -99,7 +143,7 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
         .map((route) => [
           route,
           callsOf(route)
-            .filter(isSuccess)
+            .filter(hasWorked)
             .map(({ drawn }) => drawn),
         ]),
     ),
@@ -114,14 +158,19 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
       const own = callsOf(route);
       // A made-up id says less than another answer.
       const worst = own.findLast(({ status }) => status !== 404) ?? own.at(-1);
-      const refusal = worst && { status: worst.status, text: answerText(worst) };
+      const refusal = { status: worst?.status ?? 0, text: worst ? answerText(worst) : "not called" };
       const isWrite = route.procedure && {
         isWrite: route.method !== "GET" && !/^\/(?:login|register)$/.test(route.path),
       };
-      return { label: route.label, ...isWrite, ...(refusal && !own.some(isSuccess) && { refusal }) };
+      return { label: route.label, ...isWrite, ...(!own.some(hasWorked) && { refusal }) };
     }),
     notes: [
-      `without faults, ${succeeded.length} of ${api.routes.length} operations succeed (${calls.filter(isSuccess).length} of ${calls.length} requests)`,
+      `without faults, ${succeeded.length} of ${api.routes.length} operations succeed (${calls.filter(hasWorked).length} of ${calls.length} requests)`,
+      ...(cut === undefined
+        ? []
+        : [
+            `the run without faults was cut after ${cut}, so more may work: test a part of the API, with exclude`,
+          ]),
       ...noteOf(
         "always refused (see login, values and basePath)",
         refused.flatMap((route) => callsOf(route).slice(-1).map(described)),

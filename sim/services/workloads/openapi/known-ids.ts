@@ -65,6 +65,9 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
     { route, input }: Exchange,
     creator?: string,
   ): Resource {
+    // In `/classes/{name}`, the name of the collection belongs to each of its resources.
+    const ofPath = route.isItem ? [] : route.slots.filter((slot) => slot.kind === kind);
+    leaves.push(...ofPath.flatMap(({ name }) => leavesOf({ [name]: input.path?.[name] })));
     const fields = new Map(leaves.toReversed().map(([name, value]) => [plainName(name), value]));
     const parents = new Map(route.slots.map((slot) => [slot.kind, input.path?.[slot.name]]));
     const resource = { kind, creator, fields, parents, ids: new Map(), isDeleted: false };
@@ -212,6 +215,9 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
           path[name] =
             (isShared ? undefined : chosen.get(kind)) ??
             choose(kind, name, isChange && at === 0) ??
+            (route.isItem && at === 0
+              ? undefined
+              : choose(stemOf(name.replace(/_?(?:id|name)$/i, "")), name, false)) ??
             path[name];
         chosen.set(kind, path[name]);
       }
@@ -253,7 +259,12 @@ export function findId(
     .find((name) => fields.has(name));
   const name =
     named ?? [...fields.keys()].find((each) => each.endsWith("id") && stemOf(each.slice(0, -2)) === kind);
-  return fields.get(name ?? "slug") ?? fields.get("key") ?? fields.get("name");
+  return (
+    fields.get(name ?? "slug") ??
+    fields.get("key") ??
+    fields.get("name") ??
+    [...fields].find(([each]) => stemOf(each) === kind)?.[1]
+  );
 }
 
 /** The objects of a list, also inside an envelope such as `{ data: { items: [] } }`. */

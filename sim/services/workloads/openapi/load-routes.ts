@@ -1,6 +1,13 @@
 /** Gets the operations of a service: from its description, its GraphQL schema and its tRPC router. */
 import type { OpenapiSettings } from "../declarations.ts";
-import { type Client, FINAL_CHECK, noteOf, TIMEOUT_MS_MIN, type WorkloadContext, WorkloadError } from "../generated-workload.ts";
+import {
+  type Client,
+  FINAL_CHECK,
+  noteOf,
+  TIMEOUT_MS_MIN,
+  type WorkloadContext,
+  WorkloadError,
+} from "../generated-workload.ts";
 import { watchSchema } from "../graphql/watch-schema.ts";
 import { watchRouter } from "../trpc/watch-router.ts";
 import type { Watch } from "../watch-package.ts";

@@ -2,6 +2,7 @@
 import { FINAL_CHECK } from "../generated-workload.ts";
 import type { Input } from "./inputs.ts";
 import { type Fields, fieldsOf, listOf, stemOf, textOf } from "./json.ts";
+import { partsOf } from "./schema-keywords.ts";
 
 export interface Route {
   /** The name in plans. */
@@ -16,7 +17,7 @@ export interface Route {
   readonly slots: readonly { readonly name: string; readonly kind: string }[];
   /** The stem of the last word in the path. */
   readonly kind: string;
-  /** Whether the path ends with a parameter. */
+  /** Whether the path ends with a parameter that names one resource. */
   readonly isItem: boolean;
   readonly parameters: readonly Fields[];
   readonly body: { readonly type: string; readonly media: Fields } | undefined;
@@ -109,7 +110,17 @@ function basePathOf(servers: unknown): string {
 }
 
 /** Adds `creates`. The result is in an order in which each operation can succeed: parents are created first, and deleted last. */
-export function withCreations(routes: readonly Route[]): Route[] {
+export function withCreations(given: readonly Route[]): Route[] {
+  // The last parameter of `POST /classes/{name}` names a collection, if `/classes/{name}/{id}` follows.
+  const shapes = new Set(given.filter(({ method }) => method === "GET").map(shapeOf));
+  const collections = new Set(
+    given.filter((each) => each.method === "POST" && shapes.has(`${shapeOf(each)}/{}`)).map(shapeOf),
+  );
+  const routes = given.map((route) => ({
+    ...route,
+    isItem: route.isItem && !(/^(?:GET|POST)$/.test(route.method) && collections.has(shapeOf(route))),
+    body: asJsonPatch(route, given) ?? route.body,
+  }));
   const items = routes.filter(({ isItem }) => isItem);
   const rank = ({ creates, method, slots }: Route): number =>
     method === "DELETE"
@@ -123,6 +134,36 @@ export function withCreations(routes: readonly Route[]): Route[] {
 }
 
 const shapeOf = ({ path }: Route): string => path.replaceAll(SLOT, "{}").replace(/\/$/, "");
+
+const propertiesOf = (schema: unknown): Fields =>
+  Object.assign({}, ...partsOf(schema).map(({ properties }) => properties)) as Fields;
+
+/** The schema of a JSON Patch allows any path. This one replaces a field that the resource is put or created with. */
+function asJsonPatch(route: Route, routes: readonly Route[]): Route["body"] {
+  const { body, method } = route;
+  if (body === undefined || method !== "PATCH") return undefined;
+  const items = partsOf(body.media["schema"]).map((part) => fieldsOf(part["items"]));
+  const step = propertiesOf({
+    allOf: items.map((each) => listOf(each["anyOf"] ?? each["oneOf"])[0] ?? each),
+  });
+  if (!("op" in step && "path" in step) && !body.type.includes("json-patch")) return undefined;
+  const whole =
+    routes.find((each) => each.method === "PUT" && shapeOf(each) === shapeOf(route)) ??
+    routes.find((each) => each.method === "POST" && `${shapeOf(each)}/{}` === shapeOf(route));
+  const steps = Object.entries(propertiesOf(whole?.body?.media["schema"]))
+    .filter(
+      ([name, schema]) =>
+        !/^(?:name|key|slug|type)$|(?:^|_)id$|Id$/.test(name) &&
+        partsOf(schema).some(({ type }) => /^(?:string|boolean|integer|number)\b/.test(String(type))),
+    )
+    .map(([name, value]) => ({
+      type: "object",
+      properties: { op: { const: "replace" }, path: { const: `/${name}` }, value },
+      required: ["op", "path", "value"],
+    }));
+  const schema = { type: "array", prefixItems: [{ oneOf: steps }] };
+  return steps.length === 0 ? undefined : { type: body.type, media: { schema } };
+}
 
 function creationOf(route: Route, routes: readonly Route[], items: readonly Route[]): Creation | undefined {
   const { kind, method, isItem, slots, responses } = route;

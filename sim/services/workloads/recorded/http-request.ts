@@ -1,5 +1,5 @@
 /** A request as data, with its query and body decoded, so that each of its values can be replaced. */
-import { graphqlAccess } from "../../calls/procedure-calls.ts";
+import { graphqlAccess, WRITING_GET } from "../../calls/procedure-calls.ts";
 import { type Fields, fieldsOf, type Id, isObject, textOf } from "../openapi/json.ts";
 
 export const ENCODINGS = ["json", "form", "multipart", "text"] as const;
@@ -77,7 +77,9 @@ export function graphqlOf({ query, body }: HttpRequest): { name: string; isRead:
 }
 
 export const isRead = (request: HttpRequest): boolean =>
-  request.method === "GET" || request.method === "HEAD" || graphqlOf(request)?.isRead === true;
+  (request.method === "GET" && !WRITING_GET.test(`GET ${request.path}`)) ||
+  request.method === "HEAD" ||
+  graphqlOf(request)?.isRead === true;
 
 /** Such as `PUT /notes/{id}`, or `POST /graphql createNote`. */
 export function labelOf(request: HttpRequest): string {

@@ -189,7 +189,8 @@ function requestOf(item: Item, filled: (text: string) => string): RecordedReques
   } else if (textOf(raw) !== "") {
     // Postman allows comments in JSON.
     const plain = filled(textOf(raw)).replaceAll(/("(?:[^"\\]|\\.)*")|\/\/.*|\/\*[^]*?\*\//g, "$1");
-    const isJson = fieldsOf(fieldsOf(options)["raw"])["language"] === "json" || parsedJson(plain) !== undefined;
+    const isJson =
+      fieldsOf(fieldsOf(options)["raw"])["language"] === "json" || parsedJson(plain) !== undefined;
     body = isJson ? plain : filled(textOf(raw));
     headers["content-type"] ??= isJson ? "application/json" : "text/plain";
   }

@@ -1,6 +1,7 @@
 /** What a slot may be filled with, judging by the responses of a replay. The service then decides. */
 import { CSRF } from "../../login-visit.ts";
 import { plainName } from "../../openapi/json.ts";
+import { isRead } from "../http-request.ts";
 import {
   fitOf,
   ID_NAME,
@@ -19,6 +20,7 @@ import { locate } from "./inputs.ts";
 import type { Content, Slot } from "./template.ts";
 import type { Sent } from "./user.ts";
 
+const OPAQUE = /^(?=.*\d)[\w+/=.-]{16,}$/;
 const CANDIDATES_MAX = 3;
 /** An offer of the right kind of resource. */
 const GOOD_FIT = 4;
@@ -123,7 +125,10 @@ export class LinkFinder {
         Number(/access/i.test(path.join())) +
         Number(offer.step.isSignIn) -
         2 * Number(path[0] === "cookie");
-      return isToken && (isOfAccount || !offer.step.isSignIn) ? GOOD_FIT * Number(isWanted) + 2 + bonus : 0;
+      if (isToken) return isOfAccount || !offer.step.isSignIn ? GOOD_FIT * Number(isWanted) + 2 + bonus : 0;
+      // A token may have any name, such as `id`.
+      const isOfSignIn = isOfAccount && offer.step.isSignIn && !isRead(offer.step) && path[0] === "body";
+      return isOfSignIn && OPAQUE.test(String(value)) ? 2 - path.length / 20 : 0;
     }
     const isOfKind = sharesKind(place, step, offer);
     if (place.part !== "path" && VERSION.test(place.name))

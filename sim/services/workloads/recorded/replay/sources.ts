@@ -74,8 +74,8 @@ export function shiftOf(
   return earlier.length;
 }
 
-export const isDeletion = ({ step, label }: Template): boolean =>
-  step.method !== "GET" &&
+export const isDeletion = ({ step, label, isRead }: Template): boolean =>
+  !isRead &&
   /delete|remove|destroy/i.test(
     `${label} ${JSON.stringify([step.query["_method"], Object(step.body)["_method"]])}`,
   );

@@ -18,9 +18,10 @@ export interface Attributed extends Exchange {
   readonly role: "sign-up" | "login" | "logout" | undefined;
 }
 
-const SIGN_UP = /sign.?up|regist(?:er|ration)|\bjoin\b|\bsetup\b|\binstall|create.?(?:admin|account|user)/i;
+const SIGN_UP =
+  /sign.?up|regist(?:er|ration)|\bjoin\b|\bsetup(?![a-z])|\binstall|create.?(?:admin|account|user)/i;
 const LOGIN =
-  /log.?in|sign.?in|authenticat|\bsessions?$|\btokens?$|\bauth(?:\/\w+)?$|callback\/credentials|auth.with.password/i;
+  /log.?in|sign.?in|authenticat|\bsessions?$|\btokens?$|\bauth(?:\/\w+)?$|create_?(?:token|session)$|callback\/credentials|auth.with.password/i;
 const LOGOUT = /log.?out|sign.?out|^DELETE .*\/(?:sessions?|login)$/i;
 const IDENTITY = /e-?mail|^(?:user(?:_?name|_?id)?|login|identifier|identity|handle|account|nick(?:name)?)$/i;
 const TOKEN_LENGTH_MIN = 16;
@@ -43,9 +44,13 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
     const known = accounts.find((each) => names.some((name) => each.fields.has(name)));
     const isOpen = hasPassword && names.length > 0 && !isRead(request);
     const logsInLater = (): boolean =>
-      credentials
-        .slice(at + 1)
-        .some((later) => [...later.values()].includes("password") && names.some((name) => later.has(name)));
+      credentials.some(
+        (later, then) =>
+          then > at &&
+          [...later.values()].includes("password") &&
+          names.some((name) => later.has(name)) &&
+          labelOf((exchanges[then] as Exchange).request) !== label,
+      );
     let role: Attributed["role"];
     if (LOGOUT.test(label)) role = "logout";
     else if (

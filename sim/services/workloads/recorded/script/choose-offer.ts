@@ -8,6 +8,7 @@ import {
   ID_NAME,
   isIdOffer,
   KEY_NAME,
+  namesOwnKind,
   type Offer,
   ROLE,
   sharesKind,
@@ -114,6 +115,8 @@ const plainWord: Rule = {
   fits(use, offer) {
     const { text, place } = use;
     const [part] = offer.path;
+    if (namesOwnKind(offer))
+      return !isRepeated(use, offer) && (place.part === "path" || hasSameName(use, offer));
     if (isRepeated(use, offer) || !(isIdOffer(offer) || KEY_NAME.test(offer.name))) return false;
     if (part === "href" || offer.name.includes("slug")) return isAlike(use, offer);
     const isCreated = isSent(offer) || (part === "body" && !isRead(offer.step) && isIdOffer(offer));

@@ -1,13 +1,22 @@
 /** Turns each recorded request into a step: a value that an earlier response gave becomes a link, and a private one a placeholder. */
 import { isCommon, isRandom, isSecret } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
-import { type Fields, type Id, textOf } from "../../openapi/json.ts";
+import { type Fields, type Id, stemOf, textOf } from "../../openapi/json.ts";
 import { isUnknown } from "../formats/recorded-request.ts";
-import { type HttpRequest, isGenerated, isRead, type Place } from "../http-request.ts";
+import { type HttpRequest, isGenerated, isRead, labelOf, type Place } from "../http-request.ts";
 import { type Account, type Attributed, passwordKey } from "./accounts.ts";
 import { chooseOffer, namesResource } from "./choose-offer.ts";
 import { mapInnerValues, valuesOf } from "./inner-values.ts";
-import { ID_NAME, isCredentialName, JWT, KEY_NAME, type Offer, offersOf } from "./offers.ts";
+import {
+  ID_NAME,
+  isCredentialName,
+  JWT,
+  KEY_NAME,
+  kindOf,
+  namesOwnKind,
+  type Offer,
+  offersOf,
+} from "./offers.ts";
 import { MAIN_ACCOUNT, type Step } from "./script.ts";
 import { EMAIL, GENERIC, PASSWORD, People, standInFor, UUID } from "./stand-ins.ts";
 
@@ -31,6 +40,7 @@ const REQUEST_ID = /idempoten|(?:request|correlation|trace|mutation)[-_]?id$/i;
 /** Such a request names what a later one creates. */
 const ONLY_ASKS = /(?:validate|check|exists|available|preview|search)\w*\/?$/i;
 const SMALL_ID = /^[1-9]\d{0,5}$/;
+const OBJECT_ID = /^[\da-f]{24}$/;
 const OFFERS_MAX = 60;
 const FIXED_KEY = /key|secret|application|client/i;
 
@@ -46,6 +56,8 @@ export class Linker {
   private readonly slugs: string[] = [];
   /** The names of those that responses have set. */
   private readonly cookies = new Set<string>();
+  /** The words in the labels of earlier writes. */
+  private readonly written = new Set<string>();
   /** Whether the response to a write is missing, which may have given an id or a token. */
   private lacksResponse = false;
 
@@ -87,7 +99,12 @@ export class Linker {
         isSent &&
         (isRead(request) ||
           ONLY_ASKS.test(request.path) ||
-          !(replaced.has(text) || KEY_NAME.test(offer.name) || ID_NAME.test(offer.name)))
+          !(
+            replaced.has(text) ||
+            KEY_NAME.test(offer.name) ||
+            ID_NAME.test(offer.name) ||
+            namesOwnKind(offer)
+          ))
       )
         continue;
       if (offer.path.some(this.people.isHandle)) continue;
@@ -102,6 +119,7 @@ export class Linker {
       }
     }
     for (const cookie of Object.keys(reply?.parts.cookie ?? {})) this.cookies.add(cookie);
+    for (const word of isRead(request) ? [] : kindOf([labelOf(request)], request)) this.written.add(word);
     this.lacksResponse ||=
       !isRead(request) && reply?.status !== 204 && status === undefined && reply?.parts.body === undefined;
     return step;
@@ -260,6 +278,10 @@ export class Linker {
     if (isOwnId && UUID.test(text) && !this.lacksResponse) return "{{uuid}}";
     const isId = standIn !== undefined && !EMAIL.test(text) && (ID_NAME.test(name) || isGenerated(text));
     if (namesResource(place) && (SMALL_ID.test(text) || isId)) return this.find(value, place);
+    // `product: 7` names one, if a response that is missing may have given it.
+    const namesKind = this.lacksResponse && this.written.has(stemOf(name));
+    if (OBJECT_ID.test(text) || (namesKind && (SMALL_ID.test(text) || UUID.test(text))))
+      return this.find(value, place);
     // Where the service is to send the browser next.
     const [, host, path = ""] = /^(?:https?:\/\/([^/]+))?((?:\/[a-z-]*)*)$/.exec(text) ?? [];
     if (this.people.isIn(path)) return standIn ?? value;

@@ -1,14 +1,7 @@
 /** Reaches the values inside of other values: in a GraphQL document, in a text that is JSON, and beside the fixed parts of a text. */
 import { unescape } from "node:querystring";
 import { parsedJson } from "../../openapi/json.ts";
-import {
-  type Change,
-  graphqlOf,
-  type HttpRequest,
-  mapData,
-  mapValues,
-  type Place,
-} from "../http-request.ts";
+import { type Change, graphqlOf, type HttpRequest, mapData, mapValues, type Place } from "../http-request.ts";
 
 /** A comment, a string, a number, the name of an argument, or white space. */
 const GRAPHQL_TOKEN = /#.*|"""[^]*?"""|"(?:[^"\\]|\\.)*"|(?<![\w$])-?\d+(?:\.\d+)?|(\w+)\s*:|\s+/g;

@@ -26,7 +26,7 @@ export const VERSION = /(?:version|revision|rev|etag|if-match|updated_?at)$/i;
 /** Words that say nothing of the kind of a resource. */
 const FILLER = new Set(
   `id uuid pk data result json item node edge body payload input variable record row value response where connect content
-  api trpc graphql get post put patch list create add new update edit set delete remove by all one my find fetch of to from for
+  api trpc graphql get post put patch list create add new insert save update edit set delete remove by all one my find fetch of to from for
   source target destination other parent slug key code name number ref path admin rest`
     .split(/\s+/)
     .map(stemOf),
@@ -85,6 +85,10 @@ export const isIdOffer = ({ path: [part], name }: Offer): boolean =>
   part === "href" ||
   part === "option" ||
   (part === "body" && /^(?:data|json|result|)$/.test(name));
+
+/** The name that a request has given to what it creates, as `collection` in `POST /collections`. */
+export const namesOwnKind = ({ path, name, step }: Offer): boolean =>
+  path[0] === "sent" && path.length === 2 && step.method === "POST" && nounsOf(step).at(-1) === stemOf(name);
 
 /** @returns whether the place and the offer are about the same kind of resource */
 export function sharesKind(place: Place, request: HttpRequest, offer: Offer): boolean {
