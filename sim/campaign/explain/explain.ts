@@ -6,7 +6,7 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import { CallRecording, createRecording } from "../../engine/trace/recording.ts";
-import type { CallStory } from "./calls/call-story.ts";
+import { type CallStory, callStory } from "./calls/call-story.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
 import { type Experiment, type ExperimentRunner, runExperiment } from "./experiment.ts";
 import { type PlanPart, necessaryParts } from "./necessary-parts.ts";
@@ -138,7 +138,6 @@ export async function explain(
       story: shown.story.map((step) => ({ ...step, reached: null })),
       jumpEvent: shown.jumpEvent,
     };
-  const { callStory } = await import("./calls/call-story.ts");
   return {
     ...explanation,
     violation: shown.violation,

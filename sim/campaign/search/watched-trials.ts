@@ -1,7 +1,7 @@
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Experiment, ExperimentRunner } from "../explain/experiment.ts";
-import { explain, type ExplainOptions, type FailureExplanation } from "../explain/explain.ts";
+import type { ExplainOptions, FailureExplanation } from "../explain/explain.ts";
 import { shrink, type Shrinking, type ShrinkOptions } from "../../engine/shrink/shrink.ts";
 import type { TrialLimits, TrialResult } from "../../engine/shrink/trial.ts";
 import { isDeath } from "../../engine/threads/worker-threads.ts";
@@ -25,11 +25,13 @@ export function shrinkWatched(
 }
 
 /** @param ending as for {@link shrinkWatched} */
-export function explainWatched(
+export async function explainWatched(
   plan: Plan,
   options: ExplainOptions,
   ending?: RequireEndOptions,
 ): Promise<FailureExplanation | null> {
+  // A campaign only shrinks.
+  const { explain } = await import("../explain/explain.ts");
   return watched(plan, ending, (runner) => explain(plan, options, runner));
 }
 
