@@ -245,6 +245,28 @@ test.each(sampled(LOGINS, 2))("init logs in with %s", async (_, part, files) => 
   expect(text()).toContain('"POST /notes": { title: "string" }');
 });
 
+test("a page that answers every path is no write", async () => {
+  const { init } = project({
+    "server.js": 'require("http").createServer((q, r) => r.end("<html>Welcome</html>")).listen(80);',
+  });
+  expect(await init()).toMatchObject({ writes: { count: 0 }, question: { problem: expect.any(String) } });
+});
+
+test.runIf(isFull)("a form that redirects works only if it has stored something", async () => {
+  const { init } = project({
+    ".env.example": "DATABASE_URL=postgres://app:app@db/app",
+    "server.js": `const db = new (require("pg").Pool)({ connectionString: process.env.DATABASE_URL });
+      const form = (table) => (q, r) => db.query(\`insert into \${table} values (1)\`).then(() => r.redirect("/"));
+      db.query("create table if not exists notes (n int); create table if not exists sessions (n int)").then(() =>
+        require("express")().post("/notes", form("notes")).post("/refused", form("sessions")).listen(80));`,
+  });
+  expect((await init()).writes).toMatchObject({
+    count: 2,
+    workedCount: 1,
+    causes: [{ cause: "redirect", operations: [{ label: "POST /refused" }] }],
+  });
+});
+
 test("the schema of its JSON is published", async () => {
   const { $schema, ...schema } = z.toJSONSchema(initResultSchema, { target: "draft-7" });
   const published = JSON.stringify({ $schema, title: "A result of cache-sim init", ...schema });

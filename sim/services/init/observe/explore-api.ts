@@ -181,9 +181,13 @@ async function tryPaths(caller: Caller, paths: readonly string[]): Promise<Regis
       "/",
     ])) {
       const answer = await ask(method, path);
+      // A site may answer all that it does not know with its front page.
+      const isFallback = method === "POST" && [answer, unknown].every(({ text }) => /^\s*</.test(text));
       const isOwn =
         answer.status !== unknown.status ||
-        (isAccepted(answer) && (path !== "/" || !found.some((each) => each.method === method)));
+        (isAccepted(answer) &&
+          !isFallback &&
+          (path !== "/" || !found.some((each) => each.method === method)));
       if (isOwn && answer.status !== 404 && answer.status !== 405) found.push({ method, path });
     }
   }
