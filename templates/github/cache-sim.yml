@@ -1,8 +1,11 @@
-# Tests this project under faults on every pull request. Written by `cache-sim init ci github`.
+# Tests this project under faults on every pull request, and fails on new findings. Written by `cache-sim init ci github`.
 name: cache-sim
 
 on:
   pull_request:
+  # The default branch records its findings, for pull requests and for code scanning.
+  push:
+    branches: __BRANCHES__
 
 permissions:
   contents: read
@@ -12,7 +15,9 @@ concurrency:
   cancel-in-progress: true
 
 env:
-  # How long each target is tested with new seeds.
+  # How long the job of a Node.js service takes, with its installation.
+  JOB_SECONDS: 300
+  # How long any other target is tested with new seeds.
   HUNT_TIME: 4m
 
 jobs:
@@ -20,6 +25,10 @@ jobs:
     name: ${{ matrix.name }}
     runs-on: ubuntu-latest
     timeout-minutes: 30
+    permissions:
+      actions: read
+      contents: read
+      security-events: write
     strategy:
       fail-fast: false
       matrix:
@@ -29,7 +38,20 @@ jobs:
     env:
       REPORTS: __ROOT__reports/${{ matrix.name }}
     steps:
+      - name: Start the clock
+        run: echo "STARTED=$(date +%s)" >> "$GITHUB_ENV"
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 2
+      # A pull request is checked out as a merge into its base.
+      - name: Find the base commit
+        if: ${{ github.event_name == 'pull_request' }}
+        run: echo "BASE_COMMIT=$(git rev-parse HEAD^1)" >> "$GITHUB_ENV"
+      - uses: actions/cache/restore@v5
+        if: ${{ github.event_name == 'pull_request' }}
+        with:
+          path: ${{ runner.temp }}/baseline.json
+          key: cache-sim-baseline/${{ matrix.name }}/${{ env.BASE_COMMIT }}
       - uses: actions/setup-node@v5
         with:
           node-version: __NODE__
@@ -37,17 +59,34 @@ jobs:
       - name: Install
         run: |
           __INSTALL__
-      - name: Replay the regressions, and run every scenario
+      - name: Replay the regressions, and search
         run: |
           __CD__
-          npx cache-sim run ${{ matrix.args }} --seeds ${{ matrix.seeds }} __RUN_FLAGS__ --reports "$REPORTS/run" \
-            --output "markdown=$GITHUB_STEP_SUMMARY" --output github=- \
-            --output "json=$REPORTS/run/campaign.json" --output "html=$REPORTS/run/index.html"
-      - name: Hunt until the time is over
+          reports=$REPORTS seeds=${{ matrix.seeds }} services=${{ matrix.services }}
+          set -- ${{ matrix.args }}
+          __SEARCH__
+      - name: Report, and fail on what is new
         run: |
           __CD__
-          npx cache-sim hunt ${{ matrix.args }} --for "$HUNT_TIME" --folder "$REPORTS/hunt" \
-            --output "markdown=$GITHUB_STEP_SUMMARY" --output github=-
+          reports=$REPORTS services=${{ matrix.services }} baseline=$RUNNER_TEMP/baseline.json base_commit=${BASE_COMMIT:-}
+          __JUDGE__
+          cat "$reports"/*/summary.md | head -c 1000000 >> "$GITHUB_STEP_SUMMARY"
+          cp "$reports/run/campaign.json" "$baseline"
+          # On the default branch, findings are only recorded.
+          [ -n "$base_commit" ] || [ "$code" -ne 1 ] || code=0
+          exit "$code"
+      - uses: actions/cache/save@v5
+        if: ${{ github.event_name == 'push' }}
+        with:
+          path: ${{ runner.temp }}/baseline.json
+          key: cache-sim-baseline/${{ matrix.name }}/${{ github.sha }}
+      # A private repository may have no code scanning.
+      - uses: github/codeql-action/upload-sarif@v4
+        if: ${{ github.event_name == 'push' }}
+        continue-on-error: true
+        with:
+          sarif_file: reports/${{ matrix.name }}/run/findings.sarif
+          category: cache-sim-${{ matrix.name }}
       - uses: actions/upload-artifact@v6
         if: ${{ always() }}
         with:

@@ -7,6 +7,7 @@
     matrix:
       - CACHE_SIM_TARGET: __NAMES__
   before_script:
+    - STARTED=$(date -d "${CI_JOB_STARTED_AT:-now}" +%s)
     - |
       case "$CACHE_SIM_TARGET" in
         __TARGETS__
@@ -31,15 +32,18 @@ cache-sim:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   variables:
-    # How long each target is tested with new seeds.
+    # How long the job of a Node.js service takes, with its installation.
+    JOB_SECONDS: "300"
+    # How long any other target is tested with new seeds.
     HUNT_TIME: 4m
   script:
-    # Replays the regressions, and runs every scenario.
     - |
-      npx cache-sim run "$@" --seeds "$seeds" __RUN_FLAGS__ --reports "$reports/run" \
-        --output "junit=$reports/run/junit.xml" --output "html=$reports/run/index.html"
+      __SEARCH__
+    # Fails on what is new. A merge request cannot read the cache of a protected branch, so there is no baseline.
     - |
-      npx cache-sim hunt "$@" --for "$HUNT_TIME" --folder "$reports/hunt" --output "junit=$reports/hunt/junit.xml"
+      baseline="" base_commit=${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-${CI_MERGE_REQUEST_DIFF_BASE_SHA:-}}
+      __JUDGE__
+      exit "$code"
 
 cache-sim nightly:
   extends: .cache-sim

@@ -15,15 +15,16 @@ const ODD = `./it's "a": #b $(c) $$ \${{ d }} $[[ e ]] \`f\` \\ $& __NODE__ é.s
 
 const campaign: CiCampaign = {
   targets: [
-    { name: "shop", args: ["--system", "./shop.sim.ts"], seeds: "1..4" },
-    { name: "123", args: ["*", "--system", ODD], seeds: "1..20" },
-    { name: "scenarios", args: [], seeds: "1..20" },
+    { name: "shop", args: ["--system", "./shop.sim.ts"], seeds: "1..4", hasServices: true },
+    { name: "123", args: ["*", "--system", ODD], seeds: "1..20", hasServices: false },
+    { name: "scenarios", args: [], seeds: "1..20", hasServices: false },
   ],
   needsAllRegressions: true,
 };
 const setup: Setup = {
   folder: "apps/my shop",
   nodeMajor: 22,
+  defaultBranches: ["main"],
   debianPackages: ["postgresql"],
   condaPackages: ["mongodb"],
   steps: [{ folder: "apps/my shop", command: "npm ci" }],
@@ -134,7 +135,12 @@ describe("a path stays text", () => {
   test("the matrix of GitHub has it as it was quoted", () => {
     const { jobs } = parse(github[0]?.text ?? "");
     expect(jobs.test.strategy.matrix.include).toEqual(
-      campaign.targets.map((target) => ({ ...target, args: shellWords(target.args) })),
+      campaign.targets.map(({ name, args, seeds, hasServices }) => ({
+        name,
+        args: shellWords(args),
+        seeds,
+        services: hasServices,
+      })),
     );
   });
 

@@ -44,6 +44,7 @@ async function project(server: string, policy: "sound" | "broken"): Promise<stri
   writeFileSync(join(cwd, POLICY), policyText(policy));
   expect((await cli(["init", "ci", server, "--policy", `./${POLICY}`], { cwd })).code).toBe(0);
   tool(cwd, "npm", "true");
+  tool(cwd, "git", "true");
   tool(cwd, "npx", `shift; exec "${process.execPath}" "${bin}" "$@"`);
   const issues = `"${cwd}/issues"`;
   tool(
@@ -79,6 +80,12 @@ function step(cwd: string, file: string, name: string) {
   return shell(cwd, filled(script), {
     ...Object.fromEntries(Object.entries(jobs.test.env).map(([key, value]) => [key, filled(value)])),
     HUNT_TIME: "3s",
+    JOB_SECONDS: "0",
+    STARTED: "0",
+    // The stand-in for Git checks out nothing, so the base has no policy, and every finding is new.
+    BASE_COMMIT: "0123abb",
+    RUNNER_TEMP: cwd,
+    TMPDIR: cwd,
     GITHUB_STEP_SUMMARY: join(cwd, "summary.md"),
     GITHUB_SHA: "0123abc",
     GITHUB_SERVER_URL: "https://github.example",
@@ -97,18 +104,17 @@ describe("the workflow of a pull request", () => {
     { policy: "broken", code: 1 },
   ] as const)("ends as a $policy policy should, with complete reports", async ({ policy, code }) => {
     const cwd = await project("github", policy);
-    for (const [name, folder] of [
-      ["Replay", `${REPORTS}/run`],
-      ["Hunt", `${REPORTS}/hunt`],
-    ] as const) {
-      const ended = await step(cwd, "cache-sim.yml", name);
-      expect(ended.code).toBe(code);
+    expect((await step(cwd, "cache-sim.yml", "Replay")).code).toBe(0);
+    const ended = await step(cwd, "cache-sim.yml", "Report");
+    expect(ended.code).toBe(code);
+    const folders = [`${REPORTS}/run`, `${REPORTS}/hunt`];
+    expect(linesOf(ended.stdout).filter((line) => line.startsWith("::error "))).toHaveLength(
+      folders.flatMap((folder) => reportIn(cwd, folder).findings).length,
+    );
+    for (const folder of folders) {
       const { findings, isComplete, rows } = reportIn(cwd, folder);
       expect({ isComplete, rows }).toMatchObject({ isComplete: true, rows: [{ policy: `./${POLICY}` }] });
       expect(findings.length > 0).toBe(code === 1);
-      expect(linesOf(ended.stdout).filter((line) => line.startsWith("::error "))).toHaveLength(
-        findings.length,
-      );
       const summary = readFileSync(join(cwd, "summary.md"), "utf8");
       expect(summary).toContain(code === 1 ? "FAILED" : "nothing unexpected");
       expect(summary).not.toMatch(/partial/i);
@@ -186,7 +192,7 @@ test("an issue stays within what GitHub takes, and has the line that replays, ho
 
 test.each([
   { job: "cache-sim", policy: "sound", code: 0, last: "hunt" },
-  { job: "cache-sim", policy: "broken", code: 1, last: "run" },
+  { job: "cache-sim", policy: "broken", code: 1, last: "hunt" },
   { job: "cache-sim nightly", policy: "sound", code: 0, last: "hunt" },
   { job: "cache-sim nightly", policy: "broken", code: 1, last: "hunt" },
 ] as const)("the job $job of GitLab ends as a $policy policy should", async ({ job, policy, code, last }) => {

@@ -28,10 +28,10 @@ test("every system and policy gets a job, and so do scenarios that lie beside th
   expect(ended).toEqual({ code: 0, stderr: "" });
   expect(stdout).toContain("npx cache-sim run --system './b c/store.sim.mts'");
   expect(targetsIn(cwd)).toEqual([
-    { name: "store", args: "--system ./a/store.sim.ts", seeds: "1..4" },
-    { name: "store-2", args: "--system './b c/store.sim.mts'", seeds: "1..4" },
-    { name: "mine", args: "--policy ./mine.ts", seeds: "1..4" },
-    { name: "scenarios", args: "./ours.yaml", seeds: "1..20" },
+    { name: "store", args: "--system ./a/store.sim.ts", seeds: "1..4", services: false },
+    { name: "store-2", args: "--system './b c/store.sim.mts'", seeds: "1..4", services: false },
+    { name: "mine", args: "--policy ./mine.ts", seeds: "1..4", services: false },
+    { name: "scenarios", args: "./ours.yaml", seeds: "1..20", services: false },
   ]);
 
   const named = ["init", "ci", "github", "--system", "b c/store.sim.mts", "--variant", "sound"];
@@ -58,9 +58,9 @@ export const system = defineSystem({ machines: { web: program("./web.mjs") }, op
   );
   expect(await cli(["init", "ci", "github"], { cwd })).toMatchObject({ code: 0, stderr: "" });
   expect(targetsIn(cwd)).toEqual([
-    { name: "counter", args: "--system ./counter.ts", seeds: "1..20" },
-    { name: "store", args: "'*' --system ./store.ts --tag general", seeds: "1..4" },
-    { name: "web", args: "'*' --system ./web.sim.ts --tag dense", seeds: "1..4" },
+    { name: "counter", args: "--system ./counter.ts", seeds: "1..20", services: false },
+    { name: "store", args: "'*' --system ./store.ts --tag general", seeds: "1..4", services: false },
+    { name: "web", args: "'*' --system ./web.sim.ts --tag dense", seeds: "1..4", services: true },
   ]);
   expect(readFileSync(join(cwd, WORKFLOW), "utf8")).toContain("--regressions all");
 });
@@ -80,5 +80,7 @@ test("a project with nothing of its own is told that its code is not tested", as
   const cwd = project({});
   const { code, stdout } = await cli(["init", "ci", "github"], { cwd });
   expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringMatching(/^This project has no system/) });
-  expect(targetsIn(cwd)).toEqual([{ name: "shipped-cache", args: "--tag core", seeds: "1..4" }]);
+  expect(targetsIn(cwd)).toEqual([
+    { name: "shipped-cache", args: "--tag core", seeds: "1..4", services: false },
+  ]);
 });

@@ -2,7 +2,12 @@ import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { warningsOf } from "../../engine/contract/built-in-checks.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
-import { replay } from "../../engine/trace/replay.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { openedOn } from "../../engine/trace/opened-on.ts";
+import { type Replay, replay } from "../../engine/trace/replay.ts";
+import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
+import { findingStory } from "../report/calls/finding-story.ts";
+import type { FindingStory } from "../search/diagnosis.ts";
 import { type Untested, untestedIn } from "../../engine/check/untested.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
@@ -13,7 +18,14 @@ import { isBlocked, mergeTested, type Tested } from "../../engine/contract/teste
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { alternatives } from "../../engine/text/suggest.ts";
-import { type Registry, namesOf, optionsFor, planOf, systemOf } from "../../engine/registry/registry.ts";
+import {
+  findSubject,
+  type Registry,
+  namesOf,
+  optionsFor,
+  planOf,
+  systemOf,
+} from "../../engine/registry/registry.ts";
 import { withFilesOf, withSubjectFiles, withReleases } from "../../engine/registry/with-files.ts";
 import { type Job, PAIRS_PER_RUN, type SeedRange } from "../../engine/registry/job.ts";
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
@@ -121,9 +133,13 @@ export async function checkScenario(
     const unexpected = unexpectedIn(outcome, registry, isStrict);
     if (unexpected.length === 0) return null;
     const file = keep();
-    if (file === null) return failureText(outcome, unexpected, null);
-    const page = await pageAddress(file, plan, registry, isStrict);
-    return failureText(outcome, unexpected, replayLineOf(file), page);
+    const isOfServices = findSubject(registry.systems, plan.policy)?.system.machines !== undefined;
+    // A run may be too large to record.
+    const replayed = file === null && !isOfServices ? null : await replay(plan, runOptions).catch(() => null);
+    const stories = replayed !== null && isOfServices ? storiesOf(replayed) : undefined;
+    if (file === null) return failureText(outcome, unexpected, null, null, stories);
+    const page = pageAddress(file, replayed, registry, isStrict);
+    return failureText(outcome, unexpected, replayLineOf(file), page, stories);
   }
 
   for (const file of store?.files() ?? []) {
@@ -166,20 +182,30 @@ export async function checkScenario(
       );
 }
 
-/** Writes the page of a run beside its plan. @returns null when the run cannot be recorded, as when it is too large */
-async function pageAddress(
+/** The story of the first violation of each invariant, as `run` has it. */
+function storiesOf(replayed: Replay): Map<string, FindingStory> {
+  const shown = withoutSecrets(replayed);
+  const groups = groupBy(shown.outcome.violations, ({ invariant }) => invariant);
+  return new Map([...groups].map(([name, [first]]) => [name, findingStory(openedOn(shown, name), first)]));
+}
+
+/** Writes the page of a run beside its plan. @returns null if there is none, as when the run is too large */
+function pageAddress(
   file: string,
-  plan: Plan,
+  replayed: Replay | null,
   registry: Registry,
   isStrict: boolean,
-): Promise<string | null> {
+): string | null {
   try {
-    const page = htmlPage(await replay(plan, optionsFor(registry, plan)), {
-      command: replayLineOf(file),
-      whyExpected: reasonOf(registry, plan, isStrict),
-      writer: { code: packageVersion(), node: process.version },
-    });
-    return pathToFileURL(keepPage(file, page)).href;
+    const page =
+      replayed &&
+      htmlPage(replayed, {
+        command: replayLineOf(file),
+        whyExpected: reasonOf(registry, replayed.outcome.plan, isStrict),
+        writer: { code: packageVersion(), node: process.version },
+      });
+    const path = keepPage(file, page);
+    return page === null ? null : pathToFileURL(path).href;
   } catch {
     keepPage(file, null);
     return null;

@@ -10,6 +10,7 @@ import { checkScenario } from "./check-scenario.ts";
 import { keptFolder, testStore } from "../search/plan-store.ts";
 import type { ScenarioGiven } from "./scenario-of.ts";
 import { readTestOptions, type SimTestOptions } from "./test-options.ts";
+import { failureAtCallerOf } from "./test-place.ts";
 import { failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
 
 export interface SimTesting {
@@ -50,12 +51,13 @@ const LATEST = "latest.plan.json";
 /** Creates the helpers for a registry. `cache-sim/vitest` exports those with the default one. */
 export function createSimTesting(registry: Registry): SimTesting {
   return {
-    simTest(name, scenario, given) {
+    simTest: function simTest(name, scenario, given) {
+      const errorOf = failureAtCallerOf(simTest);
       const { timeoutMs, ...options } = readTestOptions(given);
       test(name, { timeout: timeoutMs }, async ({ task }) => {
         const folder = keptFolder(task.file.filepath, name);
         const failure = await checkScenario(registry, folder, scenario, options);
-        if (failure !== null) expect.fail(failure);
+        if (failure !== null) throw errorOf(failure);
       });
     },
 

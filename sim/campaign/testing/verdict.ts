@@ -2,6 +2,9 @@ import { relative } from "node:path";
 import { commandLine } from "../report/text/command-line.ts";
 import { renderViolation } from "../report/run/certificate.ts";
 import { shownViolation } from "../report/run/without-keys.ts";
+import { storyText } from "../report/campaign/cases.ts";
+import { INDENT, indented } from "../report/text/wrap.ts";
+import type { FindingStory } from "../search/diagnosis.ts";
 import { plainPage } from "../report/text/page.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -25,20 +28,31 @@ export function unexpectedIn(
 
 const message = (lines: readonly string[]): string => outputText(lines.join("\n"));
 
-/** The message of a failing test: each violation with its certificate, and the command that replays it. */
+/**
+ * The message of a failing test: each violation with its certificate, and the command that replays it.
+ *
+ * @param stories of the first violation of each invariant
+ */
 export function failureText(
   { plan }: Outcome,
   unexpected: readonly Violation[],
   replayLine: string | null,
   page: string | null = null,
+  stories: ReadonlyMap<string, FindingStory> = new Map(),
 ): string {
   const count = unexpected.length === 1 ? "1 promise" : `${unexpected.length} promises`;
   return message([
     `${plan.scenario} with seed ${plan.seed} breaks ${count} of ${plan.policy}:`,
-    ...unexpected.flatMap((violation) => [
-      "",
-      ...renderViolation(shownViolation(violation, plan), null, plainPage),
-    ]),
+    ...unexpected.flatMap((violation) => {
+      const isFirst = violation === unexpected.find(({ invariant }) => invariant === violation.invariant);
+      const story = isFirst ? stories.get(violation.invariant) : undefined;
+      const shown = shownViolation(violation, plan);
+      if (story === undefined) return ["", ...renderViolation(shown, null, plainPage)];
+      // The story has the steps and the notes.
+      const { steps, ...rest } = shown;
+      const certificate = { ...rest, notes: [], ...(steps !== undefined && { operations: [] }) };
+      return ["", ...renderViolation(certificate, null, plainPage), ...indented(storyText(story), INDENT)];
+    }),
     ...(replayLine === null ? [] : ["", "See it again, event by event:"]),
     ...[page, replayLine].flatMap((way) => (way === null ? [] : [`  ${way}`])),
   ]);

@@ -1,4 +1,5 @@
 /** What a new checkout needs before its systems can run. */
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { z } from "zod";
@@ -9,12 +10,15 @@ import { isServiceFile } from "../../services/machine-file/service-file.ts";
 import { machinesOf } from "../../services/machine-file/service-machines.ts";
 import { servicesOf } from "../../services/machine-file/service-shape.ts";
 import { UsageError } from "../usage-error.ts";
+import { foldersAbove, repositoryRoot } from "./checkout.ts";
 
 /** Folders are paths from the root of the repository, which is "". */
 export interface Setup {
   /** Of the project. */
   readonly folder: string;
   readonly nodeMajor: number;
+  /** The default branch, or the usual names if Git does not know it. */
+  readonly defaultBranches: readonly string[];
   readonly debianPackages: readonly string[];
   /** From conda-forge, for servers that Debian does not have. */
   readonly condaPackages: readonly string[];
@@ -43,11 +47,6 @@ const manifestSchema = z.object({
   devDependencies: table,
 });
 
-/** The folder itself if it is in no repository. */
-export function repositoryRoot(cwd: string): string {
-  return foldersAbove(cwd).find((folder) => existsSync(join(folder, ".git"))) ?? cwd;
-}
-
 /** @param files the systems and policies under test, which can be loaded */
 export async function setupOf(cwd: string, files: readonly string[], nodeMajor: number): Promise<Setup> {
   const root = repositoryRoot(cwd);
@@ -74,6 +73,7 @@ export async function setupOf(cwd: string, files: readonly string[], nodeMajor: 
   return {
     folder: pathOf(cwd),
     nodeMajor,
+    defaultBranches: defaultBranchesOf(root),
     debianPackages: packagesOf(software, "apt-get"),
     condaPackages: packagesOf(
       software.filter((each) => !("apt-get" in each.packages)),
@@ -85,6 +85,12 @@ export async function setupOf(cwd: string, files: readonly string[], nodeMajor: 
       ...built.map((folder) => ({ folder: pathOf(folder), command: `${managerAt(folder)} run build` })),
     ],
   };
+}
+
+function defaultBranchesOf(cwd: string): string[] {
+  const args = ["symbolic-ref", "--short", "refs/remotes/origin/HEAD"];
+  const { status, stdout } = spawnSync("git", args, { cwd, encoding: "utf8" });
+  return status === 0 ? [stdout.trim().replace(/^origin\//, "")] : ["main", "master"];
 }
 
 /** Whether installing the project installs cache-sim. */
@@ -127,10 +133,6 @@ function installFolder(start: string, root: string): string | undefined {
 function packageFolders(start: string, root: string): string[] {
   const above = foldersAbove(start);
   return above.slice(0, above.indexOf(root) + 1).filter((folder) => existsSync(join(folder, "package.json")));
-}
-
-function foldersAbove(folder: string): string[] {
-  return dirname(folder) === folder ? [folder] : [folder, ...foldersAbove(dirname(folder))];
 }
 
 function managerOf(folder: string): Manager {

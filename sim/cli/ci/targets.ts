@@ -4,6 +4,7 @@ import { readScenario, readTextFile } from "../../engine/plan/load/load-file.ts"
 import { scenarioFile } from "../../engine/plan/load/load-scenario.ts";
 import { withoutOwn } from "../../engine/plan/load/load-names.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
+import { isServiceFile } from "../../services/machine-file/service-file.ts";
 import type { FileJob } from "../commands/campaign-jobs.ts";
 import { type JobFlags, usualSet } from "../commands/prepare-campaign.ts";
 import { knownNames } from "../known.ts";
@@ -19,6 +20,8 @@ export interface Target {
   readonly args: readonly string[];
   /** For `run`. */
   readonly seeds: string;
+  /** Node.js programs, whose search has a time budget in place of a hunt. */
+  readonly hasServices: boolean;
   /** Its scenarios under its policies. */
   readonly jobs: readonly FileJob[];
 }
@@ -133,6 +136,7 @@ export async function targetsOf(
       name: freeName(name, targets),
       args: [...words, ...flagWords(flags), ...(guided === undefined ? [] : ["--strategy", "portfolio"])],
       seeds: jobs.some(({ file }) => ownFiles.has(resolve(cwd, file))) ? SEEDS_OWN : SEEDS_SHIPPED,
+      hasServices: jobs.every(({ system }) => system !== undefined && isServiceFile(resolve(cwd, system))),
       jobs,
     });
   }

@@ -13,7 +13,7 @@ export interface CiFile {
   readonly text: string;
 }
 
-type CiTarget = Pick<Target, "name" | "args" | "seeds">;
+type CiTarget = Pick<Target, "name" | "args" | "seeds" | "hasServices">;
 
 export interface CiCampaign extends Pick<Targets, "needsAllRegressions"> {
   readonly targets: readonly CiTarget[];
@@ -27,18 +27,32 @@ export function ciFiles(
   setup: Setup,
   templates: URL = packageFile("templates/"),
 ): CiFile[] {
-  const RUN_FLAGS = `${needsAllRegressions ? "--regressions all " : ""}--shrink --html`;
+  const REGRESSIONS = needsAllRegressions ? "--regressions all " : "";
+  const RUN_FLAGS = `${REGRESSIONS}--shrink --html`;
   const text = (template: string, values: Values): string =>
-    fill(readFileSync(new URL(template, templates), "utf8"), { ...values, RUN_FLAGS });
+    fill(readFileSync(new URL(template, templates), "utf8"), { ...values, REGRESSIONS, RUN_FLAGS });
   const files = (folder: string, names: readonly string[], values: Values): CiFile[] =>
     names.map((name) => ({ file: `${folder}/${name}`, text: text(`${server}/${name}`, values) }));
+  /** The scripts of a pull request. */
+  const changeValues = (OUTPUTS: string): Values => ({
+    SEARCH: text("search-change.sh", {}).trimEnd(),
+    JUDGE: text("judge-change.sh", { OUTPUTS, INSTALL_BASE: installCommands(setup).join(" && ") }).trimEnd(),
+  });
   if (server === "github") {
-    const values = { ...checkoutValues(setup, "sudo "), TARGETS: targets.map(matrixEntry).join("\n") };
+    const values = {
+      ...checkoutValues(setup, "sudo "),
+      ...changeValues(
+        '--output github=- --output "markdown=$to/summary.md" --output "sarif=$to/findings.sarif"',
+      ),
+      BRANCHES: JSON.stringify(setup.defaultBranches),
+      TARGETS: targets.map(matrixEntry).join("\n"),
+    };
     return files(".github/workflows", ["cache-sim.yml", "cache-sim-nightly.yml"], values);
   }
   if (server === "gitlab") {
     return files(".gitlab", ["cache-sim.yml"], {
       ...checkoutValues(setup, ""),
+      ...changeValues('--output "junit=$to/junit.xml"'),
       NAMES: `[${targets.map(({ name }) => `"${name}"`).join(", ")}]`,
       TARGETS: targets.map(caseBranch).join("\n"),
     });
@@ -51,34 +65,34 @@ export function ciFiles(
 }
 
 /** A JSON string is a YAML string. */
-function matrixEntry({ name, args, seeds }: CiTarget): string {
-  return `- name: "${name}"\n  args: ${JSON.stringify(shellWords(args))}\n  seeds: "${seeds}"`;
+function matrixEntry({ name, args, seeds, hasServices }: CiTarget): string {
+  return `- name: "${name}"\n  args: ${JSON.stringify(shellWords(args))}\n  seeds: "${seeds}"\n  services: ${hasServices}`;
 }
 
-function caseBranch({ name, args, seeds }: CiTarget): string {
-  return `"${name}") seeds=${seeds}; set -- ${shellWords(args)} ;;`;
+function caseBranch({ name, args, seeds, hasServices }: CiTarget): string {
+  return `"${name}") seeds=${seeds} services=${hasServices}; set -- ${shellWords(args)} ;;`;
+}
+
+const cd = (path: string): string => shellWords(["cd", `./${path}`]);
+
+function installCommands({ steps }: Setup): string[] {
+  return steps.map(({ folder, command }) => (folder === "" ? command : `(${cd(folder)} && ${command})`));
 }
 
 /** For a job that begins in the root of a new checkout. */
-function checkoutValues(
-  { folder, nodeMajor, steps, debianPackages, condaPackages }: Setup,
-  sudo: string,
-): Values {
+function checkoutValues(setup: Setup, sudo: string): Values {
+  const { folder, nodeMajor, debianPackages, condaPackages } = setup;
   const apt = ["update", `install --yes ${debianPackages.join(" ")}`].map((each) => `${sudo}apt-get ${each}`);
   const conda = [
     "curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/latest | tar -xj -C /tmp bin/micromamba",
     `${sudo}/tmp/bin/micromamba create --yes --prefix ${CONDA_PREFIX} --channel conda-forge ${condaPackages.join(" ")}`,
   ];
-  const cd = (path: string): string => shellWords(["cd", `./${path}`]);
-  const commands = steps.map((step) =>
-    step.folder === "" ? step.command : `(${cd(step.folder)} && ${step.command})`,
-  );
   return {
     NODE: String(nodeMajor),
     INSTALL: [
       ...(debianPackages.length > 0 ? apt : []),
       ...(condaPackages.length > 0 ? conda : []),
-      ...commands,
+      ...installCommands(setup),
     ].join("\n"),
     CD: folder === "" ? "" : cd(folder),
     ROOT: folder === "" ? "" : "../".repeat(folder.split("/").length),

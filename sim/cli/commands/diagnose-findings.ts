@@ -39,7 +39,7 @@ export async function diagnoseFindings(
   { process, takeOver }: CliContext,
   document: CampaignDocument,
   plans: FindingPlans,
-  flags: RunFlags,
+  flags: Pick<RunFlags, "reports" | "html" | "shrink" | "shrinkBudget" | "strict">,
   executor: WorkerPool,
 ): Promise<Diagnosis[]> {
   const isOfServices = ({ policy }: { readonly policy: string }): boolean =>

@@ -6,9 +6,10 @@ import { subjectName } from "../../engine/contract/subject.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { writeFileWhole } from "../../engine/files/write-file.ts";
+import { repositoryRoot } from "../ci/checkout.ts";
 import { type ProjectFiles, projectFiles } from "../ci/project-files.ts";
 import type { CiServer } from "../ci/servers.ts";
-import { hasCacheSim, repositoryRoot, setupOf } from "../ci/setup.ts";
+import { hasCacheSim, setupOf } from "../ci/setup.ts";
 import { shellWords } from "../ci/shell-words.ts";
 import { type LoadJobs, type Target, targetsOf, type Tested } from "../ci/targets.ts";
 import { type CiFile, ciFiles } from "../ci/templates.ts";
@@ -27,14 +28,16 @@ const IN_SHARDS = "Four shards replay the regressions, run every scenario, and h
 
 const NEXT: Readonly<Record<CiServer, readonly string[]>> = {
   github: [
-    "Commit them. On a pull request, each target replays its regressions, runs every scenario, and hunts",
-    "for 4 minutes. Every night it hunts for an hour, and opens an issue for each new finding.",
+    "Commit them. On a pull request, each target replays its regressions, searches for about 5 minutes,",
+    "and fails on findings that the base commit does not have.",
+    "Every night it hunts for an hour, and opens an issue for each new finding.",
   ],
   gitlab: [
     "Commit it, and let .gitlab-ci.yml include it:",
     "  include:",
     "    - local: .gitlab/cache-sim.yml",
-    "On a merge request, each target replays its regressions, runs every scenario, and hunts for 4 minutes.",
+    "On a merge request, each target replays its regressions, searches for about 5 minutes,",
+    "and fails on findings that the base commit does not have.",
     "In a scheduled pipeline (Build > Pipeline schedules) it hunts for an hour.",
   ],
   kubernetes: [

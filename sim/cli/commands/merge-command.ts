@@ -20,12 +20,22 @@ import { asUsageError, UsageError } from "../usage-error.ts";
 import { documentIn } from "./document-file.ts";
 import { writeOutputs } from "./write-outputs.ts";
 
+const BASE_BUDGET_MS = 60_000;
+
 /** Merges the reports of the shards. The exit code is that of the whole campaign. */
 async function merge(context: CliContext, flags: MergeFlags, ...files: string[]): Promise<ExitCode> {
   const { stdout, env } = context.process;
   const { shards, remarks } = readShards(files);
   const document = mergeDocuments(shards);
-  const comparison = compareWith(document, flags.baseline === undefined ? null : documentIn(flags.baseline));
+  const { base, timeBudget: budgetMs = BASE_BUDGET_MS } = flags;
+  const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
+  const inherited =
+    base === undefined
+      ? undefined
+      : await (
+          await import("./base-findings.ts")
+        ).inheritedFrom(context, document, { base, baseline, budgetMs });
+  const comparison = compareWith(document, baseline, inherited);
   const page = pageFor(stdout, env);
   const { rows, timings, campaign } = document;
   printLines(stdout, renderKeptPlans(document.keptPlans, page));

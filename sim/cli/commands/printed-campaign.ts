@@ -1,5 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { type CampaignReport, runCampaign } from "../../campaign/search/campaign.ts";
+import { span } from "../../campaign/report/text/units.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
@@ -18,6 +19,8 @@ export interface CampaignParts {
   /** Null if there are more shards than seeds, and this shard has none. */
   readonly slice: SeedRange | null;
   readonly regressions: readonly LoadedPlan[];
+  /** When the command began, and with it the time budget. */
+  readonly startedMs: number;
   /** The identities of the failures of the baseline. */
   readonly known: ReadonlySet<string>;
   readonly executor: WorkerPool;
@@ -65,7 +68,7 @@ export async function printedCampaign(
             isStrict: flags.strict,
             failuresMax: flags.failFast ? 1 : flags.maxFailures,
             known,
-            timeBudgetMs: flags.timeBudget,
+            timeBudgetMs: searchBudgetMs(context, flags.timeBudget, parts.startedMs),
             runLimitMs: flags.runLimit,
             executor,
             signal: interrupt.signal,
@@ -86,6 +89,26 @@ export async function printedCampaign(
     progress.clear();
     interrupt.release();
   }
+}
+
+/** A search that had no time would pass, so it keeps this share of the budget. */
+const SEARCH_SHARE_MIN = 0.25;
+
+/** What loading, the survey of requests and the kept plans have left of the budget. */
+function searchBudgetMs(
+  { process }: CliContext,
+  budgetMs: number | undefined,
+  startedMs: number,
+): number | undefined {
+  if (budgetMs === undefined) return undefined;
+  const spentMs = performance.now() - startedMs;
+  const leftMs = Math.max(budgetMs - spentMs, SEARCH_SHARE_MIN * budgetMs);
+  if (spentMs > Math.max(LONG_MS, budgetMs / 2)) {
+    printLines(process.stderr, [
+      `--time-budget: preparing took ${span(spentMs)}, so the search gets only ${span(leftMs)}`,
+    ]);
+  }
+  return leftMs;
 }
 
 /** The user has also waited for the loading of files, and for the regressions. */

@@ -41,6 +41,8 @@ const ROUND_MS = 300_000;
 /** A hunt that is killed loses at most a tenth of its time, and never more than a minute. */
 const SAVE_MS_MIN = 2000;
 const SAVE_MS_MAX = 60_000;
+/** How long the stories of warnings may take, at the end. */
+const WARNINGS_MS = 10_000;
 /** A hunt gives up after this many runs if none of them has tested anything. */
 const UNTESTED_RUNS_MAX = 20;
 
@@ -80,7 +82,7 @@ export async function runHunt(
   printLines(stdout, [visible(`${before}; report: ${files.page}`)]);
   try {
     const exitCode = await runRounds(context, flags, { workers, hunt, prepared, files, documentNow });
-    const document = documentNow();
+    const document = await withDiagnoses(context, documentNow(), prepared, flags, exitCode !== null);
     const comparison = compareWith(document, null);
     // By now the page can link to the pages of what was found last.
     const report = { document, comparison, pageFolders: [folder] };
@@ -99,6 +101,23 @@ export async function runHunt(
   } finally {
     files.lock.release();
   }
+}
+
+/** Adds the story and the line of each finding of services. The rounds have done the shrinking. */
+async function withDiagnoses(
+  context: CliContext,
+  document: CampaignDocument,
+  { registry, jobs }: PreparedCampaign,
+  { folder: reports, strict, workers }: HuntFlags,
+  isInterrupted: boolean,
+): Promise<CampaignDocument> {
+  if (isInterrupted || !registry.systems.some(({ machines }) => machines !== undefined)) return document;
+  const { diagnoseFindings } = await import("./diagnose-findings.ts");
+  const plans = findingPlans(registry, jobs, documentFindings(document));
+  const flags = { reports, strict, html: false, shrink: true, shrinkBudget: WARNINGS_MS };
+  const pool = startWorkers(workers);
+  const diagnoses = await diagnoseFindings(context, document, plans, flags, pool).finally(() => pool.close());
+  return diagnoses.length === 0 ? document : { ...document, diagnoses };
 }
 
 interface HuntParts {

@@ -33,6 +33,7 @@ export async function runScenarios(
 ): Promise<ExitCode> {
   const { process } = context;
   const { stdout, stderr } = process;
+  const startedMs = performance.now();
   const { jobs, registry, invariantFiles } = await prepareCampaign(context, flags, words, {
     hasTrials: true,
   });
@@ -90,6 +91,7 @@ export async function runScenarios(
     jobs: ofShard,
     slice: ofShard.length === 0 ? null : (slice ?? flags.seeds),
     regressions,
+    startedMs,
     known: knownIn(baseline),
     executor,
     failureOf(row) {

@@ -71,11 +71,14 @@ interface Saving {
   readonly plans: FindingPlans;
 }
 
+/** Of the time budget, and in addition to it. */
+const PAGES_SHARE = 0.1;
+
 /** Writes plans, pages and shrunk plans of a campaign. @returns lines that say where they are */
 export async function saveFindings(
   { process, takeOver }: CliContext,
   plans: FindingPlans,
-  { reports, html, shrink, strict, plans: wantsAll }: RunFlags,
+  { reports, html, shrink, strict, plans: wantsAll, timeBudget = Infinity }: RunFlags,
 ): Promise<string[]> {
   const saving = { stderr: process.stderr, store: reportStore(reports), plans };
   const { findings } = plans;
@@ -87,7 +90,11 @@ export async function saveFindings(
     advice,
   );
   if (count > 0) lines.push(visible(`${counted(count, "plan")} in ${reports}/ to edit and replay`));
-  const { madeCount = 0, lackingCount = 0 } = (html ? await keepPages(saving, findings, strict) : null) ?? {};
+  const failuresFirst = [...new Set([...failuresIn(findings), ...findings])];
+  const pages = html ? await keepPages(saving, failuresFirst, strict, PAGES_SHARE * timeBudget) : null;
+  const { madeCount = 0, lackingCount = 0, lateCount = 0 } = pages ?? {};
+  if (lateCount > 0)
+    lines.push(`no time for ${counted(lateCount, "HTML report")}: \`replay --open\` makes one`);
   if (madeCount > 0)
     lines.push(visible(`${counted(madeCount, "HTML report")} in ${reports}/ to open in a browser`));
   if (lackingCount > 0) {
@@ -212,7 +219,9 @@ async function keepPages(
   { stderr, store, plans }: Saving,
   findings: readonly Finding[],
   isStrict: boolean,
-): Promise<{ madeCount: number; lackingCount: number } | null> {
+  budgetMs = Infinity,
+): Promise<{ madeCount: number; lackingCount: number; lateCount: number } | null> {
+  const endMs = performance.now() + budgetMs;
   const tasks = [...plansOf(plans, findings)].map(([name, plan, finding]) => {
     const flags = [...strategyFlag(finding.strategy), ...releaseFlags(finding.releases)];
     return [
@@ -221,12 +230,15 @@ async function keepPages(
     ] as const;
   });
   let madeCount = 0;
+  let triedCount = 0;
   try {
     for await (const [name, page] of pagesOf(new Map(tasks))) {
       keepPage(join(store.folder, name), page);
       if (page !== null) madeCount++;
+      triedCount++;
+      if (performance.now() > endMs) break;
     }
-    return { madeCount, lackingCount: tasks.length - madeCount };
+    return { madeCount, lackingCount: triedCount - madeCount, lateCount: tasks.length - triedCount };
   } catch (error) {
     printLines(stderr, [writeProblem(store.folder, error)]);
     return null;

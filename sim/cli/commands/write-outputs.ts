@@ -5,6 +5,7 @@ import { renderOutput } from "../../campaign/report/campaign/outputs.ts";
 import type { BaselineComparison } from "../../campaign/search/document/baseline.ts";
 import type { CampaignDocument } from "../../campaign/search/document/document.ts";
 import { writeFileWhole } from "../../engine/files/write-file.ts";
+import { checkoutAt } from "../ci/checkout.ts";
 import { type CliContext, printLines } from "../context.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { tryWrite } from "../write-problem.ts";
@@ -45,7 +46,10 @@ function textOf(
   { format, file }: ReportOutput,
   { document, comparison, pageFolders }: OutputsOptions,
 ): string {
-  return renderOutput(format, document, comparison, { linkOf: pageLinks(file, pageFolders) });
+  return renderOutput(format, document, comparison, {
+    linkOf: pageLinks(file, pageFolders),
+    checkout: checkoutAt(process.cwd()),
+  });
 }
 
 /** Writes the report repeatedly during the campaign, in case a build server kills it or memory runs out. */

@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import type { Answer, Question } from "../library/jest-process.ts";
 import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
 import { readTestOptions, type SimTestOptions } from "../../campaign/testing/test-options.ts";
+import { failureAtCallerOf } from "../../campaign/testing/test-place.ts";
 
 export type { SimTestOptions } from "../../campaign/testing/test-options.ts";
 
@@ -29,17 +30,13 @@ const JEST = "@jest/globals";
 export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOptions): void {
   const { timeoutMs, ...options } = readTestOptions(given);
   const { test, expect } = load(JEST) as Jest;
-  // Jest shows the line at which an error was made.
-  const error = new Error();
-  Error.captureStackTrace(error, simTest);
-  const frames = error.stack?.replace(/^.*/, "") ?? "";
+  const errorOf = failureAtCallerOf(simTest);
   async function check(): Promise<void> {
     const { failure } = await ask(
       { testFile: expect.getState().testPath, name, scenario, options },
       timeoutMs,
     );
-    if (failure !== null)
-      throw Object.assign(error, { message: failure, stack: `Error: ${failure}${frames}` });
+    if (failure !== null) throw errorOf(failure);
   }
   test(name, check, timeoutMs);
 }

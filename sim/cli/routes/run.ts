@@ -71,6 +71,8 @@ clearly more or less often.
 
 With --time-budget, all scenarios and policies share the time, and failures
 count as they come. If the time ends the campaign, the report is marked partial.
+The time includes the regressions and the survey of a service's requests.
+Shrinking comes after it, and --html takes up to a tenth more.
 
 SEVERAL MACHINES
   --shard 3/8     the third of eight parts of the seeds; merge joins the reports
@@ -92,6 +94,7 @@ OUTPUT FORMATS, written to FILE, or printed with -
   junit     JUnit XML, for CI
   markdown  a summary, for $GITHUB_STEP_SUMMARY
   github    GitHub Actions annotations; print them with github=-
+  sarif     SARIF 2.1.0, for GitHub code scanning and editors
   tap       Test Anything Protocol 14
   html      an HTML report, with links to the reports that --html writes
   lcov      the code coverage of Node.js programs

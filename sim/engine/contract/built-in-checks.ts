@@ -16,6 +16,10 @@ const SUMMARIES = {
 export type CheckName = keyof typeof SUMMARIES;
 export const CHECK_NAMES = Object.keys(SUMMARIES) as readonly CheckName[];
 
+/** What a built-in check demands. Undefined for any other name. */
+export const checkSummary = (name: string): string | undefined =>
+  Object.hasOwn(SUMMARIES, name) ? SUMMARIES[name as CheckName] : undefined;
+
 /** These read the calls of any run. The others need trials. */
 export type CallCheckName = Exclude<CheckName, typeof NO_RACES | typeof ALL_OR_NONE>;
 export const CALL_CHECK_NAMES = CHECK_NAMES.filter((name) => name !== NO_RACES && name !== ALL_OR_NONE);

@@ -1,10 +1,5 @@
-import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
-import type { CampaignDocument } from "../../search/document/document.ts";
-import type { FindingGroup } from "../../search/finding-groups.ts";
 import { cut } from "../text/visible.ts";
-import { findingCommand, scenarioFileOf } from "./cases.ts";
-import { groupSeeds } from "./group-text.ts";
-import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
+import type { PlacedFinding } from "./placed-findings.ts";
 
 /** GitHub shows no more than this of each level and step. */
 const SHOWN_MAX = 10;
@@ -12,47 +7,22 @@ const SHOWN_MAX = 10;
 const MESSAGE_MAX = 4096;
 const TITLE_MAX = 255;
 
-/** Workflow commands of GitHub actions: a line for each finding, which shows beside the scenario's file. */
-export function githubAnnotations(document: CampaignDocument, comparison: BaselineComparison): string {
-  const { news, known } = groupCompared(comparison);
-
-  const lineOf = (level: "error" | "warning", group: FindingGroup): string => {
-    const { finding } = group;
-    const file = scenarioFileOf(document, finding);
-    const title = `${finding.scenario}, ${finding.policy}: ${finding.name}`;
-    const text = `${finding.summary}\n${groupSeeds(group)}`;
-    return command(level, { file, title, text, lastLine: findingCommand(finding, file) });
-  };
-  const errors = [
-    ...document.keptPlans.map((plan) =>
-      command("error", {
-        file: plan.file,
-        title: keptPlanTitle(plan),
-        text: plan.summary,
-        lastLine: keptPlanCommand(plan),
-      }),
-    ),
-    ...news.map((group) => lineOf("error", group)),
-  ];
-  const lines = [
-    ...errors.slice(0, SHOWN_MAX),
-    ...known.slice(0, SHOWN_MAX).map((group) => lineOf("warning", group)),
-  ];
-  return lines.map((line) => `${line}\n`).join("");
+/** Workflow commands of GitHub Actions. Only what fails the build is an error. Warnings beyond the limit become notices. */
+export function githubAnnotations(findings: readonly PlacedFinding[]): string {
+  const isError = ({ severity, isKnown }: PlacedFinding): boolean => severity === "failure" && !isKnown;
+  const others = findings.filter((each) => !isError(each));
+  const levels = { error: findings.filter(isError), warning: others, notice: others.slice(SHOWN_MAX) };
+  return Object.entries(levels)
+    .flatMap(([level, own]) => own.slice(0, SHOWN_MAX).map((each) => `${annotation(level, each)}\n`))
+    .join("");
 }
 
-interface Annotation {
-  readonly file: string;
-  readonly title: string;
-  readonly text: string;
-  readonly lastLine: string;
-}
-
-function command(level: string, { file, title, text, lastLine }: Annotation): string {
-  const place = `file=${property(file)},line=1,title=${property(cut(title, TITLE_MAX))}`;
+function annotation(level: string, { place, title, text, command, isKnown }: PlacedFinding): string {
+  const heading = cut(isKnown ? `Known: ${title}` : title, TITLE_MAX);
+  const properties = `file=${property(place.path)},line=${place.line},title=${property(heading)}`;
   // The last line is the command that replays it, so it stays whole.
-  const room = MESSAGE_MAX - lastLine.length - 1;
-  return `::${level} ${place}::${data(room < 1 ? lastLine : `${cut(text, room)}\n${lastLine}`)}`;
+  const room = MESSAGE_MAX - command.length - 1;
+  return `::${level} ${properties}::${data(room < 1 ? command : `${cut(text, room)}\n${command}`)}`;
 }
 
 function data(text: string): string {

@@ -5,6 +5,10 @@ import { type CampaignDocument, documentFindings, type DocumentRow } from "../..
 import { type FindingGroup, findingIdentity, groupFindings } from "../../search/finding-groups.ts";
 import { type Finding, untestedReasons } from "../../search/findings.ts";
 import { releaseFlags, replayCommand, strategyFlag } from "../text/command-line.ts";
+import { type Diagnosis, type FindingStory, ownStoryOf } from "../../search/diagnosis.ts";
+import { counted } from "../text/units.ts";
+import { visible } from "../text/visible.ts";
+import { causeSentences } from "./cause-text.ts";
 import { groupSeeds } from "./group-text.ts";
 
 /** One thing that a campaign checked, as build servers count them: a promise of a subject in a scenario. */
@@ -106,11 +110,36 @@ export function caseText({ problems, file }: Case): string {
       return [
         here.finding.summary,
         groupSeeds(here),
+        // Only the example of a bug has a story.
+        ...storyText(storyOf(here.finding) ?? storyOf(whole.finding)),
         ...(isOnlyHere ? [] : [`the same bug, ${whole.id}: ${groupSeeds(whole)}`]),
         findingCommand(here.finding, file),
       ].join("\n");
     })
     .join("\n\n");
+}
+
+/** The steps are those of the shrunk plan, if there is one. */
+export type Story = FindingStory & Partial<Pick<Diagnosis, "shrunk" | "summary">>;
+
+/** A trial has its own story, also in a report without diagnoses. */
+export function storyOf({ violation, diagnosis }: Finding): Story | null {
+  if (diagnosis !== undefined) return diagnosis;
+  return violation !== null && (violation.steps ?? violation.source) ? ownStoryOf(violation) : null;
+}
+
+/** What comes before the steps of a story. */
+export function shrunkText({ shrunk, summary }: Story): string[] {
+  if (!shrunk) return [];
+  const size = `${counted(shrunk.operationCount, "operation")} and ${counted(shrunk.faultCount, "fault")}`;
+  return [`Shrunk to ${size}: ${summary}`];
+}
+
+/** The steps, the cause and the line, as lines of plain text. */
+export function storyText(story: Story | null): string[] {
+  if (story === null) return [];
+  const steps = story.steps.map((step) => `  ${step}`);
+  return [...shrunkText(story), ...steps, ...causeSentences(story), ...story.notes].map(visible);
 }
 
 /** The command that shows a finding again. */

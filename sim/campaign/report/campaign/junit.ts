@@ -2,7 +2,8 @@ import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { Finding } from "../../search/findings.ts";
 import type { CampaignDocument, KeptPlan } from "../../search/document/document.ts";
-import { type Case, casesOf, caseText, SKIPPED } from "./cases.ts";
+import { type Case, casesOf, caseText, SKIPPED, storyText } from "./cases.ts";
+import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { testedLines } from "./tested.ts";
 
@@ -14,10 +15,24 @@ export function junitXml(document: CampaignDocument, comparison: BaselineCompari
   const cases = casesOf(document, comparison);
 
   const tested = testedLines(document.rows);
+  const warnings = listedWarnings(document);
+  const outputOf = (scenario: string): string[] => {
+    const own = warnings
+      .filter((warning) => warning.scenario === scenario)
+      .flatMap((each) => [
+        warningTitle(each),
+        each.summary,
+        ...storyText(each.diagnosis ?? null),
+        each.replay,
+        "",
+      ]);
+    const text = [...own, ...tested].join("\n");
+    return text === "" ? [] : [`    <system-out>${content(text)}</system-out>`];
+  };
   const lines = [...groupBy(cases, ({ scenario }) => scenario)].flatMap(([scenario, own]) => [
     `  <testsuite name="${attribute(scenario)}" ${counts(own)} time="${secondsOf(document, scenario)}">`,
     ...own.flatMap((each) => testcase(each)),
-    ...(tested.length === 0 ? [] : [`    <system-out>${content(tested.join("\n"))}</system-out>`]),
+    ...outputOf(scenario),
     "  </testsuite>",
   ]);
   const kept = document.keptPlans.map(keptPlanCase);

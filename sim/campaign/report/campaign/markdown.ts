@@ -5,7 +5,8 @@ import type { FindingGroup } from "../../search/finding-groups.ts";
 import { type Finding, rowVerdict } from "../../search/findings.ts";
 import { count, counted, span } from "../text/units.ts";
 import { cut, visible } from "../text/visible.ts";
-import { findingCommand, findingsIn, scenarioFileOf } from "./cases.ts";
+import { findingCommand, findingsIn, scenarioFileOf, shrunkText, type Story, storyOf } from "./cases.ts";
+import { causeSentences } from "./cause-text.ts";
 import { COVERAGE_TITLES, coverageOf, kindText, noveltyText } from "./coverage.ts";
 import { expectationRows, verdictWord } from "./expectations.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
@@ -31,6 +32,12 @@ export function markdownSummary(document: CampaignDocument, comparison: Baseline
   }
 }
 
+interface ItemDetails {
+  readonly seeds?: string;
+  readonly others?: string | null;
+  readonly story?: Story | null;
+}
+
 /** @param divisor by which the limits are lowered */
 function summaryOf(document: CampaignDocument, comparison: BaselineComparison, divisor: number): string {
   const listedMax = Math.ceil(LISTED_MAX / divisor);
@@ -43,24 +50,38 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, d
     all.length === 0
       ? []
       : [`### ${heading}`, "", ...all.slice(0, listedMax).flatMap(itemOf), ...andMore(all.length, listedMax)];
-  const item = (name: string, summary: string, command: string, seeds = "", others: string | null = null) => [
+  const paragraphs = (texts: readonly string[]): string[] =>
+    texts.flatMap((text) => [`  ${cell(cut(text, textMax))}`, ""]);
+  const storyLines = (story: Story): string[] => {
+    const steps = cut(story.steps.map(visible).join("\n"), textMax);
+    return [
+      ...paragraphs(shrunkText(story)),
+      ...(steps === "" ? [] : [...fenced(steps, "text"), ""]),
+      ...paragraphs([...causeSentences(story), ...story.notes]),
+    ];
+  };
+  const item = (
+    name: string,
+    summary: string,
+    command: string,
+    { seeds = "", others, story }: ItemDetails = {},
+  ) => [
     `- **${cell(name)}**${seeds}  `,
-    `  ${cell(cut(summary, textMax))}${others === null ? "" : "  "}`,
-    ...(others === null ? [] : [`  ${cell(others)}`]),
+    `  ${cell(cut(summary, textMax))}${others ? "  " : ""}`,
+    ...(others ? [`  ${cell(others)}`] : []),
     "",
-    ...fenced(command),
+    ...(story ? storyLines(story) : []),
+    ...fenced(command, "sh"),
     "",
   ];
   const groupItem = (group: FindingGroup): string[] => {
     const { finding } = group;
     const command = findingCommand(finding, scenarioFileOf(document, finding));
-    return item(
-      groupTitle(group),
-      finding.summary,
-      command,
-      ` (${cell(groupSeeds(group))})`,
-      groupOthers(group),
-    );
+    return item(groupTitle(group), finding.summary, command, {
+      seeds: ` (${cell(groupSeeds(group))})`,
+      others: groupOthers(group),
+      story: storyOf(finding),
+    });
   };
   return [
     `## cache-sim: ${verdictText(document, comparison)}`,
@@ -78,9 +99,9 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, d
           ...vanished.slice(0, listedMax).map((group) => `- ${cell(groupTitle(group))} :tada:`),
           "",
         ]),
-    ...listedWarnings(document)
-      .slice(0, listedMax)
-      .flatMap((warning) => item(warningTitle(warning), warning.summary, warning.replay)),
+    ...list("Warnings", listedWarnings(document), (warning) =>
+      item(warningTitle(warning), warning.summary, warning.replay, { story: warning.diagnosis ?? null }),
+    ),
     ...campaignWarnings(document.rows)
       .slice(0, listedMax)
       .flatMap((text) => [`> ${cell(text)}`, ""]),
@@ -182,8 +203,8 @@ function cell(text: string): string {
 }
 
 /** A fence that is longer than any within. */
-function fenced(code: string): string[] {
+function fenced(code: string, language: string): string[] {
   const longest = Math.max(2, ...[...code.matchAll(/`+/g)].map(([run]) => run.length));
   const fence = "`".repeat(longest + 1);
-  return [`  ${fence}sh`, `  ${code}`, `  ${fence}`];
+  return [fence + language, ...code.split("\n"), fence].map((line) => `  ${line}`);
 }

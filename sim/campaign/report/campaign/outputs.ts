@@ -8,6 +8,8 @@ import { indexPage, type IndexPageOptions } from "./index-page.ts";
 import { junitXml } from "./junit.ts";
 import { markdownSummary } from "./markdown.ts";
 import type { OutputFormat } from "./output-formats.ts";
+import { type Checkout, placedFindings } from "./placed-findings.ts";
+import { sarifText } from "./sarif.ts";
 import { listedTested } from "./tested.ts";
 import { tapText } from "./tap.ts";
 import { listedWarnings } from "./check-warnings.ts";
@@ -17,7 +19,7 @@ export function renderOutput(
   format: OutputFormat,
   document: CampaignDocument,
   comparison: BaselineComparison,
-  options: IndexPageOptions,
+  options: IndexPageOptions & { readonly checkout: Checkout },
 ): string {
   switch (format) {
     case "json": {
@@ -35,7 +37,9 @@ export function renderOutput(
     case "markdown":
       return markdownSummary(document, comparison);
     case "github":
-      return githubAnnotations(document, comparison);
+      return githubAnnotations(placedFindings(document, comparison, options.checkout));
+    case "sarif":
+      return sarifText(document, comparison, options.checkout);
     case "tap":
       return tapText(document, comparison);
     case "lcov":

@@ -1,7 +1,7 @@
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import { visible } from "../text/visible.ts";
-import { casesOf, caseText, findingCommand, SKIPPED } from "./cases.ts";
+import { casesOf, caseText, findingCommand, SKIPPED, storyOf } from "./cases.ts";
 import { groupSeeds } from "./group-text.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { testedLines } from "./tested.ts";
@@ -24,7 +24,9 @@ export function tapText(document: CampaignDocument, comparison: BaselineComparis
       `  severity: fail`,
       `  seeds: ${JSON.stringify(visible(groupSeeds(problem.here)))}`,
       `  replay: ${JSON.stringify(findingCommand(problem.here.finding, file))}`,
-      ...(problems.length === 1 ? [] : [`  all: ${JSON.stringify(visible(caseText(each)))}`]),
+      ...(problems.length === 1 && storyOf(problem.whole.finding) === null
+        ? []
+        : [`  all: ${JSON.stringify(visible(caseText(each)))}`]),
       "  ...",
     ];
   });

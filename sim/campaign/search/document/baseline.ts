@@ -1,4 +1,6 @@
+import { checkSummary } from "../../../engine/contract/built-in-checks.ts";
 import { subjectIdentity } from "../../../engine/contract/subject-text.ts";
+import { OWED_BY_ALL } from "../finding-causes.ts";
 import {
   type FindingGroup,
   findingIdentity,
@@ -26,17 +28,25 @@ export interface BaselineComparison {
   readonly silenced: readonly Silenced[];
   /** What there is clearly more or less of than in these runs, the clearest first. */
   readonly shifts: readonly Shift[];
+  /** The earlier report. */
+  readonly baseline?: CampaignDocument;
+  /** Whether anything was there to compare with. */
+  readonly isCompared?: boolean;
 }
 
-/** @param baseline null if there is none; all findings are then new */
+/**
+ * @param baseline null if there is none; all findings are then new
+ * @param inherited the identities of other failures that the earlier code is known to have
+ */
 export function compareWith(
   document: CampaignDocument,
   baseline: CampaignDocument | null,
+  inherited?: ReadonlySet<string>,
 ): BaselineComparison {
   const found = unexpected(document);
   const earlier = baseline === null ? [] : unexpected(baseline);
   const identities = new Set(found.flatMap(identitiesOf));
-  const knownIdentities = knownIn(baseline);
+  const knownIdentities = new Set([...knownIn(baseline), ...(inherited ?? [])]);
   const isKnown = (finding: Finding): boolean => isKnownIn(knownIdentities, finding);
   const wasRun = new Set(
     document.rows
@@ -47,10 +57,12 @@ export function compareWith(
     news: found.filter((finding) => !isKnown(finding)),
     known: found.filter(isKnown),
     vanished: earlier.filter(
-      (finding) => !identities.has(findingIdentity(finding)) && wasRun.has(jobName(finding)),
+      (finding) => !identities.has(lastingIdentity(finding, document)) && wasRun.has(jobName(finding)),
     ),
     silenced: baseline === null ? [] : silencedIn(document, baseline),
     shifts: baseline === null ? [] : shiftsIn(document, baseline),
+    ...(baseline !== null && { baseline }),
+    isCompared: baseline !== null || inherited !== undefined,
   };
 }
 
@@ -60,7 +72,21 @@ function unexpected(document: CampaignDocument): Finding[] {
 
 /** The identities of the failures that a report has. */
 export function knownIn(baseline: CampaignDocument | null): ReadonlySet<string> {
-  return new Set(baseline === null ? [] : unexpected(baseline).map(findingIdentity));
+  return new Set(
+    baseline === null ? [] : unexpected(baseline).map((each) => lastingIdentity(each, baseline)),
+  );
+}
+
+/**
+ * The requests in the certificate of a service change with the seed, so they do not tell its bugs apart. The message of an error
+ * does, and so does the cause that a built-in check names.
+ */
+function lastingIdentity(finding: Finding, { rows }: CampaignDocument): string {
+  const { name, policy, violation } = finding;
+  const isOfServices = rows.some((row) => row.policy === policy && row.tally.tested !== undefined);
+  const isIncidental =
+    isOfServices && violation !== null && checkSummary(name) === undefined && !OWED_BY_ALL.has(name);
+  return findingIdentity(isIncidental ? { ...finding, shape: null } : finding);
 }
 
 function jobName({ scenario, policy }: Pick<Finding, "scenario" | "policy">): string {

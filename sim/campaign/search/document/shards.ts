@@ -26,10 +26,12 @@ export interface RepeatedShard {
   readonly isContradiction: boolean;
 }
 
-/** @throws DocumentError unless all parts are shards of one campaign */
+/** @throws DocumentError unless the parts are shards of one campaign, or one whole report */
 export function shardsOf(given: readonly NamedDocument[]): Shards {
   const [first] = given;
   if (first === undefined) throw new DocumentError("nothing to merge: name the reports of all shards");
+  if (given.length === 1 && first.document.campaign.shard === null)
+    return { parts: given, missing: [], repeats: [] };
   const found = new Map<number, NamedDocument>();
   const repeats: RepeatedShard[] = [];
   for (const part of given) {

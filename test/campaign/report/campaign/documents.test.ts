@@ -11,6 +11,7 @@ import { casesOf } from "../../../../sim/campaign/report/campaign/cases.ts";
 import { junitXml } from "../../../../sim/campaign/report/campaign/junit.ts";
 import { markdownSummary } from "../../../../sim/campaign/report/campaign/markdown.ts";
 import { renderOutput } from "../../../../sim/campaign/report/campaign/outputs.ts";
+import { type Checkout, placedFindings } from "../../../../sim/campaign/report/campaign/placed-findings.ts";
 import { tapText } from "../../../../sim/campaign/report/campaign/tap.ts";
 import { isFailure } from "../../../../sim/campaign/report/campaign/verdict.ts";
 import { runCampaign } from "../../../../sim/campaign/search/campaign.ts";
@@ -34,6 +35,7 @@ import type { ProblemKind } from "../../../../sim/campaign/search/tally.ts";
 import { harnessModule, invariants, systems, toyScenario } from "../../search/toy-harness.ts";
 
 const SCHEMA = join(import.meta.dirname, "../../../../docs/schemas/campaign.schema.json");
+const checkout: Checkout = { pathOf: (file) => file, lineLength: () => 0 };
 const seeds = { first: 1, last: 8 };
 const scenario = toyScenario("one");
 const jobs = ["throwing", "promising"].map((policy) => ({ scenario, policy, file: "one, two:.yaml" }));
@@ -169,7 +171,9 @@ describe("the reports of all shards", () => {
         new DocumentError(`other: of another campaign than 1.json: ${difference}`),
       );
     }
-    expect(() => shardsOf([{ file: "whole", document: whole }])).toThrow(/^whole: not a shard/);
+    const part = { file: "whole", document: whole };
+    expect(() => shardsOf([part, part])).toThrow(/^whole: not a shard/);
+    expect(textWithoutTimings(mergeDocuments(shardsOf([part])))).toBe(textWithoutTimings(whole));
   });
 });
 
@@ -208,7 +212,9 @@ describe("what is made of a report", () => {
     const xml = junitXml(evil, compared);
     expect(xml).toContain("&lt;b&gt;");
     expect(xml).not.toContain("\u0000");
-    const lines = githubAnnotations(evil, compared).trimEnd().split("\n");
+    const lines = githubAnnotations(placedFindings(evil, compared, checkout))
+      .trimEnd()
+      .split("\n");
     expect(lines).toHaveLength(compared.news.length);
     for (const line of lines) expect(line).toMatch(/^::error file=one%2C two%3A\.yaml,line=1,title=/);
     expect(tapText(evil, compared)).not.toMatch(/^::error/m);
@@ -256,17 +262,21 @@ describe("what is made of a report", () => {
     const tap = readTap(tapText(failing, compared));
     expect(tap).toMatchObject({ ok: false, fail: 2, count: casesOf(clean, compared).length + 2 });
     expect(tap.failures[0]?.diag?.replay).toBe("npx cache-sim replay 'scenarios/regressions/a b.json'");
-    const annotations = githubAnnotations(failing, compared).trimEnd().split("\n");
+    const annotations = githubAnnotations(placedFindings(failing, compared, checkout))
+      .trimEnd()
+      .split("\n");
     expect(annotations).toEqual([
       expect.stringMatching(/^::error file=scenarios\/regressions\/a b\.json,line=1,title=/),
       expect.stringMatching(/^::error file=corpus\/one%2C two\.plan\.json,.*::# 50 %25 <lost>%0A::error/),
     ]);
     for (const format of ["markdown", "html"] as const) {
-      const text = renderOutput(format, failing, compared, { linkOf: () => null });
+      const text = renderOutput(format, failing, compared, { linkOf: () => null, checkout });
       expect(text).toContain("FAILED, 2 new problems");
       expect(text).toContain("50 % ");
       expect(text).toContain("npx cache-sim replay");
-      expect(renderOutput(format, clean, compared, { linkOf: () => null })).not.toContain("Kept plans");
+      expect(renderOutput(format, clean, compared, { linkOf: () => null, checkout })).not.toContain(
+        "Kept plans",
+      );
     }
   });
 
@@ -323,7 +333,7 @@ describe("what is made of a report", () => {
 
   test("the JSON lists each failure once, with its command, and the same in all shards together", () => {
     const textOf = (document: CampaignDocument): string =>
-      renderOutput("json", document, compareWith(document, null), { linkOf: () => null });
+      renderOutput("json", document, compareWith(document, null), { linkOf: () => null, checkout });
     const { findings } = JSON.parse(textOf(whole));
     expect(findings).toHaveLength(groupFindings(comparison.news).length);
     expect(findings[0]).toMatchObject({ id: expect.stringMatching(/^[0-9a-f]{8}$/), isKnown: false });
@@ -356,7 +366,9 @@ describe("what is made of a report", () => {
     const large: CampaignDocument = { ...whole, rows, keptPlans };
     const compared = compareWith(large, null);
 
-    const annotations = githubAnnotations(large, compared).trimEnd().split("\n");
+    const annotations = githubAnnotations(placedFindings(large, compared, checkout))
+      .trimEnd()
+      .split("\n");
     expect(annotations).toHaveLength(10);
     for (const annotation of annotations) {
       const [, title = "", data = ""] = /^::error file=.*,line=1,title=(.*?)::(.*)$/.exec(annotation) ?? [];

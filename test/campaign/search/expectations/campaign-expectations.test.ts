@@ -2,7 +2,6 @@ import { describe, expect, test } from "vitest";
 import { measures } from "../../../../sim/engine/check/measures/index.ts";
 import { drawPlan } from "../../../../sim/engine/plan/draw/draw-plan.ts";
 import { run } from "../../../../sim/engine/run/run.ts";
-import { githubAnnotations } from "../../../../sim/campaign/report/campaign/annotations.ts";
 import { renderExpectations } from "../../../../sim/campaign/report/campaign/expectations.ts";
 import { indexPage } from "../../../../sim/campaign/report/campaign/index-page.ts";
 import { junitXml } from "../../../../sim/campaign/report/campaign/junit.ts";
@@ -25,6 +24,8 @@ import { mergeDocuments } from "../../../../sim/campaign/search/document/merge-d
 import { shardsOf } from "../../../../sim/campaign/search/document/shards.ts";
 import { toySystem } from "../../../support/toy-system.ts";
 import { harnessModule, invariants, systems, toyScenario } from "../toy-harness.ts";
+
+const options = { linkOf: () => null, checkout: { pathOf: (file: string) => file, lineLength: () => 0 } };
 
 const seeds = { first: 1, last: 9 };
 const policy = toySystem.policies[0]?.name ?? "";
@@ -74,7 +75,7 @@ describe("the bounds of a campaign", () => {
     for (const text of [
       junitXml(whole, comparison),
       markdownSummary(whole, comparison),
-      githubAnnotations(whole, comparison),
+      renderOutput("github", whole, comparison, options),
       indexPage(whole, comparison, { linkOf: () => null }),
     ]) {
       expect(text).toContain("read-p99 &lt; 0ms".replace("&lt;", text.includes("&lt;") ? "&lt;" : "<"));
@@ -88,7 +89,7 @@ describe("the bounds of a campaign", () => {
 
   test("stand in reports that can be read again, of shards too", () => {
     for (const document of [whole, ...shards.map((shard) => shard.document)]) {
-      const json = renderOutput("json", document, compareWith(document, null), { linkOf: () => null });
+      const json = renderOutput("json", document, compareWith(document, null), options);
       const { data, error } = documentSchema.safeParse(JSON.parse(json));
       expect(error).toBeUndefined();
       expect(data?.findings?.map(({ name }) => name)).toEqual(crossedBounds(document));

@@ -1,0 +1,127 @@
+/** SARIF 2.1.0 (OASIS), with the properties that GitHub's "SARIF support for code scanning" requires, and within its limits. */
+import { posix } from "node:path";
+import { checkSummary } from "../../../engine/contract/built-in-checks.ts";
+import { packageVersion } from "../../../engine/files/package-files.ts";
+import type { BaselineComparison } from "../../search/document/baseline.ts";
+import type { CampaignDocument } from "../../search/document/document.ts";
+import { cut } from "../text/visible.ts";
+import { type Checkout, type Place, type PlacedFinding, placedFindings } from "./placed-findings.ts";
+import { verdictText } from "./verdict.ts";
+
+const SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
+
+/** GitHub keeps no more than these. */
+const RESULTS_MAX = 5000;
+const STEPS_MAX = 1000;
+const NAME_MAX = 255;
+const DESCRIPTION_MAX = 1024;
+/** Keeps a file below GitHub's 10 MB. */
+const MESSAGE_MAX = 4096;
+
+/** Of rules that are no invariants. */
+const PROBLEMS = new Map([
+  ["bound", "The measures of a scenario stay within its bounds."],
+  ["error", "Every run ends."],
+  ["nondeterminism", "A run is the same when it is repeated."],
+  ["untested", "The runs test something."],
+  ["regressions", "A saved regression has the result that it expects."],
+  ["corpus", "The plans of the corpus pass."],
+  ["race-warning", "Overlapping requests leave no state or error that their sequential orders do not."],
+  ["partial-failure-warning", "A request that meets a fault leaves no part of its effect."],
+]);
+
+const HELP =
+  "cache-sim found this in a deterministic simulation. The command in the message repeats the run.";
+
+/** Findings that are gone are left out: GitHub ignores `baselineState`, and would keep their alerts open. */
+export function sarifText(
+  document: CampaignDocument,
+  comparison: BaselineComparison,
+  checkout: Checkout,
+): string {
+  const findings = placedFindings(document, comparison, checkout).slice(0, RESULTS_MAX);
+  const rules = [...new Set(findings.map(({ rule }) => rule))].sort();
+
+  function locationOf({ path, line }: Place): object {
+    const endColumn = checkout.lineLength(path, line) + 1;
+    return {
+      physicalLocation: {
+        artifactLocation: { uri: path.split("/").map(encodeURIComponent).join("/"), uriBaseId: "%SRCROOT%" },
+        region: { startLine: line, startColumn: 1, endLine: line, endColumn },
+      },
+    };
+  }
+
+  function resultOf(finding: PlacedFinding): object {
+    const { id, rule, severity, isKnown, text, command, place } = finding;
+    const locations = stepsOf(finding, checkout).map((step) => ({
+      location: { ...locationOf(step.place), message: message(step.text) },
+    }));
+    return {
+      ruleId: rule,
+      ruleIndex: rules.indexOf(rule),
+      level: severity === "failure" ? "error" : "warning",
+      message: message(`${cut(text, MESSAGE_MAX)}\n${command}`),
+      locations: [locationOf(place)],
+      // GitHub reads only the first.
+      partialFingerprints: { primaryLocationLineHash: `${id}:1`, "findingId/v1": id },
+      ...(comparison.isCompared === true && { baselineState: isKnown ? "unchanged" : "new" }),
+      ...(locations.length > 0 && { codeFlows: [{ threadFlows: [{ locations }] }] }),
+    };
+  }
+
+  const run = {
+    tool: { driver: { name: "cache-sim", semanticVersion: packageVersion(), rules: rules.map(ruleOf) } },
+    invocations: [
+      {
+        executionSuccessful: document.stoppedBy !== "signal",
+        toolExecutionNotifications: [{ level: "note", message: message(verdictText(document, comparison)) }],
+      },
+    ],
+    columnKind: "utf16CodeUnits",
+    results: findings.map(resultOf),
+  };
+  return `${JSON.stringify({ $schema: SCHEMA, version: "2.1.0", runs: [run] }, null, 2)}\n`;
+}
+
+function ruleOf(id: string): object {
+  const summary = checkSummary(id) ?? PROBLEMS.get(id) ?? `The invariant ${id} holds.`;
+  return {
+    id,
+    name: cut(id, NAME_MAX),
+    shortDescription: { text: cut(`Failed check: ${id}`, DESCRIPTION_MAX) },
+    fullDescription: { text: cut(summary, DESCRIPTION_MAX) },
+    help: { text: `${summary} ${HELP}` },
+    properties: { tags: ["reliability"] },
+  };
+}
+
+/** Single braces would be placeholders (section 3.11.5). */
+function message(text: string): object {
+  return { text: text.replaceAll(/[{}]/g, "$&$&") };
+}
+
+/** A story wraps a long step, and indents its other lines beyond the column of times. */
+const CONTINUED = /^ {10}/;
+
+/** Each step at the line that it names. One that names none stays where the step before it was. */
+function stepsOf({ story, place }: PlacedFinding, checkout: Checkout): { text: string; place: Place }[] {
+  const texts: string[] = [];
+  for (const line of story?.steps ?? []) {
+    const text = line.trim().replaceAll(/ {2,}/g, " ");
+    if (CONTINUED.test(line) && texts.length > 0) texts.push(`${texts.pop()} ${text}`);
+    else if (text !== "") texts.push(text);
+  }
+  // Steps may have only the name of a file.
+  const pathOf = (file: string): string | null =>
+    file === posix.basename(place.path) ? place.path : checkout.pathOf(file);
+  let last = place;
+  return texts.slice(0, STEPS_MAX).map((text) => {
+    const named = [...text.matchAll(/([^\s(]+\.[cm]?[jt]sx?):([1-9]\d*)/g)].flatMap(([, file = "", line]) => {
+      const path = pathOf(file);
+      return path === null ? [] : { path, line: Number(line) };
+    });
+    last = named[0] ?? last;
+    return { text, place: last };
+  });
+}
