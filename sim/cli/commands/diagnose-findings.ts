@@ -75,8 +75,8 @@ export async function diagnoseFindings(
     return leftMs >= (RUNS.fixed / 2 + RUNS.worthShrinking) * runMsOf(subject) ? leftMs : 0;
   }
 
-  async function perform(task: DiagnoseTask, runMs: number): Promise<Diagnosed | null> {
-    const limit = AbortSignal.timeout(Math.ceil(task.shrinkMs + PATIENCE_MS + 30 * runMs));
+  async function perform(task: DiagnoseTask, runMs: number, leftMs = Infinity): Promise<Diagnosed | null> {
+    const limit = AbortSignal.timeout(Math.ceil(Math.min(leftMs, task.shrinkMs + PATIENCE_MS + 30 * runMs)));
     const result = await pool.perform(task, AbortSignal.any([interrupt.signal, limit])).catch(() => null);
     const isToRepeat = result === null && task.shrinkMs > 0 && !interrupt.signal.aborted;
     return isToRepeat ? perform({ ...task, shrinkMs: 0 }, runMs) : result;
@@ -106,7 +106,12 @@ export async function diagnoseFindings(
     } as const;
     const result =
       violation?.steps === undefined
-        ? hasTime && (await perform(task, runMsOf(subject)))
+        ? hasTime &&
+          (await perform(
+            task,
+            runMsOf(subject),
+            failure === null ? Math.max(0, endMs - performance.now()) : Infinity,
+          ))
         : { plan, story: { ...ownStoryOf(violation), summary, shrunk: null }, page: null };
     const diagnosis: Diagnosis | null = result ? { scenario, policy, seed, name, ...result.story } : null;
     if (diagnosis !== null) found.set(subject, diagnosis);

@@ -121,8 +121,8 @@ function judgeAcknowledged({ fault, hitsProvider }: Attempt, stage: Stage): Verd
   return { kind: "incomplete", isFailure, stage };
 }
 
-/** The main step has failed, and a stock or a balance stays as if it had not. */
-function lacksCompensation({ rows, missing, extra, unlikeNone }: Remains): boolean {
+/** The request has failed, and a stock or a balance stays as if it had not. */
+function lacksCompensation({ rows, extra, unlikeNone }: Remains): boolean {
   return (
     isCritical(missing) &&
     unlikeNone !== null &&
