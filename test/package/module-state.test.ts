@@ -80,6 +80,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/services/nodejs/web/web-assembly.ts compiled": "by the bytes that were compiled",
   "sim/services/nodejs/web/web.ts compiled": "Node's own text, which each instance runs anew",
   "sim/services/nodejs/work/compression.ts callbacks": "weak, and by the handle",
+  "sim/services/nodejs/files/project-files.ts linkTargets": "by the path, in a project that no run changes",
   "sim/services/nodejs/files/read-files.ts readFiles": "only decides what reports hide",
   "sim/engine/plan/secret-references.ts namedSecrets": "by the system, and written when that is loaded",
   "sim/services/nodejs/work/real-work.ts last": "only makes results come in order",

@@ -12,7 +12,7 @@ import {
   variablesOf,
 } from "./draft.ts";
 import { isDatabase, isServer, kindAt, kindBy, usualPort } from "./kinds.ts";
-import { HOST_VARIABLE, kindOfVariable, placeholder } from "./placeholders.ts";
+import { databaseNamedIn, HOST_VARIABLE, kindOfVariable, placeholder } from "./placeholders.ts";
 import { readManifest } from "./project/manifest.ts";
 import { findMigrations } from "./project/migrations.ts";
 
@@ -37,7 +37,7 @@ const NOT_SIMULATED = /^(?:ssl|tls|auth|channel_binding|replicaSet)/i;
 
 function addressesOf(app: App): Address[] {
   const variables = variablesOf(app);
-  const { database } = readManifest(app.folder);
+  const database = databaseNamedIn(variables) ?? readManifest(app.folder).database;
   return Object.entries(variables).flatMap(([variable, value]): Address[] => {
     const [, scheme, login = "", host = "", written, path = "", query = ""] = URL_PARTS.exec(value) ?? [];
     if (scheme !== undefined) {
@@ -97,9 +97,20 @@ export function connectVariables(draft: Draft): void {
     for (const address of addressesOf(app)) {
       const { kind, variable, url } = address;
       if ((url !== undefined && !isServer(kind)) || /TEST|SHADOW/.test(variable)) continue;
+      // A client may connect only at a request that exploring does not find.
+      const isMeant = url !== undefined || (isDatabase(kind) && variable in app.env);
       const backend =
         backendAt(draft, address) ??
-        (url === undefined || kind === undefined ? undefined : addBackend(draft, kind, kind));
+        (isMeant && kind !== undefined ? addBackend(draft, kind, kind) : undefined);
+      // An answer is not overridden, so its address has to lead there.
+      if (
+        backend !== undefined &&
+        isServer(backend.kind) &&
+        isFixed(app, variable) &&
+        address.host === "localhost"
+      )
+        app.forward[`${address.host}:${address.port || usualPort(backend.kind)}`] ??=
+          `${backend.name}:${usualPort(backend.kind)}`;
       if (backend !== undefined && isServer(backend.kind)) point(app, address, backend);
     }
   }

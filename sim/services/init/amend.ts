@@ -1,4 +1,6 @@
 /** Corrects a draft by what a boot has shown. Each table has the rules for one thing, and applies them in order. */
+import { existsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import type { Call } from "../../engine/contract/call.ts";
 import { isLoopback } from "../nodejs/net/addressing.ts";
 import { connectTarget, connectVariables, publicValues } from "./addresses.ts";
@@ -7,7 +9,7 @@ import { kindBy } from "./kinds.ts";
 import type { Boot } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
 import type { Seen } from "./observe/watch-program.ts";
-import { HOST_VARIABLE } from "./placeholders.ts";
+import { HOME, HOST_VARIABLE } from "./placeholders.ts";
 import { fillVariables } from "./variable-rules.ts";
 
 interface Rule<Subject> {
@@ -19,11 +21,65 @@ const RATE_LIMIT = /(?:RATE_?LIMIT|THROTTLE).*(?:MAX|LIMIT|REQUESTS|POINTS)$|^RA
 const STAND_IN_ROUTES_MAX = 10;
 const MAILBOX_PORT = 8025;
 
+/** Commands that only ask for something, with their first words as a group, and a likely output. */
+const INQUIRIES: readonly (readonly [RegExp, string])[] = [
+  [/^([\w-]+ (?:--?version|-v))$/, "1.0.0\n"],
+  [/^(git rev-parse --abbrev-ref|git branch|git symbolic-ref)\b/, "main\n"],
+  [/^(git describe)\b/, "v1.0.0\n"],
+  [/^(git (?:rev-parse|rev-list|log|show))\b/, `${"1".repeat(40)}\n`],
+  [/^(git (?:status|diff|tag))\b/, ""],
+  [/^(pnpm (?:ls|list)) .*--json/, "[{}]\n"],
+  [/^(npm (?:ls|list)) .*--json/, "{}\n"],
+];
+
+/** For the fields that a program misses in the answer of a stand-in. Others, such as `error`, are better absent. */
+const ANSWER_FIELDS: readonly (readonly [RegExp, unknown])[] = [
+  [/^(?:ok|success|valid|active|verified)$/, true],
+  [/^(?:access_?)?token$/i, "token"],
+  [/^expires_?in$/i, 3600],
+  [/^(?:data|list)$|^(?!error|warning|header|detail|is|has)[a-z]\w*[^su]s$/, []],
+];
+
+const lastWordsOf = ({ record }: Boot<Api>, { name }: App): string =>
+  record.endings?.findLast(({ machine }) => machine === name)?.lastWords ?? "";
+
 /** `envBefore` is the program's `env` as JSON, before any rule. */
 const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[] = [
   {
     name: "missing variables get values",
     apply: ({ draft, boot, app, seen }) => fillVariables(app, seen, boot, app === draft.apps[0]),
+  },
+  {
+    name: "a folder is made if the program has ended for want of it",
+    apply({ boot, app }) {
+      const [, call, path] =
+        /ENOENT: no such file or directory, (mkdir|open|scandir|opendir|chdir) '([^']+)'/.exec(
+          lastWordsOf(boot, app),
+        ) ?? [];
+      const whole = resolve(app.launch.cwd ?? app.folder, path ?? ".");
+      const folder = call === "mkdir" || call === "open" ? dirname(whole) : whole;
+      // A folder does not help a program that reads a file in it.
+      const isWritten = call !== "open" || /\.(?:log|pid|lock|db|sqlite3?)$/.test(whole);
+      const isSecret = Object.values(app.secrets).some((value) => value.length > 1 && path?.includes(value));
+      const wanted = [
+        ...(call !== undefined && isWritten && !isSecret && !existsSync(folder) ? [folder] : []),
+        ...(app.env["HOME"] === HOME ? [HOME] : []),
+      ];
+      if (wanted.length > 0) app.folders = [...new Set([...(app.folders ?? []), ...wanted])];
+    },
+  },
+  {
+    name: "commands that only ask for something get an output, if the program has ended for want of one",
+    apply({ draft, boot, app, seen }) {
+      if (!/child_process\.spawn cannot|spawn\w* .*ENOENT/.test(lastWordsOf(boot, app))) return;
+      for (const line of seen.commands) {
+        const [pattern, output = ""] = INQUIRIES.find(([each]) => each.test(line)) ?? [];
+        const start = pattern?.exec(line)?.[1];
+        if (start === undefined) continue;
+        app.commands = { [start]: output, ...app.commands };
+        draft.notes.add(`the output of "${start}" on ${app.name} is made up: see its commands`);
+      }
+    },
   },
   {
     name: "rate limits are raised, since all simulated clients have one address",
@@ -112,6 +168,17 @@ const BACKEND_RULES: readonly Rule<{ backend: Backend; calls: readonly Call[] }>
         if (isGiven === true && !/\bno route\b/i.test(call.answer?.summary ?? "")) continue;
         let count = 0;
         routes.add(call.kind.replaceAll(/:id\b/g, () => (++count === 1 ? ":id" : `:id${count}`)));
+      }
+    },
+  },
+  {
+    name: "its answers get the fields that a failing program has missed",
+    apply({ boot: { missed, record, result }, backend }) {
+      const hasFailed =
+        (record.endings ?? []).length > 0 || result?.refusals.some(({ status }) => status >= 500) !== false;
+      for (const field of (hasFailed && backend.isGiven !== true && missed.get(backend.name)) || []) {
+        const [, value] = ANSWER_FIELDS.find(([pattern]) => pattern.test(field)) ?? [];
+        if (value !== undefined) backend.answer = { ...backend.answer, [field]: value };
       }
     },
   },

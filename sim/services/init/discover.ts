@@ -16,13 +16,20 @@ import { loaderOf, type Recording, replayRecording } from "./observe/replay-reco
 import { amend } from "./amend.ts";
 import { type Draft, isFixed, pathFrom, startVariables, variablesOf } from "./draft.ts";
 import { backendCall } from "./machines.ts";
-import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
+import {
+  KEY_PAIR_VARIABLE,
+  kindOfVariable,
+  placeholder,
+  SECRET_VARIABLE,
+  URL_VARIABLE,
+} from "./placeholders.ts";
 import { withBodyReads } from "./observe/body-reads.ts";
 import { type Boot, boot, type Setting } from "./observe/boot.ts";
 import { createCaller } from "./observe/caller.ts";
 import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
 import { type Api, exploreApi, type Leads, waitUntilReady } from "./observe/explore-api.ts";
 import type { Frameworks } from "./observe/frameworks.ts";
+import { fillFirstAccount, wantedBy } from "./variable-rules.ts";
 import { readManifest } from "./project/manifest.ts";
 
 export interface Discovery {
@@ -33,10 +40,15 @@ export interface Discovery {
   readonly problem: string | undefined;
   /** Whether a program could not even be loaded. */
   readonly isUnloadable?: boolean;
+  /** Variables that it has read and found unset, the likeliest causes of a failed start. */
+  readonly unset?: readonly string[];
 }
 
 /** A program may name only one missing variable at each start. */
 const BOOTS_MAX = 15;
+/** Of CPU time. After that, a program that serves is explored again only with new variables, and after twice that, not at all. */
+const EXPLORING_S_MAX = 20;
+const NAMES_MAX = 15;
 const ERRORS_MAX = 3;
 const ERROR_LENGTH_MAX = 250;
 const PATHS_MAX = 50;
@@ -81,6 +93,7 @@ async function bootUntilSettled(
     .slice(0, PATHS_MAX);
 
   const learned: Leads["learned"] = new Map();
+  if (existing === undefined) fillFirstAccount(draft.apps[0]);
   const seeded = accountsInSeeds(folder);
   function loginLeads({ declared }: Client): LoginLeads {
     const accounts = [...accountsInVariables(draft.apps[0]), ...seeded];
@@ -115,10 +128,17 @@ async function bootUntilSettled(
 
   return withBodyReads(async (reads) => {
     let failed: Discovery | undefined;
+    /** The last draft that has served requests, in case a correction breaks it. */
+    let served: Discovery | undefined;
+    const fromS = setting.cpuS();
+    /** An exploration that is not repeated. The machines are still corrected. */
+    let kept: Discovery["api"];
+    let notes = new Set<string>();
     for (let count = 1; ; count++) {
       onBoot(count);
-      const notes = new Set<string>();
+      if (kept === undefined) notes = new Set();
       const booted = await boot(draft, setting, async (client, seen, port) => {
+        if (kept !== undefined) return kept;
         const leads = {
           file,
           descriptions,
@@ -146,21 +166,58 @@ async function bootUntilSettled(
         const replayed = { settings, isGiven: recording === undefined, file, machine: name, port, env, load };
         return { ...(await replayRecording(caller, replayed, leads.login, login)), port };
       });
+      const { working, result } = booted;
+      const explored = (): Discovery => {
+        const all = new Set([...working.notes, ...notes, ...notesOn(booted)]);
+        return { draft: { ...working, notes: all }, api: result, problem: undefined };
+      };
+      if (result !== undefined) served = explored();
       const before = structuredClone(draft);
       amend(draft, booted);
-      if (count < BOOTS_MAX && !isDeepStrictEqual(draft, before)) continue;
+      if (count < BOOTS_MAX && !isDeepStrictEqual(behaviourOf(draft), behaviourOf(before))) {
+        const hasSameVariables = isDeepStrictEqual(draft.apps[0].env, before.apps[0].env);
+        if (
+          booted.result !== undefined &&
+          setting.cpuS() - fromS > EXPLORING_S_MAX * (hasSameVariables ? 1 : 2)
+        ) {
+          kept = booted.result;
+          for (const note of endingsIn(booted)) notes.add(note);
+          notes.add(
+            "to save time, the routes were not explored again after the last corrections: run init again for that",
+          );
+        }
+        continue;
+      }
       if (count < BOOTS_MAX && dropUnsimulatedStep(draft, booted)) continue;
-      const { working, result } = booted;
-      for (const note of [...notes, ...notesOn(booted)]) working.notes.add(note);
-      if (result !== undefined) return { draft: working, api: result, problem: undefined };
+      for (const [at, { routes }] of working.backends.entries())
+        for (const route of draft.backends[at]?.routes ?? []) routes.add(route);
+      if (result !== undefined) return explored();
+      if (served !== undefined) {
+        served.draft.notes.add(`later corrections are left out, since with them ${whyDown(name, booted)}`);
+        return served;
+      }
       if (failed !== undefined) return failed;
-      failed = { draft: working, api: undefined, problem: whyDown(name, booted) };
+      failed = { ...explored(), problem: whyDown(name, booted), unset: unsetIn(booted) };
       if (isFixed(draft.apps[0], "NODE_ENV")) return failed;
       // Each mode may need what only its usual place has, such as a global tool or a certificate.
       draft.apps[0].env["NODE_ENV"] =
         variablesOf(draft.apps[0])["NODE_ENV"] === "production" ? "development" : "production";
     }
   });
+}
+
+/** A stand-in that `init` has made answers all routes alike, so naming one changes nothing. */
+const behaviourOf = (draft: Draft): Draft => ({
+  ...draft,
+  backends: draft.backends.map((each) => (each.isGiven === true ? each : { ...each, routes: new Set() })),
+});
+
+function unsetIn({ seen }: Boot<Api>): string[] {
+  const [first] = seen.values();
+  const names = first === undefined ? [] : wantedBy(first);
+  const isLikely = (name: string): boolean =>
+    kindOfVariable(name, "postgres") !== undefined || SECRET_VARIABLE.test(name) || URL_VARIABLE.test(name);
+  return [...names.filter(isLikely), ...names.filter((name) => !isLikely(name))].slice(0, NAMES_MAX);
 }
 
 /** The program may do without a step that needs a command, such as `git`. @returns whether there was one */
@@ -186,12 +243,22 @@ function whyDown(name: string, { record, logs }: Boot<Api>): string {
   return `${name} does not serve requests${troubles}${printed === "" || troubles.includes("had ended") ? "" : `; it printed "${printed}"`}`;
 }
 
-function* notesOn({
-  working,
-  record,
-  logs,
-  result,
-}: Boot<Api & { readonly port: number }>): Generator<string> {
+function* endingsIn({ working, record, result, seen }: Boot<Api>): Generator<string> {
+  for (const { name } of working.apps.slice(result === undefined ? 1 : 0)) {
+    const ending = record.endings?.findLast(({ machine }) => machine === name);
+    if (ending !== undefined)
+      yield `${name} ended ${ending.how} while it was explored, without any fault: ${ending.lastWords}`;
+  }
+  for (const [{ name }, { commands }] of seen) {
+    const [command] = commands.at(-1)?.split(" ") ?? [];
+    const { lastWords = "" } = record.endings?.findLast(({ machine }) => machine === name) ?? {};
+    if (command !== undefined && lastWords.includes("child_process.spawn cannot"))
+      yield `${name} runs ${basename(command)}: if a fixed output will do, give it in the option commands`;
+  }
+}
+
+function* notesOn(booted: Boot<Api & { readonly port: number }>): Generator<string> {
+  const { working, record, logs, result } = booted;
   for (const backend of working.backends) {
     const { name, standsFor, leftOut } = backend;
     if (leftOut !== undefined)
@@ -210,11 +277,7 @@ function* notesOn({
     if (missing !== undefined)
       yield `${name} lacks tables (${missing.answer?.summary}): give it a schema or a setup, as in docs/simulator/backends.md`;
   }
-  for (const { name } of working.apps.slice(result === undefined ? 1 : 0)) {
-    const ending = record.endings?.findLast(({ machine }) => machine === name);
-    if (ending !== undefined)
-      yield `${name} ended ${ending.how} while it was explored, without any fault: ${ending.lastWords}`;
-  }
+  yield* endingsIn(booted);
   const keys = Object.entries(working.apps[0].env).filter(
     ([name, value]) => KEY_PAIR_VARIABLE.test(name) && value === placeholder(name),
   );

@@ -46,7 +46,9 @@ export interface App {
   /** What runs on its machine before it, at each start. */
   before?: readonly Launch[];
   /** Absolute. Its machine has them from the start. */
-  readonly folders?: readonly string[];
+  folders?: readonly string[];
+  /** What the commands that it runs print. */
+  commands?: Readonly<Variables>;
   readonly restart?: "no" | "on-failure" | undefined;
 }
 
@@ -80,6 +82,8 @@ export interface Backend {
   users?: Variables;
   /** What a stand-in was asked, such as `POST /charges`. */
   readonly routes: Set<string>;
+  /** The fields that its answers have besides an id. */
+  answer?: Readonly<Record<string, unknown>>;
   /** What a stand-in stands in for. */
   standsFor?: string;
   /** Why it is commented out. */

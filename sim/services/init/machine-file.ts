@@ -55,7 +55,8 @@ function literal(value: unknown): string {
   if (value instanceof Code) return value.text;
   if (typeof value === "string" && value.startsWith(REFERENCE))
     return `${SECRETS}.${value.slice(REFERENCE.length)}`;
-  if (typeof value === "function") return "() => ({ id: crypto.randomUUID() })";
+  if (typeof value === "function")
+    return `() => ({ ${["id: crypto.randomUUID()", ...entriesOf(Reflect.get(value, "fields") as object)].join(", ")} })`;
   if (Array.isArray(value)) return list(value.map(literal), "[]");
   return typeof value === "object" && value !== null ? list(entriesOf(value)) : quoted(value);
 }

@@ -61,7 +61,7 @@ export function programOf(draft: Draft, app: App, launch: Launch = app.launch): 
     ...others,
   };
   if (launch !== app.launch) return own;
-  const { count = 1, before = [], folders = [], restart } = app;
+  const { count = 1, before = [], folders = [], commands, restart } = app;
   return {
     ...own,
     ...(count > 1 && { count }),
@@ -69,6 +69,7 @@ export function programOf(draft: Draft, app: App, launch: Launch = app.launch): 
     ...(folders.length > 0 && {
       folders: folders.map((each) => (each.startsWith(`${root}/`) ? pathFrom(root, each) : each)),
     }),
+    ...(commands !== undefined && { commands }),
     ...(restart !== undefined && { restart }),
   };
 }
@@ -81,6 +82,10 @@ function isInstalled(software: Software): boolean {
   }
 }
 
+/** The machine file gets its code from `fields`. */
+const standInRoute = (fields: Backend["answer"] = {}) =>
+  Object.assign(() => ({ id: crypto.randomUUID(), ...fields }), { fields });
+
 export interface BackendCall {
   /** The function of `cache-sim/node`. */
   readonly maker: Kind | "cache";
@@ -90,14 +95,14 @@ export interface BackendCall {
 /** PostgreSQL and Redis are the installed servers, if this computer has them. */
 export function backendCall(
   draft: Draft,
-  { kind, settings, migrations, seeds, routes }: Backend,
+  { kind, settings, migrations, seeds, routes, answer }: Backend,
 ): BackendCall {
   if (kind === "http")
     return {
       maker: kind,
       settings: {
         ...settings,
-        routes: Object.fromEntries([...routes, "*"].map((route) => [route, () => ({ id: crypto.randomUUID() })])),
+        routes: Object.fromEntries([...routes, "*"].map((route) => [route, standInRoute(answer)])),
       },
     };
   if (kind === "redis" && !isInstalled(redisServer({}).software))

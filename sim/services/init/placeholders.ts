@@ -1,6 +1,6 @@
 /** Made-up values for variables that a program needs, and that no example gives. */
-import type { Kind } from "./draft.ts";
-import { isServer, kindBy, usualPort } from "./kinds.ts";
+import type { Kind, Variables } from "./draft.ts";
+import { isDatabase, isServer, kindBy, usualPort } from "./kinds.ts";
 
 /** 32 characters, as many ciphers and session libraries demand. */
 const SECRET = "not-a-secret-only-for-simulation";
@@ -11,7 +11,17 @@ export const KEY_PAIR_VARIABLE = /(?:JWT|TOKEN|RSA).*(?:PRIVATE|PUBLIC)_KEY/;
 export const URL_VARIABLE = /(?:UR[LI]|DSN|CONNECTION(?:_STRING)?|ENDPOINT|ORIGINS?)$/;
 export const HOST_VARIABLE = /HOST(?:NAME)?$/;
 
+/** Which database a program with several clients is to use. */
+const CHOICE_VARIABLE = /(?:^|_)(?:DB|DATABASE)_?(?:CLIENT|TYPE|DIALECT|DRIVER|ENGINE|VENDOR|PROVIDER)$/;
+export const HOME = "/home/node";
+
+export function databaseNamedIn(variables: Readonly<Variables>): Kind | undefined {
+  const [, value = ""] = Object.entries(variables).find(([name]) => CHOICE_VARIABLE.test(name)) ?? [];
+  return [kindBy("client", value), kindBy("scheme", value)].find(isDatabase);
+}
+
 const BY_NAME: readonly (readonly [RegExp, string])[] = [
+  [/^HOME$/, HOME],
   [/ENV$/, "development"],
   [/LOG_?LEVEL$/, "info"],
   [/ROUNDS?$|FACTOR$/, "4"],
@@ -36,6 +46,9 @@ export function placeholder(name: string, database?: Kind): string {
     .toLowerCase()
     .replace(/_[a-z]+$/, "")
     .replaceAll("_", "-")}.example`;
+  // Knex calls it the client, and by the name of its package.
+  if (CHOICE_VARIABLE.test(name))
+    return (kind ?? "postgres") === "postgres" && name.endsWith("CLIENT") ? "pg" : (kind ?? "postgres");
   if (name.endsWith("PORT")) return String(kind === undefined ? 3000 : usualPort(kind));
   if (HOST_VARIABLE.test(name))
     return kind !== undefined

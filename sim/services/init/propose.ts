@@ -26,6 +26,7 @@ export interface Request {
   readonly entry: string | undefined;
   readonly answers: Answers;
   readonly cache: CacheMaker;
+  readonly cpuS: () => number;
   readonly onBoot: (count: number) => void;
 }
 
@@ -46,7 +47,7 @@ export interface Proposal {
 
 /** @throws InitError, BlockedError, UnreadableError; SystemFileError and ProgramError for a machine file that cannot be read */
 export async function propose(request: Request): Promise<Proposal> {
-  const { root, answers, cache, onBoot } = request;
+  const { root, answers, cache, cpuS, onBoot } = request;
   forgetOwnCode();
   const answered = await answeredIn(answers);
   const { file, project, read } = locate(request);
@@ -71,7 +72,7 @@ export async function propose(request: Request): Promise<Proposal> {
   app.fixed = { ...app.fixed, ...answers.env };
   Object.assign(app.env, answers.env);
 
-  const found = await discover(draft, { file: path, cache, existing }, answered, onBoot);
+  const found = await discover(draft, { file: path, cache, existing, cpuS }, answered, onBoot);
   const { discovery, requests, variables } = await withRecording(found, answers.from, file, existing);
   const { discovery: plain, secrets } = withoutSecrets(discovery, answers, variables);
   const written =

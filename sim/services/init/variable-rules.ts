@@ -1,14 +1,22 @@
 /** When a variable without a value gets a made-up one. It may have a default, so there has to be a sign that it needs one. */
 import { stripVTControlCharacters } from "node:util";
 import { type App, isSecret, type Kind, variablesOf } from "./draft.ts";
-import { isDatabase, isServer } from "./kinds.ts";
+import { isDatabase, isServer, kindBy } from "./kinds.ts";
 import { KEY_VARIABLE, OF_OTHERS } from "./known-accounts.ts";
 import type { Boot } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
 import { PASSWORD } from "./observe/learn-body.ts";
 import type { Seen } from "./observe/watch-program.ts";
-import { HOST_VARIABLE, kindOfVariable, placeholder, SECRET_VARIABLE, URL_VARIABLE } from "./placeholders.ts";
+import {
+  databaseNamedIn,
+  HOST_VARIABLE,
+  kindOfVariable,
+  placeholder,
+  SECRET_VARIABLE,
+  URL_VARIABLE,
+} from "./placeholders.ts";
 import { readManifest } from "./project/manifest.ts";
+import { likelyDatabase, variablesInProducts } from "./project/products.ts";
 
 /** What a boot has shown of a program and one of its variables. */
 interface Signs {
@@ -25,6 +33,8 @@ interface Signs {
   /** It is down, or has answered with 5xx. */
   readonly hasFailed: boolean;
   readonly lacksLogin: boolean;
+  /** It is the name or the password of an account, and the program has read the other too. */
+  readonly isPaired: boolean;
   /** Its errors. */
   readonly said: string;
 }
@@ -42,14 +52,39 @@ const isOfLostServer = ({ name, kind, isAstray, isWanted }: Signs): boolean =>
 const isOwnSetting = ({ kind, isWanted }: Signs): boolean => isWanted && !isServer(kind);
 const FIRST_ACCOUNT =
   /(?:ADMIN|ROOT|SUPER_?USER|OWNER|SEED|INITIAL|DEFAULT_USER)\w*?_(?:EMAIL|USER(?:NAME)?|PASS(?:WORD)?)$/;
+const ACCOUNT_PART = /^(.*?)(?:EMAIL|USER(?:NAME)?|LOGIN|PASS(?:WORD)?)$/;
+/** A program that lacks these falls back on others, or on what the system tells it. */
+const OF_SYSTEM =
+  /^(?:DEBUG|NODE_(?!ENV)|DOTENV_|XDG_|(?:HOME(?:PATH|DRIVE)|USERPROFILE|(?:LOCAL)?APPDATA|PATH|PWD|SHELL|TERM|LANG|TMPDIR|TE?MP|(?:HTTPS?|ALL|NO)_PROXY)$)/;
+
+const isPassword = (name: string): boolean => /PASS(?:WORD)?$/.test(name);
+const accountValue = (name: string): string =>
+  name.endsWith("EMAIL") ? "admin@example.com" : isPassword(name) ? PASSWORD : "admin";
+
+/** Whether it is the name or the password of an account, and the other is among `names`. */
+function isOfAccount(name: string, names: readonly string[]): boolean {
+  const prefixOf = (each: string): string | undefined => ACCOUNT_PART.exec(each)?.[1];
+  return (
+    prefixOf(name) !== undefined &&
+    !OF_OTHERS.test(name) &&
+    names.some((other) => prefixOf(other) === prefixOf(name) && isPassword(other) !== isPassword(name))
+  );
+}
+
+/** A product makes its first account when it is installed, which takes long, so this comes before any boot. */
+export function fillFirstAccount(app: App): void {
+  const names = [...variablesInProducts(app)].filter((name) => FIRST_ACCOUNT.test(name));
+  if (names.some((name) => variablesOf(app)[name] && !isSecret(app, name))) return;
+  for (const name of names) if (isOfAccount(name, names)) app.env[name] = accountValue(name);
+}
 
 /** The first that applies gives the value. */
 const RULES: readonly VariableRule[] = [
   {
     name: "the first account, if no login works",
-    applies: ({ name, lacksLogin }) => lacksLogin && FIRST_ACCOUNT.test(name) && !OF_OTHERS.test(name),
-    value: (name) =>
-      name.endsWith("EMAIL") ? "admin@example.com" : /PASS(?:WORD)?$/.test(name) ? PASSWORD : "admin",
+    applies: ({ name, lacksLogin, isPaired }) =>
+      lacksLogin && (FIRST_ACCOUNT.test(name) || isPaired) && !OF_OTHERS.test(name),
+    value: accountValue,
   },
   {
     name: "the key for clients, if no login works",
@@ -64,6 +99,11 @@ const RULES: readonly VariableRule[] = [
     value: () => "false",
   },
   { name: "an error names it", applies: ({ isNamed }) => isNamed },
+  {
+    name: "the home folder, after a path was undefined",
+    applies: ({ name, isDown, said }) =>
+      name === "HOME" && isDown && /"paths?(?:\[\d\])?" argument/.test(said),
+  },
   {
     name: "the address of a server that was not reached",
     applies: (signs) => isOfLostServer(signs) && (isAddress(signs.name) || signs.name.endsWith("PORT")),
@@ -113,16 +153,38 @@ const isBlank = (name: string, value: string | undefined): boolean =>
     /^[<[{].*[>\]}]$|^(?:your|add|insert)[-_ ]/i.test(value) &&
     !value.includes("://"));
 
+/** A product reads hundreds of variables, and the key of a provider switches that on. These are about itself. */
+const OF_PRODUCT =
+  /^(?:(?:APP|SERVER|HTTP)_)?(?:PORT|SECRET(?:_KEY)?)$|(?:^|_)(?:DB|DATABASE)_|(?:JWT|SESSION|COOKIE|ENCRYPTION)_\w*(?:SECRET|KEY|TOKEN)$/;
+
+/** The unset variables that a program itself has asked for. */
+export const wantedBy = ({ unset, ofProduct }: Seen): string[] =>
+  [...unset.keys()].filter(
+    (name) =>
+      !OF_SYSTEM.test(name) &&
+      (unset.get(name) === true ||
+        (ofProduct.has(name) &&
+          (isDatabase(kindBy("variable", name)) ||
+            [OF_PRODUCT, FIRST_ACCOUNT, KEY_VARIABLE].some((pattern) => pattern.test(name))))),
+  );
+
 export function fillVariables(
   app: App,
-  { unset, targets, listening }: Seen,
+  seen: Seen,
   { record, logs, result, working }: Boot<Api>,
   isFirst: boolean,
 ): void {
+  const { unset, targets, listening } = seen;
+  const wanted = wantedBy(seen);
   // A project may have the clients of several databases.
   const database =
     [...targets.values(), ...working.backends].map(({ kind }) => kind).find(isDatabase) ??
-    readManifest(app.folder).database;
+    databaseNamedIn(variablesOf(app)) ??
+    likelyDatabase(app) ??
+    (["postgres", "mysql", "mongodb"] as const).find((kind) =>
+      wanted.some((name) => kindBy("variable", name) === kind),
+    );
+  const clients = readManifest(app.folder).dependencies.map((each) => kindBy("client", each));
   const variables = variablesOf(app);
   const refusals = isFirst ? (result?.refusals ?? []) : [];
   const endings = (record.endings ?? []).filter(({ machine }) => machine === app.name);
@@ -141,9 +203,9 @@ export function fillVariables(
   // Joi and Ajv check a copy of the variables, so their reads are not seen.
   const demanded = [
     ...said.matchAll(
-      /"([A-Z][A-Z\d_]+)\\?" is (?:required|not allowed to be empty)|(?:property '?|environment variables?:? \\?["']?|"path": ?\[\s*")([A-Z][A-Z\d_]+)/g,
+      /"([A-Z][A-Z\d_]+)\\?" is (?:required|not allowed to be empty)|(?:property '?|environment variables?:? \\?["']?|"path": ?\[\s*")([A-Z][A-Z\d_]+)|\b([A-Z][A-Z\d]*_[A-Z\d_]+)\\?["'`]? (?:[Ee]nv\w* [Vv]ar\w* )?(?:is (?:missing|not (?:set|defined)|required|undefined)|must be (?:set|defined|provided))/g,
     ),
-  ].map(([, a, b]) => a ?? b ?? "");
+  ].map(([, a, b, c]) => a ?? b ?? c ?? "");
   const lacksLogin = isFirst && result?.login?.problem !== undefined;
   const blank = Object.keys(variables).filter((name) => isBlank(name, variables[name]));
   // The values of `.env` cannot be written into a login.
@@ -153,21 +215,25 @@ export function fillVariables(
   for (const name of new Set([...unset.keys(), ...blank, ...demanded, ...hidden])) {
     // A value in `.env` does not help a program that does not load that file.
     const isSet = Boolean(variables[name]) && !blank.includes(name) && !isSecret(app, name);
-    if (isSet || /^(?:DEBUG|NODE_(?!ENV)|DOTENV_)/.test(name)) continue;
+    if (isSet || OF_SYSTEM.test(name)) continue;
     // The alternative for Docker secrets: a made-up file name would override the plain variable.
     if (name.endsWith("_FILE") && !words.has(name)) continue;
     const kind = kindOfVariable(name, database);
     const used = [...targets.values()].filter((each) => each.kind === kind);
+    // A product reads the variables of each database that it could use, and takes the first that is set.
+    const isAlternative = isDatabase(kind) && kind !== database && !clients.includes(kind);
+    if (isAlternative && used.length === 0 && !words.has(name)) continue;
     const signs: Signs = {
       name,
       kind,
-      isWanted: unset.get(name) === true || blank.includes(name) || hidden.includes(name),
+      isWanted: wanted.includes(name) || blank.includes(name) || hidden.includes(name),
       isNamed: words.has(name),
       isAstray:
         used.length === 0 ? hasFailed : used.some(({ host }) => host === "localhost" || host === "undefined"),
       isDown,
       hasFailed,
       lacksLogin,
+      isPaired: wanted.includes(name) && isOfAccount(name, wanted),
       said,
     };
     const rule = RULES.find(({ applies }) => applies(signs));

@@ -27,9 +27,13 @@ const WAYS: Readonly<Partial<Record<Cause, Question["ways"]>>> = {
 };
 const ANSWER_LENGTH_MAX = 200;
 
-export function verdictOf({ draft, api, problem }: Discovery, proof: Proof, writes: Writes): Verdict {
+export function verdictOf(
+  { draft, api, problem, unset = [] }: Discovery,
+  proof: Proof,
+  writes: Writes,
+): Verdict {
   const blocked = (question: Question): Verdict => ({ status: "blocked", question });
-  if (problem !== undefined) return blocked(whyNotStarted(draft, problem));
+  if (problem !== undefined) return blocked(whyNotStarted(draft, problem, unset));
   if (proof.problem !== undefined)
     return blocked({
       problem: proof.problem,
@@ -70,9 +74,14 @@ const rootCause = ({ causes }: Writes): Writes["causes"][number] | undefined =>
   causes.find(({ cause }) => cause !== "excluded" && cause !== "not-found") ??
   causes.find(({ cause }) => cause === "not-found");
 
-const EXAMPLE = /\.(?:example|sample|template|dist)(?=\.\w+$|$)/;
+const EXAMPLE =
+  /(?:\.(?:example|sample|template|dist)|(?<=config|settings)[_-](?:example|sample|template))(?=\.\w+$|$)/;
 
-function whyNotStarted({ root, apps: [app], questions = [] }: Draft, problem: string): Question {
+function whyNotStarted(
+  { root, apps: [app], questions = [] }: Draft,
+  problem: string,
+  unset: readonly string[],
+): Question {
   if (questions[0] !== undefined) return questions[0];
   const copies = findNamed(app.folder, EXAMPLE)
     .map((example) => [example, `${dirname(example)}/${basename(example).replace(EXAMPLE, "")}`] as const)
@@ -98,7 +107,7 @@ function whyNotStarted({ root, apps: [app], questions = [] }: Draft, problem: st
       problem,
     );
   return {
-    problem: "The program does not start",
+    problem: `The program does not start${isUnbuilt || unset.length === 0 || problem.includes("cannot be simulated") ? "" : `. It has found these variables unset: ${unset.join(", ")}`}`,
     ways: isUnbuilt ? ["build", "env"] : ["env", "build"],
   };
 }

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { readEnvFile } from "../../engine/files/env-file.ts";
 import { type Addressing, createAddressing } from "../nodejs/net/addressing.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
+import { commandsOf } from "../nodejs/process/commands.ts";
 import type { LoadSettings } from "../nodejs/program/modules.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import { type Step, withSteps } from "../nodejs/workers/steps.ts";
@@ -118,6 +119,7 @@ export async function loadMachineProgram(
     ...withSteps(await loadProgram(main, loading, settings.env), steps),
     addressing: addressingOf(settings),
     folders: foldersOf(file, settings),
+    commands: settings.commands && commandsOf(settings.commands),
   };
 }
 

@@ -53,6 +53,7 @@ const programSchema = z.strictObject(
     expose: z.boolean().optional(),
     before: z.array(stepSchema).optional(),
     folders: z.array(path).optional(),
+    commands: z.record(z.string().min(1), z.string()).optional(),
     replace: z.record(z.string().min(1), z.string().min(1)).optional(),
     restart: z.enum(["always", "on-failure", "no"]).optional(),
   },
@@ -60,7 +61,7 @@ const programSchema = z.strictObject(
 );
 
 const setupProgram = programSchema
-  .omit({ count: true, restart: true, before: true, folders: true })
+  .omit({ count: true, restart: true, before: true, folders: true, commands: true })
   .extend({ real: z.boolean().optional() })
   .refine(
     ({ real, forward }) => real !== true || forward === undefined,

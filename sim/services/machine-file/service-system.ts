@@ -67,6 +67,11 @@ export interface ServiceProgram {
   readonly before?: readonly ServiceProgram[];
   /** Folders that exist on the machine from the start, such as the mount point of a volume. From the system's own file. */
   readonly folders?: readonly string[];
+  /**
+   * What commands print that it runs with `child_process`, by their first words: `{ "git rev-parse": "1a2b3c" }`. They succeed,
+   * and do nothing else.
+   */
+  readonly commands?: Readonly<Record<string, string>>;
   /** Whether it is started again when it has ended; `always` by default. */
   readonly restart?: Restart;
   /** Only in the `setup` of a server: runs it as a real process, for a tool that cannot run in the simulator. */

@@ -31,6 +31,7 @@ export interface ProgramInstance {
   readonly homes: readonly string[];
   /** Folders that the machine has from the start, though this computer may not. */
   readonly folders: readonly string[];
+  readonly commands?: ((line: string) => string | undefined) | undefined;
   /** Where it works: paths begin here. It may go elsewhere. */
   folder: string;
   /** What others may not do with the files that it makes. */

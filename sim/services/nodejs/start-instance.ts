@@ -70,6 +70,7 @@ export function startInstance(
     addressing: child?.parent.addressing ?? program.addressing,
     homes: child?.parent.homes ?? [dirname(program.file), folder],
     folders: child?.parent.folders ?? program.folders ?? [],
+    commands: child?.parent.commands ?? program.commands,
     folder,
     umask: UMASK,
     warn: (warning, ...rest) => process.emitWarning(warning, ...rest),

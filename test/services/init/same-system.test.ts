@@ -304,3 +304,32 @@ test.each([
   });
   expect([question?.problem, question?.choices]).toEqual([expect.stringContaining(problem), choices]);
 });
+
+test("settings that the image has under another name", () => {
+  const files = {
+    ...APP,
+    Dockerfile:
+      'FROM node\nWORKDIR /app\nCOPY . .\nCOPY docker/prod.json ./settings.json\nCMD ["npm", "start"]\n',
+    "docker/prod.json": "{}",
+  };
+  expect(questionOf(files)?.choices).toEqual(["cp docker/prod.json settings.json"]);
+  expect(questionOf({ ...files, "settings.json": "{}" })).toBeUndefined();
+});
+
+test("tables from the command of any package, or from a file of any name in the database's dialect", () => {
+  const files = {
+    ...APP,
+    ".env.example": "DATABASE_URL=mysql://localhost/shop",
+    "node_modules/.bin/cms": "",
+  };
+  const scripts = { start: "node api.js", bootstrap: "cms install" };
+  expect(read({ ...files, "package.json": { scripts } }).setupOf(0)).toMatchObject([
+    { program: "cms", args: ["install"] },
+  ]);
+  const { backends } = read({
+    ...files,
+    "assets/a.sql": "create table a (id serial);",
+    "assets/b.sql": "create table a (id int auto_increment);",
+  });
+  expect(backends["mysql"]?.migrations).toEqual([expect.stringMatching(/assets\/b\.sql$/)]);
+});

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { readEnvFile, readUserText } from "../../../engine/files/env-file.ts";
 import { forgetPrepared } from "../../backends/installed/installed-machine.ts";
 import { readDefinition } from "../../machine-file/service-definition.ts";
-import { environmentOf, locateProgram, textsOf } from "../../machine-file/service-machines.ts";
+import { environmentOf, foldersOf, locateProgram, textsOf } from "../../machine-file/service-machines.ts";
 import { servicesOf } from "../../machine-file/service-shape.ts";
 import type { Machine, ServiceProgram } from "../../machine-file/service-system.ts";
 import type { Program } from "../../nodejs/program/program.ts";
@@ -120,6 +120,8 @@ function appOf(
     expose: machine.expose === true,
     aliases: known?.aliases ?? [],
     healthPath: known?.healthPath,
+    folders: foldersOf(file, machine),
+    ...(machine.commands && { commands: machine.commands }),
   };
 }
 

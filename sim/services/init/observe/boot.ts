@@ -12,13 +12,15 @@ import { runWithoutFaults } from "../../machine-file/without-faults.ts";
 import { assemble, loadPrograms, loadBackends } from "../../machine-file/bind-services.ts";
 import { noteSystemSecrets } from "../../machine-file/given-secrets.ts";
 import { machinesOf } from "../../machine-file/service-machines.ts";
-import type { Machine, ServiceSystem } from "../../machine-file/service-system.ts";
+import type { Machine, ServiceProgram, ServiceSystem } from "../../machine-file/service-system.ts";
 import type { Client } from "../../workloads/generated-workload.ts";
 import { STARTUP_MS } from "../../workloads/listening.ts";
 import { type App, type Backend, type Draft, variablesOf } from "../draft.ts";
 import { overlay } from "../existing/overlay.ts";
 import type { Existing } from "../existing/read-existing.ts";
 import { backendCall, programOf } from "../machines.ts";
+import { isPartOf, productsOf } from "../project/products.ts";
+import { STAND_IN_FIELD, withStandInReads } from "./stand-in-reads.ts";
 import { type Seen, watchProgram } from "./watch-program.ts";
 
 export interface Boot<T> {
@@ -28,6 +30,8 @@ export interface Boot<T> {
   readonly logs: readonly LogLine[];
   /** The draft without the migrations, seeds and backends that have failed. Another boot tries them again. */
   readonly working: Draft;
+  /** The fields that programs have missed in the answers of each stand-in. */
+  readonly missed: ReadonlyMap<string, ReadonlySet<string>>;
   /** Undefined if clients could not reach the program. */
   readonly result: T | undefined;
 }
@@ -52,6 +56,8 @@ export interface Setting {
   readonly file: string;
   readonly cache: CacheMaker;
   readonly existing: Existing | undefined;
+  /** The CPU time of this process so far. */
+  readonly cpuS: () => number;
 }
 
 /** With a machine file of the user's, its login and its stand-ins are functions of that. */
@@ -79,14 +85,30 @@ function machineOf({ cache, existing }: Setting, draft: Draft, name: string): Ma
   function made(of: Draft): Machine {
     const app = of.apps.find((each) => each.name === name);
     if (app !== undefined) return programOf(of, app);
-    const { maker, settings } = backendCall(of, of.backends.find((each) => each.name === name) as Backend);
+    const backend = of.backends.find((each) => each.name === name) as Backend;
+    const answer = { ...backend.answer, [STAND_IN_FIELD]: name };
+    const { maker, settings } = backendCall(of, { ...backend, answer });
     return maker === "cache" ? cache(settings) : ({ [maker]: settings } as unknown as Machine);
   }
   const own = existing?.machines[name];
   if (own !== undefined && "named" in own) return own;
   const machine = existing && own ? (overlay(own, made(existing.base), made(draft)) as Machine) : made(draft);
   // One instance of a program shows all there is to see.
-  return "program" in machine ? { ...machine, count: 1 } : machine;
+  if ("program" in machine) return { ...machine, count: 1 };
+  return existing && own ? withNewVariables(machine, existing.base.apps[0], draft.apps[0]) : machine;
+}
+
+/** The setup of a database shares the settings of the first program, so it gets the variables that are new to that. */
+function withNewVariables(machine: Machine, base: App, app: App): Machine {
+  const added = Object.entries(app.env).filter(([name, value]) => base.env[name] !== value);
+  const [[kind, settings]] = Object.entries(machine) as [
+    [string, { readonly setup?: ServiceProgram | ServiceProgram[] }],
+  ];
+  if (added.length === 0 || settings.setup === undefined) return machine;
+  const setup = [settings.setup]
+    .flat()
+    .map((step) => ({ ...step, env: { ...step.env, ...Object.fromEntries(added) } }));
+  return { [kind]: { ...settings, setup } } as unknown as Machine;
 }
 
 /** Gives up seeds, then one way to migrate after another, then the backend itself. */
@@ -101,6 +123,7 @@ async function prepare(
     draft.root,
     services,
     [...backend.routes],
+    backend.answer,
     backend.kind === "http" && setting.existing?.text,
   ]);
   // An installed server is prepared once for each name of a file.
@@ -160,7 +183,8 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
   const programs = await loadPrograms(file, machines);
   const seen = new Map<App, Seen>();
   for (const app of draft.apps) {
-    const watched = watchProgram(programs.get(app.name) as Program);
+    const products = productsOf(app);
+    const watched = watchProgram(programs.get(app.name) as Program, (name) => isPartOf(products, name));
     programs.set(app.name, watched.program);
     seen.set(app, watched.seen);
   }
@@ -180,7 +204,7 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
   const first = seen.get(app) as Seen;
   let result: T | undefined;
   const errors: unknown[] = [];
-  const record = await runWithoutFaults(services, deployment, assemble, "", async (client) => {
+  async function call(client: Client): Promise<void> {
     const isDead = (): boolean => first.starts >= STARTS_MAX && !first.isRunning();
     for (let ms = 0; ms < STARTUP_MS && first.listening.size === 0 && !isDead(); ms += STEP_MS)
       await client.sleep(STEP_MS);
@@ -190,12 +214,16 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
       Number(variablesOf(app)["PORT"]),
       ...first.listening.keys(),
     ].find((each) => first.listening.has(each));
+    first.isGivenUp = isDead();
     if (port === undefined || isDead() || isLoopback(first.listening.get(port) ?? "")) return;
     result = await visit(client, first, port).catch((error: unknown) => void errors.push(error));
     await client.sleep(SETTLE_MS);
-  });
+  }
+  const { value: record, reads: missed } = await withStandInReads(() =>
+    runWithoutFaults(services, deployment, assemble, "", call),
+  );
   if (errors.length > 0) throw errors[0];
-  return { seen, record, logs: logsOf(record), working, result };
+  return { seen, record, logs: logsOf(record), working, missed, result };
 }
 
 /** The first program may well work without another that cannot be loaded. */

@@ -15,11 +15,19 @@ export interface Seen {
   readonly targets: Map<string, Target>;
   /** Variables that were read and had no value. True if the project's own code asked. */
   readonly unset: Map<string, boolean>;
+  /** Those that a server has read which the project installs as a package. */
+  readonly ofProduct: Set<string>;
+  /** The command lines that it has tried to run in vain, the latest last. */
+  readonly commands: string[];
+  /** Keeps it from loading its modules again, once nobody waits for it. */
+  isGivenUp?: boolean;
   /** Of its last start. */
   frameworks?: Frameworks;
 }
 
 const FRAMES_MAX = 30;
+/** A stack trace is slow, and packages read some variables for each request. */
+const READS_MAX = 200;
 /** These read variables on behalf of the project. */
 const CONFIGURATION = /^(?:@nestjs\/config|lodash|envalid|envsafe|env-var|zod|valibot|convict|@t3-oss\/.*)$/;
 
@@ -41,14 +49,21 @@ function kindOf(frames: readonly string[], host: string, port: number): Kind | u
   return kind ?? (frames.some((frame) => /undici|node:_?http/.test(frame)) ? "http" : kindAt(port));
 }
 
-export function watchProgram(program: Program): { program: Program; seen: Seen } {
+/** @param isProduct whether a package is the server that the project installs */
+export function watchProgram(
+  program: Program,
+  isProduct: (name: string) => boolean,
+): { program: Program; seen: Seen } {
   const seen: Seen = {
     starts: 0,
     isRunning: () => true,
     listening: new Map(),
     targets: new Map(),
     unset: new Map(),
+    ofProduct: new Set(),
+    commands: [],
   };
+  const readCounts = new Map<string, number>();
   const { addressing } = program;
 
   function get(env: NodeJS.ProcessEnv, name: string | symbol): unknown {
@@ -57,9 +72,12 @@ export function watchProgram(program: Program): { program: Program; seen: Seen }
       !value &&
       typeof name === "string" &&
       /^[A-Z][A-Z\d_]+$/.test(name) &&
-      seen.unset.get(name) !== true
+      seen.unset.get(name) !== true &&
+      (readCounts.get(name) ?? 0) < READS_MAX
     ) {
+      readCounts.set(name, (readCounts.get(name) ?? 0) + 1);
       const [frame = ""] = framesAbove(get);
+      if (isProduct(packageOf(frame))) seen.ofProduct.add(name);
       seen.unset.set(
         name,
         packageOf(frame) === ""
@@ -90,7 +108,16 @@ export function watchProgram(program: Program): { program: Program; seen: Seen }
         return address;
       },
     },
+    commands(line) {
+      const output = program.commands?.(line);
+      if (output === undefined) seen.commands.push(line);
+      return output;
+    },
     start(modules) {
+      if (seen.isGivenUp === true) {
+        runningInstance()?.hold(1);
+        return Promise.resolve({});
+      }
       const process = modules.builtIn("process") as NodeJS.Process;
       process.env = new Proxy(process.env, { get, set: (env, name, value) => Reflect.set(env, name, value) });
       const instance = runningInstance();

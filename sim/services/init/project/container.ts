@@ -27,6 +27,7 @@ const OF_IMAGE =
 /** Every machine has these, or needs none. */
 const OF_SYSTEM =
   /^\/(?:tmp$|etc\/(?:localtime|timezone)|dev|proc|sys|(?:var\/)?run\/docker|root|home\/\w+\/?(?:\.|$))|node_modules|\/\.?(?:pnpm|yarn|npm|next)\b/;
+const SETTINGS = /\.(?:[cm]?[jt]s|json5?|ya?ml|toml|ini|conf)$/;
 
 export const shortName = (image: string): string => basename(image).replace(/[:@].*/, "");
 const isIn = (folder: string, path: string): boolean => `${path}/`.startsWith(`${folder}/`);
@@ -106,6 +107,8 @@ export interface Disk {
   readonly env: Variables;
   /** Files of the project that are mounted where the program will not find them. */
   readonly leftOut: string[];
+  /** Files of settings that the image has under another name, each with the path where the program will miss it. */
+  readonly renamed: (readonly [source: string, target: string])[];
 }
 
 /** @param cwd where its program starts on this computer */
@@ -153,7 +156,16 @@ export function diskOf(
   );
   const isInPlace = ({ source, target }: Mount): boolean =>
     [inProject(target), join(cwd, posix.relative(workdir, target))].includes(source);
+  const renamed = [...new Map(mounts.map(({ source, target }) => [target, source]))]
+    .filter(([target, source]) => isInWorkdir(target) && SETTINGS.test(target) && isFile(source))
+    .filter(([target, source]) => basename(target) !== basename(source))
+    .map(
+      ([target, source]) =>
+        [source, join(hostPathOf(mounts, posix.dirname(target)) ?? cwd, basename(target))] as const,
+    )
+    .filter(([, target]) => !existsSync(target) && existsSync(dirname(target)));
   return {
+    renamed,
     folders: [...new Set(folders)],
     env: Object.fromEntries(env),
     leftOut: given

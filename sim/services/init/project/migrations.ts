@@ -1,10 +1,11 @@
 /** How a project creates and fills its tables. These are candidates: a boot shows which one works. */
-import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { join, relative } from "node:path";
+import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { readSchema } from "../../backends/schema/read-schema.ts";
 import { BackendError } from "../../backends/backend-error.ts";
-import type { Backend, Kind, Launch } from "../draft.ts";
-import { launchesOf } from "./commands.ts";
+import { type Backend, isFile, type Kind, type Launch } from "../draft.ts";
+import { follow, launchesOf } from "./commands.ts";
 import { readManifest } from "./manifest.ts";
 import { findNamed } from "./own-files.ts";
 import { siblingsOf } from "./workspace.ts";
@@ -14,6 +15,10 @@ const PLACES = [/^supabase$/, /^migrations?$/, /^drizzle$/, /^(?:schema|structur
 const NOT_FORWARD =
   /^(?:pre|post)|gen|create|make|new|revert|undo|down|rollback|reset|drop|fresh|status|show|list|test/;
 const SCRIPTS_MAX = 2;
+/** Scripts that may do anything, so they are tried last. */
+const INSTALLS =
+  /^(?:bootstrap|setup|(?:init|install|setup)[:_-]?(?:db|database)|(?:db|database)[:_-]?(?:init|install|setup|bootstrap))$/i;
+const SQL_BYTES_MAX = 2_000_000;
 /** For projects without a script: a package, the folder or file that shows its use, and its commands. */
 const USUAL = [
   {
@@ -31,7 +36,9 @@ export function findMigrations(folder: string, kind: Kind): Pick<Backend, "migra
   const scripts = (wanted: RegExp): Launch[][] =>
     [...readManifest(folder).scripts.keys()]
       .filter((name) => wanted.test(name) && !NOT_FORWARD.test(name))
-      .map((name) => launchesOf(["npm", "run", name], folder))
+      .map((name) => follow(["npm", "run", name], { folder }))
+      // The command of any package may be meant, as in `payload migrate`.
+      .map(({ launches, others }) => (launches.length > 0 ? launches : others.slice(-1)))
       .filter((launches) => launches.length > 0);
   const sql =
     kind === "mongodb"
@@ -45,17 +52,47 @@ export function findMigrations(folder: string, kind: Kind): Pick<Backend, "migra
       [...dependencies, ...devDependencies].includes(name) && existsSync(join(folder, sign)),
   );
   const own = scripts(/migrat|^db:(?:init|setup)$/).slice(0, SCRIPTS_MAX);
+  const known = [
+    ...(own.length === 0 && usual !== undefined ? [launchesOf(usual.migrate, folder)] : own),
+    ...sql.slice(0, 1),
+  ];
+  const dumps = known.length > 0 ? [] : dumpsIn(folder).filter(({ dialect }) => dialect === kind);
   return {
-    migrations: [
-      ...(own.length === 0 && usual !== undefined ? [launchesOf(usual.migrate, folder)] : own),
-      ...sql.slice(0, 1),
-    ],
+    migrations:
+      known.length > 0
+        ? known
+        : [...dumps.slice(0, 1).map(({ path }) => path), ...scripts(INSTALLS).slice(0, 1)],
     seeds:
       scripts(/seed/)[0] ??
       scripts(/^(?:data|db):(?:import|load|populate|fill)$/)[0] ??
       launchesOf(usual?.seed ?? "", folder),
   };
 }
+
+/** Files of any name that create tables, in the project's folder or one below. Those for SQLite are left out. */
+function dumpsIn(folder: string): { path: string; dialect: Kind }[] {
+  const paths = findNamed(folder, /\.sql$/).filter(
+    (path) =>
+      relative(folder, path).split("/").length <= 2 && isFile(path) && statSync(path).size <= SQL_BYTES_MAX,
+  );
+  // One that git ignores may be a backup of real data.
+  const ignored = ignoredAmong(paths);
+  return paths.flatMap((path) => {
+    const text = ignored.has(path) ? "" : readFileSync(path, "utf8");
+    if (
+      !/\bcreate\s+table\b/i.test(text) ||
+      /\bautoincrement\b/i.test(text) ||
+      /sqlite/i.test(relative(folder, path))
+    )
+      return [];
+    return {
+      path,
+      dialect: /\bauto_increment\b|\bengine\s*=|\btable[^(\n]*`/i.test(text) ? "mysql" : "postgres",
+    };
+  });
+}
+
+export const sqlDialectIn = (folder: string): Kind | undefined => dumpsIn(folder)[0]?.dialect;
 
 export function hasSql(path: string): boolean {
   if (!existsSync(path)) return false;

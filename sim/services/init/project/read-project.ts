@@ -58,7 +58,7 @@ function readWith(root: string, entry: string | undefined, answers: Answers, pre
     );
     return { ...image.env, ...Object.fromEntries(values), ...service?.environment };
   };
-  const search = { root, answers, prefersBuild, variablesIn, notes };
+  const search = { root, answers, prefersBuild, variablesIn, notes, questions: [] as Question[] };
   const starts = findStarts(search, lasting, entry);
   const [name = "service"] = namesOf(starts[0], root);
   const apps: App[] = [];
@@ -77,7 +77,7 @@ function readWith(root: string, entry: string | undefined, answers: Answers, pre
     apps: apps as Draft["apps"],
     backends: [],
     notes,
-    questions: preparationsOf(root, apps),
+    questions: [...preparationsOf(root, apps), ...search.questions],
   };
   const needed = new Set(starts.flatMap(({ container }) => Object.keys(container.service?.dependsOn ?? {})));
   const programs = new Set(starts.flatMap(({ container, repeats }) => [container.service, ...repeats]));
@@ -105,7 +105,7 @@ function noteLeftOut(notes: Set<string>, owner: string, items: readonly string[]
 
 /** @param isFirst of the programs of its container */
 function appOf(
-  { root, notes }: Search,
+  { root, notes, questions }: Search & { readonly questions: Question[] },
   start: Start,
   name: string,
   hosts: readonly string[],
@@ -146,6 +146,13 @@ function appOf(
     ...absent.map((file) => `${relative(root, file)}, which does not exist`),
     ...(count > COUNT_MAX ? [`${count - COUNT_MAX} of its ${count} replicas`] : []),
   ]);
+  for (const pair of isFirst ? disk.renamed : []) {
+    const [source, target] = pair.map((path) => relative(root, path));
+    const problem = `${name} lacks ${target}, which its container has as a copy of ${source}`;
+    notes.add(problem);
+    if (/^[\w./@-]+$/.test(`${source}${target}`))
+      questions.push({ problem, ways: ["build", "env"], choices: [`cp ${source} ${target}`] });
+  }
   if (
     launch.isBuilt &&
     !relative(folder, launch.program).startsWith("lib/") &&

@@ -5,7 +5,9 @@
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { sep } from "node:path";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
+import { packageFolders } from "../program/resolve/packages.ts";
 import { noteRead } from "./read-files.ts";
 
 /** They are as old as each other wherever the project was copied to. */
@@ -57,8 +59,17 @@ export interface ProjectFiles {
   list(path: string): readonly string[];
 }
 
-/** @param folders where the program is, and where it was started */
-export function createProjectFiles(folders: readonly string[]): ProjectFiles {
+const linkTargets = new Map<string, readonly string[]>();
+
+/** A `node_modules` may be a link to another place, and its modules then know themselves by their path there. */
+const packagesOf = (folder: string): readonly string[] =>
+  memoized(linkTargets, folder, () =>
+    packageFolders(folder).flatMap((each) => (fs.existsSync(each) ? fs.realpathSync(each) : [])),
+  );
+
+/** @param homes where the program is, and where it was started */
+export function createProjectFiles(homes: readonly string[]): ProjectFiles {
+  const folders = [...homes, ...homes.flatMap(packagesOf)];
   const hidden = new Set([tmpdir(), "/tmp"]);
   const isSeen = (path: string): boolean =>
     [...hidden].every((temporary) => {

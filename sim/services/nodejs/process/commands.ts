@@ -1,6 +1,7 @@
 /**
  * Programs ask commands for small things, as `npm -v` or `git rev-parse HEAD`, and do without them in a minimal container. A
- * simulated machine is such a container: no command is found, and a warning in the trace says so.
+ * simulated machine is such a container: it has only the commands whose output the machine file gives. No other is found, and a
+ * warning in the trace says so.
  */
 import { EventEmitter } from "node:events";
 import { constants } from "node:os";
@@ -9,13 +10,34 @@ import { promisify } from "node:util";
 import { changedModule } from "../changed-module.ts";
 import { type ProgramInstance, emitClosed } from "../program-instance.ts";
 
-type Callback = (error: Error, stdout: string, stderr: string) => void;
+type Callback = (error: Error | null, stdout: string | Buffer, stderr: string | Buffer) => void;
+
+/** What a command line prints. Undefined if the machine has no such command. */
+export type Commands = (line: string) => string | undefined;
+
+/** @param outputs by the first words of a command line. The longest that fits counts */
+export function commandsOf(outputs: Readonly<Record<string, string>>): Commands {
+  const entries = Object.entries(outputs).toSorted(([a], [b]) => b.length - a.length);
+  return (line) => entries.find(([start]) => `${line} `.startsWith(`${start} `))?.[1];
+}
 
 const ERRNO = -constants.errno.ENOENT;
 const NO_RESULT = { status: null, signal: null, output: null, pid: 0, stdout: null, stderr: null };
+const PID = 1000;
 
-/** @param refused `node:child_process`, in which `spawn` and `fork` stay refused: they start parts of the service itself */
+/** As the option `encoding` among the arguments asks. */
+function encoded(text: string, rest: readonly unknown[], usual: string): string | Buffer {
+  const options = rest.find((each) => typeof each === "object" && each !== null && !Array.isArray(each));
+  const { encoding = usual } = (options ?? {}) as { readonly encoding?: string | null };
+  const bytes = Buffer.from(text);
+  return encoding !== null && Buffer.isEncoding(encoding) ? bytes.toString(encoding) : bytes;
+}
+
+/** @param refused `node:child_process`, in which `fork` and any other `spawn` stay refused: they start parts of the service itself */
 export function createCommands(instance: ProgramInstance, refused: object): object {
+  const outputOf = (command: string, [args]: readonly unknown[]): string | undefined =>
+    instance.commands?.([command, ...(Array.isArray(args) ? (args as unknown[]) : [])].join(" "));
+
   function notFound(call: string, path: string): Error {
     instance.warn(
       `child_process cannot run "${path}": a simulated machine has no commands`,
@@ -29,34 +51,58 @@ export function createCommands(instance: ProgramInstance, refused: object): obje
     });
   }
 
-  function exec(command: string, ...rest: readonly unknown[]): object {
-    const error = notFound("spawn", command);
+  function childOf(result: string | Error): EventEmitter {
     const pipes = {
       stdin: new PassThrough().resume(),
-      stdout: new PassThrough().end(),
+      stdout: new PassThrough().end(typeof result === "string" ? result : undefined),
       stderr: new PassThrough().end(),
     };
     const child = Object.assign(new EventEmitter(), pipes, { kill: () => false, ref() {}, unref() {} });
-    child.on("error", () =>
-      rest.find((each): each is Callback => typeof each === "function")?.(error, "", ""),
-    );
+    if (typeof result === "string") Object.assign(child, { pid: PID, stdio: Object.values(pipes) });
     emitClosed(instance, () => {
-      child.emit("error", error);
-      child.emit("close", ERRNO, null);
+      if (typeof result !== "string") child.emit("error", result);
+      else Object.assign(child, { exitCode: 0 }).emit("exit", 0, null);
+      child.emit("close", typeof result === "string" ? 0 : ERRNO, null);
     });
     return child;
   }
+
+  function exec(command: string, ...rest: readonly unknown[]): object {
+    const output = outputOf(command, rest);
+    const callback = rest.find((each): each is Callback => typeof each === "function");
+    if (output === undefined)
+      return childOf(notFound("spawn", command)).on("error", (error: Error) => callback?.(error, "", ""));
+    return childOf(output).on("close", () =>
+      callback?.(null, encoded(output, rest, "utf8"), encoded("", rest, "utf8")),
+    );
+  }
   Object.defineProperty(exec, promisify.custom, {
-    value: (command: string) =>
-      new Promise((_, reject) =>
-        exec(command, (error: Error) => reject(Object.assign(error, { stdout: "", stderr: "" }))),
+    value: (command: string, ...rest: readonly unknown[]) =>
+      new Promise((resolve, reject) =>
+        exec(command, ...rest, ((error, stdout, stderr) =>
+          error === null
+            ? resolve({ stdout, stderr })
+            : reject(Object.assign(error, { stdout, stderr }))) satisfies Callback),
       ),
   });
 
-  function execSync(command: string): never {
-    throw Object.assign(notFound("spawnSync", command), NO_RESULT);
+  function execSync(command: string, ...rest: readonly unknown[]): string | Buffer {
+    const output = outputOf(command, rest);
+    if (output === undefined) throw Object.assign(notFound("spawnSync", command), NO_RESULT);
+    return encoded(output, rest, "buffer");
   }
 
-  const spawnSync = (command: string): object => ({ error: notFound("spawnSync", command), ...NO_RESULT });
-  return changedModule(refused, { exec, execFile: exec, execSync, execFileSync: execSync, spawnSync });
+  function spawnSync(command: string, ...rest: readonly unknown[]): object {
+    const output = outputOf(command, rest);
+    if (output === undefined) return { error: notFound("spawnSync", command), ...NO_RESULT };
+    const [stdout, stderr] = [output, ""].map((text) => encoded(text, rest, "buffer"));
+    return { status: 0, signal: null, output: [null, stdout, stderr], pid: PID, stdout, stderr };
+  }
+
+  function spawn(command: string, ...rest: readonly unknown[]): unknown {
+    const output = outputOf(command, rest);
+    return output === undefined ? (refused as { spawn: () => never }).spawn() : childOf(output);
+  }
+
+  return changedModule(refused, { exec, execFile: exec, execSync, execFileSync: execSync, spawn, spawnSync });
 }

@@ -1,0 +1,75 @@
+/** A project may only configure and start a server that it installs as a package. These are called products here. */
+import { readFileSync, realpathSync, statSync } from "node:fs";
+import { basename, join } from "node:path";
+import { fieldsOf } from "../../workloads/openapi/json.ts";
+import { type App, isFile, type Kind } from "../draft.ts";
+import { isDatabase, kindBy } from "../kinds.ts";
+import { installedFolder, readJson, readManifest } from "./manifest.ts";
+import { sqlDialectIn } from "./migrations.ts";
+import { findNamed } from "./own-files.ts";
+
+const FRAMEWORKS = /^(?:express|fastify|koa|hono|restify|@hapi\/hapi|@nestjs\/core)$/;
+/** Of a product that has the clients of several. */
+const PREFERRED: readonly Kind[] = ["postgres", "mysql", "mongodb"];
+const INSTALLING = /env|config|admin|bootstrap|setup|seed|install/i;
+const FILES_MAX = 500;
+const BYTES_MAX = 300_000;
+
+function needsOf(folder: string): string[] {
+  const { dependencies, optionalDependencies } = readJson(join(folder, "package.json"));
+  return Object.keys({ ...fieldsOf(dependencies), ...fieldsOf(optionalDependencies) });
+}
+
+const scopeOf = (name: string): string => name.replace(/^@|\/.*/g, "");
+
+/** The dependencies that bring the app's program, or both a web framework and the client of a database. */
+export function productsOf({ folder, launch: { program } }: App): string[] {
+  return readManifest(folder).dependencies.filter((name) => {
+    const own = installedFolder(folder, name);
+    if (own === undefined) return false;
+    const { bin } = readJson(join(own, "package.json"));
+    const needs = needsOf(own);
+    return (
+      program.includes(`/node_modules/${name}/`) ||
+      (typeof bin === "string" ? name === program : program in fieldsOf(bin)) ||
+      (needs.some((each) => FRAMEWORKS.test(each)) &&
+        needs.some((each) => isDatabase(kindBy("client", each))))
+    );
+  });
+}
+
+/** `@shop/api` is a part of `shop` and of `@shop/server`. */
+export const isPartOf = (products: readonly string[], name: string): boolean =>
+  products.some((each) => scopeOf(each) === scopeOf(name));
+
+/** Of the products, and of the parts that they depend on. */
+function foldersOf(app: App): string[] {
+  const products = productsOf(app);
+  return products.flatMap((name) => {
+    const folder = realpathSync(installedFolder(app.folder, name) as string);
+    const parts = needsOf(folder).filter((each) => isPartOf(products, each));
+    return [folder, ...parts.flatMap((each) => installedFolder(folder, each) ?? [])];
+  });
+}
+
+/** What looks like the name of a variable in the products' code for settings and installation. They often read a copy of `process.env`. */
+export function variablesInProducts(app: App): Set<string> {
+  const files = foldersOf(app)
+    .flatMap((folder) => [folder, join(folder, "dist"), join(folder, "build")])
+    .flatMap((folder) => findNamed(folder, /\.[cm]?js$/))
+    .filter((file) => INSTALLING.test(basename(file)) && isFile(file) && statSync(file).size <= BYTES_MAX)
+    .slice(0, FILES_MAX);
+  return new Set(
+    files.flatMap((file) => readFileSync(file, "utf8").match(/(?<=\benv(?:\.|\[["']))[A-Z][A-Z\d_]+/g) ?? []),
+  );
+}
+
+/** The database that an app most likely uses, before it has connected to any. */
+export function likelyDatabase(app: App): Kind | undefined {
+  const clients = foldersOf(app).flatMap(needsOf);
+  return (
+    readManifest(app.folder).database ??
+    sqlDialectIn(app.folder) ??
+    PREFERRED.find((kind) => clients.some((each) => kindBy("client", each) === kind))
+  );
+}
