@@ -184,7 +184,7 @@ export function fillVariables(
     (["postgres", "mysql", "mongodb"] as const).find((kind) =>
       wanted.some((name) => kindBy("variable", name) === kind),
     );
-  const clients = readManifest(app.folder).dependencies.map((each) => kindBy("client", each));
+  const clients = new Set(readManifest(app.folder).dependencies.map((each) => kindBy("client", each)));
   const variables = variablesOf(app);
   const refusals = isFirst ? (result?.refusals ?? []) : [];
   const endings = (record.endings ?? []).filter(({ machine }) => machine === app.name);
@@ -221,7 +221,7 @@ export function fillVariables(
     const kind = kindOfVariable(name, database);
     const used = [...targets.values()].filter((each) => each.kind === kind);
     // A product reads the variables of each database that it could use, and takes the first that is set.
-    const isAlternative = isDatabase(kind) && kind !== database && !clients.includes(kind);
+    const isAlternative = isDatabase(kind) && kind !== database && !clients.has(kind);
     if (isAlternative && used.length === 0 && !words.has(name)) continue;
     const signs: Signs = {
       name,

@@ -4,10 +4,9 @@
  */
 import fs from "node:fs";
 import { tmpdir } from "node:os";
-import { sep } from "node:path";
+import { dirname, join, sep } from "node:path";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
-import { packageFolders } from "../program/resolve/packages.ts";
 import { noteRead } from "./read-files.ts";
 
 /** They are as old as each other wherever the project was copied to. */
@@ -63,9 +62,11 @@ const linkTargets = new Map<string, readonly string[]>();
 
 /** A `node_modules` may be a link to another place, and its modules then know themselves by their path there. */
 const packagesOf = (folder: string): readonly string[] =>
-  memoized(linkTargets, folder, () =>
-    packageFolders(folder).flatMap((each) => (fs.existsSync(each) ? fs.realpathSync(each) : [])),
-  );
+  memoized(linkTargets, folder, () => {
+    const own = join(folder, "node_modules");
+    const above = dirname(folder) === folder ? [] : packagesOf(dirname(folder));
+    return fs.existsSync(own) ? [fs.realpathSync(own), ...above] : above;
+  });
 
 /** @param homes where the program is, and where it was started */
 export function createProjectFiles(homes: readonly string[]): ProjectFiles {
