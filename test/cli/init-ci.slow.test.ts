@@ -49,7 +49,7 @@ test("a scenario runs only with the systems that can load it", async () => {
   writeFileSync(
     join(cwd, "web.sim.ts"),
     `import { defineSystem, program } from "cache-sim/node";
-export const system = defineSystem({ machines: { web: program("./web.mjs") }, operations: { idle: { run() {} } } });`,
+export const system = defineSystem({ machines: { web: program("./web.mjs", { env: { DB_PASSWORD: "correct-horse-7" } }) }, operations: { idle: { run() {} } } });`,
   );
   mkdirSync(join(cwd, "scenarios"));
   writeFileSync(
@@ -63,6 +63,10 @@ export const system = defineSystem({ machines: { web: program("./web.mjs") }, op
     { name: "web", args: "'*' --system ./web.sim.ts --tag dense", seeds: "1..4", services: true },
   ]);
   expect(readFileSync(join(cwd, WORKFLOW), "utf8")).toContain("--regressions all");
+  // It looks like a secret, and a machine file with one is loaded.
+  expect(readFileSync(join(cwd, ".github/workflows/cache-sim-nightly.yml"), "utf8")).toContain(
+    "key: cache-sim-corpus/${{ matrix.name }}/",
+  );
 });
 
 test("a system that cannot be loaded is not left out in silence", async () => {

@@ -166,11 +166,9 @@ async function searchIn(
 ): Promise<CampaignDocument | string> {
   const reports = mkdtempSync(join(tmpdir(), "cache-sim-base-"));
   const report = join(reports, "campaign.json");
-  const args = [
-    ...[fileURLToPath(packageFile("bin/cache-sim.js")), "run", ...words, "--regressions", "none"],
-    ...["--time-budget", `${budgetMs}ms`, "--shrink-budget", "1ms"],
-    ...["--reports", reports, "--output", `json=${report}`],
-  ];
+  const limits = ["--regressions", "none", "--time-budget", `${budgetMs}ms`, "--shrink-budget", "1ms"];
+  const outputs = ["--reports", reports, "--output", `json=${report}`];
+  const args = [fileURLToPath(packageFile("bin/cache-sim.js")), "run", ...words, ...limits, ...outputs];
   try {
     const options = { cwd: folder, timeout: budgetMs + PATIENCE_MS, maxBuffer: Infinity };
     const stderr = await new Promise<string>((done) =>

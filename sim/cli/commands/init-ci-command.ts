@@ -5,7 +5,7 @@ import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { subjectName } from "../../engine/contract/subject.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { writeFileWhole } from "../../engine/files/write-file.ts";
+import { writeSourceWhole } from "../../engine/files/write-file.ts";
 import { repositoryRoot } from "../ci/checkout.ts";
 import { type ProjectFiles, projectFiles } from "../ci/project-files.ts";
 import type { CiServer } from "../ci/servers.ts";
@@ -86,7 +86,7 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   const files = ciFiles(server, campaign, setup).map(({ file, text }) => {
     return { file: relative(cwd, join(root, file)), text };
   });
-  await writeAll(files, cwd, flags.force);
+  writeAll(files, cwd, flags.force);
 
   const lines = [
     ...(targets[0]?.name === "shipped-cache" && tested.length === 0 ? NOTHING_FOUND : []),
@@ -139,7 +139,7 @@ function targetLines({ name, args, jobs }: Target): string[] {
 }
 
 /** If one of the files exists, it writes none. */
-async function writeAll(files: readonly CiFile[], cwd: string, force: boolean): Promise<void> {
+function writeAll(files: readonly CiFile[], cwd: string, force: boolean): void {
   const taken = force ? [] : files.filter(({ file }) => existsSync(join(cwd, file)));
   if (taken.length > 0) {
     throw new UsageError(
@@ -147,9 +147,12 @@ async function writeAll(files: readonly CiFile[], cwd: string, force: boolean): 
     );
   }
   for (const { file, text } of files) {
-    await writeFileWhole(join(cwd, file), text).catch((error: unknown) => {
+    try {
+      // Jobs have only names and paths. Hiding secrets would take the `key` of a cache for one.
+      writeSourceWhole(join(cwd, file), text);
+    } catch (error) {
       throw new UsageError(writeProblem(file, error));
-    });
+    }
   }
 }
 
