@@ -23,7 +23,8 @@ function decode(writes: readonly Write[], size = Infinity, readBytes = Infinity)
     calls: [],
     secrets: new Secrets(),
     hasSenders: false,
-    onAnswer: null,
+    listeners: new Set(),
+    refusalBy: () => undefined,
     now: () => ({ timeUs: 0, event: -1, order: ++order }),
   };
   const connection = new Connection(log, 0, { client: "a", server: "b" }, 1, nobody);

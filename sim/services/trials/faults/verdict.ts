@@ -103,7 +103,7 @@ function judgeAcknowledged({ fault, hitsProvider }: Attempt, stage: Stage): Verd
   if (extent === "recorded") {
     const isChargedAnyway =
       hitsProvider && fault !== null && !endsProcess(fault) && isChargedInVain(stage, fault);
-    return isChargedAnyway || lacksCompensation(stage.remains)
+    return isChargedAnyway || (isCritical(missing) && lacksCompensation(stage.remains))
       ? { kind: "half-done", isFailure: true, stage }
       : null;
   }
@@ -123,11 +123,7 @@ function judgeAcknowledged({ fault, hitsProvider }: Attempt, stage: Stage): Verd
 
 /** The request has failed, and a stock or a balance stays as if it had not. */
 function lacksCompensation({ rows, extra, unlikeNone }: Remains): boolean {
-  return (
-    isCritical(missing) &&
-    unlikeNone !== null &&
-    rows.some((row) => changesNumber(row) && !extra.includes(row))
-  );
+  return unlikeNone !== null && rows.some((row) => changesNumber(row) && !extra.includes(row));
 }
 
 /** The service took a call for failed that the provider has carried out. */
