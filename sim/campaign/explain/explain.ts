@@ -123,11 +123,13 @@ export async function explain(
     jumpEvent: jumpEventOf(events, found),
     parts,
   };
-  const { calls, hideSecrets } = callRecording.result;
+  const { calls, lostWrites = [], uncaught = [], hideSecrets } = callRecording.result;
   if (hideSecrets === undefined) return explanation;
   const shown = hideSecrets({
     events,
     calls,
+    lostWrites,
+    uncaught,
     violation,
     story: explanation.story,
     jumpEvent: explanation.jumpEvent,

@@ -9,6 +9,10 @@ const findingStorySchema = z.strictObject({
   steps: z.array(z.string()).describe("The calls, faults and output that show it, one line each."),
   explanation: z.string().nullable().describe("Why it happens, if that is known."),
   isCertain: z.boolean().describe("False if the explanation and the line only fit the calls."),
+  kind: z
+    .enum(["repeat", "race", "lost-write", "throw"])
+    .optional()
+    .describe("What happens at that line, if the calls or a stack show it."),
   notes: z.array(z.string()).describe("The damage, the usual repairs, and how to accept it."),
 });
 
@@ -17,6 +21,7 @@ export const diagnosisSchema = z.strictObject({
   policy: z.string(),
   seed: z.number(),
   name: z.string().describe("The invariant, or the warning."),
+  example: z.string().optional().describe("The summary of the finding, since a run may have several of one name."),
   ...findingStorySchema.shape,
   summary: z.string().describe("As the run of `plan` says it."),
   shrunk: z
@@ -30,12 +35,12 @@ export const diagnosisSchema = z.strictObject({
 export type FindingStory = z.infer<typeof findingStorySchema>;
 export type Diagnosis = z.infer<typeof diagnosisSchema>;
 
-type Example = Pick<Diagnosis, "scenario" | "policy" | "seed" | "name">;
+type Example = Pick<Diagnosis, "scenario" | "policy" | "seed" | "name" | "summary">;
 
 export function diagnosisOf(all: readonly Diagnosis[] | undefined, of: Example): Diagnosis | undefined {
   return all?.find(
-    ({ scenario, policy, seed, name }) =>
-      scenario === of.scenario && policy === of.policy && seed === of.seed && name === of.name,
+    ({ scenario, policy, seed, name, example = of.summary }) =>
+      scenario === of.scenario && policy === of.policy && seed === of.seed && name === of.name && example === of.summary,
   );
 }
 

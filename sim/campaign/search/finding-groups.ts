@@ -4,6 +4,7 @@ import { subjectIdentity } from "../../engine/contract/subject-text.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { causeOf, principalsAmong } from "./finding-causes.ts";
 import type { Finding } from "./findings.ts";
+import { marksOf } from "./same-bug.ts";
 import { comparableShape } from "../../engine/shrink/signature.ts";
 import { isTrialScenario } from "../../engine/contract/trials.ts";
 
@@ -42,27 +43,22 @@ export function groupFindings(
       seedCount: seedsOf(group.filter(({ name }) => name === toLookAt.name)),
     };
   });
-  return joinedByLine(all);
+  return joinedByBug(all);
 }
 
-/**
- * One bug may break several invariants. Findings with the same line and explanation are one. Trials know their cause, so two of
- * them never are, and they lead.
- */
-function joinedByLine(groups: readonly FindingGroup[]): FindingGroup[] {
+/** Trials know their cause, so two of them are never joined, and they lead. What fits two of them stays apart. */
+function joinedByBug(groups: readonly FindingGroup[]): FindingGroup[] {
   const isOfTrial = ({ finding }: FindingGroup): boolean => isTrialScenario(finding.scenario);
-  function lineOf({ finding: { policy, diagnosis } }: FindingGroup): string | null {
-    const isExplained = diagnosis?.isCertain === true || typeof diagnosis?.explanation === "string";
-    return isExplained && diagnosis?.source ? JSON.stringify([policy, diagnosis.source]) : null;
+  const marks = new Map(groups.map((group) => [group, marksOf(group.finding)]));
+  function leaderOf(group: FindingGroup): FindingGroup {
+    if (isOfTrial(group)) return group;
+    const own = marks.get(group) ?? [];
+    const same = groups.filter((other) => marks.get(other)?.some((mark) => own.includes(mark)));
+    const [trial, another] = same.filter(isOfTrial);
+    if (trial !== undefined && another === undefined) return trial;
+    const first = same.reduce((a, b) => (!isOfTrial(b) && b.id < a.id ? b : a), group);
+    return first === group ? group : leaderOf(first);
   }
-  const leaderOf = (group: FindingGroup): FindingGroup => {
-    if (isOfTrial(group) || lineOf(group) === null) return group;
-    const same = groups.filter((other) => lineOf(other) === lineOf(group));
-    const alike = same.filter(
-      ({ finding }) => finding.diagnosis?.explanation === group.finding.diagnosis?.explanation,
-    );
-    return same.find(isOfTrial) ?? alike.reduce((a, b) => (b.id < a.id ? b : a));
-  };
   return [...groupBy(groups, leaderOf)].map(([leader, joined]) => ({
     ...leader,
     findings: joined.flatMap(({ findings }) => findings),

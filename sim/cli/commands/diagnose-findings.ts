@@ -1,6 +1,6 @@
 /** After the search of services: gets the story and the line of each finding, within a share of the campaign's time. */
 import { join } from "node:path";
-import { listedWarnings } from "../../campaign/report/campaign/check-warnings.ts";
+import { shownWarnings } from "../../campaign/report/campaign/check-warnings.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { type Diagnosis, ownStoryOf } from "../../campaign/search/diagnosis.ts";
 import { type CampaignDocument, documentFindings } from "../../campaign/search/document/document.ts";
@@ -24,6 +24,8 @@ import type { FindingPlans } from "./save-findings.ts";
 const SHARE = 0.25;
 /** After the first repairs, users run the campaign again. */
 const FAILURES_MAX = 10;
+/** So many warnings get their line although the time is up. */
+const WARNINGS_MIN = 3;
 /** Shrinking begins and ends with two runs each, and a run with its sources takes as long as three. */
 const RUNS = { fixed: 4, story: 3, worthShrinking: 4 };
 /** A smaller plan may loop for ever. */
@@ -34,7 +36,7 @@ interface Subject extends Pick<Finding, "scenario" | "policy" | "seed" | "name" 
   readonly failure: { readonly id: string; readonly finding: Finding } | null;
 }
 
-/** Failures always get their story. Shrinking, and the stories of warnings, get the time that is left. */
+/** Failures and the first warnings always get their story. Shrinking, and further warnings, get the time that is left. */
 export async function diagnoseFindings(
   { process, takeOver }: CliContext,
   document: CampaignDocument,
@@ -47,7 +49,7 @@ export async function diagnoseFindings(
   const failures = groupFindings(documentFindings(document).filter(({ isExpected }) => !isExpected))
     .filter(({ finding }) => finding.kind === "violation" && isOfServices(finding))
     .map(({ id, finding }): Subject => ({ ...finding, failure: { id, finding } }));
-  const warnings = listedWarnings(document).map((each): Subject => ({ ...each, failure: null }));
+  const warnings = shownWarnings(document).map((each): Subject => ({ ...each, failure: null }));
   const queue = [...failures, ...warnings.filter(isOfServices)];
   if (queue.length === 0 || document.stoppedBy === "signal") return [];
 
@@ -94,7 +96,10 @@ export async function diagnoseFindings(
       flags.html && shrinkMs > 0
         ? commandLine(["npx", "cache-sim", "replay", join(store.folder, file)])
         : null;
-    const hasTime = failure === null ? performance.now() < endMs : failures.indexOf(subject) < FAILURES_MAX;
+    const hasTime =
+      failure === null
+        ? warnings.indexOf(subject) < WARNINGS_MIN || performance.now() < endMs
+        : failures.indexOf(subject) < FAILURES_MAX;
     const task = {
       kind: "diagnose",
       plan,
@@ -113,12 +118,12 @@ export async function diagnoseFindings(
             failure === null ? Math.max(0, endMs - performance.now()) : Infinity,
           ))
         : { plan, story: { ...ownStoryOf(violation), summary, shrunk: null }, page: null };
-    const diagnosis: Diagnosis | null = result ? { scenario, policy, seed, name, ...result.story } : null;
+    const diagnosis: Diagnosis | null = result ? { scenario, policy, seed, name, example: summary, ...result.story } : null;
     if (diagnosis !== null) found.set(subject, diagnosis);
     if (failure === null) return;
     try {
       const regression: PlanRegression = {
-        story: plainStory({ summary }),
+        story: plainStory(diagnosis ?? subject),
         expected: "passes",
         invariant: name,
         shape: [...(shape ?? [name])],

@@ -27,7 +27,7 @@ export interface DiagnoseTask {
 
 export interface Diagnosed {
   readonly plan: Plan;
-  readonly story: Omit<Diagnosis, "scenario" | "policy" | "seed" | "name" | "plan" | "page">;
+  readonly story: Omit<Diagnosis, "scenario" | "policy" | "seed" | "name" | "example" | "plan" | "page">;
   readonly page: string | null;
 }
 
@@ -35,18 +35,21 @@ export interface Diagnosed {
 export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<Diagnosed | null> {
   const { name, shrinkMs, pageCommand, isStrict } = task;
   const isMeant = ({ invariant }: Violation): boolean => invariant === name;
-  const shrinking = shrinkMs > 0 ? await shrink(task.plan, { registry, isMeant, timeMsMax: shrinkMs }) : null;
-  const plan = shrinking?.kind === "shrunk" ? shrinking.plan : task.plan;
+  const preferred = ({ summary }: Violation): boolean => summary === task.summary;
+  const shrinking =
+    shrinkMs > 0 ? await shrink(task.plan, { registry, isMeant, preferred, timeMsMax: shrinkMs }) : null;
+  const { plan, violation: meant } = shrinking?.kind === "shrunk" ? shrinking : { ...task, violation: task };
   const replayed = openedOn(
     await replayWithinRoom(plan, { ...optionsFor(registry, plan), warns: true }),
     name,
+    meant.summary,
   );
   const shown = withoutSecrets(replayed);
   const all = [...shown.outcome.violations, ...warningsOf(shown.outcome.record)];
   const named = all.filter(isMeant);
   // The plan of a trial has one finding, whose name depends on the machine file's `checks`.
   const violation =
-    named.find(({ summary }) => summary === task.summary) ?? named[0] ?? (plan.trials && all[0]);
+    named.find(({ summary }) => summary === meant.summary) ?? named[0] ?? (plan.trials && all[0]);
   if (violation === undefined) return null;
   const counts = { operationCount: plan.operations.length, faultCount: plan.faults.length };
   const story = {

@@ -107,7 +107,7 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
     interrupt.release();
   }
   const wanted = requireInvariant(flags.invariant, context.process.cwd(), { plan, registry });
-  replayed = openedOn(replayed, wanted ?? plan.regression?.invariant);
+  replayed = openedOn(replayed, wanted ?? plan.regression?.invariant, plan.regression?.story);
   const whyExpected = reasonOf(registry, plan, flags.strict);
   const shown = withoutSecrets(replayed);
   const views = viewLines(shown, flags, page);

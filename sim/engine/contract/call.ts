@@ -111,9 +111,34 @@ export interface Call {
   readonly source: SourceLine | null;
 }
 
+/** A change of a file that was not synced, and that a crash has undone in whole or in part. */
+export interface LostWrite {
+  readonly machine: string;
+  readonly what: "write" | "rename" | "removal";
+  /** As in `SourceLine`, or absolute if it is outside that folder. */
+  readonly file: string;
+  readonly operation: string | null;
+  readonly source: SourceLine | null;
+  readonly writtenAt: CallMoment;
+  readonly lostAt: CallMoment;
+}
+
+/** An error that has ended a program. */
+export interface UncaughtError {
+  /** The index of the event that reports the end. */
+  readonly event: number;
+  /** As the violation quotes it. */
+  readonly text: string;
+  /** The innermost line of the user in its stack, or in that of its cause. */
+  readonly source: Pick<SourceLine, "file" | "line"> | null;
+}
+
 export interface RecordedCalls {
   /** The calls between programs, in the order in which they were made. The hash of a trace does not cover them. */
   readonly calls: readonly Call[];
+  /** Only for programs. */
+  readonly lostWrites?: readonly LostWrite[];
+  readonly uncaught?: readonly UncaughtError[];
   /** Returns a copy of logs or operations without secrets, also without those seen only in calls. Only for programs. */
   readonly hideSecrets?: <T>(data: T) => T;
 }

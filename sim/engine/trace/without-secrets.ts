@@ -7,6 +7,8 @@ export function withoutSecrets(replay: Replay): Replay {
   const parts = {
     events,
     calls,
+    lostWrites: replay.lostWrites ?? [],
+    uncaught: replay.uncaught ?? [],
     history: outcome.record.history,
     violations: outcome.violations,
     operations: outcome.plan.operations,

@@ -42,6 +42,20 @@ export interface LiveCall
   answeredAt: CallMoment | null;
   end: { readonly at: CallMoment; readonly fate: CallFate; readonly problem: string | null } | null;
   readonly transaction: string | null;
+  /** Where the code that serves it has last called a library. */
+  servedAt?: readonly SourceLine[];
+}
+
+/**
+ * Where the request that began a transaction waits, if it was never answered. A query that waits for a connection is no call yet.
+ * The lines go outwards from the innermost, up to the function that began the transaction.
+ */
+export function waitingLines({ origin: { parent, stack } }: LiveCall): readonly SourceLine[] {
+  if (parent === null || parent.answeredAt !== null) return [];
+  const { servedAt = [] } = parent;
+  const [begun] = stack;
+  const at = servedAt.findLastIndex((frame) => frame.file === begun?.file && frame.function === begun.function);
+  return servedAt.slice(0, begun?.function === null ? at + 1 || 1 : Math.max(1, at));
 }
 
 /** Whether it begins or ends a transaction, or a part of one. */
@@ -102,7 +116,7 @@ export function finishCalls(live: readonly LiveCall[], secrets?: Secrets): Call[
 }
 
 /** The origin of the parent may have been corrected since this call was made. */
-function operationOf(scope: Scope): string | null {
+export function operationOf(scope: Scope): string | null {
   let root = scope;
   while (root.parent !== null) root = root.parent.origin;
   return root.operation;

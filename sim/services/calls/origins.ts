@@ -134,6 +134,7 @@ export class Origins {
       ...found,
     };
     if (found.isInLibrary) this.enter(origin, origin);
+    if (found.isInLibrary && parent !== null) parent.servedAt = found.stack;
     return origin;
   }
 

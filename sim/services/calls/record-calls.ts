@@ -1,7 +1,7 @@
 /** Records the calls of one run of programs. Only a run that asks for calls loads this folder. */
 import { ClientRequest } from "node:http";
 import type { Http2Stream } from "node:http2";
-import type { CallSink } from "../../engine/contract/call.ts";
+import type { CallSink, UncaughtError } from "../../engine/contract/call.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import { hiddenOf } from "../nodejs/internals.ts";
@@ -10,9 +10,11 @@ import { replaceProperty } from "../nodejs/replacement.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import type { StepListener } from "../../engine/world/moments.ts";
 import { finishCalls, type LiveCall } from "./live-call.ts";
+import { LostWrites } from "./lost-writes.ts";
 import { Origins } from "./origins.ts";
 import { linesWithoutSecrets } from "./source-secrets.ts";
 import { type Recording, TappedSocket } from "./tapped-socket.ts";
+import { thrownAt } from "./user-stack.ts";
 import type { CallListener, CallLog } from "./connection.ts";
 
 /** The calls of a run, and its connections by their numbers, as they were when it ended. */
@@ -32,6 +34,8 @@ export interface CallTap {
   listen(listener: CallListener): () => void;
   /** Finds source lines for a while, in a recording without a sink. */
   readonly traceSources: (isOn: boolean) => void;
+  /** The last event has reported that a program died of this error. */
+  died(error: unknown, text: string): void;
   /** Call it before the programs are ended. */
   stop(): Traffic;
 }
@@ -116,11 +120,17 @@ export function recordCalls(
     }
   }
 
+  const lostWrites = new LostWrites(() => ({ origin: origins.here().origin, at: recording.now() }));
+  const uncaught: UncaughtError[] = [];
   const traceSources = (isOn: boolean): void =>
     isOn || sink !== undefined ? origins.start() : origins.stop();
   traceSources(false);
   onRequest.install();
-  setWiretap({ socket: (instance, handle) => new TappedSocket(recording, instance, handle), stream });
+  setWiretap({
+    socket: (instance, handle) => new TappedSocket(recording, instance, handle),
+    stream,
+    files: (machine, tree) => sink && lostWrites.watch(machine, tree),
+  });
   function stop(): Traffic {
     setWiretap(null);
     onRequest.remove();
@@ -132,7 +142,7 @@ export function recordCalls(
     // A secret that is written in the source may also be in a log.
     const files = new Set(recording.calls.flatMap(({ origin }) => origin.stack.map(({ file }) => file)));
     for (const file of files) linesWithoutSecrets(file, hideSecrets);
-    sink.recorded({ calls: finishCalls(recording.calls, secrets), hideSecrets });
+    sink.recorded({ calls: finishCalls(recording.calls, secrets), lostWrites: lostWrites.all(), uncaught, hideSecrets });
     return trafficOf(recording);
   }
   return {
@@ -142,6 +152,9 @@ export function recordCalls(
       return () => void recording.listeners.delete(listener);
     },
     traceSources,
+    died(error, text) {
+      if (sink !== undefined) uncaught.push({ event: sink.eventCount() - 1, text, source: thrownAt(error) });
+    },
     stop,
   };
 }

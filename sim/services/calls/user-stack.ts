@@ -1,7 +1,7 @@
 import { relative } from "node:path";
 import type { SourceLine } from "../../engine/contract/call.ts";
 import { commandFolder } from "../nodejs/process/process-replacements.ts";
-import { placesByFile, writtenPosition } from "../nodejs/program/places.ts";
+import { framesIn, placesByFile, writtenPosition } from "../nodejs/program/places.ts";
 import { originalPlaces } from "./source-maps.ts";
 
 /** Deep enough to get through an ORM and Node's streams. */
@@ -27,6 +27,20 @@ function framesAbove(callee: (...args: never[]) => unknown): readonly Frame[] {
     Reflect.set(Error, "prepareStackTrace", before[0]);
     Reflect.set(Error, "stackTraceLimit", before[1]);
   }
+}
+
+const CAUSES_MAX = 4;
+
+/** The innermost line of the user in the stack of an error. A library may have wrapped the error that has one. */
+export function thrownAt(error: unknown, depth = 0): Pick<SourceLine, "file" | "line"> | null {
+  if (!(error instanceof Error) || depth > CAUSES_MAX) return null;
+  for (const [file, ...position] of framesIn(String(error.stack))) {
+    if (file.includes("/node_modules/")) continue;
+    const original = originalPlaces(file)(...position);
+    if (!original.file.includes("node_modules/"))
+      return { file: relative(commandFolder(), original.file), line: original.line };
+  }
+  return thrownAt(error.cause, depth + 1);
 }
 
 /** Reads the user's part of the stack, with the functions that await it. */

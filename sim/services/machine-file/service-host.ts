@@ -183,7 +183,9 @@ export function createServiceHost(
       workerFailed: (ending) => void noteEnd(env, ending),
       ended(ending) {
         watch?.observer?.ended(instance, ending.signal);
-        endings.ended(env.id, ending, noteEnd(env, ending));
+        const thrown = noteEnd(env, ending);
+        if (thrown !== undefined) watch?.tap.died(ending.error, thrown);
+        endings.ended(env.id, ending, thrown);
         supervisor?.ended(env.id, ending, restart);
       },
     });

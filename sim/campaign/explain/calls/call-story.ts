@@ -1,7 +1,10 @@
 /** Chooses the few calls, faults and lines of output that show how a run of programs came to a violation. */
-import type { Call } from "../../../engine/contract/call.ts";
+import type { Call, LostWrite, RecordedCalls, UncaughtError } from "../../../engine/contract/call.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
+import { FINAL_ID } from "../../../services/workloads/generated-workload.ts";
+import { idlePolls } from "./idle-polls.ts";
 import { findPatterns, hasFailed, type Pattern } from "./patterns.ts";
 import { Relevance } from "./relevance.ts";
 
@@ -14,10 +17,13 @@ export interface CallStory {
   readonly calls: readonly Call[];
   /** Faults, crashes and output meanwhile. */
   readonly events: readonly TraceEvent[];
+  /** The unsynced change of a file that fits the violation. There is no pattern then. */
+  readonly loss?: LostWrite;
+  /** The error that the violation is about. */
+  readonly error?: UncaughtError;
 }
 
-export interface RecordedRun {
-  readonly calls: readonly Call[];
+export interface RecordedRun extends Omit<RecordedCalls, "hideSecrets"> {
   readonly events: readonly TraceEvent[];
 }
 
@@ -29,9 +35,11 @@ const CLOSE = 0.7;
 
 type Data = Readonly<Record<string, unknown>>;
 
-export function callStory({ calls: all, events }: RecordedRun, violation: Violation): CallStory {
-  const mishap = events.find((event) => isReportedIn(event, violation));
-  const calls = (violation.steps === undefined ? all : callsOfTrial(all, violation)).filter(
+export function callStory(run: RecordedRun, violation: Violation): CallStory {
+  const { calls: all, events, uncaught = [] } = run;
+  const error = uncaught.find(({ text }) => violation.summary.endsWith(`: ${text}`));
+  const mishap = events.find((event) => isReportedIn(event, violation) && event.index >= (error?.event ?? 0));
+  const calls = (violation.steps === undefined ? withoutProbes(all, violation) : callsOfTrial(all, violation)).filter(
     (call) =>
       (!call.isHousekeeping || (hasFailed(call) && call.source !== null)) &&
       call.sentAt.event < (mishap?.index ?? Infinity),
@@ -39,15 +47,18 @@ export function callStory({ calls: all, events }: RecordedRun, violation: Violat
   const relevance = new Relevance(violation, calls, [
     ...new Set(calls.flatMap(({ from, to }) => [from, to])),
   ]);
-  const near = mishap === undefined ? nearestTo(violation, calls, relevance) : before(mishap, calls);
+  const idle = idlePolls(all);
+  const busy = calls.filter((call) => !idle.has(call));
+  const near = mishap === undefined ? nearestTo(violation, busy, relevance) : before(mishap, calls, idle);
   const isLocated = mishap !== undefined || violation.operations.length > 0;
-  const patterns = findPatterns(calls, ({ request }) => relevance.namesIn(request.summary)).filter((each) => {
+  const patterns = findPatterns(calls, idle, ({ request }) => relevance.namesIn(request.summary)).filter((each) => {
     if (mishap !== undefined) return each.calls.some((call) => near.includes(call));
     return relevance.of(each.calls) > 0 || (!isLocated && each.weight > 0.5);
   });
   const [best, ...others] = ranked(patterns, relevance);
   // A weak pattern must not take the place of the calls that the violation is about.
-  const isShown = best !== undefined && (!isLocated || best.weight > 0.5);
+  const loss = lossOf(run, violation, mishap, best);
+  const isShown = loss === undefined && best !== undefined && (!isLocated || best.weight > 0.5);
   const shown = isShown
     ? [...best.calls.slice(0, CALLS_MAX), ...best.context, ...(mishap === undefined ? [] : near)]
     : near;
@@ -60,8 +71,63 @@ export function callStory({ calls: all, events }: RecordedRun, violation: Violat
       ALTERNATIVES_MAX,
     ),
     calls: chosen,
-    events: isShown || mishap !== undefined ? around : withNextCrash(around, chosen, events),
+    events:
+      loss !== undefined
+        ? withCrash(around, events[loss.lostAt.event], events)
+        : isShown || mishap !== undefined
+          ? around
+          : withCrash(around, crashAfter(chosen, events), events),
+    ...(loss && { loss }),
+    ...(error && { error }),
   };
+}
+
+/** The final check of a generated workload reads again and again, and writes to see whether the service works. */
+function withoutProbes(calls: readonly Call[], { operations }: Violation): readonly Call[] {
+  if (operations.every(({ id }) => id === FINAL_ID)) return calls;
+  const [asked, probes] = [new Set<string>(), new Set<number | null>()];
+  for (const { id, operation, parent, access, request, answer } of calls) {
+    if (operation !== FINAL_ID) continue;
+    const isProbe = parent === null ? access.writes.length > 0 || asked.has(request.summary) : probes.has(parent);
+    if (isProbe) probes.add(id);
+    else if (parent === null && answer?.isError === false) asked.add(request.summary);
+  }
+  return calls.filter(({ id }) => !probes.has(id));
+}
+
+/** Programs also lose what does not matter, such as the end of a log. So calls that explain the violation come first. */
+function lossOf(
+  { calls, lostWrites = [] }: RecordedRun,
+  { operations, steps }: Violation,
+  mishap: TraceEvent | undefined,
+  best: Pattern | undefined,
+): LostWrite | undefined {
+  const lost = lostWrites.filter(({ source }) => source !== null);
+  if (steps !== undefined || (best !== undefined && best.weight > 0.5)) return undefined;
+  if (mishap !== undefined) {
+    // A torn file keeps its program from working again.
+    const last = lost.findLast(({ machine, lostAt }) => machine === mishap.machine && lostAt.event < mishap.index);
+    const hasWorked = calls.some(
+      ({ to, answeredAt }) =>
+        to === mishap.machine &&
+        answeredAt !== null &&
+        answeredAt.event > (last?.lostAt.event ?? 0) &&
+        answeredAt.event < mishap.index,
+    );
+    return hasWorked ? undefined : last;
+  }
+  const ids = new Set<string | null>(operations.map(({ id }) => id).filter((id) => id !== FINAL_ID));
+  const isStoredElsewhere = calls.some(
+    ({ operation, from, protocol, access }) =>
+      (ids.size === 0 || ids.has(operation)) && from !== CLIENTS && !protocol.startsWith("http") && access.writes.length > 0,
+  );
+  if (isStoredElsewhere) return undefined;
+  const untilUs = operations.length === 0 ? Infinity : Math.max(...operations.map(({ returnUs }) => returnUs));
+  const own = lost.findLast(({ operation }) => ids.has(operation));
+  // The torn end of a file also spoils what is appended to it.
+  const firstUs = Math.min(...operations.map(({ callUs }) => callUs));
+  const earlier = lost.filter(({ lostAt }) => lostAt.timeUs <= untilUs);
+  return own ?? earlier.find(({ lostAt }) => lostAt.timeUs >= firstUs) ?? earlier.at(-1);
 }
 
 /** The run of a race has the same requests in many other trials, which are no part of its story. */
@@ -75,17 +141,17 @@ function callsOfTrial(calls: readonly Call[], { operations }: Violation): Call[]
 }
 
 /** A write that is lost has no call that shows it: its receiver crashes some time later. */
-function withNextCrash(
-  shown: TraceEvent[],
-  calls: readonly Call[],
-  events: readonly TraceEvent[],
-): TraceEvent[] {
+function crashAfter(calls: readonly Call[], events: readonly TraceEvent[]): TraceEvent | undefined {
   const writes = calls.filter(({ access }) => access.writes.length > 0);
-  const crash = events.find(
+  return events.find(
     ({ kind, machine, timeUs }) =>
       kind === "machine.crash" &&
       writes.some(({ to, answeredAt }) => to === machine && timeUs >= (answeredAt?.timeUs ?? Infinity)),
   );
+}
+
+/** The fault stands for the crash, if it begins with it. */
+function withCrash(shown: TraceEvent[], crash: TraceEvent | undefined, events: readonly TraceEvent[]): TraceEvent[] {
   if (crash === undefined) return shown;
   const fault = events.find(({ kind, timeUs }) => kind === "fault.start" && timeUs === crash.timeUs);
   return [...new Set([...shown, fault ?? crash])].sort((a, b) => a.index - b.index);
@@ -119,13 +185,13 @@ function ranked(patterns: readonly Pattern[], relevance: Relevance): Pattern[] {
 }
 
 /** The calls that a machine dealt with last before an event. */
-function before({ machine, index }: TraceEvent, calls: readonly Call[]): Call[] {
+function before({ machine, index, timeUs }: TraceEvent, calls: readonly Call[], idle: ReadonlySet<Call>): Call[] {
   const lastOf = ({ from, to, sentAt, receivedAt, endedAt }: Call): number =>
     (from === machine ? [endedAt, sentAt] : to === machine ? [receivedAt] : []).find(
       (at) => at !== null && at.event < index,
     )?.order ?? 0;
   return calls
-    .filter((call) => lastOf(call) > 0)
+    .filter((call) => lastOf(call) > 0 && (!idle.has(call) || call.endedAt?.timeUs === timeUs))
     .sort((a, b) => lastOf(b) - lastOf(a))
     .slice(0, EVENTS_MAX);
 }
@@ -195,10 +261,15 @@ function eventsAround(
       return false;
     return Math.max(timeUs, Number(endMs ?? 0) * 1000) >= fromUs && isThere(machine);
   });
+  // A power loss crashes all machines, also that of the clients.
+  const isOfFault = ({ cause, timeUs }: TraceEvent): boolean =>
+    faults.some(
+      (fault) => fault.index === cause || (fault.timeUs === timeUs && (fault.data as Data)["kind"] === "power-loss"),
+    );
   const ends = during.filter(
-    ({ kind, data, cause }) =>
-      (kind === "machine.crash" && !faults.some(({ index }) => index === cause)) ||
-      (kind === "journal" && (data as Data)["type"] === "ended"),
+    (event) =>
+      (event.kind === "machine.crash" && event.machine !== CLIENTS && !isOfFault(event)) ||
+      (event.kind === "journal" && (event.data as Data)["type"] === "ended"),
   );
   // Output matters if it names what the violation names, or if a program prints it as it deals with one of the calls.
   const output = during.filter(({ kind, data, machine, timeUs, activity }) => {

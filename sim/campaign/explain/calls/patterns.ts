@@ -4,6 +4,7 @@
  * observations and not verdicts.
  */
 import type { Call } from "../../../engine/contract/call.ts";
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { pushTo } from "../../../engine/kernel/collections.ts";
 
 export interface Pattern {
@@ -25,6 +26,9 @@ const LOOK_BACK = 8;
 export const actorOf = ({ from, operation }: Call): string =>
   operation === null ? from : `${from} (${operation})`;
 
+/** One operation may send several requests at once, which then race. */
+const requestOf = (call: Call): string => `${actorOf(call)} ${call.parent}`;
+
 export function idempotencyKeyOf({ request: { headers = {} } }: Call): string | undefined {
   return Object.entries(headers).find(([name]) => name.includes("idempoten"))?.[1];
 }
@@ -32,9 +36,16 @@ export function idempotencyKeyOf({ request: { headers = {} } }: Call): string | 
 export const isRemote = ({ protocol }: Call): boolean =>
   protocol === "http" || protocol === "http2" || protocol === "grpc";
 
-/** @param namesIn the identifiers of the violation that a request mentions */
-export function findPatterns(calls: readonly Call[], namesIn: (call: Call) => readonly string[]): Pattern[] {
-  const index = new CallIndex(calls);
+/**
+ * @param idle the polls among them, which change nothing
+ * @param namesIn the identifiers of the violation that a request mentions
+ */
+export function findPatterns(
+  calls: readonly Call[],
+  idle: ReadonlySet<Call>,
+  namesIn: (call: Call) => readonly string[],
+): Pattern[] {
+  const index = new CallIndex(calls, idle);
   return [...repeats(index, namesIn), ...index.writes.flatMap((write) => racesOf(write, index))];
 }
 
@@ -49,15 +60,17 @@ const orderOf = ({ answeredAt, receivedAt }: Call): number => (answeredAt ?? rec
 class CallIndex {
   /** The calls that may have changed something. */
   readonly writes: readonly Call[];
+  private readonly byId: Map<number | null, Call>;
   private readonly byActor: Map<string, Call[]>;
   private readonly byTransaction: Map<number | null, Call[]>;
   private readonly byTarget: Map<string, Call[]>;
 
-  constructor(calls: readonly Call[]) {
-    this.byActor = grouped(calls, (call) => [actorOf(call)]);
+  constructor(calls: readonly Call[], idle: ReadonlySet<Call>) {
+    this.byId = new Map(calls.map((call) => [call.id, call]));
+    this.byActor = grouped(calls, (call) => [requestOf(call)]);
     this.byTransaction = grouped(calls, ({ transaction }) => (transaction === null ? [] : [transaction]));
     this.writes = calls.filter(
-      (call) => call.access.writes.length > 0 && mayHaveEffect(call) && this.commitOf(call) !== undefined,
+      (call) => call.access.writes.length > 0 && !idle.has(call) && mayHaveEffect(call) && this.commitOf(call) !== undefined,
     );
     this.byTarget = grouped(this.writes, ({ to, access }) => access.writes.map((name) => `${to} ${name}`));
   }
@@ -84,9 +97,17 @@ class CallIndex {
     return names.flatMap((name) => this.byTarget.get(`${machine} ${name}`) ?? []);
   }
 
+  /** Whether they were made for two requests, of which the second was sent while its caller waited for the first. */
+  areConcurrent(first: Call, second: Call): boolean {
+    const [a, b] = [this.byId.get(first.parent), this.byId.get(second.parent)];
+    if (a === undefined || b === undefined || a === b) return false;
+    const [earlier, later] = a.id < b.id ? [a, b] : [b, a];
+    return later.sentAt.order < (earlier.endedAt?.order ?? Infinity);
+  }
+
   /** The actor's calls before and after this one. */
   around(call: Call): { readonly before: Call[]; readonly after: Call[] } {
-    const own = this.byActor.get(actorOf(call)) ?? [];
+    const own = this.byActor.get(requestOf(call)) ?? [];
     const at = own.indexOf(call);
     return {
       before: own.slice(Math.max(0, at - LOOK_BACK), at),
@@ -114,7 +135,10 @@ function repeats(index: CallIndex, namesIn: (call: Call) => readonly string[]): 
   return [...groups.values()].flatMap((calls): Pattern[] => {
     const [first, second] = calls;
     if (first === undefined || second === undefined) return [];
-    const isRetry = calls.every(({ operation }) => operation === first.operation);
+    const isRetry =
+      calls.every(({ operation }) => operation === first.operation) && !index.areConcurrent(first, second);
+    // Clients send the same twice on purpose. What the service makes of that is the story.
+    if (first.from === CLIENTS && isRemote(first) && !(isRetry && hasFailed(first))) return [];
     if (calls.length > REPEATS_MAX && (first.operation === null || !isRetry)) return [];
     if (first.transaction !== null && first.transaction === second.transaction) return [];
     const key = idempotencyKeyOf(first);
@@ -156,7 +180,7 @@ function racesOf(write: Call, index: CallIndex): Pattern[] {
       return (
         orderOf(read) < at &&
         at < index.effectOf(write) &&
-        actorOf(other) !== actorOf(write) &&
+        requestOf(other) !== requestOf(write) &&
         mayOverlap(read, other)
       );
     });

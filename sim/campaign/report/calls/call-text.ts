@@ -1,6 +1,6 @@
 /** Calls and their patterns in words. Each sentence says only what the bytes and their times show. */
 import { basename } from "node:path";
-import type { Call, SourceLine } from "../../../engine/contract/call.ts";
+import type { Call, LostWrite, SourceLine } from "../../../engine/contract/call.ts";
 import { actorOf, idempotencyKeyOf, isRemote, type Pattern } from "../../explain/calls/patterns.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { span } from "../text/units.ts";
@@ -56,6 +56,20 @@ export function outcomeText(call: Call): string {
   }
 }
 
+const CHANGES = {
+  write: { does: "writes to", did: "wrote to", unsynced: "it" },
+  rename: { does: "renames a file to", did: "renamed a file to", unsynced: "its folder" },
+  removal: { does: "removes", did: "removed", unsynced: "its folder" },
+} as const;
+
+export const changeText = ({ what, file }: LostWrite): string => `${CHANGES[what].does} ${file}`;
+
+export function lossText({ machine, what, file, source, writtenAt, lostAt }: LostWrite): string {
+  const { did, unsynced } = CHANGES[what];
+  const later = span((lostAt.timeUs - writtenAt.timeUs) / 1000);
+  return `${machine} ${did} ${file}${source === null ? "" : ` at ${lineText(source)}`} and had not synced ${unsynced} when it went down ${later} later.`;
+}
+
 export function patternText({ kind, calls }: Pattern): string {
   const [first, second, third] = calls as readonly [Call, Call, Call];
   const at = ({ source }: Call): string => (source === null ? "" : ` at ${lineText(source)}`);
@@ -63,7 +77,7 @@ export function patternText({ kind, calls }: Pattern): string {
     const read = first.access.reads.filter((name) => second.access.writes.includes(name)).join(", ");
     return (
       `${actorOf(first)} read ${read}${at(first)} and then wrote ${third.access.writes.join(", ")}${at(third)}. ` +
-      `In between, ${actorOf(second)} ${second.transaction === null ? "wrote" : "committed its write to"} ${read}${at(second)}.`
+      `In between, ${actorOf(second) === actorOf(first) ? "another of its requests" : actorOf(second)} ${second.transaction === null ? "wrote" : "committed its write to"} ${read}${at(second)}.`
     );
   }
   const keys = new Set(calls.map(idempotencyKeyOf));
@@ -77,6 +91,8 @@ export function patternText({ kind, calls }: Pattern): string {
     ({ request }) => request.summary === first.request.summary && request.body === first.request.body,
   );
   const times = calls.length === 2 ? "twice" : `${calls.length} times`;
+  // Requests of different operations have nothing that a key could stand for.
+  const isRetry = isRemote(first) && calls.every(({ operation, parent }) => parent === null || operation === first.operation);
   const senders = [...new Set(calls.map((call) => call.from + at(call)))].join(" and ");
-  return `${first.to} received ${isSame ? "the same " : ""}"${first.kind}" ${times}${isRemote(first) ? `, ${key}` : ""}, from ${senders}.`;
+  return `${first.to} received ${isSame ? "the same " : ""}"${first.kind}" ${times}${isRetry ? `, ${key}` : ""}, from ${senders}.`;
 }

@@ -1,12 +1,12 @@
 /** The story of a violation as plain data in words. The terminal, the page and `--json` all show this. */
-import type { Call, CallMoment, SourceLine } from "../../../engine/contract/call.ts";
+import type { Call, CallMoment, LostWrite, SourceLine } from "../../../engine/contract/call.ts";
 import type { CallStory } from "../../explain/calls/call-story.ts";
 import type { Pattern } from "../../explain/calls/patterns.ts";
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { eventText } from "../run/event-text.ts";
 import { span } from "../text/units.ts";
-import { askedText, outcomeText, patternText } from "./call-text.ts";
+import { askedText, changeText, lossText, outcomeText, patternText } from "./call-text.ts";
 
 export interface CallStep {
   readonly timeUs: number;
@@ -24,7 +24,7 @@ export interface CallStep {
 }
 
 interface Observation {
-  readonly kind: Pattern["kind"];
+  readonly kind: Pattern["kind"] | "lost-write";
   readonly text: string;
   /** Ids. */
   readonly calls: readonly number[];
@@ -45,14 +45,14 @@ export interface DescribedCalls {
 const LATER_FRAMES = /( \| at [^|]*) \| at .*/;
 const OUTPUT_LENGTH_MAX = 240;
 
-export function describeCalls({ calls, events, pattern, alternatives }: CallStory): DescribedCalls {
+export function describeCalls({ calls, events, pattern, alternatives, loss }: CallStory): DescribedCalls {
   // A race is decided by the order in which the receiver handles calls, and not by that of sending.
   const momentOf = ({ sentAt, answeredAt, receivedAt }: Call): CallMoment =>
     pattern?.kind === "race" ? (answeredAt ?? receivedAt ?? sentAt) : sentAt;
-  const placed = [...calls.flatMap((call) => stepsOf(call, momentOf(call))), ...events.map(eventStep)];
+  const placed = [...calls.flatMap((call) => stepsOf(call, momentOf(call))), ...events.map(eventStep), ...(loss === undefined ? [] : lossSteps(loss))];
   return {
     steps: placed.sort((a, b) => a.event - b.event || a.order - b.order),
-    observation: pattern && observationOf(pattern),
+    observation: loss === undefined ? pattern && observationOf(pattern) : lossObservation(loss, calls),
     alternatives: alternatives.map(observationOf),
     calls,
   };
@@ -79,6 +79,26 @@ function stepsOf(call: Call, at: CallMoment): CallStep[] {
       outcome: null,
     },
   ];
+}
+
+function lossSteps(loss: LostWrite): CallStep[] {
+  const { machine, operation, source, writtenAt, lostAt } = loss;
+  const step = { machine, call: null, outcome: null };
+  return [
+    { ...step, ...writtenAt, operation, source, text: changeText(loss) },
+    { ...step, ...lostAt, operation: null, source: null, text: `LOSES that ${loss.what}, which was not synced` },
+  ];
+}
+
+function lossObservation(loss: LostWrite, calls: readonly Call[]): Observation {
+  const request = calls.findLast(({ to, sentAt }) => to === loss.machine && sentAt.order < loss.writtenAt.order);
+  const own = calls.find(({ operation }) => operation === loss.operation) ?? request;
+  return {
+    kind: "lost-write",
+    text: lossText(loss),
+    calls: own === undefined ? [] : [own.id],
+    stacks: loss.source === null ? [] : [[loss.source]],
+  };
 }
 
 function eventStep(event: TraceEvent): CallStep {

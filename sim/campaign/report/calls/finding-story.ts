@@ -1,26 +1,41 @@
 /** The story of a violation as the report of a campaign has it: a few lines, the user's line, and why. */
+import type { Call } from "../../../engine/contract/call.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { callStory } from "../../explain/calls/call-story.ts";
+import { hasFailed, isRemote } from "../../explain/calls/patterns.ts";
 import { type FindingStory, ownStoryOf } from "../../search/diagnosis.ts";
 import { plainPage } from "../text/page.ts";
 import { describeCalls } from "./described-calls.ts";
 import { stepLines } from "./render-calls.ts";
 
+/** Only the line of a thrown error is certain. A pattern of calls also occurs in correct runs. */
 export function findingStory(replay: Replay, violation: Violation): FindingStory {
   const own = ownStoryOf(violation);
   if (violation.steps !== undefined || violation.source !== undefined) return own;
-  const { steps, observation, calls } = describeCalls(callStory(replay, violation));
-  const thrownAt = /\bat (\S+?):(\d+)(?::\d+)?\)?$/.exec(violation.summary);
-  const near =
-    calls.find(({ id }) => id === observation?.calls.at(-1))?.source ??
-    steps.findLast(({ source }) => source !== null)?.source;
-  const source = thrownAt ? { file: thrownAt[1] as string, line: Number(thrownAt[2]) } : near;
+  const story = callStory(replay, violation);
+  const { steps, observation } = describeCalls(story);
+  const { pattern, loss, error } = story;
+  const thrownAt = loss === undefined ? (error?.source ?? null) : null;
+  const isExplained = loss !== undefined || (error === undefined && (pattern?.weight ?? 0) > 0.5);
+  const source =
+    thrownAt ?? loss?.source ?? (isExplained ? pattern?.calls.at(-1)?.source : null) ?? nearestLine(story.calls);
+  const kind = isExplained ? observation?.kind : thrownAt === null ? undefined : "throw";
   return {
     ...own,
-    source: source ? { file: source.file, line: source.line } : null,
+    source: source && { file: source.file, line: source.line },
     steps: stepLines(steps, plainPage).map((line) => line.slice(2)),
-    explanation: observation?.text ?? null,
+    explanation: isExplained ? (observation?.text ?? null) : null,
     isCertain: thrownAt !== null,
+    ...(kind !== undefined && { kind }),
   };
+}
+
+/** A request of the clients has its line in the machine file, which no repair changes. */
+function nearestLine(calls: readonly Call[]): Call["source"] {
+  const known = calls.filter((call) => call.source !== null && (call.from !== CLIENTS || !isRemote(call)));
+  const call =
+    known.findLast(hasFailed) ?? known.findLast(({ access }) => access.writes.length > 0) ?? known.at(-1);
+  return call?.source ?? null;
 }

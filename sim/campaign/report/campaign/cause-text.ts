@@ -10,3 +10,9 @@ export function causeSentences({ explanation, source, isCertain }: FindingStory)
       : [isCertain || explanation !== null ? `At ${line}.` : `The nearest line is ${line}.`]),
   ];
 }
+
+/** The same with the notes, of which those of a built-in check name the line already. */
+export function causeWithNotes(story: FindingStory): string[] {
+  const isInNotes = (text: string): boolean => story.notes.some((note) => note.startsWith(text.slice(0, -1)));
+  return [...causeSentences(story).filter((text) => !isInNotes(text)), ...story.notes];
+}

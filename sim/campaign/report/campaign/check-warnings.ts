@@ -5,8 +5,10 @@ import { replayCommand, strategyFlag } from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
+import { INDENT, paragraph } from "../text/wrap.ts";
 import { diagnosisOf } from "../../search/diagnosis.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
+import { causeWithNotes } from "./cause-text.ts";
 
 const SHOWN_MAX = 10;
 
@@ -33,18 +35,30 @@ export function listedWarnings({
 export const warningTitle = ({ name, policy, seedCount }: ListedWarning): string =>
   `Warning: ${name} under ${subjectName(policy)}, in ${counted(seedCount, "run")}`;
 
-/** A hanging call may have many kinds, so the terminal shows one warning of each check and variant. */
-export function renderCheckWarnings(document: CampaignDocument, { width, style }: Page): string[] {
-  const all = listedWarnings(document);
-  const shown = all
-    .filter((each) => each === all.find(({ name, policy }) => name === each.name && policy === each.policy))
-    .slice(0, SHOWN_MAX);
-  const hidden = all.length - shown.length;
+/** A hanging call may have many kinds, so the first warning of each check and variant comes before the others. */
+export function shownWarnings(document: CampaignDocument): ListedWarning[] {
+  const alike = groupBy(listedWarnings(document), ({ name, policy }) => `${name} ${policy}`);
+  const lists = [...alike.values()];
+  return [...lists.map(([first]) => first), ...lists.flatMap((list) => list.slice(1))];
+}
+
+/** The replay of a trial says which fault it takes. */
+function sentencesOf({ summary, diagnosis }: ListedWarning): string[] {
+  if (diagnosis === undefined) return [summary];
+  const example = diagnosis.summary === summary ? [] : [`For example: ${diagnosis.summary}`];
+  return [summary, ...example, ...causeWithNotes(diagnosis)];
+}
+
+export function renderCheckWarnings(document: CampaignDocument, page: Page): string[] {
+  const { style } = page;
+  const all = shownWarnings(document);
+  const hidden = Math.max(0, all.length - SHOWN_MAX);
   return [
-    ...shown.flatMap((warning) => [
+    ...all.slice(0, SHOWN_MAX).flatMap((warning) => [
       "",
       style.notable(visible(warningTitle(warning))),
-      ...indented([...wrap(visible(warning.summary), width - 2), style.command(warning.replay)], "  "),
+      ...sentencesOf(warning).flatMap((text) => paragraph(text, page)),
+      INDENT + style.command(warning.replay),
     ]),
     ...(hidden === 0
       ? []

@@ -14,9 +14,9 @@ import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { testedLines } from "./tested.ts";
-import { ownStoryOf } from "../../search/diagnosis.ts";
+import { type Diagnosis, ownStoryOf } from "../../search/diagnosis.ts";
 import { commandLine } from "../text/command-line.ts";
-import { causeSentences } from "./cause-text.ts";
+import { causeWithNotes } from "./cause-text.ts";
 
 type ReplayCommand = (finding: Finding) => string;
 
@@ -94,6 +94,17 @@ export function renderFailures(
 ): string[] {
   const { style } = page;
   if (failures.length === 0) return [];
+  // A seed and an invariant do not tell apart two errors of one run.
+  function commandOf(finding: Finding): string {
+    const command = replayCommand(finding);
+    const { plan } = finding.diagnosis ?? {};
+    const isShared = failures.some(
+      ({ finding: other }) =>
+        other !== finding &&
+        (["scenario", "policy", "seed", "name"] as const).every((field) => other[field] === finding[field]),
+    );
+    return isShared && plan !== undefined ? commandLine(["npx", "cache-sim", "replay", plan]) : command;
+  }
   return [
     "",
     style.bad(counted(failures.length, "UNEXPECTED problem")),
@@ -104,7 +115,7 @@ export function renderFailures(
       ...storyLines(group.finding, page),
       ...othersLines(group, page),
       ...divergenceLines(group.finding, page),
-      INDENT + style.command(replayCommand(group.finding)),
+      INDENT + style.command(commandOf(group.finding)),
     ]),
   ];
 }
@@ -113,23 +124,18 @@ export function renderFailures(
 function storyLines({ violation, diagnosis }: Finding, page: Page): string[] {
   const story = diagnosis ?? (violation?.steps === undefined ? null : ownStoryOf(violation));
   if (story === null) return [];
-  const { shrunk, plan, summary } = diagnosis ?? {};
-  const small = shrunk
-    ? [
-        ...paragraph(
-          `Shrunk to ${counted(shrunk.operationCount, "operation")} and ${counted(shrunk.faultCount, "fault")}: ${summary}`,
-          page,
-        ),
-      ]
-    : [];
   return [
-    ...small,
+    ...(diagnosis === undefined ? [] : shrunkLines(diagnosis, page)),
     ...indented(story.steps.map(visible), INDENT.repeat(2)),
-    ...[...causeSentences(story), ...story.notes].flatMap((text) => paragraph(text, page)),
-    ...(shrunk && plan !== undefined
-      ? [INDENT + page.style.command(commandLine(["npx", "cache-sim", "replay", plan]))]
-      : []),
+    ...causeWithNotes(story).flatMap((text) => paragraph(text, page)),
   ];
+}
+
+function shrunkLines({ shrunk, plan, summary, example }: Diagnosis, page: Page): string[] {
+  if (shrunk === null) return [];
+  const size = `${counted(shrunk.operationCount, "operation")} and ${counted(shrunk.faultCount, "fault")}`;
+  const where = plan === undefined ? "" : `, in ${plan}`;
+  return paragraph(`Shrunk to ${size}${where}:${summary === example ? "" : ` ${summary}`}`, page);
 }
 
 function othersLines(group: FindingGroup, { style, width }: Page): string[] {
@@ -146,7 +152,7 @@ function divergenceLines({ divergence }: Finding, page: Page): string[] {
 const STOPPED: Readonly<Record<StoppedBy, string>> = {
   signal: "stopped before the end",
   time: "its time was up",
-  failures: "with the last failure that was allowed",
+  failures: "stopped early by --max-failures or --fail-fast",
 };
 
 export interface SummarizedProblems extends Pick<BaselineComparison, "news" | "known"> {

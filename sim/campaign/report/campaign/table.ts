@@ -19,6 +19,8 @@ export interface TableShape {
   readonly scenarios: readonly string[];
   readonly subjects: readonly string[];
   readonly seedCount: number;
+  /** Their figures say little: a trial has no operations of its own, and events are not where their time goes. */
+  readonly isOfServices?: boolean;
 }
 
 interface TitledColumn extends Column {
@@ -44,9 +46,10 @@ const INDENT = "    ";
  */
 export function createCampaignTable(shape: TableShape, page: Page, isShort = false): CampaignTable {
   const names = nameColumns(shape);
+  const shownFigures = shape.isOfServices === true ? [] : FIGURES;
   const shapes = [
-    [...FIGURES, VERDICT, VIOLATIONS],
-    [...FIGURES, VERDICT],
+    [...shownFigures, VERDICT, VIOLATIONS],
+    [...shownFigures, VERDICT],
   ].map((others) => [...names, ...others]);
   const columns = shapes.find((each) => tableWidth(each) <= page.width) ?? [...names, VERDICT];
   const hasFigures = shapes.includes(columns);
@@ -57,7 +60,7 @@ export function createCampaignTable(shape: TableShape, page: Page, isShort = fal
   return {
     header: () => [page.style.strong(tableLine(titles, columns))],
     row(row, timing, findings) {
-      const figures = figureCells(row, timing);
+      const figures = figureCells(row, timing).slice(0, shownFigures.length);
       const cells = [
         ...nameCells(row, page),
         ...(hasFigures ? figures : []),
@@ -162,10 +165,10 @@ function findingLines(findings: ShownFindings, width: number, { style }: Page): 
   return wrapList(items, width).map((line) => line.replaceAll(/\S+ [\d,]+!/g, style.bad));
 }
 
-export function campaignLegend(isPartial: boolean, { width, style }: Page): string[] {
+export function campaignLegend(isPartial: boolean, { width, style }: Page, hasFigures = true): string[] {
   const entries = [
     ["violations", "invariant, and in how many seeds it was broken; ! marks what must never happen"],
-    ["virtual", "time that was simulated; events/s: simulated events per second of one worker"],
+    ...(hasFigures ? [["virtual", "time that was simulated; events/s: simulated events per second of one worker"]] : []),
     ["clean", "nothing was broken"],
     ["expected", "only invariants that are not promised for that run were broken: not a failure"],
     ["FAILED", "a promise was broken, a run could not end, or it was not deterministic"],

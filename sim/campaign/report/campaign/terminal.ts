@@ -44,7 +44,7 @@ export function renderCampaign(
   const commandOf = (finding: Finding): string => findingCommand(finding, fileOf(finding), invariantFiles);
   const details = (): string[] => [
     "",
-    ...campaignLegend(!isComplete, page),
+    ...campaignLegend(!isComplete, page, !isOfServices(rows)),
     ...renderRecoveries(rows, page),
     ...renderCoverage(rows, campaign.seeds, page),
   ];
@@ -72,6 +72,10 @@ export function renderCampaign(
   ];
 }
 
+const isOfServices = (rows: readonly CampaignRow[]): boolean =>
+  rows.every(({ system }) => system !== undefined) &&
+  rows.some(({ tally }) => (tally.tested ?? tally.races ?? tally.faults) !== undefined);
+
 function tableOf(
   { rows, campaign, timings }: CampaignDocument,
   findings: readonly Finding[],
@@ -87,6 +91,7 @@ function tableOf(
     seedCount: isSummed
       ? Math.max(...shown.map(({ row }) => row.tally.seedCount))
       : countSeeds(campaign.seeds),
+    isOfServices: isOfServices(rows),
   };
   const table = createCampaignTable(shape, page, !isFull);
   const untested = rows.filter(({ tally }) => untestedReasons(tally).length > 0).length;

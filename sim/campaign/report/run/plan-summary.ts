@@ -47,7 +47,7 @@ export function renderPlan(plan: Plan, page: Page): string[] {
         ]
       : [
           "trials",
-          `the requests ${plan.trials.pairs[0]?.fault === undefined ? "in each order" : "with and without each fault"}; restarts between them count as crashes`.split(
+          `the requests ${plan.trials.pairs[0]?.fault === undefined ? "in each order" : "with and without each fault"}`.split(
             " ",
           ),
         ],
@@ -59,7 +59,8 @@ export function renderPlan(plan: Plan, page: Page): string[] {
   return [
     page.style.strong(visible(runName(plan))),
     ...facts.flatMap(([name, words]) => factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page)),
-    ...factLines("faults", faultLines(plan.faults), page),
+    // A trial brings about its own faults.
+    ...(plan.trials === undefined ? factLines("faults", faultLines(plan.faults), page) : []),
     ...(plan.changes === undefined ? [] : factLines("changes", changesText(plan.changes), page)),
   ];
 }

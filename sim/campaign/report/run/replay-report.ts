@@ -69,7 +69,7 @@ export function renderReplay(
     "",
     ...facts,
     "",
-    ...namedLines([["trace hash", traceHash], ["digest", digest], ...statisticsFacts(statistics)], page),
+    ...namedLines([["trace hash", traceHash], ["digest", digest], ...statisticsFacts(statistics, plan)], page),
     ...handSetLines(outcome.choices, page),
     ...waitedLines(replay, page),
     // For programs, the story of their calls takes the place of the events around the violation.
@@ -160,7 +160,7 @@ function logLines(
   ];
 }
 
-function statisticsFacts(statistics: RunStatistics): [string, string][] {
+function statisticsFacts(statistics: RunStatistics, { trials }: Plan): [string, string][] {
   const { operations, network, disk, eventCount, virtualMs, crashCount, ghostCount } = statistics;
   const { sent, delivered, lost, blocked, overflowed, refused, duplicated, corrupted, held, bytes } = network;
   const fates = amountTexts([
@@ -174,8 +174,9 @@ function statisticsFacts(statistics: RunStatistics): [string, string][] {
     [held, "held up"],
   ]);
   const messages = [`${count(sent)} sent (${count(bytes)} bytes)`, ...fates];
-  const crashes = crashCount === 0 ? "" : `, ${count(crashCount)} crash${crashCount === 1 ? "" : "es"}`;
-  const ghosts = ghostCount === 0 ? "" : `, ${counted(ghostCount, "effect")} of crashed processes dropped`;
+  // Trials restart the programs to begin anew.
+  const crashes = crashCount === 0 || trials !== undefined ? "" : `, ${count(crashCount)} crash${crashCount === 1 ? "" : "es"}`;
+  const ghosts = ghostCount === 0 || trials !== undefined ? "" : `, ${counted(ghostCount, "effect")} of crashed processes dropped`;
   return [
     ["events", `${count(eventCount)} in ${exactSpan(virtualMs)} of virtual time${crashes}${ghosts}`],
     [

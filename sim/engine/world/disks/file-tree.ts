@@ -35,6 +35,11 @@ export interface FileObserver {
   modified(entry: Entry): void;
   /** These names are about to change. */
   renaming(renamings: readonly Renaming[]): void;
+  /** Bytes were written to it. */
+  written?(file: StoredFile): void;
+  synced?(file: StoredFile): void;
+  /** A crash is about to undo what was not synced. @returns what is called afterwards */
+  crashing?(): () => void;
 }
 
 interface Change {
@@ -84,6 +89,12 @@ export class FileTree {
     for (const observer of this.observers ?? []) observer.modified(entry);
   }
 
+  /** Writes bytes to a file. */
+  write(file: StoredFile, offset: number, bytes: Uint8Array): void {
+    file.write(offset, bytes, this.now());
+    for (const observer of this.observers ?? []) observer.written?.(file);
+  }
+
   /** Applies all changes together. */
   change(renamings: readonly Renaming[]): void {
     this.forgetSafe();
@@ -110,6 +121,7 @@ export class FileTree {
     return (isOk) => {
       if (isOk) {
         file?.makeSafe(Math.min(length, file.length));
+        if (file !== null) for (const observer of this.observers ?? []) observer.synced?.(file);
         this.unsafe = covered === null ? [] : this.unsafe.filter((change) => !covered.has(change));
       } else if (this.isStrict) file?.dropDirty();
       else file?.doubt();
@@ -129,11 +141,13 @@ export class FileTree {
   /** @param choose returns a number in [0, 1) for each random decision */
   crash(choose: () => number): void {
     this.forgetSafe();
+    const afterwards = [...(this.observers ?? [])].map((observer) => observer.crashing?.());
     const { unsafe } = this;
     const kept = unsafe.length === 0 ? 0 : Math.floor(choose() * (unsafe.length + 1));
     for (const { undo } of unsafe.splice(kept).reverse()) undo();
     this.unsafe = [];
     for (const file of filesIn(this.root)) if (file.isUnsafe) file.crash(choose(), this.now());
+    for (const each of afterwards) each?.();
   }
 
   private forgetSafe(): void {

@@ -1,6 +1,6 @@
 /** Finds transactions that stay open, and connections and intervals that pile up. */
 import { time } from "../../../engine/text/time-text.ts";
-import type { LiveCall } from "../live-call.ts";
+import { type LiveCall, waitingLines } from "../live-call.ts";
 import {
   type CheckedRun,
   type CheckFinding,
@@ -28,20 +28,44 @@ export function leaks(run: CheckedRun): Iterable<CheckFinding> {
 
 function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iterable<CheckFinding> {
   const { record, serviceOf } = run;
-  for (const calls of connections) {
+  const open = connections.flatMap((calls) => {
     const { transaction, request, answer } = lastOf(calls);
     const begin = calls.find((call) => call.transaction === transaction && call.request.edge === "begin");
-    if (begin === undefined || request.edge === "end" || !isConfirmed(begin)) continue;
+    if (begin === undefined || request.edge === "end" || !isConfirmed(begin)) return [];
     // MySQL rolls back the victim of a deadlock.
     if (answer?.status === "1213" || record.endUs - Math.max(begin.sentAt.timeUs, run.calmUs) < STUCK_US)
-      continue;
+      return [];
     const isAtWork = run.calls.some(
       ({ from, activity, end }) =>
         from === begin.from &&
         activity === begin.activity &&
         (end?.fate === "crashed" || record.endUs - (end?.at.timeUs ?? Infinity) < STUCK_US),
     );
-    if (isAtWork) continue;
+    return isAtWork ? [] : [{ begin, last: lastOf(calls) }];
+  });
+  // A request that has forgotten its commit is answered. One that waits for a connection is not.
+  const waiting = open.filter(
+    ({ begin: { from, activity }, last }) =>
+      last.answer?.isError === false &&
+      run.calls.some((call) => call.to === from && call.activity === activity && call.answeredAt === null),
+  );
+  for (const { begin, last } of open) {
+    const { request } = last;
+    const isOfPool = ({ from, to }: LiveCall): boolean => from === begin.from && to === begin.to;
+    const held = new Set(waiting.flatMap((each) => (isOfPool(each.begin) ? each.begin.connection : [])));
+    const isExhausted =
+      held.size > 1 &&
+      run.calls.every((call) => !isOfPool(call) || !run.open.has(call.connection) || held.has(call.connection));
+    if (isExhausted) {
+      yield {
+        summary: `${serviceOf(begin.from)} has used up its connections to ${serviceOf(begin.to)}`,
+        details: `All ${held.size} of ${begin.from} are in transactions whose requests were never answered. Each may wait for a second connection.`,
+        advice: "Use the transaction's own connection for every query in it.",
+        operation: run.operationOf(begin),
+        stack: [...waitingLines(begin), ...begin.origin.stack],
+      };
+      continue;
+    }
     yield {
       summary: `${serviceOf(begin.from)} left a transaction open on ${serviceOf(begin.to)}`,
       details: `${begin.from} began it at ${time(begin.sentAt.timeUs)}. Its last statement was ${request.kind}.`,

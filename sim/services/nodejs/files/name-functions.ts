@@ -176,7 +176,7 @@ export function createNameFunctions(instance: ProgramInstance, walk: TreeWalk) {
         remove(target, "copyfile");
         throw fileError("ENOSPC", "copyfile", source, target);
       }
-      copy.write(0, entry.read(0, entry.length), tree.nowUs);
+      tree.write(copy, 0, entry.read(0, entry.length));
     },
   };
   return own;

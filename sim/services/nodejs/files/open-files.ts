@@ -4,6 +4,7 @@ import type { DiskPort } from "../../../engine/world/disks/disk-port.ts";
 import { type Entry, Folder } from "../../../engine/world/disks/file-tree.ts";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
 import { createCapture } from "../assertions/antithesis.ts";
+import { activeWiretap } from "../net/wiretap.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { CaptureFile, Device } from "./devices.ts";
 import { fileError, type FileProblem } from "./file-error.ts";
@@ -41,6 +42,7 @@ const tables = new WeakMap<ProgramInstance, Map<number, OpenFile>>();
 
 export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeWalk): OpenFiles {
   const { disk, timers } = instance.machine;
+  activeWiretap()?.files(instance.machine.id, tree);
   const opened = tables.get(instance.mainThread) ?? new Map<number, OpenFile>();
   tables.set(instance.mainThread, opened);
   /** What the standard streams seem to be. */
@@ -126,7 +128,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
       const at = (flags & O_APPEND) !== 0 ? entry.length : (position ?? file.position);
       const grown = at + bytes.length - entry.length;
       if (grown > 0) takeRoom(disk, grown, "write");
-      entry.write(at, bytes, tree.nowUs);
+      tree.write(entry, at, bytes);
       tree.modify(entry, { modifiedMs: timers.now().wallMs });
       if (position === null) file.position = at + bytes.length;
       return bytes.length;

@@ -1,6 +1,7 @@
-/** Lets `sim/services/calls` see what programs do with their connections. A run that records no calls has no tap. */
+/** Lets `sim/services/calls` see what programs do with their connections and files. A run that records no calls has no tap. */
 import type { Http2Stream } from "node:http2";
 import type { Socket } from "node:net";
+import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import type { Socket as Connection } from "../../../engine/world/sockets/port.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 
@@ -35,6 +36,8 @@ interface Wiretap {
   socket(instance: ProgramInstance, handle: TappedHandle): SocketTap;
   /** A client has opened a stream, or a server is about to handle one. */
   stream(stream: Http2Stream): void;
+  /** A program is about to use the files of its machine. */
+  files(machine: string, tree: FileTree): void;
 }
 
 let active: Wiretap | null = null;

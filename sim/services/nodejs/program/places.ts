@@ -82,12 +82,17 @@ export const stackReplacement: Replacement = replaceMethod<Prepare>(
     ),
 );
 
-const IN_STACK = /\n\s+at (?:async )?(?:[^\n]*? \()?(\/[^\n]+?)(:\d+:\d+)/g;
+const IN_STACK = /\n\s+at (?:async )?(?:[^\n]*? \()?(\/[^\n]+?):(\d+):(\d+)/g;
+
+/** The frames of a printed stack that are in files of programs, innermost first. */
+export function framesIn(stack: string): [file: string, ...Position][] {
+  return [...stack.matchAll(IN_STACK)].flatMap(([, file = "", line, column]) =>
+    placesByFile.has(file) ? [[file, Number(line), Number(column)]] : [],
+  );
+}
 
 /** The first place of the program's own in a stack; that of a package if there is no other. */
 export function ownPlace(stack: string): string | undefined {
-  const places = [...stack.matchAll(IN_STACK)].flatMap(([, file = "", position]) =>
-    placesByFile.has(file) ? [file + position] : [],
-  );
+  const places = framesIn(stack).map((frame) => frame.join(":"));
   return places.find((place) => !place.includes("/node_modules/")) ?? places[0];
 }

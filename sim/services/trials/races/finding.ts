@@ -1,9 +1,9 @@
 /** Says what a race is in the user's terms: the requests, their calls with their source lines, the damage, and the usual repairs. */
-import type { Call } from "../../../engine/contract/call.ts";
+import type { Call, SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { NO_RACES } from "../../../engine/contract/trials.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
-import { finishCalls } from "../../calls/live-call.ts";
+import { finishCalls, type LiveCall, waitingLines } from "../../calls/live-call.ts";
 import { type Answer, answersOf, hasFailed, type Observation } from "../observation.ts";
 import { type Difference, LONG_SETTLE_MS, type Suspect, type Verdict } from "./verdict.ts";
 import { counted } from "../../../engine/check/wording.ts";
@@ -67,7 +67,8 @@ export function findingOf(suspect: Suspect, wording: Wording): TrialFinding {
       ? ""
       : `, or { ignore: [${JSON.stringify(difference.table)}] } for the whole table`;
   const shown = chosenCalls(observation, calls);
-  const { source } = suspectCallIn(shown, suspect) ?? {};
+  const waiting = verdict.kind === "hang" ? waitingLinesIn(observation) : [];
+  const source = waiting.at(-1) ?? suspectCallIn(shown, suspect)?.source;
   return {
     invariant: NO_RACES,
     summary: summaryOf(suspect, nameOf),
@@ -178,15 +179,28 @@ function damageOf({ verdict, race }: Suspect, { labelOf }: Wording): string[] {
   ];
 }
 
-function openTransactionsIn({ calls }: Observation): string[] {
+/** The last call of each transaction that is open and has no statement under way. */
+function idleTransactionsIn({ calls }: Observation): LiveCall[] {
   const lastCalls = new Map(
     calls.flatMap((call) => (call.transaction === null ? [] : [[call.transaction, call] as const])),
   );
-  const idle = [...lastCalls.values()].filter(({ request, end }) => request.edge !== "end" && end !== null);
+  return [...lastCalls.values()].filter(({ request, end }) => request.edge !== "end" && end !== null);
+}
+
+function waitingLinesIn(observation: Observation): readonly SourceLine[] {
+  const [idle] = idleTransactionsIn(observation);
+  const begin = observation.calls.find(({ transaction }) => transaction === idle?.transaction);
+  return begin === undefined ? [] : waitingLines(begin);
+}
+
+function openTransactionsIn(observation: Observation): string[] {
+  const idle = idleTransactionsIn(observation);
+  const lines = waitingLinesIn(observation).map(({ file, line }) => `${file}:${line}`);
+  const where = lines.length === 0 ? "" : ` The first waits at ${lines.join(", from ")}.`;
   return idle.length === 0
     ? []
     : [
-        `${counted(idle.length, "transaction")} stayed open without a statement under way, as when each waits for a second connection of the pool.`,
+        `${counted(idle.length, "transaction")} stayed open without a statement under way, as when each waits for a second connection of the pool.${where}`,
       ];
 }
 
