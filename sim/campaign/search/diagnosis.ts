@@ -21,7 +21,10 @@ export const diagnosisSchema = z.strictObject({
   policy: z.string(),
   seed: z.number(),
   name: z.string().describe("The invariant, or the warning."),
-  example: z.string().optional().describe("The summary of the finding, since a run may have several of one name."),
+  example: z
+    .string()
+    .optional()
+    .describe("The summary of the finding, since a run may have several of one name."),
   ...findingStorySchema.shape,
   summary: z.string().describe("As the run of `plan` says it."),
   shrunk: z
@@ -40,7 +43,11 @@ type Example = Pick<Diagnosis, "scenario" | "policy" | "seed" | "name" | "summar
 export function diagnosisOf(all: readonly Diagnosis[] | undefined, of: Example): Diagnosis | undefined {
   return all?.find(
     ({ scenario, policy, seed, name, example = of.summary }) =>
-      scenario === of.scenario && policy === of.policy && seed === of.seed && name === of.name && example === of.summary,
+      scenario === of.scenario &&
+      policy === of.policy &&
+      seed === of.seed &&
+      name === of.name &&
+      example === of.summary,
   );
 }
 

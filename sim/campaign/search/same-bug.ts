@@ -16,7 +16,9 @@ export function marksOf({ scenario, policy, name, summary, violation, diagnosis 
   const marks = [
     ...(kind !== undefined && source ? [[kind, source.file, source.line]] : []),
     // Addresses and ids differ from run to run.
-    ...(error === undefined ? [] : [[error.replace(PLACE, "").replaceAll(/\d+/g, "#"), PLACE.exec(error)?.[0]]]),
+    ...(error === undefined
+      ? []
+      : [[error.replace(PLACE, "").replaceAll(/\d+/g, "#"), PLACE.exec(error)?.[0]]]),
   ];
   return marks.map((mark) => JSON.stringify([policy, ...mark]));
 }

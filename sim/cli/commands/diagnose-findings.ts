@@ -118,7 +118,9 @@ export async function diagnoseFindings(
             failure === null ? Math.max(0, endMs - performance.now()) : Infinity,
           ))
         : { plan, story: { ...ownStoryOf(violation), summary, shrunk: null }, page: null };
-    const diagnosis: Diagnosis | null = result ? { scenario, policy, seed, name, example: summary, ...result.story } : null;
+    const diagnosis: Diagnosis | null = result
+      ? { scenario, policy, seed, name, example: summary, ...result.story }
+      : null;
     if (diagnosis !== null) found.set(subject, diagnosis);
     if (failure === null) return;
     try {

@@ -54,7 +54,9 @@ export function waitingLines({ origin: { parent, stack } }: LiveCall): readonly 
   if (parent === null || parent.answeredAt !== null) return [];
   const { servedAt = [] } = parent;
   const [begun] = stack;
-  const at = servedAt.findLastIndex((frame) => frame.file === begun?.file && frame.function === begun.function);
+  const at = servedAt.findLastIndex(
+    (frame) => frame.file === begun?.file && frame.function === begun.function,
+  );
   return servedAt.slice(0, begun?.function === null ? at + 1 || 1 : Math.max(1, at));
 }
 

@@ -1,12 +1,7 @@
 /** Finds the changes of files that a crash has undone, with the lines that made them. */
 import { isAbsolute, relative } from "node:path";
 import type { CallMoment, LostWrite } from "../../engine/contract/call.ts";
-import {
-  type Entry,
-  type FileTree,
-  GONE,
-  type Renaming,
-} from "../../engine/world/disks/file-tree.ts";
+import { type Entry, type FileTree, GONE, type Renaming } from "../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../engine/world/disks/stored-file.ts";
 import { commandFolder } from "../nodejs/process/process-replacements.ts";
 import { operationOf, type Origin } from "./live-call.ts";
@@ -103,8 +98,7 @@ const isThere = (entry: Renaming["entry"]): entry is Entry => entry !== null && 
 function* pathsIn(entry: Entry, path: string): Generator<[Entry, string]> {
   yield [entry, path];
   if (entry instanceof StoredFile) return;
-  for (const [name, each] of entry.entries)
-    if (isThere(each)) yield* pathsIn(each, `${path}/${name}`);
+  for (const [name, each] of entry.entries) if (isThere(each)) yield* pathsIn(each, `${path}/${name}`);
 }
 
 function fromHere(path: string): string {

@@ -142,7 +142,12 @@ export function recordCalls(
     // A secret that is written in the source may also be in a log.
     const files = new Set(recording.calls.flatMap(({ origin }) => origin.stack.map(({ file }) => file)));
     for (const file of files) linesWithoutSecrets(file, hideSecrets);
-    sink.recorded({ calls: finishCalls(recording.calls, secrets), lostWrites: lostWrites.all(), uncaught, hideSecrets });
+    sink.recorded({
+      calls: finishCalls(recording.calls, secrets),
+      lostWrites: lostWrites.all(),
+      uncaught,
+      hideSecrets,
+    });
     return trafficOf(recording);
   }
   return {

@@ -105,6 +105,7 @@ test("a machine file that fails on duplicates has them checked in every scenario
 test.each<[string, string, string, number, object?]>([
   ["wait", "waits without a timeout for GET /never", web, 1, down("half-open", "peer")],
   ["begin", "left a transaction open on db", sql, 1],
+  ["nested", "has used up its connections to db", sql, 2],
   ["borrow", "leaks connections to db", sql, 6],
   ["newAgent", "leaks connections to peer", web, 6],
   ["tick", "leaks intervals", web, 6],

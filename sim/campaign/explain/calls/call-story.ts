@@ -39,7 +39,9 @@ export function callStory(run: RecordedRun, violation: Violation): CallStory {
   const { calls: all, events, uncaught = [] } = run;
   const error = uncaught.find(({ text }) => violation.summary.endsWith(`: ${text}`));
   const mishap = events.find((event) => isReportedIn(event, violation) && event.index >= (error?.event ?? 0));
-  const calls = (violation.steps === undefined ? withoutProbes(all, violation) : callsOfTrial(all, violation)).filter(
+  const calls = (
+    violation.steps === undefined ? withoutProbes(all, violation) : callsOfTrial(all, violation)
+  ).filter(
     (call) =>
       (!call.isHousekeeping || (hasFailed(call) && call.source !== null)) &&
       call.sentAt.event < (mishap?.index ?? Infinity),
@@ -51,10 +53,12 @@ export function callStory(run: RecordedRun, violation: Violation): CallStory {
   const busy = calls.filter((call) => !idle.has(call));
   const near = mishap === undefined ? nearestTo(violation, busy, relevance) : before(mishap, calls, idle);
   const isLocated = mishap !== undefined || violation.operations.length > 0;
-  const patterns = findPatterns(calls, idle, ({ request }) => relevance.namesIn(request.summary)).filter((each) => {
-    if (mishap !== undefined) return each.calls.some((call) => near.includes(call));
-    return relevance.of(each.calls) > 0 || (!isLocated && each.weight > 0.5);
-  });
+  const patterns = findPatterns(calls, idle, ({ request }) => relevance.namesIn(request.summary)).filter(
+    (each) => {
+      if (mishap !== undefined) return each.calls.some((call) => near.includes(call));
+      return relevance.of(each.calls) > 0 || (!isLocated && each.weight > 0.5);
+    },
+  );
   const [best, ...others] = ranked(patterns, relevance);
   // A weak pattern must not take the place of the calls that the violation is about.
   const loss = lossOf(run, violation, mishap, best);
@@ -88,7 +92,8 @@ function withoutProbes(calls: readonly Call[], { operations }: Violation): reado
   const [asked, probes] = [new Set<string>(), new Set<number | null>()];
   for (const { id, operation, parent, access, request, answer } of calls) {
     if (operation !== FINAL_ID) continue;
-    const isProbe = parent === null ? access.writes.length > 0 || asked.has(request.summary) : probes.has(parent);
+    const isProbe =
+      parent === null ? access.writes.length > 0 || asked.has(request.summary) : probes.has(parent);
     if (isProbe) probes.add(id);
     else if (parent === null && answer?.isError === false) asked.add(request.summary);
   }
@@ -106,7 +111,9 @@ function lossOf(
   if (steps !== undefined || (best !== undefined && best.weight > 0.5)) return undefined;
   if (mishap !== undefined) {
     // A torn file keeps its program from working again.
-    const last = lost.findLast(({ machine, lostAt }) => machine === mishap.machine && lostAt.event < mishap.index);
+    const last = lost.findLast(
+      ({ machine, lostAt }) => machine === mishap.machine && lostAt.event < mishap.index,
+    );
     const hasWorked = calls.some(
       ({ to, answeredAt }) =>
         to === mishap.machine &&
@@ -119,10 +126,14 @@ function lossOf(
   const ids = new Set<string | null>(operations.map(({ id }) => id).filter((id) => id !== FINAL_ID));
   const isStoredElsewhere = calls.some(
     ({ operation, from, protocol, access }) =>
-      (ids.size === 0 || ids.has(operation)) && from !== CLIENTS && !protocol.startsWith("http") && access.writes.length > 0,
+      (ids.size === 0 || ids.has(operation)) &&
+      from !== CLIENTS &&
+      !protocol.startsWith("http") &&
+      access.writes.length > 0,
   );
   if (isStoredElsewhere) return undefined;
-  const untilUs = operations.length === 0 ? Infinity : Math.max(...operations.map(({ returnUs }) => returnUs));
+  const untilUs =
+    operations.length === 0 ? Infinity : Math.max(...operations.map(({ returnUs }) => returnUs));
   const own = lost.findLast(({ operation }) => ids.has(operation));
   // The torn end of a file also spoils what is appended to it.
   const firstUs = Math.min(...operations.map(({ callUs }) => callUs));
@@ -151,7 +162,11 @@ function crashAfter(calls: readonly Call[], events: readonly TraceEvent[]): Trac
 }
 
 /** The fault stands for the crash, if it begins with it. */
-function withCrash(shown: TraceEvent[], crash: TraceEvent | undefined, events: readonly TraceEvent[]): TraceEvent[] {
+function withCrash(
+  shown: TraceEvent[],
+  crash: TraceEvent | undefined,
+  events: readonly TraceEvent[],
+): TraceEvent[] {
   if (crash === undefined) return shown;
   const fault = events.find(({ kind, timeUs }) => kind === "fault.start" && timeUs === crash.timeUs);
   return [...new Set([...shown, fault ?? crash])].sort((a, b) => a.index - b.index);
@@ -185,7 +200,11 @@ function ranked(patterns: readonly Pattern[], relevance: Relevance): Pattern[] {
 }
 
 /** The calls that a machine dealt with last before an event. */
-function before({ machine, index, timeUs }: TraceEvent, calls: readonly Call[], idle: ReadonlySet<Call>): Call[] {
+function before(
+  { machine, index, timeUs }: TraceEvent,
+  calls: readonly Call[],
+  idle: ReadonlySet<Call>,
+): Call[] {
   const lastOf = ({ from, to, sentAt, receivedAt, endedAt }: Call): number =>
     (from === machine ? [endedAt, sentAt] : to === machine ? [receivedAt] : []).find(
       (at) => at !== null && at.event < index,
@@ -264,7 +283,8 @@ function eventsAround(
   // A power loss crashes all machines, also that of the clients.
   const isOfFault = ({ cause, timeUs }: TraceEvent): boolean =>
     faults.some(
-      (fault) => fault.index === cause || (fault.timeUs === timeUs && (fault.data as Data)["kind"] === "power-loss"),
+      (fault) =>
+        fault.index === cause || (fault.timeUs === timeUs && (fault.data as Data)["kind"] === "power-loss"),
     );
   const ends = during.filter(
     (event) =>

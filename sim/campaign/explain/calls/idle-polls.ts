@@ -11,8 +11,11 @@ const NOTHING = /^(?:no rows|(?:UPDATE|DELETE) 0|OK, 0 affected|(?:nil|null|[\s0
 export function idlePolls(calls: readonly Call[]): ReadonlySet<Call> {
   // Statements and scripts vary with the time, so their values do not count.
   const groups = groupBy(calls, (call) => (isEmpty(call) ? `${call.from} ${call.to} ${call.kind}` : null));
-  const polls = [...groups].flatMap(([key, same]) => (key !== null && same.length >= POLLS_MIN ? same : []));
-  return new Set([...polls, ...calls.filter(({ isHousekeeping, kind }) => isHousekeeping && kind === "CLIENT")]);
+  const polls = [...groups.values()].flatMap((same) => (same.length >= POLLS_MIN ? same : []));
+  return new Set([
+    ...polls,
+    ...calls.filter(({ isHousekeeping, kind }) => isHousekeeping && kind === "CLIENT"),
+  ]);
 }
 
 function isEmpty({ from, operation, parent, protocol, kind, answer, access }: Call): boolean {

@@ -70,7 +70,11 @@ class CallIndex {
     this.byActor = grouped(calls, (call) => [requestOf(call)]);
     this.byTransaction = grouped(calls, ({ transaction }) => (transaction === null ? [] : [transaction]));
     this.writes = calls.filter(
-      (call) => call.access.writes.length > 0 && !idle.has(call) && mayHaveEffect(call) && this.commitOf(call) !== undefined,
+      (call) =>
+        call.access.writes.length > 0 &&
+        !idle.has(call) &&
+        mayHaveEffect(call) &&
+        this.commitOf(call) !== undefined,
     );
     this.byTarget = grouped(this.writes, ({ to, access }) => access.writes.map((name) => `${to} ${name}`));
   }

@@ -92,7 +92,9 @@ export function patternText({ kind, calls }: Pattern): string {
   );
   const times = calls.length === 2 ? "twice" : `${calls.length} times`;
   // Requests of different operations have nothing that a key could stand for.
-  const isRetry = isRemote(first) && calls.every(({ operation, parent }) => parent === null || operation === first.operation);
+  const isRetry =
+    isRemote(first) &&
+    calls.every(({ operation, parent }) => parent === null || operation === first.operation);
   const senders = [...new Set(calls.map((call) => call.from + at(call)))].join(" and ");
   return `${first.to} received ${isSame ? "the same " : ""}"${first.kind}" ${times}${isRetry ? `, ${key}` : ""}, from ${senders}.`;
 }

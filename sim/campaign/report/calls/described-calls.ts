@@ -49,7 +49,11 @@ export function describeCalls({ calls, events, pattern, alternatives, loss }: Ca
   // A race is decided by the order in which the receiver handles calls, and not by that of sending.
   const momentOf = ({ sentAt, answeredAt, receivedAt }: Call): CallMoment =>
     pattern?.kind === "race" ? (answeredAt ?? receivedAt ?? sentAt) : sentAt;
-  const placed = [...calls.flatMap((call) => stepsOf(call, momentOf(call))), ...events.map(eventStep), ...(loss === undefined ? [] : lossSteps(loss))];
+  const placed = [
+    ...calls.flatMap((call) => stepsOf(call, momentOf(call))),
+    ...events.map(eventStep),
+    ...(loss === undefined ? [] : lossSteps(loss)),
+  ];
   return {
     steps: placed.sort((a, b) => a.event - b.event || a.order - b.order),
     observation: loss === undefined ? pattern && observationOf(pattern) : lossObservation(loss, calls),
@@ -86,12 +90,20 @@ function lossSteps(loss: LostWrite): CallStep[] {
   const step = { machine, call: null, outcome: null };
   return [
     { ...step, ...writtenAt, operation, source, text: changeText(loss) },
-    { ...step, ...lostAt, operation: null, source: null, text: `LOSES that ${loss.what}, which was not synced` },
+    {
+      ...step,
+      ...lostAt,
+      operation: null,
+      source: null,
+      text: `LOSES that ${loss.what}, which was not synced`,
+    },
   ];
 }
 
 function lossObservation(loss: LostWrite, calls: readonly Call[]): Observation {
-  const request = calls.findLast(({ to, sentAt }) => to === loss.machine && sentAt.order < loss.writtenAt.order);
+  const request = calls.findLast(
+    ({ to, sentAt }) => to === loss.machine && sentAt.order < loss.writtenAt.order,
+  );
   const own = calls.find(({ operation }) => operation === loss.operation) ?? request;
   return {
     kind: "lost-write",

@@ -20,7 +20,10 @@ export function findingStory(replay: Replay, violation: Violation): FindingStory
   const thrownAt = loss === undefined ? (error?.source ?? null) : null;
   const isExplained = loss !== undefined || (error === undefined && (pattern?.weight ?? 0) > 0.5);
   const source =
-    thrownAt ?? loss?.source ?? (isExplained ? pattern?.calls.at(-1)?.source : null) ?? nearestLine(story.calls);
+    thrownAt ??
+    loss?.source ??
+    (isExplained ? pattern?.calls.at(-1)?.source : null) ??
+    nearestLine(story.calls);
   const kind = isExplained ? observation?.kind : thrownAt === null ? undefined : "throw";
   return {
     ...own,

@@ -54,12 +54,14 @@ export function renderCheckWarnings(document: CampaignDocument, page: Page): str
   const all = shownWarnings(document);
   const hidden = Math.max(0, all.length - SHOWN_MAX);
   return [
-    ...all.slice(0, SHOWN_MAX).flatMap((warning) => [
-      "",
-      style.notable(visible(warningTitle(warning))),
-      ...sentencesOf(warning).flatMap((text) => paragraph(text, page)),
-      INDENT + style.command(warning.replay),
-    ]),
+    ...all
+      .slice(0, SHOWN_MAX)
+      .flatMap((warning) => [
+        "",
+        style.notable(visible(warningTitle(warning))),
+        ...sentencesOf(warning).flatMap((text) => paragraph(text, page)),
+        INDENT + style.command(warning.replay),
+      ]),
     ...(hidden === 0
       ? []
       : ["", style.faint(`… and ${counted(hidden, "more warning")}: see --output markdown=-`)]),

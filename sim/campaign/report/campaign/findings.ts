@@ -15,7 +15,6 @@ import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { testedLines } from "./tested.ts";
 import { type Diagnosis, ownStoryOf } from "../../search/diagnosis.ts";
-import { commandLine } from "../text/command-line.ts";
 import { causeWithNotes } from "./cause-text.ts";
 
 type ReplayCommand = (finding: Finding) => string;
@@ -94,17 +93,6 @@ export function renderFailures(
 ): string[] {
   const { style } = page;
   if (failures.length === 0) return [];
-  // A seed and an invariant do not tell apart two errors of one run.
-  function commandOf(finding: Finding): string {
-    const command = replayCommand(finding);
-    const { plan } = finding.diagnosis ?? {};
-    const isShared = failures.some(
-      ({ finding: other }) =>
-        other !== finding &&
-        (["scenario", "policy", "seed", "name"] as const).every((field) => other[field] === finding[field]),
-    );
-    return isShared && plan !== undefined ? commandLine(["npx", "cache-sim", "replay", plan]) : command;
-  }
   return [
     "",
     style.bad(counted(failures.length, "UNEXPECTED problem")),
@@ -115,7 +103,7 @@ export function renderFailures(
       ...storyLines(group.finding, page),
       ...othersLines(group, page),
       ...divergenceLines(group.finding, page),
-      INDENT + style.command(commandOf(group.finding)),
+      INDENT + style.command(replayCommand(group.finding)),
     ]),
   ];
 }

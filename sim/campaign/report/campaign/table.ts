@@ -168,7 +168,9 @@ function findingLines(findings: ShownFindings, width: number, { style }: Page): 
 export function campaignLegend(isPartial: boolean, { width, style }: Page, hasFigures = true): string[] {
   const entries = [
     ["violations", "invariant, and in how many seeds it was broken; ! marks what must never happen"],
-    ...(hasFigures ? [["virtual", "time that was simulated; events/s: simulated events per second of one worker"]] : []),
+    ...(hasFigures
+      ? [["virtual", "time that was simulated; events/s: simulated events per second of one worker"]]
+      : []),
     ["clean", "nothing was broken"],
     ["expected", "only invariants that are not promised for that run were broken: not a failure"],
     ["FAILED", "a promise was broken, a run could not end, or it was not deterministic"],

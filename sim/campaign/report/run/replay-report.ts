@@ -69,7 +69,10 @@ export function renderReplay(
     "",
     ...facts,
     "",
-    ...namedLines([["trace hash", traceHash], ["digest", digest], ...statisticsFacts(statistics, plan)], page),
+    ...namedLines(
+      [["trace hash", traceHash], ["digest", digest], ...statisticsFacts(statistics, plan)],
+      page,
+    ),
     ...handSetLines(outcome.choices, page),
     ...waitedLines(replay, page),
     // For programs, the story of their calls takes the place of the events around the violation.
@@ -175,8 +178,14 @@ function statisticsFacts(statistics: RunStatistics, { trials }: Plan): [string, 
   ]);
   const messages = [`${count(sent)} sent (${count(bytes)} bytes)`, ...fates];
   // Trials restart the programs to begin anew.
-  const crashes = crashCount === 0 || trials !== undefined ? "" : `, ${count(crashCount)} crash${crashCount === 1 ? "" : "es"}`;
-  const ghosts = ghostCount === 0 || trials !== undefined ? "" : `, ${counted(ghostCount, "effect")} of crashed processes dropped`;
+  const crashes =
+    crashCount === 0 || trials !== undefined
+      ? ""
+      : `, ${count(crashCount)} crash${crashCount === 1 ? "" : "es"}`;
+  const ghosts =
+    ghostCount === 0 || trials !== undefined
+      ? ""
+      : `, ${counted(ghostCount, "effect")} of crashed processes dropped`;
   return [
     ["events", `${count(eventCount)} in ${exactSpan(virtualMs)} of virtual time${crashes}${ghosts}`],
     [

@@ -55,7 +55,9 @@ function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iter
     const held = new Set(waiting.flatMap((each) => (isOfPool(each.begin) ? each.begin.connection : [])));
     const isExhausted =
       held.size > 1 &&
-      run.calls.every((call) => !isOfPool(call) || !run.open.has(call.connection) || held.has(call.connection));
+      run.calls.every(
+        (call) => !isOfPool(call) || !run.open.has(call.connection) || held.has(call.connection),
+      );
     if (isExhausted) {
       yield {
         summary: `${serviceOf(begin.from)} has used up its connections to ${serviceOf(begin.to)}`,

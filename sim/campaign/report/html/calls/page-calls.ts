@@ -4,6 +4,7 @@ import type { Violation } from "../../../../engine/contract/invariant.ts";
 import { shortened } from "../../../../engine/text/shortened.ts";
 import { linesWithoutSecrets } from "../../../../services/calls/source-secrets.ts";
 import { callStory } from "../../../explain/calls/call-story.ts";
+import { idlePolls } from "../../../explain/calls/idle-polls.ts";
 import { hasFailed } from "../../../explain/calls/patterns.ts";
 import type { Replay } from "../../../../engine/trace/replay.ts";
 import { askedText, outcomeText } from "../../calls/call-text.ts";
@@ -16,7 +17,12 @@ export function pagePrograms(replay: Replay): PagePrograms | null {
   if (replay.hideSecrets === undefined) return null;
   const { machines } = replay.outcome.plan.cluster;
   const calls: PageCall[] = [];
-  for (const call of replay.calls) calls.push(pageCall(call, machines, calls[call.parent ?? -1]));
+  const idle = idlePolls(replay.calls);
+  for (const call of replay.calls) {
+    // The waterfall folds them with what libraries say by themselves.
+    const shown = idle.has(call) ? { ...call, isHousekeeping: true } : call;
+    calls.push(pageCall(shown, machines, calls[call.parent ?? -1]));
+  }
   return { calls, sources: sourceExcerpts(replay) };
 }
 
