@@ -182,7 +182,8 @@ test("a campaign warns and passes, and its command shows the line", async () => 
   ]);
   const [warning] = readDocument(file).warnings ?? [];
   expect([code, warning]).toMatchObject([0, { name: "no-leaks", seed: 1 }]);
-  expect(stdout).toContain(`app leaks intervals of 1000 ms\n  ${warning?.replay}`);
+  expect(stdout).toMatch(/app leaks intervals of 1000 ms\n.*\n {2}At test\/fixtures\/checks\/app\.mjs:\d+/);
+  expect(stdout).toContain(`Call clearInterval on every path.\n  ${warning?.replay}`);
   expect(await cli(warning?.replay.split(" ").slice(2) ?? [])).toMatchObject({
     code: 0,
     stdout: expect.stringContaining(`At ${APP}:`),

@@ -94,7 +94,7 @@ test("two errors under two scenarios are two findings, with the user's lines, th
   const { stdout, findings } = await run(cwd, "day.yaml", "night.yaml", "--seeds", "1..3");
   const lines = (all: typeof findings) =>
     Object.fromEntries(all.map(({ id, diagnosis }) => [id, diagnosis?.source?.line]));
-  expect(Object.values(lines(findings)).sort()).toEqual([4, 5]);
+  expect(Object.values(lines(findings)).sort((a = 0, b = 0) => a - b)).toEqual([4, 5]);
   expect(findings.map(({ seedCount }) => seedCount).reduce((a, b) => a + b)).toBe(6);
 
   const commands = [...stdout.matchAll(/^ {2}npx cache-sim (replay .*)/gm)].map(([, words = ""]) => words);

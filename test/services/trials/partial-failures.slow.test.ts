@@ -71,7 +71,9 @@ test.runIf(isFull)(
   "a saved plan whose call is gone tries all calls of its request",
   { timeout: 600_000 },
   async () => {
-    const plans = readdirSync(reports).map((name) => readFileSync(join(reports, name), "utf8"));
+    const plans = readdirSync(reports)
+      .filter((name) => name.endsWith(".plan.json"))
+      .map((name) => readFileSync(join(reports, name), "utf8"));
     const plan = plans.find((text) => text.includes("db insert into note_changes")) ?? "";
     const file = join(reports, "moved.plan.json");
     writeFileSync(file, plan.replace("db insert into note_changes", "db insert into gone"));

@@ -33,15 +33,17 @@ function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iter
     const begin = calls.find((call) => call.transaction === transaction && call.request.edge === "begin");
     if (begin === undefined || request.edge === "end" || !isConfirmed(begin)) return [];
     // MySQL rolls back the victim of a deadlock.
-    if (answer?.status === "1213" || record.endUs - Math.max(begin.sentAt.timeUs, run.calmUs) < STUCK_US)
-      return [];
+    return answer?.status === "1213" ? [] : [{ begin, last: lastOf(calls) }];
+  });
+  const stuck = open.filter(({ begin }) => {
+    if (record.endUs - Math.max(begin.sentAt.timeUs, run.calmUs) < STUCK_US) return false;
     const isAtWork = run.calls.some(
       ({ from, activity, end }) =>
         from === begin.from &&
         activity === begin.activity &&
         (end?.fate === "crashed" || record.endUs - (end?.at.timeUs ?? Infinity) < STUCK_US),
     );
-    return isAtWork ? [] : [{ begin, last: lastOf(calls) }];
+    return !isAtWork;
   });
   // A request that has forgotten its commit is answered. One that waits for a connection is not.
   const waiting = open.filter(
@@ -49,7 +51,7 @@ function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iter
       last.answer?.isError === false &&
       run.calls.some((call) => call.to === from && call.activity === activity && call.answeredAt === null),
   );
-  for (const { begin, last } of open) {
+  for (const { begin, last } of stuck) {
     const { request } = last;
     const isOfPool = ({ from, to }: LiveCall): boolean => from === begin.from && to === begin.to;
     const held = new Set(waiting.flatMap((each) => (isOfPool(each.begin) ? each.begin.connection : [])));
