@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { cli } from "../support/cli.ts";
+import { repairedLines, SHOP_INVARIANTS } from "../support/shop-bugs.ts";
 
 test("one command finds the five defects of the shop, and none in the repaired one", async () => {
   const { code, stdout } = await cli([
@@ -20,5 +21,9 @@ test("one command finds the five defects of the shop, and none in the repaired o
     "hasty: nothing is sold twice",
     "hasty: prices are up to date",
   ]);
+  for (const invariant of SHOP_INVARIANTS) {
+    const text = stdout.split("\n\n").find((each) => each.startsWith(`bad-night, hasty: ${invariant}`)) ?? "";
+    expect(/Likely cause: [^]*/.exec(text)?.[0] ?? text, invariant).toMatch(repairedLines(invariant));
+  }
   expect(code).toBe(1);
 }, 1_200_000);

@@ -1,12 +1,9 @@
 /** Job queues and Prisma, on the Redis and the PostgreSQL of this computer. */
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
-import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
-import { run } from "../../sim/engine/run/run.ts";
+import { cli } from "../support/cli.ts";
 import { outputOf } from "../support/long-call.ts";
-import { loadedScenario } from "../support/scenario-files.ts";
 import { sampled } from "../support/depth.ts";
 
 const FOLDER = "./test/clients/programs";
@@ -52,14 +49,12 @@ test("the example of a job queue pays twice after a stall, and its repair does n
   const folder = mkdtempSync(`${FOLDER}/job-queue-`);
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync("examples/job-queue", folder, { recursive: true });
-  const system = await loadServices(`${folder}/payouts.sim.ts`);
-  const registry = { systems: [system], invariants: [] };
-  const scenario = loadedScenario("../examples/job-queue/stalls");
-  const broken: string[][] = [];
-  for (const { name: policy } of system.policies) {
-    const plan = planOf(registry, { scenario, policy }, 1);
-    const { violations } = await run(plan, optionsFor(registry, plan));
-    broken.push([...new Set(violations.map(({ summary }) => summary.replace(/^\S+ /, "")))]);
-  }
-  expect(broken).toEqual([["was paid twice"], []]);
+  const words = ["run", "./stalls.yaml", "--system", "./payouts.sim.ts", "--seed", "1", "--workers", "1"];
+  const { stdout } = await cli([...words, "--shrink-budget", "1ms"], { cwd: folder });
+  expect(stdout.match(/^stalls, .*(?= {2}1 of 1)/gm)).toEqual(["stalls, hasty: nobody is paid twice"]);
+  expect(stdout).toMatch(/^stalls +careful +1 +clean/m);
+  // The repair adds a header to this call.
+  const lines = readFileSync(`${folder}/worker.mjs`, "utf8").split("\n");
+  expect(stdout).toContain(`At worker.mjs:${lines.findIndex((line) => line.includes("fetch(")) + 1}.`);
+  expect(stdout).not.toContain("bull:");
 });

@@ -96,10 +96,12 @@ export async function diagnoseFindings(
       flags.html && shrinkMs > 0
         ? commandLine(["npx", "cache-sim", "replay", join(store.folder, file)])
         : null;
-    const hasTime =
+    // The replay of a trial's warning goes through all of its faults or orders.
+    const isOwed =
       failure === null
-        ? warnings.indexOf(subject) < WARNINGS_MIN || performance.now() < endMs
+        ? warnings.indexOf(subject) < WARNINGS_MIN && !isTrialScenario(scenario)
         : failures.indexOf(subject) < FAILURES_MAX;
+    const leftMs = isOwed ? Infinity : failure === null ? endMs - performance.now() : 0;
     const task = {
       kind: "diagnose",
       plan,
@@ -111,12 +113,7 @@ export async function diagnoseFindings(
     } as const;
     const result =
       violation?.steps === undefined
-        ? hasTime &&
-          (await perform(
-            task,
-            runMsOf(subject),
-            failure === null ? Math.max(0, endMs - performance.now()) : Infinity,
-          ))
+        ? leftMs > 0 && (await perform(task, runMsOf(subject), leftMs))
         : { plan, story: { ...ownStoryOf(violation), summary, shrunk: null }, page: null };
     const diagnosis: Diagnosis | null = result
       ? { scenario, policy, seed, name, example: summary, ...result.story }

@@ -5,6 +5,7 @@ import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { callStory } from "../../../sim/campaign/explain/calls/call-story.ts";
 import { optionsFor } from "../../../sim/engine/registry/registry.ts";
 import { describeCalls } from "../../../sim/campaign/report/calls/described-calls.ts";
+import { findingStory } from "../../../sim/campaign/report/calls/finding-story.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
 import { repairedLines, SHOP_INVARIANTS } from "../../support/shop-bugs.ts";
@@ -19,6 +20,8 @@ test("in one run with all five bugs of the shop, each story names a line that th
   for (const violation of violations) {
     const { observation, steps } = describeCalls(callStory(replayed, violation));
     expect(observation?.text, violation.summary).toMatch(repairedLines(violation.invariant));
+    const { source } = findingStory(replayed, violation);
+    expect(`${source?.file}:${source?.line}`, violation.summary).toMatch(repairedLines(violation.invariant));
     expect(steps.length).toBeLessThanOrEqual(10);
     if (violation.invariant !== "nobody pays twice") continue;
     const ends = replayed.events.filter(

@@ -4,7 +4,9 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { cli, root } from "../../support/cli.ts";
 import { isFull } from "../../support/depth.ts";
+import { farFromRepairs } from "../../support/repaired-lines.ts";
 
+const cwd = join(root, "test/fixtures/races");
 const reports = mkdtempSync(join(tmpdir(), "races-"));
 afterAll(() => rmSync(reports, { recursive: true }));
 
@@ -12,7 +14,7 @@ async function search(variant: string) {
   const args = ["run", "races", "--system", "./shop.sim.ts", "--variant", variant, "--workers", "1"];
   const { code } = await cli(
     [...args, "--reports", reports, "--run-limit", "10m", "--output", `json=${reports}/report.json`],
-    { cwd: join(root, "test/fixtures/races") },
+    { cwd },
   );
   const { findings, warnings } = JSON.parse(readFileSync(join(reports, "report.json"), "utf8")) as Record<
     string,
@@ -23,7 +25,7 @@ async function search(variant: string) {
   return { code, findings: summariesOf(findings), warnings: summariesOf(warnings) };
 }
 
-test("finds one race of each kind, and nothing else", { timeout: 600_000 }, async () => {
+test("finds one race of each kind with its line, and nothing else", { timeout: 600_000 }, async () => {
   const { code, findings, warnings } = await search("racy");
   expect(findings).toEqual(
     [
@@ -42,6 +44,7 @@ test("finds one race of each kind, and nothing else", { timeout: 600_000 }, asyn
     ].map((pattern): unknown => expect.stringMatching(pattern)),
   );
   expect(warnings).toEqual([expect.stringMatching(/^Two POST \/handles overlap, and one got 500/)]);
+  expect(farFromRepairs(join(reports, "report.json"), cwd, /FIXED|guarded\(/)).toEqual([]);
   expect(code).toBe(1);
 });
 

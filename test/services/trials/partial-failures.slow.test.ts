@@ -5,6 +5,7 @@ import { afterAll, expect, test } from "vitest";
 import { readDocument } from "../../../sim/campaign/search/document/load-document.ts";
 import { cli, root } from "../../support/cli.ts";
 import { isFull } from "../../support/depth.ts";
+import { farFromRepairs } from "../../support/repaired-lines.ts";
 
 const cwd = join(root, "test/fixtures/partial-failures");
 const reports = mkdtempSync(join(tmpdir(), "partial-failures-"));
@@ -54,6 +55,7 @@ test(
       ].map((pattern): unknown => expect.stringMatching(pattern)),
     );
     expect(warnings).toEqual(WARNINGS);
+    expect(farFromRepairs(join(reports, "report.json"), cwd, /FIXED|function signUp/)).toEqual([]);
     expect(stdout).toMatch(
       /Left after 360 s: a new row of users with name "\w+"\.\n {2}Missing: a new row of profiles\./,
     );
