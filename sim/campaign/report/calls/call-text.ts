@@ -64,10 +64,9 @@ const CHANGES = {
 
 export const changeText = ({ what, file }: LostWrite): string => `${CHANGES[what].does} ${file}`;
 
-export function lossText({ machine, what, file, source, writtenAt, lostAt }: LostWrite): string {
+export function lossText({ machine, what, file, source }: LostWrite): string {
   const { did, unsynced } = CHANGES[what];
-  const later = span((lostAt.timeUs - writtenAt.timeUs) / 1000);
-  return `${machine} ${did} ${file}${source === null ? "" : ` at ${lineText(source)}`} and had not synced ${unsynced} when it went down ${later} later.`;
+  return `${machine} ${did} ${file}${source === null ? "" : ` at ${lineText(source)}`} and had not synced ${unsynced} when it went down.`;
 }
 
 export function patternText({ kind, calls }: Pattern): string {
