@@ -37,6 +37,7 @@ const sql = systemOf(
   "sql",
   `db: postgres({ schema: "create table log (n int); create table once (n int unique)" })`,
 );
+const concurrent = systemOf("concurrent", `db: postgres({ server: "installed" })`);
 const redis = systemOf("redis", "redis: redis()");
 
 const down = (kind: string, machine: string) => ({
@@ -105,7 +106,7 @@ test("a machine file that fails on duplicates has them checked in every scenario
 test.each<[string, string, string, number, object?]>([
   ["wait", "waits without a timeout for GET /never", web, 1, down("half-open", "peer")],
   ["begin", "left a transaction open on db", sql, 1],
-  ["nested", "has used up its connections to db", sql, 2],
+  ["nested", "has used up its connections to db", concurrent, 2],
   ["borrow", "leaks connections to db", sql, 6],
   ["newAgent", "leaks connections to peer", web, 6],
   ["tick", "leaks intervals", web, 6],

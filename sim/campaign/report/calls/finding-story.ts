@@ -4,7 +4,7 @@ import type { Violation } from "../../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { callStory } from "../../explain/calls/call-story.ts";
-import { hasFailed, isRemote } from "../../explain/calls/patterns.ts";
+import { hasFailed, isRemote, type Pattern } from "../../explain/calls/patterns.ts";
 import { type FindingStory, ownStoryOf } from "../../search/diagnosis.ts";
 import { plainPage } from "../text/page.ts";
 import { describeCalls } from "./described-calls.ts";
@@ -22,7 +22,7 @@ export function findingStory(replay: Replay, violation: Violation): FindingStory
   const source =
     thrownAt ??
     loss?.source ??
-    (isExplained ? pattern?.calls.at(-1)?.source : null) ??
+    (isExplained && pattern !== null ? lineOf(pattern, replay.calls) : null) ??
     nearestLine(story.calls);
   const kind = isExplained ? observation?.kind : thrownAt === null ? undefined : "throw";
   return {
@@ -33,6 +33,17 @@ export function findingStory(replay: Replay, violation: Violation): FindingStory
     isCertain: thrownAt !== null,
     ...(kind !== undefined && { kind }),
   };
+}
+
+/** A race begins with its read. But a helper that reads for several callers is not where the mistake is. */
+function lineOf({ kind, calls }: Pattern, all: readonly Call[]): Call["source"] {
+  const [{ source }, last] = [calls[0] as Call, calls.at(-1) as Call];
+  const callers = all.flatMap(({ stack }) => {
+    const at = stack.findIndex(({ file, line }) => file === source?.file && line === source.line);
+    const caller = at === -1 ? undefined : stack[at + 1];
+    return caller === undefined ? [] : `${caller.file}:${caller.line}`;
+  });
+  return kind === "race" && new Set(callers).size <= 1 ? (source ?? last.source) : (last.source ?? source);
 }
 
 /** A request of the clients has its line in the machine file, which no repair changes. */
