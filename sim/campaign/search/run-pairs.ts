@@ -33,11 +33,12 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   }
 
   function runPlan(plan: Plan, afterPair?: RunOptions["afterPair"]): Promise<Outcome> {
-    let seed = plan.seed;
+    // The time budget ends a campaign only once something is done.
+    let doneCount = 0;
     const show = (): void =>
       control.show(slot, {
-        seed: seed++,
-        doneCount: tally.seedCount,
+        seed: plan.seed + doneCount,
+        doneCount: tally.seedCount + doneCount++,
         violatingCount: tally.violatingSeedCount,
       });
     show();
