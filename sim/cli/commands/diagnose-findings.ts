@@ -11,6 +11,7 @@ import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { plainStory } from "../../campaign/report/run/shrink-report.ts";
 import type { PlanRegression } from "../../engine/contract/plan.ts";
 import { isTrialScenario } from "../../engine/contract/trials.ts";
+import { outputText } from "../../engine/files/output.ts";
 import { findSubject } from "../../engine/registry/registry.ts";
 import { type CliContext, printLines } from "../context.ts";
 import { catchInterrupt } from "../interrupt.ts";
@@ -122,7 +123,7 @@ export async function diagnoseFindings(
     if (failure === null) return;
     try {
       const regression: PlanRegression = {
-        story: plainStory(diagnosis ?? subject),
+        story: outputText(plainStory(diagnosis ?? subject)),
         expected: "passes",
         invariant: name,
         shape: [...(shape ?? [name])],
