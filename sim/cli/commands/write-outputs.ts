@@ -1,7 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, isAbsolute, relative, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
-import { renderOutput } from "../../campaign/report/campaign/outputs.ts";
 import type { BaselineComparison } from "../../campaign/search/document/baseline.ts";
 import type { CampaignDocument } from "../../campaign/search/document/document.ts";
 import { writeFileWhole } from "../../engine/files/write-file.ts";
@@ -26,7 +25,7 @@ export async function writeOutputs(
   let isWritten = true;
   for (const output of outputs) {
     const { file } = output;
-    const text = textOf(output, options);
+    const text = await textOf(output, options);
     if (output.format === "lcov" && text === "")
       printLines(process.stderr, [
         "--output lcov: no code was counted; each shard needs this flag too, and node_modules is left out",
@@ -42,10 +41,12 @@ export async function writeOutputs(
   return isWritten;
 }
 
-function textOf(
+/** A campaign without `--output` does not load the formats. */
+async function textOf(
   { format, file }: ReportOutput,
   { document, comparison, pageFolders }: OutputsOptions,
-): string {
+): Promise<string> {
+  const { renderOutput } = await import("../../campaign/report/campaign/outputs.ts");
   return renderOutput(format, document, comparison, {
     linkOf: pageLinks(file, pageFolders),
     checkout: checkoutAt(process.cwd()),
@@ -74,7 +75,9 @@ export function createCheckpoints<Known>(
       const options = outputsOf(known);
       // `writeOutputs` reports errors at the end.
       const written = files.map((output) =>
-        writeFileWhole(output.file, textOf(output, options)).catch(() => undefined),
+        textOf(output, options)
+          .then((text) => writeFileWhole(output.file, text))
+          .catch(() => undefined),
       );
       writing = Promise.all(written).then(() => {
         writing = null;
