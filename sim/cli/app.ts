@@ -41,6 +41,7 @@ import { replay } from "./routes/replay.ts";
 import { run } from "./routes/run.ts";
 import { shrink } from "./routes/shrink.ts";
 import { validate } from "./routes/validate.ts";
+import { verify } from "./routes/verify.ts";
 import { packageVersion } from "../engine/files/package-files.ts";
 
 /**
@@ -122,6 +123,7 @@ const GROUPS = {
     init: initCommands,
     run: command(run, () => import("./commands/run-command.ts")),
     replay: command(replay, () => import("./commands/replay-command.ts")),
+    verify: command(verify, () => import("./commands/verify-command.ts")),
     shrink: command(shrink, () => import("./commands/shrink-command.ts")),
     check: command(check, () => import("./commands/check-command.ts")),
     list: command(list, () => import("./commands/list-command.ts")),

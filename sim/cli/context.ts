@@ -1,3 +1,4 @@
+import { Writable } from "node:stream";
 import type { CommandContext } from "@stricli/core";
 import type { Page } from "../campaign/report/text/page.ts";
 import { createStyle } from "../campaign/report/text/style.ts";
@@ -44,6 +45,12 @@ export function printLines(stream: Stream, lines: readonly string[]): void {
   for (let first = 0; first < lines.length; first += LINES_PER_WRITE) {
     stream.write(`${lines.slice(first, first + LINES_PER_WRITE).join("\n")}\n`);
   }
+}
+
+/** For a command that prints JSON: the text that it has for people is dropped. */
+export function withoutStdout(context: CliContext): CliContext {
+  const stdout = new Writable({ write: (_chunk, _encoding, done) => done() });
+  return { ...context, process: Object.create(context.process, { stdout: { value: stdout } }) };
 }
 
 /** The notes of systems that the current command has printed. */

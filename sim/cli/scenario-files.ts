@@ -101,3 +101,10 @@ function nameOf(file: string): string {
 function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
+
+/** Where `--save` writes. An existing regression stays, since nobody could restore its story. */
+export function newRegressionFile(name: string, mayReplace: boolean): string {
+  const file = join(regressionFolder(), `${name}.json`);
+  if (!existsSync(file) || mayReplace) return file;
+  throw new UsageError(`${file} exists: choose another name, or replace it with --force`);
+}

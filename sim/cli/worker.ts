@@ -16,12 +16,14 @@ import type { CompareTask } from "../experiments/compare/compare-all.ts";
 import type { CellTask } from "../experiments/study/cell.ts";
 import type { ValidationTask } from "./commands/validate-command.ts";
 import type { DiagnoseTask } from "./commands/diagnose-task.ts";
+import type { VerifyTask } from "./commands/verify-task.ts";
 import type { PageTask } from "./commands/page-thread.ts";
 
 type Task =
   | (BatchTask & { readonly kind: "batch" })
   | TrialTask
   | DiagnoseTask
+  | VerifyTask
   | PageTask
   | CellTask
   | CompareTask
@@ -67,6 +69,11 @@ async function work(task: Task): Promise<unknown> {
     case "diagnose": {
       const { diagnose } = await import("./commands/diagnose-task.ts");
       return diagnose(task, await withFilesOfPlan(registry, task.plan));
+    }
+    case "verify": {
+      const { verify } = await import("./commands/verify-task.ts");
+      registry = await withFilesOfPlan(registry, task.plan);
+      return verify(task, registry);
     }
     case "page":
       return pageOf(task, await withFilesOfPlan(registry, task.plan));

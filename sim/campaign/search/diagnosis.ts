@@ -4,7 +4,7 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 
 const sourceSchema = z.strictObject({ file: z.string(), line: z.int().min(1) });
 
-const findingStorySchema = z.strictObject({
+export const findingStorySchema = z.strictObject({
   source: sourceSchema.nullable().describe("The line of the user's code that is nearest to the bug."),
   steps: z.array(z.string()).describe("The calls, faults and output that show it, one line each."),
   explanation: z.string().nullable().describe("Why it happens, if that is known."),

@@ -16,6 +16,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { ReleasePaths } from "../../engine/contract/release.ts";
 import { isBlocked, mergeTested, type Tested } from "../../engine/contract/tested.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
+import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
 import { run } from "../../engine/run/run.ts";
 import { alternatives } from "../../engine/text/suggest.ts";
 import {
@@ -118,7 +119,7 @@ export async function checkScenario(
   const warn = createWarner(store && testStore(join(WARNINGS, basename(folder))));
   let tested: Tested | undefined;
 
-  async function failureOf(plan: Plan, keep: () => string | null): Promise<string | null> {
+  async function failureOf(plan: Plan, keep: () => string | null, keptFile?: string): Promise<string | null> {
     const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
     let outcome: Outcome;
     try {
@@ -131,7 +132,7 @@ export async function checkScenario(
     untested.push(untestedIn(outcome.record));
     tested = mergeTested(tested, outcome.record.tested);
     const unexpected = unexpectedIn(outcome, registry, isStrict);
-    if (unexpected.length === 0) return null;
+    if (unexpected.length === 0) return keptFile === undefined ? null : gapFailure(outcome, keptFile);
     const file = keep();
     const isOfServices = findSubject(registry.systems, plan.policy)?.system.machines !== undefined;
     // A run may be too large to record.
@@ -143,7 +144,7 @@ export async function checkScenario(
   }
 
   for (const file of store?.files() ?? []) {
-    const failure = await failureOf(valueOf(readPlan(file, namesOf(registry))), () => file);
+    const failure = await failureOf(valueOf(readPlan(file, namesOf(registry))), () => file, file);
     if (failure !== null) return failure;
     if (failingPlans === "until-passed") store?.remove(file);
   }
@@ -180,6 +181,15 @@ export async function checkScenario(
     : outputText(
         `${job.scenario.name} tested nothing under ${job.policy}:\n  ${(blocked ?? untested[0])?.summary}`,
       );
+}
+
+/** A regression that tests nothing fails. The plan of a seed only warns, since its failure may not have needed its faults. */
+function gapFailure({ plan, record }: Outcome, file: string): string | null {
+  const gaps = gapsIn(record);
+  if (gaps.isUntested && plan.regression !== undefined) return outputText(`${file} ${untestedText(gaps)}`);
+  // oxlint-disable-next-line no-console -- Test runners show it under the name of the test.
+  if (gaps.phrases.length > 0) console.warn(outputText(`${file}: ${gaps.phrases.join("; ")}`));
+  return null;
 }
 
 /** The story of the first violation of each invariant, as `run` has it. */

@@ -127,6 +127,7 @@ export async function diagnoseFindings(
         expected: "passes",
         invariant: name,
         shape: [...(shape ?? [name])],
+        ...(result && "worked" in result && { worked: result.worked }),
       };
       const path = store.keep(file, { ...(result ? result.plan : plan), regression });
       const page = result ? result.page : null;

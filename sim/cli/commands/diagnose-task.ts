@@ -2,6 +2,7 @@
 import { findingStory } from "../../campaign/report/calls/finding-story.ts";
 import type { Diagnosis } from "../../campaign/search/diagnosis.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
+import { workedIn } from "../../engine/check/untested.ts";
 import { warningsOf } from "../../engine/contract/built-in-checks.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -29,6 +30,8 @@ export interface Diagnosed {
   readonly plan: Plan;
   readonly story: Omit<Diagnosis, "scenario" | "policy" | "seed" | "name" | "example" | "plan" | "page">;
   readonly page: string | null;
+  /** The kinds of operations that succeed in its run. */
+  readonly worked?: string[];
 }
 
 /** Null if the run does not show it again. */
@@ -57,9 +60,10 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
     summary: violation.summary,
     shrunk: plan === task.plan ? null : counts,
   };
-  if (pageCommand === null) return { plan, story, page: null };
+  const worked = workedIn(replayed.outcome.record);
+  if (pageCommand === null) return { plan, story, worked, page: null };
   const { htmlPage } = await import("../../campaign/report/html/index.ts");
   const writer = { code: packageVersion(), node: process.version };
   const whyExpected = reasonOf(registry, plan, isStrict);
-  return { plan, story, page: htmlPage(replayed, { command: pageCommand, whyExpected, writer }) };
+  return { plan, story, worked, page: htmlPage(replayed, { command: pageCommand, whyExpected, writer }) };
 }

@@ -1,8 +1,9 @@
 /** Replays the plans of earlier failures before a campaign: the regressions, then the corpus. */
 import { existsSync } from "node:fs";
 import { basename, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { keptPlanCommand } from "../../campaign/report/campaign/kept-plans.ts";
-import { renderRegressions } from "../../campaign/report/run/regressions-report.ts";
+import { gapRemarks, renderRegressions } from "../../campaign/report/run/regressions-report.ts";
 import { count, counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import type { KeptPlan } from "../../campaign/search/document/document.ts";
@@ -13,6 +14,7 @@ import { corpusStore, regressionStore, STRICT_NAME } from "../../campaign/search
 import type { Plan } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { isSubjectFile, systemFileOf } from "../../engine/contract/subject-file.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
@@ -121,17 +123,20 @@ export function loadRegressions(
 /**
  * Replays regressions, and prints their number and those with an unexpected result.
  *
- * @returns the regressions with an unexpected result
+ * @returns the regressions with an unexpected result, and remarks on the others
  */
 export async function runRegressions(
   context: CliContext,
   regressions: readonly LoadedPlan[],
   options: ReplayOptions,
-): Promise<readonly KeptPlan[]> {
-  if (regressions.length === 0) return [];
+): Promise<{ readonly wrong: readonly KeptPlan[]; readonly remarks: readonly string[] }> {
+  if (regressions.length === 0) return { wrong: [], remarks: [] };
   const { process } = context;
+  const shipped = fileURLToPath(packageFile("scenarios/"));
   const rows = (await replayAll(context, regressions, "regression", options)).map(([{ file, plan }, ran]) => {
-    const result = ran instanceof Error ? unfinished(ran) : judgeRegression(plan, ran);
+    const judged = ran instanceof Error ? unfinished(ran) : judgeRegression(plan, ran);
+    // A user can do nothing about the plans that come with the package.
+    const result = resolve(file).startsWith(shipped) ? { ...judged, gaps: [] } : judged;
     return { file, name: basename(file, ".json"), command: keptPlanCommand({ file }), result };
   });
   const wrong = rows.filter(({ result }) => !result.isAsExpected);
@@ -139,7 +144,10 @@ export async function runRegressions(
     process.stdout,
     renderRegressions(rows, regressions.length, pageFor(process.stdout, process.env)),
   );
-  return wrong.map(({ file, result }) => ({ from: "regressions", file, summary: result.summary }));
+  return {
+    wrong: wrong.map(({ file, result }) => ({ from: "regressions", file, summary: result.summary })),
+    remarks: gapRemarks(rows),
+  };
 }
 
 function unfinished({ name, message }: Error): RegressionResult {

@@ -35,6 +35,8 @@ export interface Ran {
   readonly exitCode: ExitCode | null;
   /** The regressions with an unexpected result. */
   readonly wrong: readonly KeptPlan[];
+  /** On regressions that pass, but test less than they did. */
+  readonly remarks?: readonly string[];
   /** The plans of the corpus that still fail. */
   readonly corpus: readonly CorpusFailure[];
 }
@@ -56,7 +58,7 @@ export async function printedCampaign(
   const replay = { workers: executor, limitMs: flags.runLimit, signal: interrupt.signal };
   let rowsDone = 0;
   try {
-    const wrong = await runRegressions(context, regressions, replay);
+    const { wrong, remarks } = await runRegressions(context, regressions, replay);
     const failing = corpus === undefined ? [] : await runCorpus(context, corpus, replay, flags.strict);
     const report =
       slice === null
@@ -84,7 +86,7 @@ export async function printedCampaign(
               printLines(process.stderr, failureOf(row));
             },
           });
-    return { report: sinceStart(report), exitCode: interrupt.exitCode, wrong, corpus: failing };
+    return { report: sinceStart(report), exitCode: interrupt.exitCode, wrong, remarks, corpus: failing };
   } finally {
     progress.clear();
     interrupt.release();

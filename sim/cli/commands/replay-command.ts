@@ -17,9 +17,11 @@ import {
 } from "../../campaign/report/run/replay-views.ts";
 import { renderTraceCheck, renderTraceDifference } from "../../campaign/report/run/trace-difference.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
+import { wrap } from "../../campaign/report/text/wrap.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { planAsRun, run } from "../../engine/run/run.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
+import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
 import { pageFileName } from "../../campaign/search/plan-files.ts";
 import { requireEnd } from "../../campaign/search/require-end.ts";
@@ -116,6 +118,19 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
   else if (flags.open && views === null) printLines(stdout, [runTitle(replayed, page)]);
   else
     printLines(stdout, views ?? renderReplay(shown, plainDigest, whyExpected, flags.log, page, flags.full));
+  const gaps =
+    plan.regression === undefined || shown.outcome.violations.length > 0
+      ? null
+      : gapsIn(shown.outcome.record);
+  if (gaps !== null && gaps.phrases.length > 0) {
+    const text = gaps.isUntested
+      ? `${source} ${untestedText(gaps)}`
+      : `${source}: ${gaps.phrases.join("; ")}`;
+    printLines(notes, [
+      "",
+      ...wrap(visible(text), page.width).map(page.style[gaps.isUntested ? "bad" : "notable"]),
+    ]);
+  }
   printTwice();
   if (written !== null) {
     const here = { code: packageVersion(), node: nodeVersion };
@@ -144,7 +159,9 @@ async function replayPlan(context: CliContext, given: ReplayFlags, ...words: str
     digest === plainDigest &&
     (twice?.mismatch ?? null) === null &&
     (written === null || written.traceHash === replayed.traceHash);
-  return isSame && violations.every((violation) => whyExpected(violation) !== null)
+  return isSame &&
+    gaps?.isUntested !== true &&
+    violations.every((violation) => whyExpected(violation) !== null)
     ? EXIT.ok
     : EXIT.violation;
 

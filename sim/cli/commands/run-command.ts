@@ -18,6 +18,13 @@ function seedsIn({ seeds, seed }: GivenRunFlags): SeedRange | undefined {
 /** Loading code takes half of the time until the first row, so the workers load theirs at the same time as this thread. */
 async function run(context: CliContext, given: GivenRunFlags, ...words: string[]): Promise<ExitCode> {
   const seeds = seedsIn(given);
+  if (given.json && (given.real || given.output?.some(({ file }) => file === "-") === true)) {
+    throw new UsageError(
+      given.real
+        ? "--json is for simulated runs: leave out --real"
+        : "--json prints nothing else: give --output a file",
+    );
+  }
   if (given.real) {
     const { runRealScenarios } = await import("./real-scenarios.ts");
     return runRealScenarios(context, given, seeds, words);

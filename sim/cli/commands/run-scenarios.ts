@@ -13,7 +13,7 @@ import {
   documentFindings,
   documentOf,
 } from "../../campaign/search/document/document.ts";
-import { type CliContext, pageFor, printLines } from "../context.ts";
+import { type CliContext, pageFor, printLines, withoutStdout } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { RANDOM_SEEDS } from "../parse/parse-seeds.ts";
 import { documentIn } from "./document-file.ts";
@@ -26,11 +26,12 @@ import { createCheckpoints, writeOutputs } from "./write-outputs.ts";
 
 /** Runs scenarios under subjects with many seeds, and prints what broke. */
 export async function runScenarios(
-  context: CliContext,
+  given: CliContext,
   flags: RunFlags,
   executor: WorkerPool,
   words: readonly string[],
 ): Promise<ExitCode> {
+  const context = flags.json ? withoutStdout(given) : given;
   const { process } = context;
   const { stdout, stderr } = process;
   const startedMs = performance.now();
@@ -129,6 +130,11 @@ export async function runScenarios(
   ]);
   const pageFolders = flags.html ? [flags.reports] : [];
   const isWritten = await writeOutputs(context, flags.output ?? [], { document, comparison, pageFolders });
+  if (flags.json) {
+    const { runResult } = await import("../../campaign/report/campaign/run-result.ts");
+    const notes = [...jobs.flatMap(({ trials }) => trials?.notes ?? []), ...(ran.remarks ?? [])];
+    given.process.stdout.write(`${JSON.stringify(runResult(document, comparison, notes), null, 2)}\n`);
+  }
   if (ran.exitCode !== null) return ran.exitCode;
   if (isFailure(document, comparison)) return EXIT.violation;
   return isWritten ? EXIT.ok : EXIT.usage;

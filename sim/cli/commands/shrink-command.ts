@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
@@ -20,7 +19,7 @@ import { catchInterrupt } from "../interrupt.ts";
 import { loadReplayable } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
 import type { ShrinkFlags } from "../routes/shrink.ts";
-import { regressionFolder } from "../scenario-files.ts";
+import { newRegressionFile } from "../scenario-files.ts";
 import { writeExplainedPage } from "./explained-page.ts";
 import { shrunkFileName } from "../../campaign/search/plan-files.ts";
 import { shrunkStory } from "./shrunk-story.ts";
@@ -159,7 +158,7 @@ async function shrinkEnding(
   }
 }
 
-/** File of the shrunk plan. An existing regression stays, since nobody could restore its story. */
+/** File of the shrunk plan. */
 function targetFile({ save, out, force, story, expect }: ShrinkFlags, plan: Plan): string {
   if (save === undefined) {
     if (story !== undefined || expect !== undefined || force) {
@@ -168,9 +167,7 @@ function targetFile({ save, out, force, story, expect }: ShrinkFlags, plan: Plan
     return out ?? join("reports", shrunkFileName(plan));
   }
   if (out !== undefined) throw new UsageError("--save says where the plan goes: leave out --out");
-  const file = join(regressionFolder(), `${save}.json`);
-  if (!existsSync(file) || force) return file;
-  throw new UsageError(`${file} exists: choose another name, or replace it with --force`);
+  return newRegressionFile(save, force);
 }
 
 /** The plan to write: a regression with `--save`, and otherwise a plan without an expected result. */

@@ -43,6 +43,14 @@ export const whichRun = {
   release,
 } as const;
 
+export const save = parsed(parseName, "NAME", "Keep it as a regression");
+
+/** A name of a file without its folder and its extension. */
+function parseName(input: string): string {
+  if (/^[a-z0-9][a-z0-9-]{0,63}$/.test(input)) return input;
+  throw new Error("expected a name of small letters, digits and '-', such as lost-update");
+}
+
 /** Selects one failure of a run. */
 export const whichFailure = text("NAME", "Violated invariant; NAME or FILE");
 

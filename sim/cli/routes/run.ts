@@ -23,7 +23,7 @@ import {
   whichSubjects,
   workers,
 } from "./campaign-parameters.ts";
-import { invariantFile, programs, real, release, seed, strategy, strict, times } from "./parameters.ts";
+import { invariantFile, json, programs, real, release, seed, strategy, strict, times } from "./parameters.ts";
 
 export const run = {
   brief: "Run scenarios with many seeds and report what broke",
@@ -45,7 +45,8 @@ its effect or none. Their seeds number the pairs of requests, or the calls.
 
 It prints the findings, then a table: of more than eight scenarios, the totals
 of each policy. --full prints every row, a replay command for each expected
-violation, the legend, recovery times and coverage.
+violation, the legend, recovery times and coverage. --json prints only the
+verdict, the findings and what was not tested; --output json has everything.
 
 For services, each finding comes with its story and your line. After the search,
 shrinking the findings gets a quarter of its time, or --shrink-budget.
@@ -152,6 +153,7 @@ ${EXIT_CODES}`,
     plans: toggle("Write plans of all violations"),
     html: toggle("Write all plans and HTML reports"),
     full,
+    json,
   },
   positional: manyArguments("SCENARIO", "File, folder or name; '*' for all"),
 } satisfies Route;

@@ -1,6 +1,6 @@
 import { parseRuns, parseTimeBudget } from "../parse/parse-budget.ts";
 import { choice, EXIT_CODES, type FlagsOf, oneArgument, parsed, type Route, text, toggle } from "../route.ts";
-import { RUN_USAGE, whichFailure, whichRun } from "./parameters.ts";
+import { RUN_USAGE, save, whichFailure, whichRun } from "./parameters.ts";
 
 export const shrink = {
   brief: "Minimize a failing plan, and save it as a regression",
@@ -36,7 +36,7 @@ ${EXIT_CODES}`,
     timeBudget: parsed(parseTimeBudget, "TIME", "Time limit, such as 30s"),
     out: text("FILE", "Plan to write"),
     html: text("FILE.html", "Write an HTML report of the result"),
-    save: parsed(parseName, "NAME", "Keep it as a regression"),
+    save,
     story: text("TEXT", "What the regression is about"),
     expect: choice(["fails", "passes"], "Expected result of the regression"),
     force: toggle("Replace a regression"),
@@ -45,9 +45,3 @@ ${EXIT_CODES}`,
 } satisfies Route;
 
 export type ShrinkFlags = FlagsOf<typeof shrink>;
-
-/** A name of a file without its folder and its extension. Throws an Error with one line that says what is wrong. */
-function parseName(input: string): string {
-  if (/^[a-z0-9][a-z0-9-]{0,63}$/.test(input)) return input;
-  throw new Error("expected a name of small letters, digits and '-', such as lost-update");
-}

@@ -72,6 +72,15 @@ export function hasSucceeded(operation: Operation): boolean {
   return operation.result === "ok" && clientErrorOf(operation) === null;
 }
 
+/** The kinds of operations that have succeeded, sorted. */
+export function workedIn({ history, tested }: RunRecord): string[] {
+  const isRefused = (name: string): boolean =>
+    tested !== undefined && tested.refused.includes(name) && !tested.worked.includes(name);
+  return [...new Set(history.filter(hasSucceeded).map(({ f, kind }) => f ?? kind))]
+    .filter((name) => !isRefused(name))
+    .sort();
+}
+
 function clientErrorOf({ output }: Operation): number | null {
   const status =
     typeof output === "object" && output !== null && "status" in output ? output["status"] : null;
@@ -81,7 +90,7 @@ function clientErrorOf({ output }: Operation): number | null {
 const ENDS_SHOWN = 3;
 
 /** The most frequent ends, such as "add got HTTP 404 (57 times), list got HTTP 404 (56 times)". */
-function usualEnds(operations: readonly Operation[]): string {
+export function usualEnds(operations: readonly Operation[]): string {
   const texts = operations.map((operation) => {
     const status = clientErrorOf(operation);
     const end = status === null ? JSON.stringify(operation.error ?? operation.result) : `HTTP ${status}`;

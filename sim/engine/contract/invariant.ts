@@ -7,7 +7,7 @@ import type { History, Operation } from "./history.ts";
 import type { KnownMembers } from "./members.ts";
 import type { Plan } from "./plan.ts";
 import type { ProgramReports } from "./program-reports.ts";
-import type { Hit } from "./program-steps.ts";
+import type { Hit, StepKind } from "./program-steps.ts";
 import type { Blocked, Tested } from "./tested.ts";
 import type { PairResult } from "./trials.ts";
 
@@ -158,6 +158,10 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly pairs?: readonly PairResult[];
   /** Where aimed faults have hit. Left out if none has. */
   readonly hits?: readonly Hit[];
+  /** The steps of programs until all faults end. Only if the plan has an aimed fault. */
+  readonly steps?: readonly StepKind[];
+  /** The faults of the plan that waited for a step in vain. Left out if none did. */
+  readonly missedFaults?: Plan["faults"];
   /** What machines contradicted each other about. Left out if nobody has compared them. */
   readonly contradictions?: readonly string[];
   /** In time order. Left out if the machines run no programs. */

@@ -232,6 +232,8 @@ export const planSchema = z.strictObject({
       invariant: text,
       /** The certificate when the plan was kept: each kind of operation in it, without names. */
       shape: z.array(z.string()).min(1),
+      /** The kinds of operations that succeeded in the failing run. A repair that refuses them proves nothing. */
+      worked: z.array(z.string()).optional(),
     })
     .optional(),
 });

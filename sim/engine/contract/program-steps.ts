@@ -1,4 +1,5 @@
 /** The steps of programs, which faults aim at or wait for. */
+import type { Effect } from "../world/faults/aimed.ts";
 import type { Plan } from "./plan.ts";
 
 /** The machine from which clients call programs. */
@@ -11,6 +12,16 @@ export function runsPrograms({ cluster }: Pick<Plan, "cluster">): boolean {
 /** Naming steps takes time, so a run does it only if this is true. */
 export function needsSteps({ faults }: Pick<Plan, "faults">): boolean {
   return faults.some(({ kind, when }) => kind === "aimed" || when !== undefined);
+}
+
+export interface StepKind {
+  /** Such as `shop sends POST /charges`. */
+  readonly name: string;
+  readonly effects: readonly Effect[];
+  /** A request of the clients, or the answer to one. */
+  readonly isOfClients?: boolean;
+  /** When it has happened, in order. */
+  readonly timesUs: number[];
 }
 
 /** Where an aimed fault has hit. */

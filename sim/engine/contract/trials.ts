@@ -103,6 +103,8 @@ const pairSchema = z.strictObject({
   restarts: z.boolean().optional(),
   /** The first request is also tried alone with slow calls, and in a burst. */
   isTriedAlone: z.boolean().optional(),
+  /** A request without calls is overlapped at many times, and not at two. A repair may only have narrowed its window. */
+  isThorough: z.boolean().optional(),
   /** Makes it a trial of partial failures. */
   fault: faultSchema.optional(),
   /** What lets the service recognize a repeat of the request. */
@@ -145,6 +147,10 @@ export interface PairResult {
   /** The sequential orders were refused, or did not repeat. */
   readonly isUntested?: boolean;
   readonly isSuspect: boolean;
+  /** It would be a suspect, but the machine file accepts it. */
+  readonly isAccepted?: boolean;
+  /** The call that its fault aims at, if the request no longer makes it. */
+  readonly goneCall?: string;
   readonly warning?: string;
   /** Equal for suspects that would be one finding. */
   readonly cause?: string;

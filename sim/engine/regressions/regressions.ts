@@ -8,6 +8,7 @@ import { run, type RunOptions } from "../run/run.ts";
 import type { Shrunk } from "../shrink/shrink.ts";
 import { type Fingerprint, isSameFingerprint, fingerprintOf } from "../shrink/signature.ts";
 import { type Registry, namesOf, optionsFor } from "../registry/registry.ts";
+import { type Gaps, gapsIn, untestedText } from "./gaps.ts";
 
 /** A plan with an expected result. */
 export type RegressionPlan = Plan & { readonly regression: PlanRegression };
@@ -42,12 +43,15 @@ export interface RegressionResult {
   /** The choices that the plan sets and the run never made, because the code has changed since. */
   readonly notApplied: readonly string[];
   readonly appliedCount: number;
+  /** What the plan aims at and the run no longer has, one phrase each. */
+  readonly gaps?: readonly string[];
 }
 
 /** What a run of a kept plan has broken. It is plain data, so a worker thread can return it. */
 export interface KeptRun {
   readonly broken: readonly { readonly violation: Violation; readonly fingerprint: Fingerprint }[];
   readonly choices: HandSetChoices;
+  readonly gaps: Gaps;
 }
 
 export async function runKept(
@@ -59,7 +63,7 @@ export async function runKept(
   const broken = violations.map((violation) => {
     return { violation, fingerprint: fingerprintOf(plan.policy, violation, record.history) };
   });
-  return { broken, choices };
+  return { broken, choices, gaps: gapsIn(record) };
 }
 
 /** Runs a regression in this thread. */
@@ -72,19 +76,32 @@ export async function replayRegression(
 }
 
 /**
- * A plan that must pass must not break its invariant in any way. One that must fail must do so in the way for which it was
- * kept.
+ * A plan that must pass must not break its invariant in any way, and must still test something. One that must fail must do so
+ * in the way for which it was kept.
  */
-export function judgeRegression(plan: RegressionPlan, { broken: all, choices }: KeptRun): RegressionResult {
+export function judgeRegression(
+  plan: RegressionPlan,
+  { broken: all, choices, gaps }: KeptRun,
+): RegressionResult {
   const { invariant, shape, expected } = plan.regression;
   const broken = all.filter(({ violation }) => violation.invariant === invariant);
   const wanted = { invariant, policy: plan.policy, shape };
   const same = broken.find(({ fingerprint }) => isSameFingerprint(fingerprint, wanted));
   const violation = (same ?? broken[0])?.violation ?? null;
+  // The only violation of a trial that has tested nothing says just that.
+  if (gaps.isUntested && (violation === null || plan.trials !== undefined))
+    return {
+      isAsExpected: false,
+      summary: untestedText(gaps),
+      violation: null,
+      gaps: gaps.phrases,
+      ...choices,
+    };
   return {
     isAsExpected: expected === "fails" ? same !== undefined : violation === null,
     summary: summaryOf(expected, invariant, violation, same !== undefined),
     violation,
+    ...(gaps.phrases.length > 0 && { gaps: gaps.phrases }),
     ...choices,
   };
 }

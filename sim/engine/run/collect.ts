@@ -20,6 +20,12 @@ export function collectRecord(
   const machines = kernel.inspect(() => plan.cluster.machines.map((id) => endOf(world.machine(id))));
   const made = withMembers(plan, latestMembers(machines));
   const history = clients.history();
+  const { hits, steps, triggered } = simulation.observed;
+  const missedFaults = plan.faults.filter((fault, index) =>
+    fault.kind === "aimed"
+      ? !hits.some((hit) => hit.fault === index)
+      : fault.when !== undefined && !triggered.has(fault),
+  );
   return {
     plan,
     history,
@@ -44,7 +50,9 @@ export function collectRecord(
     contradictions,
     ...(pairs !== undefined && { pairs }),
     ...(host?.calls !== undefined && { calls: host.calls() }),
-    ...(simulation.observed.hits.length > 0 && { hits: simulation.observed.hits }),
+    ...(hits.length > 0 && { hits }),
+    ...(steps.size > 0 && { steps: [...steps.values()] }),
+    ...(missedFaults.length > 0 && { missedFaults }),
     ...simulation.observed.reports?.result(),
     ...(host?.endings !== undefined && { endings: host.endings() }),
     ...(host?.unreachable !== undefined && { unreachable: host.unreachable() }),

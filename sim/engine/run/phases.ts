@@ -96,7 +96,7 @@ async function runToEnd({ plan, system, kernel, clients }: Simulation): Promise<
 function schedulePlan({ plan, system, kernel, world, nodes, mover, clients, observed }: Simulation): void {
   const nowMs = (): number => kernel.nowUs / 1000;
   const gate = createFaultGate(plan, system, world, (machine) => nodes.get(machine), nowMs);
-  scheduleFaults(plan, kernel, world, observed.behaviour, gate);
+  scheduleFaults(plan, kernel, world, observed, gate);
   clients.start();
   startOperator(
     kernel,

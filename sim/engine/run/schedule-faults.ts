@@ -4,8 +4,8 @@ import type { Plan } from "../contract/plan.ts";
 import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import { stepOf, type When } from "../world/faults/when.ts";
 import type { BuiltWorld } from "../world/world.ts";
-import type { BehaviourRecorder } from "./behaviour/behaviour.ts";
 import type { FaultGate } from "./fault-gate.ts";
+import type { Observations } from "./simulation.ts";
 
 /** What begins in the middle of an event comes before everything else that is due at that moment. */
 export const NEXT = Number.MIN_SAFE_INTEGER;
@@ -15,18 +15,17 @@ export function scheduleFaults(
   { faults }: Plan,
   kernel: Kernel,
   world: BuiltWorld,
-  behaviour: BehaviourRecorder,
+  observed: Observations,
   gate: FaultGate,
 ): void {
-  for (const fault of faults)
-    if (fault.kind !== "aimed") scheduleFault(fault, kernel, world, behaviour, gate);
+  for (const fault of faults) if (fault.kind !== "aimed") scheduleFault(fault, kernel, world, observed, gate);
 }
 
 function scheduleFault(
   fault: Fault,
   kernel: Kernel,
   world: BuiltWorld,
-  behaviour: BehaviourRecorder,
+  { behaviour, triggered }: Observations,
   gate: FaultGate,
 ): void {
   const definition = kindOfFault(fault);
@@ -57,6 +56,7 @@ function scheduleFault(
     kernel.trace("fault.wait", null, fault);
     world.moments.wait(fault, step, () => {
       if (!gate.take(fault)) return false;
+      triggered.add(fault);
       const { nowUs } = kernel;
       kernel.schedule(nowUs, NEXT, WORLD_LANE, begin, start);
       kernel.schedule(

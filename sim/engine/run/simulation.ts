@@ -14,7 +14,8 @@ import type { Host } from "../contract/host.ts";
 import type { Rejection } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
 import { subjectBaseName } from "../contract/subject-text.ts";
-import type { Hit } from "../contract/program-steps.ts";
+import type { Hit, StepKind } from "../contract/program-steps.ts";
+import type { Fault } from "../world/faults/index.ts";
 import type { SubjectGuarantees, System, SystemNode } from "../contract/system.ts";
 import { stateName, type SystemNote } from "../contract/system-note.ts";
 import { describeError } from "../text/describe-error.ts";
@@ -28,7 +29,7 @@ import type { RunOptions } from "./run.ts";
 import { ReportCollector } from "./report-collector.ts";
 
 /** What is observed of the machines while a run goes on. */
-interface Observations {
+export interface Observations {
   readonly audit: AuditLedger;
   readonly health: HealthLedger;
   readonly accounts: Accounts;
@@ -38,6 +39,10 @@ interface Observations {
   readonly contradictions: string[];
   readonly behaviour: BehaviourRecorder;
   readonly hits: Hit[];
+  /** By name. Empty unless a fault aims at steps. */
+  readonly steps: Map<string, StepKind>;
+  /** The faults with `when` whose step has come. */
+  readonly triggered: Set<Fault>;
   /** Null if the machines run no programs. */
   readonly reports: ReportCollector | null;
 }
@@ -214,6 +219,8 @@ function createObservations(host: Host | undefined): Observations {
     rejections: [],
     contradictions: [],
     hits: [],
+    steps: new Map(),
+    triggered: new Set(),
     behaviour: createBehaviour(),
     reports: host === undefined ? null : new ReportCollector(),
   };

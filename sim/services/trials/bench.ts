@@ -22,7 +22,10 @@ export interface Bench extends Wording {
 /** With the ids of its operations. */
 export type TrialFinding = Omit<Violation, "operations" | "key"> & { readonly operations: readonly string[] };
 
-export interface TriedPair extends Pick<PairResult, "orderCount" | "isUntested" | "cause" | "faults"> {
+export interface TriedPair extends Pick<
+  PairResult,
+  "orderCount" | "isUntested" | "cause" | "faults" | "goneCall"
+> {
   /** The first failure, or else the first warning. Its `invariant` is the check that it belongs to. */
   readonly suspect: { readonly warning: string | undefined; describe(): TrialFinding } | null;
 }

@@ -18,6 +18,7 @@ export interface Profile {
 
 /** A request with few calls is held at each of them, since it may also share memory with another of its kind. */
 const POINTS_MAX = 8;
+const OFFSETS_MAX = 16;
 /** Both ways through the network, and a new connection. */
 const ROUND_TRIP_MS = 2.5;
 /** More than the usual pools have connections. */
@@ -75,7 +76,7 @@ export function conflictsWith(call: LiveCall, other: Profile): boolean {
 export function ordersOf(
   a: Profile,
   b: Profile,
-  pair: Pick<TrialPair, "isPrivate" | "restarts" | "isTriedAlone">,
+  pair: Pick<TrialPair, "isPrivate" | "restarts" | "isTriedAlone" | "isThorough">,
 ): Order[] {
   const isSameKind = a.answer.request.f === b.answer.request.f;
   const sharesMemory = isSameKind || pair.restarts === true;
@@ -85,7 +86,11 @@ export function ordersOf(
     if (held.isAtomic) return [];
     // Files and timers are no calls.
     if (held.calls.length === 0)
-      return [0, held.answer.tookMs / 2].map((at) => ({ kind: "overlap", first, at }));
+      return offsetsMs(held.answer.tookMs, pair.isThorough === true).map((at) => ({
+        kind: "overlap",
+        first,
+        at,
+      }));
     const holdMs = Math.ceil(2 * other.answer.tookMs) + 15;
     return heldCalls(held, other, sharesMemory, pair.isPrivate === true || pair.restarts === true).map(
       (call) => ({
@@ -96,6 +101,13 @@ export function ordersOf(
     );
   });
   return pair.isTriedAlone === true ? [...overlaps, ...ordersAlone(a)] : overlaps;
+}
+
+/** When the second request starts. The first overlap may have to open a connection, which makes it late, so 0 comes again. */
+function offsetsMs(tookMs: number, isThorough: boolean): number[] {
+  if (!isThorough) return [0, tookMs / 2];
+  const count = Math.min(OFFSETS_MAX, Math.ceil(tookMs));
+  return [0, ...Array.from({ length: count }, (_, at) => (at * tookMs) / count)];
 }
 
 function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, includesLast: boolean): LiveCall[] {

@@ -68,6 +68,7 @@ export async function runTrials(
     pairs.push({
       ...result,
       isSuspect: isReported && warning === undefined,
+      ...(isAccepted && suspect !== null && warning === undefined && { isAccepted }),
       ...(isReported && warning !== undefined && { warning }),
     });
     if (afterPair?.(pairs.at(-1) as PairResult) === false) break;

@@ -1,9 +1,72 @@
+import { z } from "zod";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { callStory } from "../../explain/calls/call-story.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { failuresFirst } from "../run/certificate.ts";
 import { describeCalls } from "./described-calls.ts";
 import { warningsOf } from "../../../engine/contract/built-in-checks.ts";
+import { gapsIn } from "../../../engine/regressions/gaps.ts";
+
+const text = z.string();
+const source = z.looseObject({ file: text, line: z.int() }).nullable();
+const message = z.looseObject({ summary: text, body: text.optional() });
+const call = z.looseObject({
+  id: z.int(),
+  protocol: text,
+  from: text,
+  to: text,
+  kind: text.describe("The route or statement, without its values."),
+  request: message,
+  answer: message.nullable(),
+  fate: text.describe("What came of it for its caller, such as answered, late or reset."),
+  operation: text.nullable(),
+  source,
+});
+const observation = z.looseObject({ kind: text, text, calls: z.array(z.int()) });
+
+/** Published as docs/schemas/replay.schema.json. Calls and steps have more fields than it names. */
+export const storySchema = z
+  .strictObject({
+    format: z.literal("cache-sim/story"),
+    version: z.literal(1),
+    scenario: text,
+    policy: text,
+    seed: z.int(),
+    traceHash: text,
+    violations: z.array(
+      z.strictObject({
+        invariant: text,
+        summary: text,
+        operations: z.array(text).describe("The ids of those that cannot all be right."),
+        isExpected: z.boolean().describe("True if the subject does not promise the invariant."),
+        steps: z.array(text).optional().describe("Of a race or a partial failure: its calls in order."),
+        notes: z.array(text),
+        callStory: z
+          .looseObject({
+            steps: z.array(
+              z.looseObject({
+                timeUs: z.number(),
+                machine: text.nullable(),
+                text,
+                outcome: text.nullable(),
+                source,
+              }),
+            ),
+            observation: observation.nullable().describe("The pattern that the steps show."),
+            alternatives: z.array(observation),
+            calls: z.array(call),
+          })
+          .nullable(),
+      }),
+    ),
+    warnings: z.array(z.strictObject({ name: text, summary: text, notes: z.array(text) })).optional(),
+    notTested: z
+      .array(text)
+      .optional()
+      .describe("Of a regression: what it aims at, and the run no longer has."),
+    calls: z.array(call).optional().describe("All calls, with --print calls."),
+  })
+  .describe("One run, as cache-sim replay --json prints it.");
 
 /** A broken run may have thousands of violations. */
 const STORIES_MAX = 20;
@@ -21,6 +84,8 @@ export function storyJson(
     summary: violation.summary,
     operations: violation.operations.map(({ id }) => id),
     isExpected: whyExpected(violation) !== null,
+    steps: violation.steps,
+    notes: violation.notes,
     callStory: calls.length > 0 && at < STORIES_MAX ? describeCalls(callStory(replay, violation)) : null,
   }));
   const warnings = warningsOf(outcome.record).map(({ invariant: name, summary, notes }) => ({
@@ -28,6 +93,7 @@ export function storyJson(
     summary,
     notes,
   }));
+  const notTested = outcome.plan.regression === undefined ? [] : gapsIn(outcome.record).phrases;
   return JSON.stringify(
     {
       format: "cache-sim/story",
@@ -38,8 +104,9 @@ export function storyJson(
       traceHash,
       violations,
       ...(warnings.length > 0 && { warnings }),
+      ...(notTested.length > 0 && { notTested }),
       ...(hasAllCalls && { calls }),
-    },
+    } satisfies Partial<Record<keyof z.infer<typeof storySchema>, unknown>>,
     null,
     2,
   );

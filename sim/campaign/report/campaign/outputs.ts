@@ -50,7 +50,7 @@ export function renderOutput(
 }
 
 /** The failures of a campaign for programs to read: what is new first, each defect once, with the ways it shows in. */
-function listedFindings(document: CampaignDocument, comparison: BaselineComparison): ListedFinding[] {
+export function listedFindings(document: CampaignDocument, comparison: BaselineComparison): ListedFinding[] {
   const { news, known } = groupCompared(comparison);
 
   return [false, true].flatMap((isKnown) =>

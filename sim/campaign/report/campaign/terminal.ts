@@ -6,7 +6,13 @@ import { type CampaignDocument, documentFindings } from "../../search/document/d
 import { type Finding, untestedReasons } from "../../search/findings.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { emptyTally, mergeTallies } from "../../search/tally.ts";
-import { commandLine, releaseFlags, strategyFlag, subjectFlags } from "../text/command-line.ts";
+import {
+  commandLine,
+  releaseFlags,
+  strategyFlag,
+  subjectFlags,
+  verifyCommand,
+} from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted } from "../text/units.ts";
 import { renderAimedSteps } from "./aimed-steps.ts";
@@ -52,8 +58,10 @@ export function renderCampaign(
     ({ finding }) =>
       finding.kind === "violation" && !isTrialScenario(finding.scenario) && !finding.diagnosis?.shrunk,
   )?.finding;
+  const saved = document.diagnoses?.find(({ plan }) => plan !== undefined)?.plan;
   return [
     ...renderFindings(findings, commandOf, page, isFull),
+    ...(saved !== undefined ? ["", `After a repair: ${page.style.command(verifyCommand(saved))}`] : []),
     "",
     ...tableOf(document, findings, isFull, page),
     ...(isFull ? details() : []),

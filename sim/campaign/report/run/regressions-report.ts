@@ -11,6 +11,13 @@ export interface RegressionRow {
   readonly result: RegressionResult;
 }
 
+/** Of the regressions that pass, although a part of what they aim at is gone. */
+export function gapRemarks(rows: readonly RegressionRow[]): string[] {
+  return rows.flatMap(({ name, result: { isAsExpected, gaps = [] } }) =>
+    isAsExpected && gaps.length > 0 ? `${name}: ${gaps.join("; ")}` : [],
+  );
+}
+
 /** One line when all is well; more about each regression that did not end as it had to. */
 export function renderRegressions(rows: readonly RegressionRow[], total: number, page: Page): string[] {
   const { style, width } = page;
@@ -26,6 +33,7 @@ export function renderRegressions(rows: readonly RegressionRow[], total: number,
       ...paragraph(result.violation?.summary ?? "", page),
       `  ${style.command(command)}`,
     ]),
+    ...gapRemarks(rows).flatMap((text) => wrap(visible(text), width).map(style.notable)),
     ...changed.map(({ name, result: { appliedCount, notApplied } }) =>
       style.notable(
         visible(

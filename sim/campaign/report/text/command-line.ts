@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
 import type { ReleasePaths } from "../../../engine/contract/release.ts";
 import { type Subject, subjectName } from "../../../engine/contract/subject.ts";
@@ -79,4 +80,11 @@ export function replayLine(source: string, words: SeedWords): string {
         ...strategyFlag(strategy),
         ...flags,
       ]);
+}
+
+/** Verifies the finding with this id, or else all. @param plan of a finding, which lies in the folder of `--reports` */
+export function verifyCommand(plan: string, id?: string): string {
+  const reports = dirname(dirname(plan));
+  const flags = reports === "reports" ? [] : ["--reports", reports];
+  return commandLine(["npx", "cache-sim", "verify", ...(id === undefined ? [] : [id]), ...flags]);
 }

@@ -1,18 +1,17 @@
 /** Follows the steps of programs, and carries out the faults that aim at them. */
-import { ANSWER, type Hit, HIT_FEATURE, watchFeature } from "../../contract/program-steps.ts";
+import { ANSWER, type Hit, HIT_FEATURE, type StepKind, watchFeature } from "../../contract/program-steps.ts";
 import { isNamed } from "../../world/faults/aimed.ts";
 import { stepOf } from "../../world/faults/when.ts";
 import type { Simulation } from "../simulation.ts";
 import { carryOut, possibleEffects } from "./inject.ts";
-import { createTargetMatcher, type StepKind } from "./target-matcher.ts";
+import { createTargetMatcher } from "./target-matcher.ts";
 
 /** A name may contain a value that nobody has recognized, and a program may print anything. Neither may displace all other steps. */
 const KINDS_MAX = { sends: 200, reaches: 40 };
 
 export function aimFaults(simulation: Simulation): void {
   const { plan, system, kernel, world, observed } = simulation;
-  const { behaviour, hits } = observed;
-  const kinds = new Map<string, StepKind>();
+  const { behaviour, hits, steps: kinds } = observed;
   const room = { ...KINDS_MAX };
   const aims = plan.faults.flatMap((fault, index) =>
     fault.kind === "aimed" ? { fault, index, sees: createTargetMatcher(fault, kinds) } : [],

@@ -6,17 +6,8 @@
  * whichever step comes next that has hardly happened yet. `each` goes through the kinds from seed to seed. `internal` is
  * `any` without the messages of clients and the answers to them.
  */
+import type { StepKind } from "../../contract/program-steps.ts";
 import { type AimedFault, EACH, type Effect, INTERNAL, isNamed, RARE } from "../../world/faults/aimed.ts";
-
-export interface StepKind {
-  /** Such as `shop sends POST /charges`. */
-  readonly name: string;
-  readonly effects: readonly Effect[];
-  /** A request of the clients, or the answer to one. */
-  readonly isOfClients?: boolean;
-  /** When it has happened, in order. */
-  readonly timesUs: number[];
-}
 
 const RARE_COUNT_MAX = 3;
 /**

@@ -133,11 +133,13 @@ class FaultTrials {
       if (verdict?.isFailure === true) break;
     }
     const suspect = found;
-    if (suspect === null)
-      return { orderCount, faults, suspect, ...(orderCount === 0 && { isUntested: true }) };
+    const at = fault !== undefined && "at" in fault ? fault.at : null;
+    const isGone = at !== null && !this.points.some((point) => isSamePoint(point.at, at));
+    const counts = { orderCount, faults, ...(isGone && { goneCall: at.name }) };
+    if (suspect === null) return { ...counts, suspect, ...(orderCount === 0 && { isUntested: true }) };
     const warning = suspect.verdict.isFailure ? undefined : warningText(suspect, bench);
     const describe = () => findingOf(suspect, bench);
-    return { orderCount, faults, cause: causeOf(suspect, bench), suspect: { warning, describe } };
+    return { ...counts, cause: causeOf(suspect, bench), suspect: { warning, describe } };
   }
 
   /** A repair changes the calls. A saved plan whose call is gone tries all of them. */

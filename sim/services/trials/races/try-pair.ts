@@ -58,7 +58,8 @@ class PairTrials {
     const [a, b] = [profileOf(both[0], 0, bench.isIgnored), profileOf(both[1], 1, bench.isIgnored)];
     let [orderCount, suspectCount] = [0, 0];
     let warning: Suspect | null = null;
-    for (const order of ordersOf(a, b, pair)) {
+    const orders = ordersOf(a, b, pair);
+    for (const order of orders) {
       const race = await this.observe(order);
       if (!race.isAsOrdered) continue;
       orderCount++;
@@ -75,7 +76,11 @@ class PairTrials {
         if (convicted !== null && !isWarning(convicted.verdict)) return { orderCount, suspect: convicted };
       }
     }
-    return { orderCount, suspect: warning };
+    return {
+      orderCount,
+      suspect: warning,
+      ...(orderCount === 0 && orders.length > 0 && { isUntested: true }),
+    };
   }
 
   private async observe(

@@ -1,0 +1,111 @@
+/** What `run --json` prints: short enough for a coding agent to read whole. The schema is published as docs/schemas/run.schema.json. */
+import { z } from "zod";
+import { findingStorySchema } from "../../search/diagnosis.ts";
+import type { BaselineComparison } from "../../search/document/baseline.ts";
+import type { CampaignDocument, ListedWarning } from "../../search/document/document.ts";
+import { FINDING_KINDS, untestedReasons } from "../../search/findings.ts";
+import { verifyCommand } from "../text/command-line.ts";
+import { listedWarnings } from "./check-warnings.ts";
+import { keptPlanCommand } from "./kept-plans.ts";
+import { listedFindings } from "./outputs.ts";
+import { testedLines } from "./tested.ts";
+import { isFailure, verdictText } from "./verdict.ts";
+import { campaignWarnings } from "./warnings.ts";
+
+const text = z.string();
+const WARNINGS_MAX = 20;
+
+const problemSchema = z.strictObject({
+  name: text.describe("The invariant, the warning, or the kind of error."),
+  subject: text.describe("The machine file with its variant, or the policy."),
+  summary: text,
+  ...findingStorySchema.shape,
+  replay: text.describe("The command that shows all of its run."),
+});
+
+export const runResultSchema = z
+  .strictObject({
+    kind: z.literal("cache-sim-run"),
+    version: z.literal(1),
+    verdict: z
+      .enum(["ok", "failed", "partial"])
+      .describe("partial: it was stopped before its end, and nothing had failed."),
+    summary: text,
+    tested: z.array(text).describe("Of services: what worked, and which kinds of bugs were looked for."),
+    notTested: z.array(text).describe("What the verdict says nothing about."),
+    findings: z.array(
+      z.strictObject({
+        id: text,
+        kind: z.enum(FINDING_KINDS),
+        isKnown: z.boolean().describe("The baseline has it, so it does not fail the campaign."),
+        ...problemSchema.shape,
+        verify: text
+          .nullable()
+          .describe("The command that checks a repair. Null if no plan was saved for it."),
+      }),
+    ),
+    warnings: z.array(problemSchema).describe(`The first ${WARNINGS_MAX}. They do not fail the campaign.`),
+    keptPlans: z
+      .array(z.strictObject({ file: text, summary: text, replay: text }))
+      .describe("The regressions and plans of the corpus that fail the campaign."),
+  })
+  .describe("The verdict and the findings of cache-sim run. --output json has the whole campaign.");
+
+/** @param notes what the search for requests and the regressions have left out */
+export function runResult(
+  document: CampaignDocument,
+  comparison: BaselineComparison,
+  notes: readonly string[],
+): z.infer<typeof runResultSchema> {
+  const { rows, isComplete, keptPlans } = document;
+  const lines = testedLines(rows);
+  const isGap = (line: string): boolean => line.startsWith("Not looked for");
+  const untested = rows.flatMap(({ scenario, tally }) =>
+    untestedReasons(tally)
+      .slice(0, 1)
+      .map(({ example }) => `${scenario} tested nothing: ${example}`),
+  );
+  return {
+    kind: "cache-sim-run",
+    version: 1,
+    verdict: isFailure(document, comparison) ? "failed" : isComplete ? "ok" : "partial",
+    summary: verdictText(document, comparison),
+    tested: lines.filter((line) => !isGap(line)),
+    notTested: [...new Set([...lines.filter(isGap), ...notes, ...untested, ...campaignWarnings(rows)])],
+    findings: listedFindings(document, comparison).map((finding) => {
+      const { id, kind, isKnown, diagnosis } = finding;
+      const verify = diagnosis?.plan === undefined ? null : verifyCommand(diagnosis.plan, id);
+      return { id, kind, isKnown, ...problemOf(finding), verify };
+    }),
+    warnings: listedWarnings(document).slice(0, WARNINGS_MAX).map(problemOf),
+    keptPlans: keptPlans.map(({ file, summary }) => ({ file, summary, replay: keptPlanCommand({ file }) })),
+  };
+}
+
+function problemOf({
+  name,
+  policy,
+  summary,
+  replay,
+  diagnosis,
+}: ListedWarning): z.infer<typeof problemSchema> {
+  const {
+    source = null,
+    steps = [],
+    explanation = null,
+    isCertain = false,
+    notes = [],
+    plan,
+  } = diagnosis ?? {};
+  return {
+    name,
+    subject: policy,
+    summary: diagnosis?.summary ?? summary,
+    source,
+    steps,
+    explanation,
+    isCertain,
+    notes,
+    replay: plan === undefined ? replay : keptPlanCommand({ file: plan }),
+  };
+}

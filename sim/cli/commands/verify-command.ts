@@ -1,0 +1,209 @@
+import { existsSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
+import { keptPlanCommand } from "../../campaign/report/campaign/kept-plans.ts";
+import { plainStory } from "../../campaign/report/run/shrink-report.ts";
+import {
+  renderVerified,
+  type VerifiedFinding,
+  verifyResult,
+  verifySummary,
+} from "../../campaign/report/run/verify-report.ts";
+import { span } from "../../campaign/report/text/units.ts";
+import { findingStore } from "../../campaign/search/plan-store.ts";
+import { startWorkers, type WorkerPool } from "../../campaign/search/worker-pool.ts";
+import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
+import { readPlan } from "../../engine/plan/load/load-file.ts";
+import { planText } from "../../engine/plan/plan-text.ts";
+import type { Verification } from "../../engine/regressions/verification.ts";
+import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
+import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
+import { EXIT, type ExitCode } from "../exit-code.ts";
+import { catchInterrupt } from "../interrupt.ts";
+import { knownNames } from "../known.ts";
+import { loadReplayable } from "../load-replayable.ts";
+import type { VerifyFlags } from "../routes/verify.ts";
+import { newRegressionFile } from "../scenario-files.ts";
+import { createStatusLine } from "../status-line.ts";
+import { unknownName, UsageError } from "../usage-error.ts";
+import { tryWrite } from "../write-problem.ts";
+import type { Verified, VerifyTask } from "./verify-task.ts";
+
+interface Saved {
+  readonly id: string;
+  readonly file: string;
+  readonly plan: Plan;
+}
+
+const EXIT_CODES = { repaired: EXIT.ok, "still-fails": EXIT.violation, "not-tested": EXIT.unknown };
+
+/** Tries findings again, and says of each whether it is repaired. */
+async function verifyFindings(
+  context: CliContext,
+  flags: VerifyFlags,
+  ...words: string[]
+): Promise<ExitCode> {
+  const { process, takeOver } = context;
+  const { stdout, stderr } = process;
+  const all = findingStore(flags.reports).files();
+  const files = filesOf(words, all, flags);
+  const regressionFile = flags.save === undefined ? null : newRegressionFile(flags.save, flags.force);
+  const wanted: Saved[] = [];
+  for (const file of files)
+    wanted.push({ id: idOf(file), file, plan: (await loadReplayable(file, {}, process)).plan });
+  if (regressionFile !== null && wanted[0]?.plan.regression === undefined)
+    throw new UsageError(
+      `${files[0]} does not say what it broke: keep it with cache-sim shrink --save while it fails`,
+    );
+  const known = all.flatMap((file) => {
+    const loaded = readPlan(file, knownNames);
+    return loaded.ok ? [[idOf(file), loaded.value] as const] : [];
+  });
+
+  const page = pageFor(stdout, process.env);
+  const pool = startWorkers<VerifyTask, Verified>(1);
+  const interrupt = catchInterrupt(process, takeOver);
+  const status = createStatusLine(stderr, "when slow");
+  const findings: VerifiedFinding[] = [];
+  const problems: string[] = [];
+  try {
+    for (const saved of wanted) {
+      const { id, plan } = saved;
+      status.show(`verifying ${id}, ${findings.length + 1} of ${wanted.length}`);
+      const others = known.filter(([other, { policy }]) => other !== id && policy === plan.policy);
+      const task = { kind: "verify", plan, others, runsMax: flags.runs } as const;
+      const verified = await perform(pool, task, flags.timeBudget, interrupt.signal);
+      const finding = await written(saved, verified, { reports: flags.reports, regressionFile, problems });
+      findings.push(finding);
+      status.clear();
+      if (!flags.json) printLines(stdout, renderVerified(finding, page));
+    }
+  } finally {
+    status.clear();
+    interrupt.release();
+    await pool.close();
+  }
+  const result = verifyResult(findings);
+  printLines(stdout, [flags.json ? JSON.stringify(result, null, 2) : verifySummary(result, page)]);
+  printLines(stderr, problems);
+  const isUnsaved = problems.length > 0 && result.verdict === "repaired";
+  return interrupt.exitCode ?? (isUnsaved ? EXIT.usage : EXIT_CODES[result.verdict]);
+}
+
+const idOf = (file: string): string => basename(file).replace(/(?:\.plan)?\.json$/i, "");
+
+/** @param all the files of the findings */
+function filesOf(
+  words: readonly string[],
+  all: readonly string[],
+  { reports, save, force }: VerifyFlags,
+): string[] {
+  const { folder } = findingStore(reports);
+  const named = words.map((word) => {
+    const file = all.find((each) => idOf(each) === word);
+    if (file !== undefined) return file;
+    if (existsSync(resolve(word)) || /[./\\]/.test(word)) return word;
+    if (all.length === 0) return null;
+    throw unknownName(folder, "findings", word, all.map(idOf));
+  });
+  const files = words.length === 0 ? [...all] : [...new Set(named.flatMap((file) => file ?? []))];
+  if (files.length === 0 || named.includes(null))
+    throw new UsageError(
+      `there is no finding in ${folder}: cache-sim run writes those of services there; or name a plan`,
+    );
+  if (save !== undefined && files.length > 1)
+    throw new UsageError(`--save keeps one finding: name one of ${files.map(idOf).join(", ")}`);
+  if (save === undefined && force) throw new UsageError("--force replaces a regression: add --save NAME");
+  return files;
+}
+
+/** Whatever keeps it from ending leaves the finding untested. */
+async function perform(
+  pool: WorkerPool<VerifyTask, Verified>,
+  task: VerifyTask,
+  limitMs: number,
+  interrupt: AbortSignal,
+): Promise<Verified> {
+  const limit = AbortSignal.timeout(Math.ceil(limitMs));
+  try {
+    interrupt.throwIfAborted();
+    return await pool.perform(task, AbortSignal.any([interrupt, limit]));
+  } catch (error) {
+    if (error instanceof WorkerStartError) throw error;
+    const reason = interrupt.aborted
+      ? "interrupted"
+      : limit.aborted
+        ? `it had not ended after ${span(limitMs)}: --time-budget allows more, unless something loops without waiting`
+        : `a run could not end: ${error instanceof Error ? error.message : String(error)}`;
+    return { verification: { verdict: "not-tested", reason, tried: [], notes: [] }, story: null };
+  }
+}
+
+interface Writing {
+  readonly reports: string;
+  readonly regressionFile: string | null;
+  /** Gets a line for each file that cannot be written. */
+  readonly problems: string[];
+}
+
+/** Writes the new plan of a failure and the regression, and says where they are. */
+async function written(
+  { id, file, plan: saved }: Saved,
+  { verification, story }: Verified,
+  { reports, regressionFile, problems }: Writing,
+): Promise<VerifiedFinding> {
+  const { verdict, tried, notes } = verification;
+  const finding = {
+    id,
+    plan: file,
+    verdict,
+    tried: [...tried],
+    notes: [...notes],
+    reason: null,
+    failure: null,
+    regression: null,
+  };
+  if (verification.verdict === "not-tested") return { ...finding, reason: verification.reason };
+  const regression = regressionOf(saved, verification);
+  async function write(path: string): Promise<string | null> {
+    const lines = await tryWrite(path, planText({ ...plan, ...(regression && { regression }) }));
+    problems.push(...lines);
+    return lines.length === 0 ? path : null;
+  }
+  const { plan } = verification;
+  const kept = { ...finding, regression: regressionFile === null ? null : await write(regressionFile) };
+  if (verification.verdict === "repaired" || story === null) return kept;
+  const { invariant, summary } = verification.violation;
+  const { source, steps, explanation, isCertain } = story;
+  const isSaved = planText(plan) === planText(saved);
+  const shownBy = (isSaved ? null : await write(join(reports, "verify", `${id}.plan.json`))) ?? file;
+  const { regression: was } = saved;
+  // Only trials know their cause. Otherwise the shape changes with the position of a fault.
+  const isSameCause = saved.trials === undefined || was?.shape.join() === verification.shape.join();
+  const isSame = was === undefined || (was.invariant === invariant && isSameCause);
+  const replay = keptPlanCommand({ file: shownBy });
+  return {
+    ...kept,
+    failure: {
+      invariant,
+      summary,
+      isSame,
+      source,
+      steps,
+      explanation,
+      isCertain,
+      notes: story.notes,
+      plan: shownBy,
+      replay,
+    },
+  };
+}
+
+function regressionOf({ regression }: Plan, verification: Verification): PlanRegression | undefined {
+  if (verification.verdict !== "still-fails") return regression && { ...regression, expected: "passes" };
+  const { violation, shape } = verification;
+  const { invariant } = violation;
+  if (invariant === regression?.invariant) return { ...regression, shape: [...shape] };
+  return { story: plainStory(violation), expected: "passes", invariant, shape: [...shape] };
+}
+
+export default toAction(verifyFindings);

@@ -1,0 +1,51 @@
+/** In a worker, since the user's code may loop for ever: verifies one finding, and gets the story of a failure. */
+import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { Registry } from "../../engine/registry/registry.ts";
+import { type Verification, VerificationRuns } from "../../engine/regressions/verification.ts";
+import { verifyPlan } from "../../engine/regressions/verify-plan.ts";
+import { verifyTrials } from "../../engine/regressions/verify-trials.ts";
+import { diagnose } from "./diagnose-task.ts";
+
+export interface VerifyTask {
+  readonly kind: "verify";
+  readonly plan: Plan;
+  /** The other findings of its subject, by id. */
+  readonly others: readonly (readonly [string, Plan])[];
+  readonly runsMax: number;
+}
+
+export interface Verified {
+  readonly verification: Verification;
+  /** Null unless it still fails. */
+  readonly story: FindingStory | null;
+}
+
+export async function verify({ plan, others, runsMax }: VerifyTask, registry: Registry): Promise<Verified> {
+  const runs = new VerificationRuns(plan, {
+    registry,
+    isFailure: (violation, of) => reasonOf(registry, of, false)(violation) === null,
+    others: new Map(others),
+    runsMax,
+  });
+  const conclusion = await (plan.trials === undefined ? verifyPlan(runs) : verifyTrials(runs));
+  const verification = { ...conclusion, tried: runs.tried, notes: [...runs.notes] };
+  if (conclusion.verdict !== "still-fails") return { verification, story: null };
+  const { violation } = conclusion;
+  if (violation.steps !== undefined) return { verification, story: ownStoryOf(violation) };
+  const { invariant: name, summary } = violation;
+  const diagnosed = await diagnose(
+    {
+      kind: "diagnose",
+      plan: conclusion.plan,
+      name,
+      summary,
+      shrinkMs: 0,
+      pageCommand: null,
+      isStrict: false,
+    },
+    registry,
+  );
+  return { verification, story: diagnosed?.story ?? ownStoryOf(violation) };
+}

@@ -1,0 +1,135 @@
+/** Plans near a failing one: a fault at another step, at another time, or for longer, and other schedules. */
+import type { Plan } from "../contract/plan.ts";
+import type { StepKind } from "../contract/program-steps.ts";
+import { isFair } from "../shrink/fair.ts";
+import type { AimedFault } from "../world/faults/aimed.ts";
+import type { Fault } from "../world/faults/index.ts";
+import { wholeMicros } from "../world/quantities/quantity-text.ts";
+
+/** A repair may have put off some work, so steps are followed this long after the faults of the plan. */
+const LATER_STEPS_MS = 5000;
+/** Longer than the usual timeouts, and than three retries. */
+const LONG_MS = 12_000;
+const SHIFTS_MS = [1, -1, 10, -10, 100, -100];
+const SCHEDULE_COUNT = 4;
+
+/** A run follows the steps of programs only for an aimed fault. This one hits none. */
+const PROBE: AimedFault = {
+  kind: "aimed",
+  effect: "overlap",
+  target: "no step",
+  number: 1,
+  startMs: 0,
+  endMs: 0,
+  lastsMs: 50,
+};
+
+/** The plan with these faults. Its record has the steps of its programs. */
+export function probing(plan: Plan, faults: readonly Fault[]): Plan {
+  return lastingUntil({ ...plan, faults: [...faults, PROBE] }, plan.phases.healMs + LATER_STEPS_MS);
+}
+
+export const withoutProbe = (plan: Plan): Plan => ({
+  ...plan,
+  faults: plan.faults.filter((fault) => fault.kind !== "aimed" || fault.target !== PROBE.target),
+});
+
+/**
+ * The plan with one fault at each of the steps. Each kind of step comes once before any comes again, the nearest first.
+ *
+ * @param steps of a run without that fault
+ */
+export function atSteps(plan: Plan, index: number, steps: readonly StepKind[]): Plan[] {
+  const fault = plan.faults[index] as Fault;
+  const fromUs = fault.startMs * 1000;
+  // A step before the fault's time is most often of another request, or of the start.
+  const distanceOf = (atUs: number): number => (atUs >= fromUs ? atUs - fromUs : 4 * (fromUs - atUs));
+  const moments = steps
+    .filter(({ effects }) => fault.kind !== "aimed" || effects.includes(fault.effect))
+    .flatMap((step) =>
+      [...new Set(step.timesUs)]
+        .sort((a, b) => distanceOf(a) - distanceOf(b))
+        .map((atUs, round) => ({ step, atUs, round })),
+    )
+    .sort((a, b) => a.round - b.round || distanceOf(a.atUs) - distanceOf(b.atUs));
+  return moments.flatMap(({ step, atUs }) => {
+    if (fault.kind !== "aimed") return replaced(plan, index, timed(fault, (atUs + 1) / 1000));
+    const { pick: _, ...rest } = fault;
+    // Half way from the step before, as shrinking does.
+    const startMs = Math.ceil(((step.timesUs.findLast((each) => each < atUs) ?? 0) + atUs) / 2) / 1000;
+    const endMs = wholeMicros(Math.max(fault.endMs, atUs / 1000 + fault.lastsMs + 1));
+    return replaced(plan, index, { ...rest, target: step.name, number: 1, startMs, endMs });
+  });
+}
+
+/** A plan without faults has failed by the order of its requests. This holds one at each step, and lets the next overtake it. */
+export function overlapping(plan: Plan, steps: readonly StepKind[]): Plan[] {
+  const startMs = plan.operations.reduce((first, { atMs }) => Math.min(first, atMs), plan.phases.healMs);
+  return atSteps({ ...plan, faults: [{ ...PROBE, startMs, endMs: startMs }] }, 0, steps);
+}
+
+/** A repair may only have raised a timeout. */
+export function longer(plan: Plan, index: number): Plan[] {
+  const fault = plan.faults[index] as Fault;
+  const lengths = [LONG_MS, 4 * lengthOf(fault)].filter((ms) => ms > lengthOf(fault) && ms <= LONG_MS);
+  return lengths.flatMap((lastsMs) => {
+    const endMs = wholeMicros(fault.endMs + lastsMs - lengthOf(fault));
+    if (fault.kind === "aimed") return replaced(plan, index, { ...fault, endMs, lastsMs });
+    return replaced(plan, index, {
+      ...fault,
+      endMs,
+      ...(fault.when && { when: { ...fault.when, lastsMs } }),
+    });
+  });
+}
+
+/** A little earlier or later. One that waits for a step takes the occurrence before or after. */
+export function shifted(plan: Plan, index: number): Plan[] {
+  const fault = plan.faults[index] as Fault;
+  const { when, startMs } = fault;
+  if (fault.kind === "aimed") return [];
+  const moved: Fault[] =
+    when === undefined
+      ? SHIFTS_MS.filter((ms) => startMs + ms >= 0).map((ms) => timed(fault, startMs + ms))
+      : [when.number + 1, when.number - 1]
+          .filter(Boolean)
+          .map((number) => ({ ...fault, when: { ...when, number } }));
+  return moved.flatMap((each) => replaced(plan, index, each));
+}
+
+/** Other seeds draw the delays of messages, and the random numbers of programs. */
+export function otherSchedules({ choices: _, otherChoices: __, ...plan }: Plan): Plan[] {
+  return Array.from({ length: SCHEDULE_COUNT }, (_each, at) => ({
+    ...plan,
+    seed: (plan.seed + at + 1) % 2 ** 30,
+  }));
+}
+
+function lengthOf(fault: Fault): number {
+  return fault.kind === "aimed" ? fault.lastsMs : (fault.when?.lastsMs ?? fault.endMs - fault.startMs);
+}
+
+function timed(fault: Fault, startMs: number): Fault {
+  const { when: _, ...rest } = fault;
+  return { ...rest, startMs: wholeMicros(startMs), endMs: wholeMicros(startMs + lengthOf(fault)) };
+}
+
+/** None if a correct system might not survive it. */
+function replaced(plan: Plan, index: number, fault: Fault): Plan[] {
+  const changed = lastingUntil({ ...plan, faults: plan.faults.with(index, fault) }, fault.endMs);
+  return isFair(plan, changed) ? [changed] : [];
+}
+
+/** Faults may last until this time. The system keeps its time to recover, and the last reads still come after it. */
+function lastingUntil(plan: Plan, untilMs: number): Plan {
+  const { healMs, settleMs, endMs } = plan.phases;
+  if (untilMs <= healMs) return plan;
+  const later = (ms: number): number => wholeMicros(ms + Math.ceil(untilMs - healMs));
+  return {
+    ...plan,
+    operations: plan.operations.map((each) =>
+      each.atMs < settleMs ? each : { ...each, atMs: later(each.atMs) },
+    ),
+    phases: { healMs: later(healMs), settleMs: later(settleMs), endMs: later(endMs) },
+  };
+}

@@ -1,0 +1,149 @@
+/** Verifies a race or a partial failure: its plan, then all pairs and all places for faults that its operations have now. */
+import { counted } from "../check/wording.ts";
+import { warningsOf } from "../contract/built-in-checks.ts";
+import type { Plan } from "../contract/plan.ts";
+import {
+  isTrialCheck,
+  type PairResult,
+  PARTIAL_FAILURES,
+  RACES,
+  TRIAL_SCENARIOS,
+  type TrialCatalog,
+  type TrialPair,
+  type TrialScenario,
+} from "../contract/trials.ts";
+import { pairPlan, searchPlan, trialPlan, trialSubjectOf } from "../plan/trial-plan.ts";
+import { PAIRS_PER_RUN } from "../registry/job.ts";
+import { systemOf } from "../registry/registry.ts";
+import { gapsIn } from "./gaps.ts";
+import type { Conclusion, VerificationRuns } from "./verification.ts";
+
+const ACCEPTED: Conclusion = {
+  verdict: "not-tested",
+  reason:
+    "the machine file accepts a failure of these requests, which is still there: remove it from `accept`",
+};
+
+interface Search {
+  readonly end: Conclusion | null;
+  /** Has all pairs that were tested. Null if there is none. */
+  readonly plan: Plan | null;
+}
+
+export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> {
+  const { saved } = runs;
+  const outcome = await runs.run(saved);
+  const { pairs = [] } = outcome.record;
+  const gaps = gapsIn(outcome.record);
+  const own = scenarioOf(saved);
+  const orderCount = pairs.reduce((sum, pair) => sum + pair.orderCount, 0);
+  const cannotOverlap = own === RACES && orderCount === 0 && !gaps.isUntested;
+  runs.tried.push(
+    cannotOverlap
+      ? "the saved pair, whose requests have no two steps that the other could come between"
+      : `the saved plan: ${counted(orderCount, own === RACES ? "order" : "fault")}`,
+  );
+  if (pairs.some(({ isSuspect }) => isSuspect)) {
+    const found = [...outcome.violations, ...warningsOf(outcome.record)];
+    const violation = found.findLast(({ invariant }) => isTrialCheck(invariant));
+    if (violation !== undefined) return runs.failed(saved, violation, outcome);
+  }
+  if (pairs.some(({ isAccepted }) => isAccepted)) return ACCEPTED;
+  for (const { warning } of pairs) if (warning !== undefined) runs.notes.add(`Warning: ${warning}`);
+
+  const same = await search(runs, own);
+  if (same.end !== null) return same.end;
+  // The places of a request are found anew, so they stand in for the saved one. Nothing stands in for a pair or a repeat.
+  const hasCall = saved.trials?.pairs.every(({ fault }) => fault !== undefined && "at" in fault) === true;
+  if (gaps.isUntested && (!hasCall || same.plan === null))
+    return { verdict: "not-tested", reason: gaps.phrases.join("; ") };
+  // A lock against a race may stay after a fault, and a check against a repeat may race.
+  const other = await search(runs, own === RACES ? PARTIAL_FAILURES : RACES);
+  if (other.end !== null) return other.end;
+  return { verdict: "repaired", plan: gaps.phrases.length === 0 ? saved : (same.plan ?? saved) };
+}
+
+const scenarioOf = ({ trials }: Plan): TrialScenario =>
+  trials?.pairs[0]?.fault === undefined ? RACES : PARTIAL_FAILURES;
+
+/** The kinds of operations of a pair, sorted. The start of replicas belongs to none of them. */
+function kindsOf({ requests, fault }: TrialPair, { operations }: Pick<TrialCatalog, "operations">): string[] {
+  if (fault?.kind === "start") return ["(start)"];
+  return [...new Set(operations.filter(({ id }) => requests.includes(id)).map(({ f }) => f))].sort();
+}
+
+const kindsIn = (plan: Plan): string[] => [
+  ...new Set(plan.trials?.pairs.flatMap((pair) => kindsOf(pair, plan))),
+];
+
+/** The seeds of the pairs in which an operation of the finding takes part. */
+function seedsOf({ saved, options, notes }: VerificationRuns, catalog: TrialCatalog): number[] {
+  const own = kindsIn(saved);
+  return catalog.pairs.flatMap(({ pair }, index) => {
+    const kinds = kindsOf(pair, catalog);
+    if (!kinds.some((kind) => own.includes(kind))) return [];
+    if (catalog.scenario === scenarioOf(saved) && kinds.join() === own.join()) return index + 1;
+    const [id] =
+      [...options.others].find(
+        ([, plan]) => scenarioOf(plan) === catalog.scenario && kindsIn(plan).join() === kinds.join(),
+      ) ?? [];
+    if (id === undefined) return index + 1;
+    notes.add(
+      `Not tried, since they belong to the finding ${id}: ${TRIAL_SCENARIOS[catalog.scenario].subject} of ${kinds.join(" + ")}`,
+    );
+    return [];
+  });
+}
+
+function thorough(catalog: TrialCatalog): TrialCatalog {
+  const pairs = catalog.pairs.map((each) => ({ ...each, pair: { ...each.pair, isThorough: true } }));
+  return { ...catalog, pairs };
+}
+
+/** As in a campaign, one run nominates a suspect among many pairs, and its own plan convicts it. */
+async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<Search> {
+  const { saved, options, notes, tried } = runs;
+  const system = systemOf(options.registry, saved);
+  const found = (await system.findPairs?.(saved.policy, scenario)) ?? "the system has no requests";
+  const { subject: title } = TRIAL_SCENARIOS[scenario];
+  if (typeof found === "string") {
+    notes.add(`No search for ${title}: ${found}`);
+    return { end: null, plan: null };
+  }
+  const catalog = scenario === RACES ? thorough(found) : found;
+  for (const note of catalog.notes) if (note.includes("ignored by the machine file")) notes.add(note);
+  const subject = trialSubjectOf(system, saved.policy);
+  const waiting = seedsOf(runs, catalog);
+  const count = waiting.length;
+  const tested: TrialPair[] = [];
+  let orderCount = 0;
+  let end: Conclusion | null = null;
+
+  const judge = async (seed: number, result: PairResult): Promise<Conclusion | null> => {
+    orderCount += result.orderCount;
+    if (result.isUntested !== true)
+      tested.push(...catalog.pairs.slice(seed - 1, seed).map(({ pair }) => pair));
+    if (result.warning !== undefined) notes.add(`Warning: ${result.warning}`);
+    if (result.isAccepted === true) notes.add(`The machine file accepts other ${title} of these operations`);
+    if (!result.isSuspect) return null;
+    const plan = pairPlan(subject, catalog, seed);
+    const outcome = await runs.run(plan);
+    const [violation] = gapsIn(outcome.record).isUntested ? [] : runs.failuresIn(outcome);
+    return violation === undefined ? null : runs.failed(plan, violation, outcome);
+  };
+
+  while (waiting.length > 0 && end === null) {
+    const pairs = waiting.slice(0, PAIRS_PER_RUN).flatMap((seed) => catalog.pairs[seed - 1] ?? []);
+    const plan = searchPlan(subject, { ...catalog, pairs }, 1, pairs.length);
+    const { record } = await runs.run(plan, ({ isSuspect }) => !isSuspect);
+    if (record.pairs?.[0] === undefined) throw new Error("a search has tried none of its pairs");
+    for (const result of record.pairs) end ??= await judge(waiting.shift() as number, result);
+  }
+  const share = `${tested.length} of ${counted(count, scenario === RACES ? "pair" : "place")}`;
+  if (count > 0)
+    tried.push(
+      `${title}: ${counted(orderCount, scenario === RACES ? "order" : "fault")}, ${scenario === RACES ? "in" : "at"} ${share} with these operations`,
+    );
+  const plan = trialPlan(subject, catalog, saved.seed, { setup: catalog.setup, pairs: tested });
+  return { end, plan: tested.length === 0 ? null : plan };
+}
