@@ -19,7 +19,7 @@ const problemSchema = z.strictObject({
   name: text.describe("The invariant, the warning, or the kind of error."),
   subject: text.describe("The machine file with its variant, or the policy."),
   summary: text,
-  ...findingStorySchema.shape,
+  ...findingStorySchema.omit({ kind: true }).shape,
   replay: text.describe("The command that shows all of its run."),
 });
 

@@ -24,7 +24,7 @@ const findingSchema = z.strictObject({
       invariant: text,
       summary: text,
       isSame: z.boolean().describe("False for a failure of another kind, which the change may have brought."),
-      ...findingStorySchema.shape,
+      ...findingStorySchema.omit({ kind: true }).shape,
       plan: text.describe("The plan that shows it: the saved one, or a new one."),
       replay: text.describe("The command that replays it."),
     })
