@@ -15,7 +15,7 @@ other steps, at other times and for longer, and with other schedules: the
 nearest first, up to --runs.
 
   repaired      nothing failed; the output says what was tried
-  STILL FAILS   in the same way or in another; a new plan goes to reports/verify/
+  STILL FAILS   in this way or another; a new plan goes to reports/verify/
   NOT TESTED    its requests are refused, no fault hit anything, a run could not
                 end, or the time was up
 
