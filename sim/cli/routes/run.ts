@@ -65,7 +65,7 @@ SEEDS
   5f3c2e1:200   200 seeds derived from a string, such as a commit hash
 
 The report depends on the scenarios, policies and seeds only, not on the number
-of workers; timings and stories have own sections. --max-failures counts scenario
+of workers; timings and stories stand apart. --max-failures counts scenario
 by scenario, seed by seed. With --baseline, an earlier JSON report, only new
 problems fail, and the output lists coverage that was lost, and what happens
 clearly more or less often.
