@@ -80,6 +80,12 @@ describe("a race and a partial failure", () => {
     expect(code).toBe(0);
   });
 
+  test.runIf(isFull)("a regression says that its call is gone", async () => {
+    const file = after("whole", plans.twice.replace("provider POST /charges", "provider POST /old"));
+    const { code, stdout } = await cli(["replay", file], { cwd });
+    expect([code, stdout]).toEqual([0, expect.stringContaining('the call "provider POST /old" is gone')]);
+  });
+
   test.runIf(isFull)("are not tested if their requests are refused", async () => {
     const { code, findings } = await verify(...both("refusing"));
     expect(findings.map(({ verdict }) => verdict)).toEqual(["not-tested", "not-tested"]);

@@ -98,7 +98,8 @@ export function shifted(plan: Plan, index: number): Plan[] {
 }
 
 /** Other seeds draw the delays of messages, and the random numbers of programs. */
-export function otherSchedules({ choices: _, otherChoices: __, ...plan }: Plan): Plan[] {
+export function otherSchedules(given: Plan): Plan[] {
+  const { choices: _, otherChoices: __, ...plan } = given;
   return Array.from({ length: SCHEDULE_COUNT }, (_each, at) => ({
     ...plan,
     seed: (plan.seed + at + 1) % 2 ** 30,
