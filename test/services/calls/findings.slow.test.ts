@@ -19,7 +19,16 @@ function projectOf(files: Readonly<Record<string, string>>): string {
 }
 
 async function run(cwd: string, ...words: string[]) {
-  const flags = ["--system", "./app.sim.mjs", "--workers", "1", "--shrink-budget", "1ms"];
+  const flags = [
+    "--system",
+    "./app.sim.mjs",
+    "--workers",
+    "1",
+    "--shrink-budget",
+    "1ms",
+    "--run-limit",
+    "10m",
+  ];
   const { stdout } = await cli(["run", ...words, ...flags, "--output", "json=report.json"], { cwd });
   const { findings = [] } = readDocument(join(cwd, "report.json"));
   return { stdout, findings };
