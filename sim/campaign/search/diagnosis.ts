@@ -4,8 +4,13 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 
 const sourceSchema = z.strictObject({ file: z.string(), line: z.int().min(1) });
 
+export const codeSchema = z
+  .strictObject({ firstLine: z.int().min(1), lines: z.array(z.string()) })
+  .describe("The lines around the source, without secrets.");
+
 export const findingStorySchema = z.strictObject({
   source: sourceSchema.nullable().describe("The line of the user's code that is nearest to the bug."),
+  code: codeSchema.optional(),
   steps: z.array(z.string()).describe("The calls, faults and output that show it, one line each."),
   explanation: z.string().nullable().describe("Why it happens, if that is known."),
   isCertain: z.boolean().describe("False if the explanation and the line only fit the calls."),
@@ -52,9 +57,10 @@ export function diagnosisOf(all: readonly Diagnosis[] | undefined, of: Example):
 }
 
 /** A trial and a built-in check know their own story. */
-export function ownStoryOf({ source, steps, notes }: Violation): FindingStory {
+export function ownStoryOf({ source, code, steps, notes }: Violation): FindingStory {
   return {
     source: source ?? null,
+    ...(code !== undefined && { code }),
     steps: [...(steps ?? [])],
     explanation: null,
     isCertain: true,

@@ -2,6 +2,7 @@
 import { performance } from "node:perf_hooks";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { type PairResult, RACES, TRIAL_SCENARIOS, type TrialCatalog } from "../../engine/contract/trials.ts";
+import { without } from "../../engine/kernel/collections.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { searchPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
 import { optionsFor, planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
@@ -12,13 +13,20 @@ import type { BatchTask } from "./executor.ts";
 import { expectedViolations } from "./findings.ts";
 import { type BatchResult, hasFailed, tallyFailure } from "./run-batch.ts";
 import { emptyTally, type JobTally, mergeTallies, tallyOutcome } from "./tally.ts";
-import { mergeFaultCounts } from "./trial-tally.ts";
+import { mergeFaultCounts, mergeRaceCounts } from "./trial-tally.ts";
 
 const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
+
+/** Trials count what they have judged in orders and faults, and not in runs. */
+const tallyTrials: typeof tallyOutcome = (seed, outcome, isFailure) => {
+  const tally = without(tallyOutcome(seed, outcome, isFailure), "judged");
+  return outcome.coverage === undefined ? tally : { ...tally, code: outcome.coverage.code };
+};
 
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { job, seeds, slot } = task;
   const catalog = job.trials as TrialCatalog;
+  const { skipped = [] } = catalog;
   const isExpected = expectedViolations(registry, task.isStrict);
   const startedMs = performance.now();
   const failedSeeds: number[] = [];
@@ -45,6 +53,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     return run(plan, {
       ...optionsFor(registry, plan),
       warns: true,
+      covers: job.reportsCode === true,
       afterPair: (result) => (show(), afterPair?.(result) ?? true),
       isAborted: () => control.isStopRequested(),
     });
@@ -63,7 +72,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   async function tallyOf(seed: number, result: PairResult): Promise<JobTally> {
     const confirmed = isNew(result) ? await runPlan(planOf(registry, job, seed)).catch(unlessStopped) : null;
     const last = confirmed?.record.pairs?.[0] ?? result;
-    const { orderCount: orders, faults = [], isUntested } = last;
+    const { orderCount: orders, faults = [], races = [], isUntested } = last;
     if (confirmed && last.isSuspect) convicted.add(result.cause ?? "");
     const warning = confirmed === undefined ? NOT_CONFIRMED : last.warning;
     const counts = {
@@ -72,17 +81,18 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
       ordersExpected: catalog.pairs[seed - 1]?.orderCount ?? 0,
       pairsInAll: catalog.pairs.length,
       ordersInAll,
+      ...(skipped.length > 0 && { skipped }),
     };
     const name = TRIAL_SCENARIOS[catalog.scenario].warning;
     return {
       ...(confirmed && isUntested !== true
-        ? tallyOutcome(seed, confirmed, () => true)
+        ? tallyTrials(seed, confirmed, () => true)
         : { ...emptyTally, seedCount: 1 }),
       ...(warning !== undefined && {
         warnings: [{ name, shape: [warning], seedCount: 1, seed, example: warning }],
       }),
       ...(catalog.scenario === RACES
-        ? { races: counts }
+        ? { races: { ...counts, table: mergeRaceCounts(confirmed === undefined ? [] : races) } }
         : { faults: { ...counts, table: mergeFaultCounts(confirmed === undefined ? [] : faults) } }),
     };
   }
@@ -97,7 +107,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
         unlessStopped,
       );
       if (search !== undefined)
-        tally = mergeTallies(tally, { ...tallyOutcome(first, search), seedCount: 0, untested: undefined });
+        tally = mergeTallies(tally, { ...tallyTrials(first, search), seedCount: 0, untested: undefined });
       for (const [index, result] of results.entries())
         add(first + index, await tallyOf(first + index, result));
     }

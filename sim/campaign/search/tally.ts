@@ -19,7 +19,7 @@ import { mergeRecoveries, type RecoveryTally, tallyRecovery } from "./recovery-t
 import { fingerprintOf, namelessText } from "../../engine/shrink/signature.ts";
 import type { Mismatch } from "../../engine/trace/determinism.ts";
 import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
-import { mergeTested, type Tested } from "../../engine/contract/tested.ts";
+import { mergeRoutes, mergeTested, type Route, type Tested } from "../../engine/contract/tested.ts";
 import { warningsOf } from "../../engine/contract/built-in-checks.ts";
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
 import { type FaultCounts, mergeFaults, mergeRaces, type RaceCounts } from "./trial-tally.ts";
@@ -69,6 +69,9 @@ export interface JobTally {
   readonly warnings?: readonly ProblemKind<string>[] | undefined;
   /** Of services, from the runs with the built-in checks. */
   readonly tested?: Tested | undefined;
+  readonly routes?: readonly Route[] | undefined;
+  /** For each of the `bugKinds` and `invariants` of `tested`: the number of runs that judged it. Sorted. */
+  readonly judged?: readonly Judged[] | undefined;
   /** Of the search for races, whose seeds are pairs of requests. */
   readonly races?: RaceCounts | undefined;
   /** Of the search for partial failures. */
@@ -76,6 +79,8 @@ export interface JobTally {
   /** Only if the job asks for it. */
   readonly code?: readonly FileCoverage[] | undefined;
 }
+
+type Judged = readonly [name: string, runCount: number];
 
 export interface OperationCounts {
   readonly total: number;
@@ -175,7 +180,18 @@ export function tallyOutcome(
     }),
     ...(warnings.length > 0 && { warnings: warnings.sort(byIdentity) }),
     ...(record.tested !== undefined && { tested: record.tested }),
+    ...(record.routes !== undefined && { routes: record.routes }),
+    ...(record.tested !== undefined && { judged: untested === null ? judgedIn(record.tested) : [] }),
   };
+}
+
+const judgedIn = ({ bugKinds, invariants }: Tested): Judged[] =>
+  mergeJudged([...new Set([...bugKinds, ...invariants])].map((name) => [name, 1]));
+
+function mergeJudged(all: readonly Judged[]): Judged[] {
+  const sums = new Map<string, number>();
+  for (const [name, runCount] of all) sums.set(name, (sums.get(name) ?? 0) + runCount);
+  return [...sums].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
 function problemsOf(
@@ -240,6 +256,8 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     ...(untested.length > 0 && { untested }),
     ...(warnings.length > 0 && { warnings }),
     ...(tested !== undefined && { tested }),
+    ...((a.routes ?? b.routes) !== undefined && { routes: mergeRoutes([...(a.routes ?? []), ...(b.routes ?? [])]) }),
+    ...((a.judged ?? b.judged) !== undefined && { judged: mergeJudged([...(a.judged ?? []), ...(b.judged ?? [])]) }),
     ...((a.races ?? b.races) !== undefined && { races: mergeRaces(a.races, b.races) }),
     ...((a.faults ?? b.faults) !== undefined && { faults: mergeFaults(a.faults, b.faults) }),
     ...((a.code ?? b.code) !== undefined && { code: mergeCoverage([...(a.code ?? []), ...(b.code ?? [])]) }),

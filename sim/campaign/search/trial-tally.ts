@@ -1,7 +1,8 @@
 /** What the scenarios of trials have tried. */
-import { type FaultCount, TRIAL_FAULTS } from "../../engine/contract/trials.ts";
+import { type FaultCount, type RaceCount, type SkippedRequest, TRIAL_FAULTS } from "../../engine/contract/trials.ts";
+import { compareTexts, groupBy, sumOf } from "../../engine/kernel/collections.ts";
 
-export interface RaceCounts {
+export interface TrialCounts {
   /** The pairs of which at least one overlapping order was judged, and these orders. */
   readonly pairs: number;
   readonly orders: number;
@@ -10,16 +11,21 @@ export interface RaceCounts {
   /** Of the whole system. */
   readonly pairsInAll: number;
   readonly ordersInAll: number;
+  readonly skipped?: readonly SkippedRequest[] | undefined;
+}
+
+export interface RaceCounts extends TrialCounts {
+  /** Sorted by request. Earlier reports do not have it. */
+  readonly table?: readonly RaceCount[] | undefined;
 }
 
 /** A pair is a place for faults, and an order is one fault. */
-export interface FaultCounts extends RaceCounts {
+export interface FaultCounts extends TrialCounts {
   /** Sorted by request and fault. */
   readonly table: readonly FaultCount[];
 }
 
-export function mergeRaces(a: RaceCounts | undefined, b: RaceCounts | undefined): RaceCounts | undefined {
-  if (a === undefined || b === undefined) return a ?? b;
+function mergeCounts(a: TrialCounts, b: TrialCounts): TrialCounts {
   return {
     ...a,
     pairs: a.pairs + b.pairs,
@@ -28,9 +34,26 @@ export function mergeRaces(a: RaceCounts | undefined, b: RaceCounts | undefined)
   };
 }
 
+export function mergeRaces(a: RaceCounts | undefined, b: RaceCounts | undefined): RaceCounts | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return { ...mergeCounts(a, b), table: mergeRaceCounts([...(a.table ?? []), ...(b.table ?? [])]) };
+}
+
+export function mergeRaceCounts(counts: readonly RaceCount[]): RaceCount[] {
+  return [...groupBy(counts, ({ request }) => request)]
+    .sort(([a], [b]) => compareTexts(a, b))
+    .map(([request, own]) => ({
+      request,
+      held: sumOf(own, ({ held }) => held),
+      warned: sumOf(own, ({ warned }) => warned),
+      failed: sumOf(own, ({ failed }) => failed),
+      untested: sumOf(own, ({ untested }) => untested),
+    }));
+}
+
 export function mergeFaults(a: FaultCounts | undefined, b: FaultCounts | undefined): FaultCounts | undefined {
   if (a === undefined || b === undefined) return a ?? b;
-  return { ...(mergeRaces(a, b) as RaceCounts), table: mergeFaultCounts([...a.table, ...b.table]) };
+  return { ...mergeCounts(a, b), table: mergeFaultCounts([...a.table, ...b.table]) };
 }
 
 export function mergeFaultCounts(counts: readonly FaultCount[]): FaultCount[] {

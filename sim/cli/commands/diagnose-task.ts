@@ -11,6 +11,7 @@ import { optionsFor, type Registry } from "../../engine/registry/registry.ts";
 import { shrink } from "../../engine/shrink/shrink.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
+import { excerptAt } from "../../services/calls/source-secrets.ts";
 import { replayWithinRoom } from "../watch-replay.ts";
 
 export interface DiagnoseTask {
@@ -55,8 +56,11 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
     named.find(({ summary }) => summary === meant.summary) ?? named[0] ?? (plan.trials && all[0]);
   if (violation === undefined) return null;
   const counts = { operationCount: plan.operations.length, faultCount: plan.faults.length };
+  const own = findingStory(shown, violation);
+  const code = own.source && replayed.hideSecrets && excerptAt(own.source, replayed.hideSecrets);
   const story = {
-    ...findingStory(shown, violation),
+    ...own,
+    ...(code && { code }),
     summary: violation.summary,
     shrunk: plan === task.plan ? null : counts,
   };

@@ -54,7 +54,7 @@ export interface PreparedCampaign {
  */
 export async function prepareCampaign(
   { process }: CliContext,
-  flags: JobFlags & { readonly output?: readonly ReportOutput[] },
+  flags: JobFlags & { readonly output?: readonly ReportOutput[]; readonly html?: boolean },
   words: readonly string[],
   usual: UsualJobs = {},
 ): Promise<PreparedCampaign> {
@@ -65,7 +65,8 @@ export async function prepareCampaign(
   const named = namedVariants(flags);
   const subjects = system === undefined ? named : await systemSubjects(system, named, cwd);
   const recordings = createRecordings();
-  const reportsCode = flags.output?.some(({ format }) => format === "lcov") === true;
+  const formats = new Set(flags.output?.map(({ format }) => format));
+  const reportsCode = formats.has("lcov") || formats.has("html") || flags.html === true;
   const drawn: FileJob[] = [];
   const { strategy, release } = flags;
   const { tag: tags = [] } = flags;
@@ -94,7 +95,6 @@ export async function prepareCampaign(
       ...job,
       scenario: strategy === undefined ? scenario : { ...scenario, strategy },
       ...(strategy !== undefined && { strategy }),
-      ...(reportsCode && { reportsCode }),
       invariantFiles,
     });
   }
@@ -113,9 +113,10 @@ export async function prepareCampaign(
   const jobs = drawn.map((job): FileJob => {
     const tested = findSubject(registry.systems, job.policy)?.system;
     if (tested === undefined || !isSubjectFile(tested.name)) return job;
-    return { ...job, system: tested.name, weight: adaptedScenario(job.scenario, tested).weight };
+    const { weight } = adaptedScenario(job.scenario, tested);
+    return { ...job, system: tested.name, weight, ...(reportsCode && tested.machines !== undefined && { reportsCode }) };
   });
-  if (reportsCode && !registry.systems.some(({ machines }) => machines !== undefined))
+  if (formats.has("lcov") && !registry.systems.some(({ machines }) => machines !== undefined))
     throw new UsageError([
       "--output lcov: only Node.js programs have code coverage: name their machine file with --system",
     ]);
@@ -139,7 +140,7 @@ export async function prepareCampaign(
         printLines(stderr, [visible(`${subject}: ${name}: ${note}`)]);
       if (typeof job === "string") continue;
       for (const note of notes) printed.add(note);
-      trialJobs.push({ ...job, file: name });
+      trialJobs.push({ ...job, file: name, ...(reportsCode && { reportsCode }) });
     }
   }
   return { jobs: [...trialJobs, ...jobs], registry, invariantFiles };

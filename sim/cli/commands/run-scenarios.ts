@@ -1,4 +1,4 @@
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import { findingCommand } from "../../campaign/report/campaign/cases.ts";
 import { renderCampaign } from "../../campaign/report/campaign/terminal.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
@@ -123,13 +123,16 @@ export async function runScenarios(
   const comparison = compareWith(document, baseline);
   printLines(stdout, renderCampaign({ document, comparison, invariantFiles, isFull: flags.full }, page));
   const saved = await saveFindings(context, plans, flags);
+  const report = { document, comparison, pageFolders: flags.html ? [flags.reports] : [] };
+  const index = { format: "html", file: join(flags.reports, "index.html") } as const;
+  const hasIndex = hasServices && flags.html && (await writeOutputs(context, [index], report));
   printLines(stdout, [
     "",
     ...saved,
+    ...(hasIndex ? [visible(`The report of the campaign: ${index.file}`)] : []),
     campaignSummary(ran.report, { ...comparison, keptPlans: document.keptPlans }, page),
   ]);
-  const pageFolders = flags.html ? [flags.reports] : [];
-  const isWritten = await writeOutputs(context, flags.output ?? [], { document, comparison, pageFolders });
+  const isWritten = await writeOutputs(context, flags.output ?? [], report);
   if (flags.json) {
     const { runResult } = await import("../../campaign/report/campaign/run-result.ts");
     const notes = [...jobs.flatMap(({ trials }) => trials?.notes ?? []), ...(ran.remarks ?? [])];

@@ -43,6 +43,13 @@ export interface SourceLine {
   readonly function: string | null;
 }
 
+/** Some lines of a source file. */
+export interface CodeExcerpt {
+  /** From 1. */
+  readonly firstLine: number;
+  readonly lines: string[];
+}
+
 /** A request or an answer. */
 export interface CallMessage {
   /** One line, such as `POST payments/charges {"order":"c5#1"}`, `SET k 1` or `UPDATE 1`. */

@@ -71,7 +71,7 @@ export interface Host {
   /** After the end: what the built-in checks find. */
   check?(record: RunRecord): readonly Violation[];
   /** After the end, if `warns` asked for it. */
-  tested?(record: RunRecord): Pick<RunRecord, "tested" | "blocked"> | undefined;
+  tested?(record: RunRecord): Pick<RunRecord, "tested" | "routes" | "blocked"> | undefined;
   /** After the end, if it was asked for. */
   coverage?(): RunCoverage | undefined;
   /** The name by which a fault can aim at this note, if any. */

@@ -1,15 +1,15 @@
 import type { TimeSpan } from "../kernel/time-span.ts";
 import type { Gauge, IncarnationAccount } from "./accounts.ts";
 import type { IncarnationAudit } from "./audit-ledger.ts";
-import type { Call } from "./call.ts";
+import type { Call, CodeExcerpt } from "./call.ts";
 import type { IncarnationHealth } from "./health-ledger.ts";
 import type { History, Operation } from "./history.ts";
 import type { KnownMembers } from "./members.ts";
 import type { Plan } from "./plan.ts";
 import type { ProgramReports } from "./program-reports.ts";
 import type { Hit, StepKind } from "./program-steps.ts";
-import type { Blocked, Tested } from "./tested.ts";
-import type { PairResult } from "./trials.ts";
+import type { Blocked, Route, Tested } from "./tested.ts";
+import type { Damage, PairResult } from "./trials.ts";
 
 /** A key as one machine stored it when the run ended. */
 export interface ReplicaEntry {
@@ -153,6 +153,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly checkFindings?: readonly Violation[];
   /** What a run of services has tested, and what kept it from more. Only runs with the built-in checks know that. */
   readonly tested?: Tested;
+  /** Of services: which requests worked, and what the others got. */
+  readonly routes?: readonly Route[] | undefined;
   readonly blocked?: Blocked;
   /** For a plan with trials: what came of each pair. */
   readonly pairs?: readonly PairResult[];
@@ -211,6 +213,10 @@ export interface Violation {
   readonly cause?: string | undefined;
   /** The line of the user's code that is nearest to the bug. */
   readonly source?: { readonly file: string; readonly line: number } | undefined;
+  /** Of a trial: the lines around `source`, without secrets. */
+  readonly code?: CodeExcerpt | undefined;
+  /** Of a trial: what it has done to the service or its users. */
+  readonly damage?: Damage | undefined;
   /** In a report of services: its run has another violation before it, so its command must name it. */
   readonly isLater?: boolean | undefined;
   /** Further facts a reader needs, one sentence each. */

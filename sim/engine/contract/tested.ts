@@ -1,4 +1,5 @@
 /** What runs of services have really tested. Verdicts say it, and fail if it is nothing. */
+import { compareTexts, groupBy, sumOf } from "../kernel/collections.ts";
 
 export const TESTED_LISTS = {
   operations: "All that clients may call. For existing tests, the kinds of their requests.",
@@ -45,4 +46,36 @@ export function isBlocked(reason: string, tested: Tested | undefined): boolean {
   if (reason === "no-write") return !tested.successes.includes("write");
   if (reason === "no-sign-up") return tested.successes.every((each) => each === "read");
   return reason === "only-health" && tested.successes.length === 0;
+}
+
+/** One operation of the clients. */
+export interface Route {
+  /** Such as `POST /orders`. */
+  readonly request: string;
+  readonly hasWorked: boolean;
+  /** What it got instead, by status. Empty if it has worked, or was never sent. */
+  readonly refusals: readonly Refusal[];
+}
+
+export interface Refusal {
+  readonly status: string;
+  readonly count: number;
+  /** The answer that sorts first. */
+  readonly example: string;
+}
+
+/** Adds up the entries of each request. The result does not depend on their order. */
+export function mergeRoutes(routes: readonly Route[]): Route[] {
+  const byRequest = groupBy(routes, ({ request }) => request);
+  return sortedNames(byRequest.keys()).map((request) => {
+    const own = byRequest.get(request) ?? [];
+    const hasWorked = own.some((route) => route.hasWorked);
+    const byStatus = groupBy(hasWorked ? [] : own.flatMap(({ refusals }) => refusals), ({ status }) => status);
+    const refusals = [...byStatus].map(([status, all]) => ({
+      status,
+      count: sumOf(all, ({ count }) => count),
+      example: all.map(({ example }) => example).sort()[0] as string,
+    }));
+    return { request, hasWorked, refusals: refusals.sort((a, b) => compareTexts(a.status, b.status)) };
+  });
 }

@@ -6,6 +6,7 @@
 import { z } from "zod";
 import type { Effect } from "../world/faults/aimed.ts";
 import type { Injection } from "../world/moments.ts";
+import type { Data } from "./history.ts";
 import type { PlanOperation } from "./plan.ts";
 import type { OperationAnswer } from "./workload.ts";
 
@@ -132,6 +133,13 @@ export interface TrialCatalog extends Pick<Trials, "readyMs" | "setup" | "ignore
   readonly pairs: readonly CatalogPair[];
   /** What is left out, and why. One line each. */
   readonly notes: readonly string[];
+  readonly skipped?: readonly SkippedRequest[];
+}
+
+/** A request that is in no trial. */
+export interface SkippedRequest {
+  readonly request: string;
+  readonly why: string;
 }
 
 export interface CatalogPair {
@@ -155,6 +163,45 @@ export interface PairResult {
   /** Equal for suspects that would be one finding. */
   readonly cause?: string;
   readonly faults?: readonly FaultCount[];
+  /** Of a race: once for each different request of the pair. */
+  readonly races?: readonly RaceCount[];
+  /** Of a pair that has a finding. */
+  readonly evidence?: Evidence;
+}
+
+/** What a trial has done to the service or its users. Reports rank findings by it. */
+export const DAMAGES = [
+  "exposed data",
+  "lost data",
+  "duplicate effect",
+  "inconsistent data",
+  "crash",
+  "outage",
+  "stale read",
+  "wrong response",
+] as const;
+export type Damage = (typeof DAMAGES)[number];
+
+/** What the page of a run shows of the trial that has failed. It may hold secrets. */
+export interface Evidence {
+  /** By their `sentAt.order`. A mark is the fault that has hit the call, or `again` for a call of the retry. */
+  readonly calls: readonly { readonly order: number; readonly mark: string }[];
+  readonly rows: readonly ChangedRow[];
+}
+
+/** As the store has it before and after a whole trial. */
+export interface ChangedRow {
+  readonly table: string;
+  readonly keyFields: readonly string[];
+  /** Null for a new row, and for a deleted one. */
+  readonly before: Readonly<Record<string, Data>> | null;
+  readonly after: Readonly<Record<string, Data>> | null;
+}
+
+/** How the pairs with one request have ended. Races that the machine file accepts count as warned. */
+export interface RaceCount extends Omit<FaultCount, "fault"> {
+  /** Pairs of which no overlapping order could be judged. */
+  readonly untested: number;
 }
 
 /** How the trials of one request with one kind of fault have ended. */

@@ -1,15 +1,27 @@
 /** Finds the secrets that are written in the user's code. */
 import { readFileSync } from "node:fs";
-import type { RecordedCalls } from "../../engine/contract/call.ts";
+import type { CodeExcerpt, RecordedCalls, SourceLine } from "../../engine/contract/call.ts";
+import { shortened } from "../../engine/text/shortened.ts";
 import { forEachChild, type Node, parse } from "../nodejs/program/transform/syntax.ts";
 import { isSecretName } from "../../engine/text/secret-names.ts";
 
 type Hide = NonNullable<RecordedCalls["hideSecrets"]>;
 
+/** Minified code has one line. */
+const LINE_LENGTH_MAX = 240;
+const LINES_AROUND = 4;
+
+/** Undefined if the file cannot be read. */
+export function excerptAt({ file, line }: Pick<SourceLine, "file" | "line">, hide: Hide): CodeExcerpt | undefined {
+  const all = linesWithoutSecrets(file, hide);
+  const firstLine = Math.max(1, line - LINES_AROUND);
+  return line > all.length ? undefined : { firstLine, lines: all.slice(firstLine - 1, line + LINES_AROUND) };
+}
+
 /** Afterwards `hide` knows the secrets of this file. */
 export function linesWithoutSecrets(file: string, hide: Hide): string[] {
   try {
-    return hideInSource(file, readFileSync(file, "utf8"), hide).trimEnd().split(/\r?\n/);
+    return hideInSource(file, readFileSync(file, "utf8"), hide).trimEnd().split(/\r?\n/).map((line) => shortened(line, LINE_LENGTH_MAX));
   } catch {
     // The file was only on a simulated disk, or is in a language whose secrets we could not find.
     return [];

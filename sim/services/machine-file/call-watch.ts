@@ -22,7 +22,7 @@ export interface CallWatch {
   /** With their secrets, for invariants. */
   calls(): Call[];
   check(record: RunRecord): readonly Violation[];
-  tested(record: RunRecord, variant: string): Pick<RunRecord, "tested" | "blocked">;
+  tested(record: RunRecord, variant: string): Pick<RunRecord, "tested" | "routes" | "blocked">;
   /** See `RunCoverage.calls`. */
   kinds(): string[];
 }
@@ -43,7 +43,7 @@ function readOnce<T>(intent: Intent, key: string, reader: () => T, unreadable: T
 }
 
 export function watchCalls(
-  { file, machines }: Deployment,
+  { file, machines, labels }: Deployment,
   intent: Intent,
   checks: readonly CallCheckName[],
   ...recording: Parameters<typeof recordCalls>
@@ -89,6 +89,7 @@ export function watchCalls(
           programs,
           serviceOf,
           variant,
+          labels,
           checks,
           hasShutdown: observer !== null && observer.shutdowns.length > 0,
           usesGraphql: () =>

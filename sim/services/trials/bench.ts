@@ -1,7 +1,7 @@
 /** What the trials of one run share, and what each pair gives back. */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { PairResult } from "../../engine/contract/trials.ts";
+import type { Evidence, PairResult } from "../../engine/contract/trials.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import type { Lab } from "./lab.ts";
 import type { Variation } from "./outcome.ts";
@@ -20,7 +20,7 @@ export interface Bench extends Wording {
 }
 
 /** With the ids of its operations. */
-export type TrialFinding = Omit<Violation, "operations" | "key"> & { readonly operations: readonly string[] };
+export type TrialFinding = Omit<Violation, "operations" | "key"> & { readonly operations: readonly string[]; readonly evidence?: Evidence };
 
 export interface TriedPair extends Pick<
   PairResult,

@@ -119,6 +119,16 @@ export async function findPairs(
         // Hand-written operations may depend on all of their setup, without a reference.
         setup: setupOf(requests, candidates, pair.restarts === true || setup.length > 0),
       })),
+      skipped: [
+        ...[...refused].map(([f, answer]) => ({
+          request: labelOf(f),
+          why: `never accepted${answer ? ` (${refusalText(answer)})` : ""}`,
+        })),
+        ...survey.composite.map((f) => ({ request: labelOf(f), why: "not a single request" })),
+        ...all
+          .slice(OPERATIONS_MAX)
+          .map(([, f]) => ({ request: labelOf(f), why: `beyond the limit of ${OPERATIONS_MAX} operations` })),
+      ],
       notes: [
         ...noteOf(
           "never accepted, so not tried",

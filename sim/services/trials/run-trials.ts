@@ -6,11 +6,13 @@ import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import {
   PARTIAL_FAILURES,
   type PairResult,
+  type RaceCount,
   RACES,
   TRIAL_SCENARIOS,
   type Trials,
 } from "../../engine/contract/trials.ts";
-import type { Bench, TrialFinding, Wording } from "./bench.ts";
+import { excerptAt } from "../calls/source-secrets.ts";
+import type { Bench, TrialFinding, TriedPair, Wording } from "./bench.ts";
 import { FaultSearch } from "./faults/try-faults.ts";
 import { START, watchFirstStart } from "./faults/replicas.ts";
 import { Lab } from "./lab.ts";
@@ -54,10 +56,8 @@ export async function runTrials(
   const pairs: PairResult[] = [];
   const found: TrialFinding[] = [];
   for (const pair of trials.pairs) {
-    const name =
-      pair.fault?.kind === START
-        ? START
-        : pairName(pair.requests.map((id) => wording.labelOf(requestOf(id).f)));
+    const labels = pair.requests.map((id) => wording.labelOf(requestOf(id).f));
+    const name = pair.fault?.kind === START ? START : pairName(labels);
     const isAccepted = accept.some((each) => isSamePair(each, name));
     const convicts = trials.isSearch !== true && !isAccepted;
     const { suspect, ...result } = await (pair.fault === undefined
@@ -67,6 +67,7 @@ export async function runTrials(
     const isReported = suspect !== null && !isAccepted;
     pairs.push({
       ...result,
+      ...(pair.fault === undefined && { races: raceCounts(labels, { ...result, suspect }, isAccepted) }),
       isSuspect: isReported && warning === undefined,
       ...(isAccepted && suspect !== null && warning === undefined && { isAccepted }),
       ...(isReported && warning !== undefined && { warning }),
@@ -81,7 +82,8 @@ export async function runTrials(
       found.push({ invariant: checks[0], summary, notes: [], operations: [] });
     }
     if (suspect === null || !convicts) continue;
-    const finding = suspect.describe();
+    const { evidence, ...finding } = suspect.describe();
+    if (evidence !== undefined) pairs.push({ ...(pairs.pop() as PairResult), evidence });
     if (warning !== undefined) found.push({ ...finding, invariant: warningName, summary: warning });
     else if (plan.invariants.includes(finding.invariant)) found.push(finding);
     else {
@@ -92,10 +94,16 @@ export async function runTrials(
   return {
     pairs,
     findings: (history) =>
-      found.map((each) => ({
-        ...each,
-        key: null,
-        operations: history.filter(({ id }) => each.operations.includes(id)),
-      })),
+      found.map((each) => {
+        const code = each.source && excerptAt(each.source, (data) => wording.secrets.hideIn(data));
+        const operations = history.filter(({ id }) => each.operations.includes(id));
+        return { ...each, ...(code && { code }), key: null, operations };
+      }),
   };
+}
+
+function raceCounts(requests: readonly string[], { orderCount, suspect }: TriedPair, isAccepted: boolean): RaceCount[] {
+  const sound = orderCount === 0 ? "untested" : "held";
+  const end = suspect === null ? sound : isAccepted || suspect.warning !== undefined ? "warned" : "failed";
+  return [...new Set(requests)].map((request) => ({ request, held: 0, warned: 0, failed: 0, untested: 0, [end]: 1 }));
 }

@@ -52,9 +52,18 @@ export function lcovText(rows: readonly CampaignRow[]): string {
     .join("");
 }
 
-export function codeCoverageLines(rows: readonly CampaignRow[]): string[] {
+export interface CodeSummary {
+  /** Such as `80 of 100 lines, 12 of 20 branches, 1 of 3 catch blocks`. */
+  readonly shares: string;
+  readonly catchCount: number;
+  /** The catch blocks that never ran. */
+  readonly missed: readonly { readonly file: string; readonly line: number }[];
+}
+
+/** Null if no code was counted. */
+export function codeSummaryOf(rows: readonly CampaignRow[]): CodeSummary | null {
   const files = filesOf(rows);
-  if (files.length === 0) return [];
+  if (files.length === 0) return null;
   const catches = files.flatMap((file) => pointsOf(file, "catch"));
   const lists = {
     lines: files.flatMap(linesOf),
@@ -62,10 +71,16 @@ export function codeCoverageLines(rows: readonly CampaignRow[]): string[] {
     "catch blocks": catches,
   };
   const shares = Object.entries(lists).map(([name, list]) => `${hitsOf(list)} of ${list.length} ${name}`);
-  const missed = catches.filter(({ count }) => count === 0).map(({ file, line }) => `${file}:${line}`);
+  return { shares: shares.join(", "), catchCount: catches.length, missed: catches.filter(({ count }) => count === 0) };
+}
+
+export function codeCoverageLines(rows: readonly CampaignRow[]): string[] {
+  const summary = codeSummaryOf(rows);
+  if (summary === null) return [];
+  const missed = summary.missed.map(({ file, line }) => `${file}:${line}`);
   const more = missed.length > LISTED_MAX ? `, and ${missed.length - LISTED_MAX} more` : "";
   return [
-    `Code coverage: ${shares.join(", ")}`,
+    `Code coverage: ${summary.shares}`,
     ...(missed.length === 0
       ? []
       : [`Catch blocks that never ran: ${missed.slice(0, LISTED_MAX).join(", ")}${more}`]),

@@ -1,6 +1,6 @@
 /** The table of requests against faults: what the search for partial failures has tried, and what has held. */
 import { subjectName } from "../../../engine/contract/subject.ts";
-import { type FaultCount, TRIAL_FAULTS } from "../../../engine/contract/trials.ts";
+import { type FaultCount, TRIAL_FAULTS, type TrialFault } from "../../../engine/contract/trials.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { titledLines } from "../text/columns.ts";
@@ -12,7 +12,7 @@ import { wrap } from "../text/wrap.ts";
 export interface FaultTable {
   readonly subject: string;
   /** The faults that were tried with any request. */
-  readonly faults: readonly string[];
+  readonly faults: readonly TrialFault[];
   /** Those with failures come first, then those with warnings. */
   readonly rows: readonly { readonly request: string; readonly cells: readonly (FaultCount | undefined)[] }[];
 }
@@ -37,7 +37,7 @@ export function faultTablesOf(rows: readonly CampaignRow[]): FaultTable[] {
 }
 
 /** Such as `3/4 !`. */
-export function faultCellText(count: FaultCount | undefined): string {
+export function faultCellText(count: Pick<FaultCount, "held" | "warned" | "failed"> | undefined): string {
   if (count === undefined) return "-";
   const { held, warned, failed } = count;
   return `${held}/${held + warned + failed}${failed > 0 ? " !" : warned > 0 ? " ?" : ""}`;

@@ -1,3 +1,5 @@
+import type { BaselineComparison } from "../../search/document/baseline.ts";
+import { pageFileName } from "../../search/plan-files.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { seedsByName } from "../../search/finding-groups.ts";
@@ -9,6 +11,31 @@ import { visible } from "../text/visible.ts";
 import { findingsIn } from "./cases.ts";
 import { COVERAGE_TITLES, coverageOf, kindText, noveltyText, type SubjectCoverage } from "./coverage.ts";
 import { expectationRows, verdictWord } from "./expectations.ts";
+import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
+import type { PageLinks } from "./run-link.ts";
+import { isFailure, verdictText } from "./verdict.ts";
+
+export function verdictHtml(document: CampaignDocument, comparison: BaselineComparison): string {
+  const kind = isFailure(document, comparison) ? "bad" : "good";
+  return `<p id="verdict" class="verdict ${kind}">${textHtml(verdictText(document, comparison))}</p>\n`;
+}
+
+/** Says why no run can be looked at, where that is so. */
+export function withoutPages(findings: readonly Finding[], { linkOf }: PageLinks): string {
+  if (findings.length === 0 || findings.some((finding) => linkOf(pageFileName(finding)) !== null)) return "";
+  return `<p class="quiet">There are no HTML reports of single runs: <code>cache-sim run --html</code> writes them, and the lines below show the runs in a terminal.</p>`;
+}
+
+export function keptPlansSection({ keptPlans: plans }: CampaignDocument): string {
+  if (plans.length === 0) return "";
+  const items = plans.map(
+    (plan) => `<article><h3>${textHtml(keptPlanTitle(plan))}</h3>
+<p>${textHtml(plan.summary)}</p>
+<pre tabindex="0"><code>${textHtml(keptPlanCommand(plan))}</code></pre></article>`,
+  );
+  return `<section class="card"><h2 class="bad">Kept plans with an unexpected result</h2>
+${items.join("\n")}</section>`;
+}
 
 /** Every scenario and subject: how it ended first, then how much was run. */
 export function rowsTable({ rows }: CampaignDocument, findings: readonly Finding[]): string {

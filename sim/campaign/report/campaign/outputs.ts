@@ -4,7 +4,8 @@ import { documentText } from "../../search/document/document-text.ts";
 import { groupFingerprints } from "../../search/finding-groups.ts";
 import { githubAnnotations } from "./annotations.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
-import { indexPage, type IndexPageOptions } from "./index-page.ts";
+import { indexPage } from "./index-page.ts";
+import type { PageLinks } from "./run-link.ts";
 import { junitXml } from "./junit.ts";
 import { markdownSummary } from "./markdown.ts";
 import type { OutputFormat } from "./output-formats.ts";
@@ -19,7 +20,7 @@ export function renderOutput(
   format: OutputFormat,
   document: CampaignDocument,
   comparison: BaselineComparison,
-  options: IndexPageOptions & { readonly checkout: Checkout },
+  options: PageLinks & { readonly checkout: Checkout },
 ): string {
   switch (format) {
     case "json": {

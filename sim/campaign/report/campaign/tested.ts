@@ -6,7 +6,7 @@ import { BUG_KINDS } from "../../../services/machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../search/document/document.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { count } from "../text/units.ts";
-import type { RaceCounts } from "../../search/trial-tally.ts";
+import type { TrialCounts } from "../../search/trial-tally.ts";
 
 const NAMES_MAX = 8;
 
@@ -36,7 +36,7 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
   });
 }
 
-function listedCounts<Counts extends RaceCounts>({
+function listedCounts<Counts extends TrialCounts>({
   ordersExpected,
   ...counts
 }: Counts): Omit<Counts, "ordersExpected"> {
@@ -44,9 +44,16 @@ function listedCounts<Counts extends RaceCounts>({
 }
 
 /** Plain text. A line that is not true of all variants names its own. */
-export function testedLines(rows: readonly CampaignRow[]): string[] {
+export const testedLines = (rows: readonly CampaignRow[]): string[] => linesOf(PARTS, rows);
+
+/** Only how far the searches for races and partial failures have come. */
+export const trialLines = (rows: readonly CampaignRow[]): string[] => linesOf(TRIAL_PARTS, rows);
+
+type Part = (tested: ListedTested) => string | null;
+
+function linesOf(parts: readonly Part[], rows: readonly CampaignRow[]): string[] {
   const all = listedTested(rows);
-  return PARTS.flatMap((part) => {
+  return parts.flatMap((part) => {
     const subjects = new Map<string, string[]>();
     for (const each of all) {
       const line = part(each);
@@ -58,10 +65,7 @@ export function testedLines(rows: readonly CampaignRow[]): string[] {
   });
 }
 
-const PARTS: readonly ((tested: ListedTested) => string | null)[] = [
-  ({ operationCount, workedCount, writeCount, workedWriteCount }) =>
-    `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
-    (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),
+const TRIAL_PARTS: readonly Part[] = [
   ({ races }) =>
     races === undefined
       ? null
@@ -70,6 +74,13 @@ const PARTS: readonly ((tested: ListedTested) => string | null)[] = [
     faults === undefined
       ? null
       : `Partial failures: tried ${count(faults.orders)} of ${count(faults.ordersInAll)} faults, at ${count(faults.pairs)} of ${count(faults.pairsInAll)} places`,
+];
+
+const PARTS: readonly Part[] = [
+  ({ operationCount, workedCount, writeCount, workedWriteCount }) =>
+    `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
+    (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),
+  ...TRIAL_PARTS,
   ({ lookedFor, invariants }) =>
     `Looked for: ${[...lookedFor, ...(invariants.length === 0 ? [] : [`violations of ${some(invariants)}`])].join(", ") || "nothing"}`,
   ({ notLookedFor, invariants }) =>

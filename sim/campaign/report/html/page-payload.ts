@@ -22,7 +22,9 @@ import { faultTimes } from "../run/fault-times.ts";
 import { changesText, faultLabel, faultText } from "../run/plan-summary.ts";
 import type { Writer } from "../run/trace-lines.ts";
 import { count, span } from "../text/units.ts";
-import { pagePrograms, pageStory } from "./calls/page-calls.ts";
+import { visibleAtMost } from "../text/visible.ts";
+import { outcomeText } from "../calls/call-text.ts";
+import { pagePrograms, pageStory, requestLine, sentRequests } from "./calls/page-calls.ts";
 import { eventColumns } from "./event-columns.ts";
 import { keyHistories } from "./key-histories.ts";
 import { pageAbsences, pageChanges } from "./page-members.ts";
@@ -42,6 +44,7 @@ export interface PageOptions {
 }
 
 const VIOLATIONS_MAX = 100;
+const REQUEST_LENGTH_MAX = 100;
 
 /** Everything that the page of a run shows. */
 export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
@@ -55,6 +58,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   const places = (operations: readonly Operation[]): number[] =>
     operations.map(({ id }) => placeOf.get(id)).filter((place) => place !== undefined);
   const programs = pagePrograms(replay);
+  const requests = sentRequests(replay.calls);
   // Every operation has a key, even if the system has no use for it.
   const hasKeys = programs === null || record.isKeyed !== false;
   return {
@@ -76,7 +80,12 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
       hasKeys ? record.history : record.history.map((each) => ({ ...each, key: "" })),
       clients,
       events,
-    ),
+    ).map((operation) => {
+      const call = requests.get(operation.id);
+      if (call === undefined) return operation;
+      const answer = call.fate === "answered" && operation.result === "ok" ? outcomeText(call) : operation.answer;
+      return { ...operation, request: visibleAtMost(requestLine(call), REQUEST_LENGTH_MAX), answer };
+    }),
     changes,
     absences: pageAbsences(plan, changes, record.endUs),
     events: eventColumns(hasKeys ? events : events.map(withoutKey), machines),

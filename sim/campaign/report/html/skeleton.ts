@@ -27,7 +27,8 @@ export function skeleton(title: string, payload: string): string {
     <div>
       <div class="bar"><h2>Waterfall</h2><div class="tools">
         <label>Calls of <select id="waterfall-group"></select></label>
-        <label><input id="housekeeping" type="checkbox"> Logins, pings and idle polls</label>
+        <label><input id="housekeeping" type="checkbox"> Logins and pings</label>
+        <label><input id="idle-polls" type="checkbox"> Idle polls</label>
       </div></div>
       <div id="waterfall"></div>
     </div>

@@ -7,7 +7,7 @@ import { showExplanation } from "./explanation-view.ts";
 import { bindKeys } from "./keyboard.ts";
 import { showLegend } from "./legend.ts";
 import { createOrderView } from "./order-view.ts";
-import type { PageOperation, PageViolation } from "./payload.ts";
+import { INVARIANT_FRAGMENT, type PageOperation, type PageViolation } from "./payload.ts";
 import type { RunModel } from "./run-model.ts";
 import {
   chainTo,
@@ -159,7 +159,8 @@ export function startApplication(model: RunModel): void {
   showDetail(model, states, selection, (event) => select(event));
   table.show(shown, -1);
   const explained = payload.violations[payload.explanation?.violation ?? -1];
-  const worst = explained ?? payload.violations[0];
+  const linked = payload.violations.find(({ invariant }) => location.hash === INVARIANT_FRAGMENT + encodeURIComponent(invariant));
+  const worst = linked ?? explained ?? payload.violations[0];
   if (worst === undefined) timeline.redraw();
   else lookAt(worst);
 }

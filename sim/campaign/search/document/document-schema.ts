@@ -3,8 +3,8 @@ import { parseBound } from "../../../engine/check/measures/bounds.ts";
 import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
 import { FINDING_KINDS } from "../findings.ts";
 import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
-import { TRIAL_FAULTS } from "../../../engine/contract/trials.ts";
-import { diagnosisSchema } from "../diagnosis.ts";
+import { DAMAGES, TRIAL_FAULTS } from "../../../engine/contract/trials.ts";
+import { codeSchema, diagnosisSchema } from "../diagnosis.ts";
 
 /** The schema of a campaign's report. It is published as docs/schemas/campaign.schema.json. */
 
@@ -45,12 +45,20 @@ const violation = z.strictObject({
     .strictObject({ file: text, line: count })
     .optional()
     .describe("The line that is nearest to the bug."),
+  code: codeSchema.optional(),
+  damage: z.enum(DAMAGES).optional().describe("Of a trial: what it has done to the service or its users."),
   isLater: z.boolean().optional().describe("Its run has another violation before it."),
   notes: z.array(text),
   endedBy: name.optional().describe("What ended the policy's promise in that run."),
 });
 
-const trialCounts = { pairs: count, pairsInAll: count, orders: count, ordersInAll: count };
+const trialCounts = { pairs: count, pairsInAll: count, orders: count, ordersInAll: count,
+  skipped: z.array(z.strictObject({ request: text, why: text })).optional().describe("The requests that are in no trial."),
+};
+const raceTable = z
+  .array(z.strictObject({ request: text, held: count, warned: count, failed: count, untested: count }))
+  .optional()
+  .describe("How the pairs with each request have ended.");
 const faultTable = z
   .array(
     z.strictObject({ request: text, fault: z.enum(TRIAL_FAULTS), held: count, warned: count, failed: count }),
@@ -149,7 +157,7 @@ const tally = z.strictObject({
     .optional()
     .describe("Of the search for partial failures: a pair is a place for faults, and an order is one fault."),
   races: z
-    .strictObject({ ...trialCounts, ordersExpected: count })
+    .strictObject({ ...trialCounts, ordersExpected: count, table: raceTable })
     .optional()
     .describe(
       "Of the search for races: the pairs of requests and the overlapping orders that it has tried, and how many there are.",
@@ -162,6 +170,14 @@ const tally = z.strictObject({
     )
     .optional()
     .describe("Of services: what the runs with the built-in checks have tested."),
+  routes: z
+    .array(z.strictObject({ request: text, hasWorked: z.boolean(), refusals: z.array(z.strictObject({ status: text, count, example: text })) }))
+    .optional()
+    .describe("Of services: which requests worked, and what the others got."),
+  judged: z
+    .array(z.tuple([name, count]))
+    .optional()
+    .describe("Of services: in how many runs each kind of bug was looked for, and each own invariant checked."),
   code: z
     .array(
       z.strictObject({
@@ -173,7 +189,7 @@ const tally = z.strictObject({
       }),
     )
     .optional()
-    .describe("With --output lcov: how often each part of the programs' code ran."),
+    .describe("With --output lcov or an HTML report: how often each part of the programs' code ran."),
 });
 
 const row = z.strictObject({
@@ -276,7 +292,7 @@ export const documentSchema = z
           workedCount: count.describe("Operations that succeeded at least once."),
           writeCount: count.describe("Operations that were seen to write."),
           workedWriteCount: count,
-          races: z.strictObject(trialCounts).optional(),
+          races: z.strictObject({ ...trialCounts, table: raceTable }).optional(),
           faults: z.strictObject({ ...trialCounts, table: faultTable }).optional(),
           lookedFor: z.array(name).describe("Kinds of bugs."),
           notLookedFor: z.array(name),

@@ -4,7 +4,8 @@ import type { Operation } from "../../../engine/contract/history.ts";
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import { sortedNames } from "../../../engine/contract/tested.ts";
+import { mergeRoutes, type Route, sortedNames } from "../../../engine/contract/tested.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
 import { type CheckedRun, groupBy, isHttp } from "../../calls/checks/checked-run.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { FINAL_ID } from "../../workloads/generated-workload.ts";
@@ -31,12 +32,14 @@ interface Seen
     Pick<CheckedRun, "record" | "calls" | "lost" | "programs" | "serviceOf">,
     Pick<Requests, "usesGraphql" | "hide"> {
   readonly variant: string;
+  /** What reports call generated operations, by their names. */
+  readonly labels: ReadonlyMap<string, string> | undefined;
   /** The built-in ones that ran. */
   readonly checks: readonly string[];
   readonly hasShutdown: boolean;
 }
 
-export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" | "blocked"> {
+export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" | "routes" | "blocked"> {
   const { record, programs, serviceOf, hide } = seen;
   const { plan, history, assertions = [] } = record;
   const calls = seen.calls.filter(
@@ -98,6 +101,7 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
         plan.invariants.filter((name) => intent.invariants.includes(name) || isInvariantFile(name)),
       ),
     },
+    routes: routesOf(intent.operations ?? [], attempts, seen),
     ...(blocked !== null && { blocked: { ...blocked, cause: hide(blocked.cause) } }),
   };
 }
@@ -108,6 +112,29 @@ interface Attempt {
   /** Whether the history calls it a success. */
   readonly hasResult: boolean;
   readonly hasWorked: boolean;
+  /** Its last request that was refused, or else its own error. */
+  readonly refused: LiveCall | string | null;
+}
+
+const ANSWER_LENGTH_MAX = 120;
+
+function routesOf(names: readonly string[], attempts: readonly Attempt[], { labels, hide }: Seen): Route[] {
+  const worked = new Set(attempts.flatMap(({ name, hasWorked }) => (hasWorked ? name : [])));
+  const routeOf = (name: string, refusals: Route["refusals"] = []): Route => ({
+    request: labels?.get(name) ?? name,
+    hasWorked: worked.has(name),
+    refusals,
+  });
+  const refusals = attempts
+    .filter(({ name }) => !worked.has(name))
+    .map(({ name, refused }) => {
+      const { status, summary } =
+        typeof refused === "string"
+          ? { status: "error", summary: refused }
+          : (refused?.answer ?? { status: "none", summary: "no answer" });
+      return routeOf(name, [{ status, count: 1, example: shortened(hide(summary), ANSWER_LENGTH_MAX) }]);
+    });
+  return mergeRoutes([...[...names, ...worked].map((name) => routeOf(name)), ...refusals]);
 }
 
 function attemptsByKind(requests: readonly ClientRequest[], hide: Requests["hide"]): Attempt[] {
@@ -116,6 +143,7 @@ function attemptsByKind(requests: readonly ClientRequest[], hide: Requests["hide
     isWrite: all.some(({ purpose }) => purpose === "write"),
     hasResult: false,
     hasWorked: all.some(({ hasSucceeded }) => hasSucceeded),
+    refused: all.findLast(({ call }) => call.answer !== null)?.call ?? null,
   }));
 }
 
@@ -134,6 +162,7 @@ function attemptsByOperation(history: readonly Operation[], requests: readonly C
       const hasResult = hasSucceeded(operation);
       const hasWorked =
         hasResult && (main.length === 0 || main.some((each) => each.hasSucceeded || hasSignedUp(each)));
-      return { name: operation.f ?? operation.kind, isWrite: writes.length > 0, hasResult, hasWorked };
+      const refused = main.findLast((each) => !each.hasSucceeded)?.call ?? operation.error;
+      return { name: operation.f ?? operation.kind, isWrite: writes.length > 0, hasResult, hasWorked, refused };
     });
 }

@@ -1,12 +1,13 @@
 /** Says what a partial failure is in the user's terms: the request, the call with its line, the rows that were left, and the usual repairs. */
 import type { Call } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialCheck } from "../../../engine/contract/trials.ts";
+import { ALL_OR_NONE, type Damage, NO_DUPLICATE_EFFECTS, type TrialCheck } from "../../../engine/contract/trials.ts";
 import { namelessText } from "../../../engine/shrink/signature.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { renamed } from "../aliases.ts";
 import type { Bench, TrialFinding, Wording } from "../bench.ts";
+import { evidenceOf } from "../evidence.ts";
 import { type Answer, answersOf, hasHung } from "../observation.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import { placeOf, stepLines, STEPS_MAX, withoutSharedItems } from "../steps.ts";
@@ -67,6 +68,20 @@ const REPAIRS: Readonly<Record<Verdict["kind"], string>> = {
   repaired: "one transaction for all writes of the request",
   "wrong-order":
     "store the time or version of the last event, and ignore older ones; or fetch the present state from the sender",
+};
+const DAMAGES: Readonly<Record<Verdict["kind"], Damage>> = {
+  crash: "crash",
+  hang: "outage",
+  unreadable: "outage",
+  stale: "stale read",
+  unseen: "stale read",
+  lost: "lost data",
+  incomplete: "lost data",
+  twice: "duplicate effect",
+  stuck: "outage",
+  "half-done": "inconsistent data",
+  repaired: "inconsistent data",
+  "wrong-order": "lost data",
 };
 const PROVIDER_REPAIR =
   "store the intent first, call the provider with an idempotency key, and let a worker finish or undo what stays pending";
@@ -214,6 +229,13 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
         : "";
   return {
     invariant: checkOf(verdict),
+    damage: DAMAGES[verdict.kind],
+    evidence: evidenceOf(
+      verdict.stage.seen,
+      (table) => verdict.stage.remains.rows.some((row) => row.table === table),
+      shown,
+      markOf,
+    ),
     summary: summaryOf(
       suspect,
       verdict.kind === "crash" && when !== "" ? `${when.slice(0, -2)} in ${name}, ` : when,

@@ -1,14 +1,15 @@
 /** Says what a race is in the user's terms: the requests, their calls with their source lines, the damage, and the usual repairs. */
 import type { Call, SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import { NO_RACES } from "../../../engine/contract/trials.ts";
+import { type Damage, NO_RACES } from "../../../engine/contract/trials.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finishCalls, type LiveCall, waitingLines } from "../../calls/live-call.ts";
 import { type Answer, answersOf, hasFailed, type Observation } from "../observation.ts";
 import { type Difference, LONG_SETTLE_MS, type Suspect, type Verdict } from "./verdict.ts";
 import { counted } from "../../../engine/check/wording.ts";
 import { renamed } from "../aliases.ts";
-import type { TrialFinding, Wording } from "../bench.ts";
+import type { Bench, TrialFinding, Wording } from "../bench.ts";
+import { evidenceOf } from "../evidence.ts";
 import { pairName } from "../settings.ts";
 import {
   inOrder,
@@ -38,6 +39,21 @@ const REPAIRS: Readonly<Record<Verdict["kind"], string>> = {
   "partial-effect": "one transaction for all writes of the request",
   "other-state": `one transaction with ${LOCK}`,
 };
+const DAMAGES: Readonly<Record<Verdict["kind"], Damage>> = {
+  "both-accepted": "inconsistent data",
+  "lost-update": "lost data",
+  "repeated-effect": "duplicate effect",
+  "duplicate-value": "inconsistent data",
+  orphan: "inconsistent data",
+  "stale-read": "stale read",
+  leak: "exposed data",
+  deadlock: "wrong response",
+  hang: "outage",
+  crash: "crash",
+  "server-error": "wrong response",
+  "partial-effect": "inconsistent data",
+  "other-state": "inconsistent data",
+};
 const DELAY_REPAIR = "hand work over only after the commit, or store it in the same transaction (an outbox)";
 
 /** One sentence without ids, so that it is the same for all pairs of these operations. */
@@ -45,7 +61,7 @@ export function warningText(suspect: Suspect, { labelOf }: Wording): string {
   return summaryOf(suspect, ({ request }) => labelOf(request.f));
 }
 
-export function findingOf(suspect: Suspect, wording: Wording): TrialFinding {
+export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
   const { verdict, race } = suspect;
   const { observation } = race;
   const answers = answersOf(observation);
@@ -71,6 +87,8 @@ export function findingOf(suspect: Suspect, wording: Wording): TrialFinding {
   const source = waiting.at(-1) ?? suspectCallIn(shown, suspect)?.source;
   return {
     invariant: NO_RACES,
+    damage: DAMAGES[verdict.kind],
+    evidence: evidenceOf(observation, (table) => !wording.isIgnored(table), shown),
     summary: summaryOf(suspect, nameOf),
     ...(source && { source: { file: source.file, line: source.line } }),
     steps: withoutMiddle(stepLines(shown, ({ activity }) => activity.charAt(0))),

@@ -18,10 +18,18 @@ export const callsStyle = `
 .outcome.error{color:var(--fail)}.outcome.unanswered{color:var(--bad)}
 #waterfall .line{grid-template-columns:76px minmax(0,1fr) fit-content(20%) 26%}
 #waterfall li+li{border-top:1px solid var(--lane)}
-#housekeeping{min-height:0}
+#housekeeping,#idle-polls{min-height:0}
+.change{display:block;color:var(--unknown);overflow-wrap:anywhere}
+.mark{margin-right:8px;padding:0 8px;border-radius:99px;background:var(--raised);color:var(--soft);font:600 12px/20px system-ui,sans-serif;display:inline-block}
+.steps .hit{background:var(--bad-soft);border-radius:8px}.hit .mark{background:var(--bad);color:var(--panel)}
+.line .folded{color:var(--soft);font-style:italic;max-height:2.9em;overflow:hidden}
+#changed-rows{margin:6px 0 10px}#changed-rows li{padding:6px 10px;background:none;border:1px solid var(--line)}
+#changed-rows .field{display:inline-block;margin-right:18px}
+.writers button{min-height:24px;padding:0 6px;font:inherit;background:none;border-color:transparent;color:var(--accent);text-decoration:underline}
 .track{position:relative;height:17px;margin:2px 6px 0 0;align-self:start}
 .track>*{position:absolute;min-width:3px;height:10px;border-radius:2px;background:var(--ok)}
 .track .error{background:var(--fail)}.track .unanswered{background:var(--lost)}
+.track .idle{background:var(--message)}
 .track .work{top:12px;height:4px;background:var(--ink)}
 .track .note{min-width:6px;height:6px;top:4px;border-radius:50%;background:var(--soft)}
 #race{width:100%;table-layout:fixed;margin-bottom:14px}

@@ -29,6 +29,10 @@ export interface PageCall {
   /** `unanswered`: the caller waited for an answer and read none. */
   readonly result: "ok" | "error" | "unanswered";
   readonly isHousekeeping: boolean;
+  /** A worker has asked for work, and got none. */
+  readonly isIdle: boolean;
+  /** Of a write to a database, from its statement and answer: `orders: 1 row inserted`. */
+  readonly change: string | null;
   /** Its operation, or the background work of a machine. */
   readonly group: string;
   /** How many calls were waiting for it. */
@@ -52,6 +56,20 @@ export interface PageStep extends PageMoment {
   readonly text: string;
   readonly outcome: string | null;
   readonly source: PageFrame | null;
+  /** The fault that a trial has aimed at its call, `again` in a retry, or empty. */
+  readonly mark: string;
+}
+
+/** A row that a trial has changed, as its store has it. */
+export interface PageRow {
+  readonly table: string;
+  readonly change: "inserted" | "updated" | "deleted";
+  /** Such as `id 7`. */
+  readonly key: string;
+  /** Those that differ. */
+  readonly fields: readonly { readonly name: string; readonly before: string | null; readonly after: string | null }[];
+  /** The calls that have written to its table. */
+  readonly writers: readonly number[];
 }
 
 /** How the calls came to one violation. */
@@ -62,6 +80,8 @@ export interface PageStory {
   /** The call to show first. */
   readonly call: number | null;
   readonly race: PageRace | null;
+  /** Null unless it is that of a trial. */
+  readonly rows: readonly PageRow[] | null;
 }
 
 export interface PageRace {

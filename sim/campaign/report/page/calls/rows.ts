@@ -1,4 +1,5 @@
 import { actionButton, element } from "../dom.ts";
+import type { PageCall } from "./payload.ts";
 
 /** A call, or else an event. */
 export interface Target {
@@ -14,6 +15,11 @@ export const nameOfTarget = ({ call, event }: Target): string =>
 /** A row that selects its target. All rows of the selected target are marked. */
 export function rowButton(target: Target, select: Select, ...cells: readonly Node[]): HTMLElement {
   return actionButton(() => select(target), { class: "line", "data-target": nameOfTarget(target) }, ...cells);
+}
+
+/** What came of a call, and what it has changed. */
+export function outcomeCells({ result, outcome, change }: PageCall): Node[] {
+  return [cell(`outcome ${result}`, outcome), ...(change === null ? [] : [cell("change", change)])];
 }
 
 export const cell = (name: string, ...children: readonly (Node | string)[]): HTMLElement =>

@@ -1,38 +1,45 @@
 import { element, milliseconds } from "../dom.ts";
 import { frameText } from "./call-detail.ts";
-import type { PageCall, PageRace, PageStory } from "./payload.ts";
-import { cell, rowButton, type Select } from "./rows.ts";
+import { changedRowsView } from "./changed-rows.ts";
+import type { PageCall, PageRace, PageStep, PageStory } from "./payload.ts";
+import { cell, outcomeCells, rowButton, type Select } from "./rows.ts";
 
 /** The few calls, faults and logs that led to a violation, numbered as in the diagram. */
-export function storyView(story: PageStory, calls: readonly PageCall[], select: Select): Node[] {
-  const { steps, observation, alternatives, race } = story;
+export function storyView(story: PageStory, calls: readonly PageCall[], requestOf: (operation: string) => string, select: Select): Node[] {
+  const { steps, observation, alternatives, race, rows } = story;
   const items = steps.map((step, index) =>
     element(
       "li",
-      {},
+      step.mark === "" || step.mark === "again" ? {} : { class: "hit" },
       rowButton(
         step,
         select,
         cell("step", String(index + 1)),
         cell("at", `${milliseconds(step.timeUs)} ms`),
         cell("who", step.machine ?? "", cell("of", step.operation ?? "")),
-        cell("said", step.text, cell(`outcome ${calls[step.call ?? -1]?.result ?? ""}`, step.outcome ?? "")),
+        cell("said", ...saidIn(step, calls[step.call ?? -1])),
         cell("where", frameText(step.source)),
       ),
     ),
   );
+  const titleOf = (actor: string): string => `${actor} ${requestOf(actor)}`.trimEnd();
   const list = element("ol", { class: "steps" }, ...items);
   return [
     ...(observation === null ? [] : [element("p", { class: "observation" }, observation)]),
     ...(race === null
       ? [list]
       : [
-          raceTable(race, calls, select),
+          raceTable({ ...race, actors: [titleOf(race.actors[0]), titleOf(race.actors[1])] }, calls, select),
           element("details", {}, element("summary", {}, "With times, faults and logs"), list),
         ]),
+    ...(rows === null ? [] : changedRowsView(rows, calls, select)),
     ...(alternatives.length === 0 ? [] : [element("h3", {}, "Also seen")]),
     ...alternatives.map(({ text, call }) => rowButton({ call, event: -1 }, select, cell("said", text))),
   ];
+}
+
+function saidIn({ mark, text, outcome }: PageStep, call: PageCall | undefined): (Node | string)[] {
+  return [...(mark === "" ? [] : [cell("mark", mark)]), text, ...(call === undefined || outcome === null ? [] : outcomeCells(call))];
 }
 
 function raceTable(
@@ -41,12 +48,12 @@ function raceTable(
   select: Select,
 ): Node {
   const lines = rows.map(({ call, side }) => {
-    const { text, outcome, result, source } = calls[call] as PageCall;
+    const made = calls[call] as PageCall;
     const button = rowButton(
       { call, event: -1 },
       select,
-      cell("said", text, cell(`outcome ${result}`, outcome)),
-      cell("where", frameText(source)),
+      cell("said", made.text, ...outcomeCells(made)),
+      cell("where", frameText(made.source)),
     );
     const own =
       call === crossing

@@ -3,7 +3,7 @@ import { actionButton, byId, element, fill, milliseconds, quiet } from "../dom.t
 import type { RunModel } from "../run-model.ts";
 import { frameText } from "./call-detail.ts";
 import type { PageCall } from "./payload.ts";
-import { cell, nameOfTarget, rowButton, type Select, type Target } from "./rows.ts";
+import { cell, nameOfTarget, outcomeCells, rowButton, type Select, type Target } from "./rows.ts";
 
 /** Background work may make thousands of calls. */
 const ROWS_MAX = 30;
@@ -11,6 +11,19 @@ const DEPTH_MAX = 6;
 
 interface Row extends Target {
   readonly timeUs: number;
+  /** Idle polls that follow this one, and that its row stands for too. */
+  readonly folded?: readonly Row[];
+}
+
+/** Makes one row of each series of idle polls. */
+function withPollsFolded(rows: readonly Row[], isIdle: (row: Row) => boolean): Row[] {
+  const series: [Row, ...Row[]][] = [];
+  for (const row of rows) {
+    const last = series.at(-1);
+    if (last !== undefined && isIdle(row) && isIdle(last[0])) last.push(row);
+    else series.push([row]);
+  }
+  return series.map(([first, ...folded]) => (folded.length === 0 ? first : { ...first, folded }));
 }
 
 export function createWaterfall(
@@ -20,6 +33,8 @@ export function createWaterfall(
 ): { reveal(target: Target): void } {
   const choice = byId("waterfall-group", HTMLSelectElement);
   const housekeeping = byId("housekeeping", HTMLInputElement);
+  const polls = byId("idle-polls", HTMLInputElement);
+  if (!calls.some(({ isIdle }) => isIdle)) polls.closest("label")?.remove();
   const groups = new Set(calls.map(({ group }) => group));
   for (const group of groups)
     choice.append(
@@ -35,7 +50,9 @@ export function createWaterfall(
         (call) => housekeeping.checked || !call.isHousekeeping || call.result !== "ok" || call === selected,
       )
       .map(({ id, sentAt }): Row => ({ ...sentAt, call: id }));
-    return [...logs.filter((log) => log.groups.has(choice.value)), ...rows].sort((a, b) => a.event - b.event);
+    const all = [...logs.filter((log) => log.groups.has(choice.value)), ...rows].sort((a, b) => a.event - b.event);
+    const isIdle = ({ call }: Row): boolean => call !== selected?.id && calls[call ?? -1]?.isIdle === true;
+    return polls.checked ? all : withPollsFolded(all, isIdle);
   }
 
   function draw(rows: readonly Row[], first: number): void {
@@ -50,7 +67,7 @@ export function createWaterfall(
     );
   }
 
-  for (const input of [choice, housekeeping]) input.addEventListener("change", () => draw(rowsNow(), 0));
+  for (const input of [choice, housekeeping, polls]) input.addEventListener("change", () => draw(rowsNow(), 0));
   draw(rowsNow(), 0);
   return {
     reveal(target) {
@@ -88,8 +105,8 @@ function groupedLogs(
 
 function chart(model: RunModel, calls: readonly PageCall[], rows: readonly Row[], select: Select): Node[] {
   const { machines } = model.payload;
-  const timesUs = rows.flatMap(({ call, timeUs }) => {
-    const { receivedAt, answeredAt, endedAt } = calls[call ?? -1] ?? {};
+  const timesUs = rows.flatMap(({ call, timeUs, folded }) => {
+    const { receivedAt, answeredAt, endedAt } = calls[folded?.at(-1)?.call ?? call ?? -1] ?? {};
     return [receivedAt, answeredAt, endedAt, null].map((at) => at?.timeUs ?? timeUs);
   });
   const [fromUs, toUs] = [Math.min(...timesUs), Math.max(...timesUs)];
@@ -111,8 +128,19 @@ function chart(model: RunModel, calls: readonly PageCall[], rows: readonly Row[]
         cell("track", bar("note", row.timeUs)),
       );
     }
+    if (row.folded !== undefined) {
+      const endUs = calls[row.folded.at(-1)?.call ?? -1]?.endedAt?.timeUs;
+      return rowButton(
+        row,
+        select,
+        cell("who", machines[call.from] ?? ""),
+        cell("said folded", `${row.folded.length + 1} idle polls, such as ${call.text}`),
+        cell("where"),
+        cell("track", bar("idle", row.timeUs, endUs)),
+      );
+    }
     const { result, receivedAt, answeredAt, endedAt } = call;
-    const said = cell("said", call.text, cell(`outcome ${result}`, call.outcome));
+    const said = cell("said", call.text, ...outcomeCells(call));
     said.style.paddingLeft = `${Math.min(call.depth, DEPTH_MAX) * 14}px`;
     const waitedUs = endedAt?.timeUs ?? (result === "ok" ? receivedAt?.timeUs : toUs);
     const work = receivedAt === null ? [] : [bar("work", receivedAt.timeUs, answeredAt?.timeUs)];

@@ -1,0 +1,39 @@
+/** The calls and the changed rows of a trial, for the page of its run. */
+import type { Call } from "../../engine/contract/call.ts";
+import type { ChangedRow, Evidence } from "../../engine/contract/trials.ts";
+import type { Effect } from "../effects/effect.ts";
+import { renamed } from "./aliases.ts";
+import type { Observation } from "./observation.ts";
+import { QUEUE_KEY } from "./settings.ts";
+
+const ROWS_MAX = 200;
+
+export function evidenceOf(
+  { effects, aliases }: Observation,
+  isShown: (table: string) => boolean,
+  calls: readonly Call[],
+  markOf: (call: Call) => string = () => "",
+): Evidence {
+  const asSent = new Map([...aliases].map(([now, first]) => [String(first), now]));
+  const shown = effects
+    .filter(({ table }) => isShown(table) && !QUEUE_KEY.test(table))
+    .map((effect) => ({ ...effect, row: renamed(effect.row, asSent) }));
+  return {
+    calls: calls.map((call) => ({ order: call.sentAt.order, mark: markOf(call) })),
+    rows: changedRows(shown).slice(0, ROWS_MAX),
+  };
+}
+
+/** A row that has disappeared, and one with its key that has appeared, are one update. */
+function changedRows(effects: readonly Effect[]): ChangedRow[] {
+  const rows = new Map<unknown, ChangedRow>();
+  for (const { machine, table, keyFields, row, count } of effects) {
+    for (let nth = 0; nth < Math.min(Math.abs(count), ROWS_MAX); nth++) {
+      const identity =
+        keyFields.length === 0 ? {} : JSON.stringify([machine, table, nth, keyFields.map((name) => row[name])]);
+      const known = rows.get(identity) ?? { table, keyFields, before: null, after: null };
+      rows.set(identity, count > 0 ? { ...known, after: row } : { ...known, before: row });
+    }
+  }
+  return [...rows.values()];
+}
