@@ -58,13 +58,21 @@ describeInBrowser("the page of a campaign, from a file", () => {
       .evaluateAll((all) => all.map((a) => a.getAttribute("href")));
     expect(links.length).toBeGreaterThan(0);
     const files = readdirSync(reports);
-    for (const link of links) expect(files).toContain(decodeURIComponent(link ?? ""));
+    for (const link of links) expect(files).toContain(decodeURIComponent(link?.split("#")[0] ?? ""));
     for (const index of ["reports/index.html", "else/where/index.html"]) {
       await page.goto(pathToFileURL(join(folder, index)).href);
       await page.locator("article a").first().click();
       await page.waitForSelector("#diagram");
       expect(await page.locator("#verdict").textContent()).toContain("violation");
     }
+    // Each link opens on its own finding, also where several have one run.
+    const [first, ...others] = links.map(
+      (link) => new URL(link ?? "", pathToFileURL(join(reports, "index.html"))),
+    );
+    const other = others.findLast(({ pathname }) => pathname === first?.pathname) ?? (others.at(-1) as URL);
+    await page.goto("about:blank");
+    await page.goto(other.href);
+    expect(await page.innerText("#certificate h2")).toContain(other.hash.replace("#invariant=", ""));
   });
 
   test("changes between light and dark", async () => {

@@ -256,8 +256,12 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     ...(untested.length > 0 && { untested }),
     ...(warnings.length > 0 && { warnings }),
     ...(tested !== undefined && { tested }),
-    ...((a.routes ?? b.routes) !== undefined && { routes: mergeRoutes([...(a.routes ?? []), ...(b.routes ?? [])]) }),
-    ...((a.judged ?? b.judged) !== undefined && { judged: mergeJudged([...(a.judged ?? []), ...(b.judged ?? [])]) }),
+    ...((a.routes ?? b.routes) !== undefined && {
+      routes: mergeRoutes([...(a.routes ?? []), ...(b.routes ?? [])]),
+    }),
+    ...((a.judged ?? b.judged) !== undefined && {
+      judged: mergeJudged([...(a.judged ?? []), ...(b.judged ?? [])]),
+    }),
     ...((a.races ?? b.races) !== undefined && { races: mergeRaces(a.races, b.races) }),
     ...((a.faults ?? b.faults) !== undefined && { faults: mergeFaults(a.faults, b.faults) }),
     ...((a.code ?? b.code) !== undefined && { code: mergeCoverage([...(a.code ?? []), ...(b.code ?? [])]) }),

@@ -1,5 +1,10 @@
 /** What the scenarios of trials have tried. */
-import { type FaultCount, type RaceCount, type SkippedRequest, TRIAL_FAULTS } from "../../engine/contract/trials.ts";
+import {
+  type FaultCount,
+  type RaceCount,
+  type SkippedRequest,
+  TRIAL_FAULTS,
+} from "../../engine/contract/trials.ts";
 import { compareTexts, groupBy, sumOf } from "../../engine/kernel/collections.ts";
 
 export interface TrialCounts {

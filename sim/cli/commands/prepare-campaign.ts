@@ -114,7 +114,12 @@ export async function prepareCampaign(
     const tested = findSubject(registry.systems, job.policy)?.system;
     if (tested === undefined || !isSubjectFile(tested.name)) return job;
     const { weight } = adaptedScenario(job.scenario, tested);
-    return { ...job, system: tested.name, weight, ...(reportsCode && tested.machines !== undefined && { reportsCode }) };
+    return {
+      ...job,
+      system: tested.name,
+      weight,
+      ...(reportsCode && tested.machines !== undefined && { reportsCode }),
+    };
   });
   if (formats.has("lcov") && !registry.systems.some(({ machines }) => machines !== undefined))
     throw new UsageError([

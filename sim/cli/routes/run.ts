@@ -97,7 +97,8 @@ OUTPUT FORMATS, written to FILE, or printed with -
   github    GitHub Actions annotations; print them with github=-
   sarif     SARIF 2.1.0, for GitHub code scanning and editors
   tap       Test Anything Protocol 14
-  html      an HTML report, with links to the reports that --html writes
+  html      an HTML report, with links to the reports that --html writes; for
+            services, --html also writes it to index.html in the reports folder
   lcov      the code coverage of Node.js programs
 
 VERDICTS

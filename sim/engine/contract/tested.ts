@@ -70,7 +70,10 @@ export function mergeRoutes(routes: readonly Route[]): Route[] {
   return sortedNames(byRequest.keys()).map((request) => {
     const own = byRequest.get(request) ?? [];
     const hasWorked = own.some((route) => route.hasWorked);
-    const byStatus = groupBy(hasWorked ? [] : own.flatMap(({ refusals }) => refusals), ({ status }) => status);
+    const byStatus = groupBy(
+      hasWorked ? [] : own.flatMap(({ refusals }) => refusals),
+      ({ status }) => status,
+    );
     const refusals = [...byStatus].map(([status, all]) => ({
       status,
       count: sumOf(all, ({ count }) => count),

@@ -12,7 +12,10 @@ const LINE_LENGTH_MAX = 240;
 const LINES_AROUND = 4;
 
 /** Undefined if the file cannot be read. */
-export function excerptAt({ file, line }: Pick<SourceLine, "file" | "line">, hide: Hide): CodeExcerpt | undefined {
+export function excerptAt(
+  { file, line }: Pick<SourceLine, "file" | "line">,
+  hide: Hide,
+): CodeExcerpt | undefined {
   const all = linesWithoutSecrets(file, hide);
   const firstLine = Math.max(1, line - LINES_AROUND);
   return line > all.length ? undefined : { firstLine, lines: all.slice(firstLine - 1, line + LINES_AROUND) };
@@ -21,7 +24,10 @@ export function excerptAt({ file, line }: Pick<SourceLine, "file" | "line">, hid
 /** Afterwards `hide` knows the secrets of this file. */
 export function linesWithoutSecrets(file: string, hide: Hide): string[] {
   try {
-    return hideInSource(file, readFileSync(file, "utf8"), hide).trimEnd().split(/\r?\n/).map((line) => shortened(line, LINE_LENGTH_MAX));
+    return hideInSource(file, readFileSync(file, "utf8"), hide)
+      .trimEnd()
+      .split(/\r?\n/)
+      .map((line) => shortened(line, LINE_LENGTH_MAX));
   } catch {
     // The file was only on a simulated disk, or is in a language whose secrets we could not find.
     return [];

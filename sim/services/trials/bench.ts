@@ -20,7 +20,10 @@ export interface Bench extends Wording {
 }
 
 /** With the ids of its operations. */
-export type TrialFinding = Omit<Violation, "operations" | "key"> & { readonly operations: readonly string[]; readonly evidence?: Evidence };
+export type TrialFinding = Omit<Violation, "operations" | "key"> & {
+  readonly operations: readonly string[];
+  readonly evidence?: Evidence;
+};
 
 export interface TriedPair extends Pick<
   PairResult,

@@ -30,7 +30,9 @@ function changedRows(effects: readonly Effect[]): ChangedRow[] {
   for (const { machine, table, keyFields, row, count } of effects) {
     for (let nth = 0; nth < Math.min(Math.abs(count), ROWS_MAX); nth++) {
       const identity =
-        keyFields.length === 0 ? {} : JSON.stringify([machine, table, nth, keyFields.map((name) => row[name])]);
+        keyFields.length === 0
+          ? {}
+          : JSON.stringify([machine, table, nth, keyFields.map((name) => row[name])]);
       const known = rows.get(identity) ?? { table, keyFields, before: null, after: null };
       rows.set(identity, count > 0 ? { ...known, after: row } : { ...known, before: row });
     }

@@ -102,8 +102,19 @@ export async function runTrials(
   };
 }
 
-function raceCounts(requests: readonly string[], { orderCount, suspect }: TriedPair, isAccepted: boolean): RaceCount[] {
+function raceCounts(
+  requests: readonly string[],
+  { orderCount, suspect }: TriedPair,
+  isAccepted: boolean,
+): RaceCount[] {
   const sound = orderCount === 0 ? "untested" : "held";
   const end = suspect === null ? sound : isAccepted || suspect.warning !== undefined ? "warned" : "failed";
-  return [...new Set(requests)].map((request) => ({ request, held: 0, warned: 0, failed: 0, untested: 0, [end]: 1 }));
+  return [...new Set(requests)].map((request) => ({
+    request,
+    held: 0,
+    warned: 0,
+    failed: 0,
+    untested: 0,
+    [end]: 1,
+  }));
 }

@@ -71,7 +71,11 @@ export function codeSummaryOf(rows: readonly CampaignRow[]): CodeSummary | null 
     "catch blocks": catches,
   };
   const shares = Object.entries(lists).map(([name, list]) => `${hitsOf(list)} of ${list.length} ${name}`);
-  return { shares: shares.join(", "), catchCount: catches.length, missed: catches.filter(({ count }) => count === 0) };
+  return {
+    shares: shares.join(", "),
+    catchCount: catches.length,
+    missed: catches.filter(({ count }) => count === 0),
+  };
 }
 
 export function codeCoverageLines(rows: readonly CampaignRow[]): string[] {

@@ -5,7 +5,15 @@ import { escapeHtml, htmlDocument } from "../html/document.ts";
 import { textHtml } from "../html/table.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
-import { coverageSection, gatesSection, keptPlansSection, recoveriesSection, rowsTable, verdictHtml, withoutPages } from "./index-tables.ts";
+import {
+  coverageSection,
+  gatesSection,
+  keptPlansSection,
+  recoveriesSection,
+  rowsTable,
+  verdictHtml,
+  withoutPages,
+} from "./index-tables.ts";
 import { type PageLinks, runLink } from "./run-link.ts";
 import { servicesPage } from "./services-page/page.ts";
 

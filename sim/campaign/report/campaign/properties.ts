@@ -1,10 +1,11 @@
 /** Which properties of a service have held, and how often each was put to the test. */
+import { CHECK_NAMES } from "../../../engine/contract/built-in-checks.ts";
 import { mergeTested } from "../../../engine/contract/tested.ts";
 import { trialChecksOf } from "../../../engine/contract/trials.ts";
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { AUDIT, BUG_KINDS } from "../../../services/machine-file/tested/bug-kinds.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
-import type { CampaignRow } from "../../search/ledger.ts";
+import type { DocumentRow } from "../../search/document/document.ts";
 import { counted } from "../text/units.ts";
 
 /**
@@ -15,6 +16,8 @@ const VERDICTS = ["broken", "warning", "accepted", "held", "no violation", "not 
 
 export interface Property {
   readonly name: string;
+  /** The names of the checks that stand for it, if they are not its own. */
+  readonly checks: readonly string[];
   readonly verdict: (typeof VERDICTS)[number];
   /** How often it was judged, such as `12 runs, 340 faults`. Empty if never, or if the report does not say. */
   readonly tests: string;
@@ -25,7 +28,7 @@ export interface Property {
 }
 
 /** @param rows those of one variant */
-export function propertiesOf(rows: readonly CampaignRow[], groups: readonly FindingGroup[]): Property[] {
+export function propertiesOf(rows: readonly DocumentRow[], groups: readonly FindingGroup[]): Property[] {
   const { bugKinds = [], invariants = [] } = rows.map(({ tally }) => tally.tested).reduce(mergeTested) ?? {};
   const failures = groups.flatMap(({ id, findings }) =>
     findings
@@ -34,9 +37,13 @@ export function propertiesOf(rows: readonly CampaignRow[], groups: readonly Find
   );
   const warned = rows.flatMap(({ tally }) => tally.warnings ?? []).map(({ name }) => name);
 
+  const named = new Set([...CHECK_NAMES, ...rows.flatMap(({ mustHold }) => mustHold)]);
+
   function propertyOf(name: string, checks: readonly string[], isOwn: boolean, requires = ""): Property {
     const ids = [...new Set(failures.flatMap((each) => (checks.includes(each.name) ? each.id : [])))];
-    const trials = rows.filter(({ scenario }) => trialChecksOf(scenario).some((check) => checks.includes(check)));
+    const trials = rows.filter(({ scenario }) =>
+      trialChecksOf(scenario).some((check) => checks.includes(check)),
+    );
     const runCount = sumOf(rows, ({ tally }) => new Map(tally.judged).get(name) ?? 0);
     const amounts = [
       [sumOf(trials, ({ tally }) => tally.races?.orders ?? 0), "overlapping order"],
@@ -58,7 +65,8 @@ export function propertiesOf(rows: readonly CampaignRow[], groups: readonly Find
       "not tested": true,
     };
     const verdict = VERDICTS.find((each) => facts[each]) ?? "not tested";
-    return { name: isOwn ? name : `No ${name}`, verdict, tests, requires, ids };
+    const used = isOwn ? [] : checks.filter((check) => named.has(check));
+    return { name: isOwn ? name : `No ${name}`, checks: used, verdict, tests, requires, ids };
   }
 
   const kinds = BUG_KINDS.map((kind) => ({

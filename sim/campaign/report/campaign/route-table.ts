@@ -52,6 +52,12 @@ function problemOf(route: Route | undefined, skipped: string | null): string {
 
 function rankOf({ problem, races, cells }: RouteRow): number {
   const counts = [races, ...cells].flatMap((each) => each ?? []);
-  const tests = [counts.some(({ failed }) => failed > 0), counts.some(({ warned }) => warned > 0), counts.length > 0, problem === null, true];
+  const tests = [
+    counts.some(({ failed }) => failed > 0),
+    counts.some(({ warned }) => warned > 0),
+    counts.length > 0,
+    problem === null,
+    true,
+  ];
   return tests.indexOf(true);
 }

@@ -53,7 +53,11 @@ export interface Severity {
   readonly rank: number;
 }
 
-export function severityOf({ kind, name, violation }: Pick<Finding, "kind" | "name" | "violation">): Severity {
+export function severityOf({
+  kind,
+  name,
+  violation,
+}: Pick<Finding, "kind" | "name" | "violation">): Severity {
   const isOfRule = kind === "violation" || kind === "bound";
   const damage = isOfRule ? (violation?.damage ?? BY_CHECK.get(name) ?? "own invariant") : "failed run";
   const level = SEVERITIES.find(({ kinds }) => kinds.some((each) => each === damage)) ?? SEVERITIES[0];

@@ -83,7 +83,8 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     ).map((operation) => {
       const call = requests.get(operation.id);
       if (call === undefined) return operation;
-      const answer = call.fate === "answered" && operation.result === "ok" ? outcomeText(call) : operation.answer;
+      const answer =
+        call.fate === "answered" && operation.result === "ok" ? outcomeText(call) : operation.answer;
       return { ...operation, request: visibleAtMost(requestLine(call), REQUEST_LENGTH_MAX), answer };
     }),
     changes,
@@ -146,7 +147,7 @@ function facts(
       ? []
       : [["messages", `${count(network.sent)} sent, ${count(network.delivered)} delivered`] as const]),
     ...(calls.length === 0 ? [] : [["calls", count(calls.length)] as const]),
-    ["faults", count(plan.faults.length)],
+    ...(plan.trials === undefined ? [["faults", count(plan.faults.length)] as const] : []),
     ...membersFacts(plan),
     ["violations", count(violations.length)],
     ["written by", `cache-sim ${writer.code}, Node ${writer.node}`],

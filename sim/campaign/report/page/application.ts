@@ -80,7 +80,10 @@ export function startApplication(model: RunModel): void {
 
   /** Its calls from the first to the last. A fault may have begun long before them. */
   function lookAtStory({ steps, call }: PageStory): void {
-    const timesUs = steps.flatMap((step) => {
+    // The retry of a trial comes minutes after its fault.
+    const { operation } = steps.find(({ mark }) => mark !== "") ?? {};
+    const shownSteps = steps.filter((step) => operation === undefined || step.operation === operation);
+    const timesUs = shownSteps.flatMap((step) => {
       const { sentAt, answeredAt, endedAt } = payload.programs?.calls[step.call ?? -1] ?? {};
       return step.machine === null
         ? []
@@ -159,7 +162,9 @@ export function startApplication(model: RunModel): void {
   showDetail(model, states, selection, (event) => select(event));
   table.show(shown, -1);
   const explained = payload.violations[payload.explanation?.violation ?? -1];
-  const linked = payload.violations.find(({ invariant }) => location.hash === INVARIANT_FRAGMENT + encodeURIComponent(invariant));
+  const linked = payload.violations.find(
+    ({ invariant }) => location.hash === INVARIANT_FRAGMENT + encodeURIComponent(invariant),
+  );
   const worst = linked ?? explained ?? payload.violations[0];
   if (worst === undefined) timeline.redraw();
   else lookAt(worst);

@@ -20,7 +20,8 @@ function bindFilter(input: HTMLInputElement): void {
       entry.hidden = !words.every((word) => text.includes(word));
     }
     const { length } = entries.filter(({ hidden }) => !hidden);
-    byId("filtered", HTMLElement).textContent = input.value === "" ? "" : `${length} of ${entries.length} findings and warnings match.`;
+    byId("filtered", HTMLElement).textContent =
+      input.value === "" ? "" : `${length} of ${entries.length} findings and warnings match.`;
   });
   document.addEventListener("keydown", (event) => {
     if (event.key !== "/" || event.target === input) return;

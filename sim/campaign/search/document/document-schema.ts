@@ -52,8 +52,15 @@ const violation = z.strictObject({
   endedBy: name.optional().describe("What ended the policy's promise in that run."),
 });
 
-const trialCounts = { pairs: count, pairsInAll: count, orders: count, ordersInAll: count,
-  skipped: z.array(z.strictObject({ request: text, why: text })).optional().describe("The requests that are in no trial."),
+const trialCounts = {
+  pairs: count,
+  pairsInAll: count,
+  orders: count,
+  ordersInAll: count,
+  skipped: z
+    .array(z.strictObject({ request: text, why: text }))
+    .optional()
+    .describe("The requests that are in no trial."),
 };
 const raceTable = z
   .array(z.strictObject({ request: text, held: count, warned: count, failed: count, untested: count }))
@@ -171,13 +178,21 @@ const tally = z.strictObject({
     .optional()
     .describe("Of services: what the runs with the built-in checks have tested."),
   routes: z
-    .array(z.strictObject({ request: text, hasWorked: z.boolean(), refusals: z.array(z.strictObject({ status: text, count, example: text })) }))
+    .array(
+      z.strictObject({
+        request: text,
+        hasWorked: z.boolean(),
+        refusals: z.array(z.strictObject({ status: text, count, example: text })),
+      }),
+    )
     .optional()
     .describe("Of services: which requests worked, and what the others got."),
   judged: z
     .array(z.tuple([name, count]))
     .optional()
-    .describe("Of services: in how many runs each kind of bug was looked for, and each own invariant checked."),
+    .describe(
+      "Of services: in how many runs each kind of bug was looked for, and each own invariant checked.",
+    ),
   code: z
     .array(
       z.strictObject({

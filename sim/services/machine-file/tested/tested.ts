@@ -163,6 +163,12 @@ function attemptsByOperation(history: readonly Operation[], requests: readonly C
       const hasWorked =
         hasResult && (main.length === 0 || main.some((each) => each.hasSucceeded || hasSignedUp(each)));
       const refused = main.findLast((each) => !each.hasSucceeded)?.call ?? operation.error;
-      return { name: operation.f ?? operation.kind, isWrite: writes.length > 0, hasResult, hasWorked, refused };
+      return {
+        name: operation.f ?? operation.kind,
+        isWrite: writes.length > 0,
+        hasResult,
+        hasWorked,
+        refused,
+      };
     });
 }

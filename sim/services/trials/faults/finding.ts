@@ -1,7 +1,12 @@
 /** Says what a partial failure is in the user's terms: the request, the call with its line, the rows that were left, and the usual repairs. */
 import type { Call } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import { ALL_OR_NONE, type Damage, NO_DUPLICATE_EFFECTS, type TrialCheck } from "../../../engine/contract/trials.ts";
+import {
+  ALL_OR_NONE,
+  type Damage,
+  NO_DUPLICATE_EFFECTS,
+  type TrialCheck,
+} from "../../../engine/contract/trials.ts";
 import { namelessText } from "../../../engine/shrink/signature.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";

@@ -22,10 +22,15 @@ interface Entry {
   readonly story: FindingStory | null;
   readonly seen: string;
   readonly link: string | null;
-  readonly commands: readonly string[];
+  readonly command: string;
 }
 
-export function findingHtml(group: FindingGroup, document: CampaignDocument, links: PageLinks, isOpen: boolean): string {
+export function findingHtml(
+  group: FindingGroup,
+  document: CampaignDocument,
+  links: PageLinks,
+  isOpen: boolean,
+): string {
   const { id, finding } = group;
   const { diagnosis, violation } = finding;
   const { name, damage } = severityOf(finding);
@@ -37,21 +42,30 @@ export function findingHtml(group: FindingGroup, document: CampaignDocument, lin
     story: diagnosis ?? (violation && ownStoryOf(violation)),
     seen: [`Seen in ${groupSeeds(group)}`, groupOthers(group) ?? [], shrunkText(diagnosis)].flat().join("; "),
     link: runLink(finding, links),
-    commands: [
+    command:
       diagnosis?.shrunk && diagnosis.plan !== undefined
         ? commandLine(["npx", "cache-sim", "replay", diagnosis.plan])
         : findingCommand(finding, scenarioFileOf(document, finding)),
-    ],
   };
   return entryHtml(entry, isOpen);
 }
 
 function shrunkText(diagnosis: Diagnosis | undefined): string[] {
   const { shrunk } = diagnosis ?? {};
-  return shrunk ? [`shrunk to ${counted(shrunk.operationCount, "operation")} and ${counted(shrunk.faultCount, "fault")}`] : [];
+  return shrunk
+    ? [`shrunk to ${counted(shrunk.operationCount, "operation")} and ${counted(shrunk.faultCount, "fault")}`]
+    : [];
 }
 
-export function warningHtml({ name, policy, scenario, summary, seedCount, replay, diagnosis }: ListedWarning): string {
+export function warningHtml({
+  name,
+  policy,
+  scenario,
+  summary,
+  seedCount,
+  replay,
+  diagnosis,
+}: ListedWarning): string {
   const entry = {
     id: null,
     level: "warning",
@@ -60,32 +74,49 @@ export function warningHtml({ name, policy, scenario, summary, seedCount, replay
     story: diagnosis ?? null,
     seen: `Seen in ${counted(seedCount, "run")}`,
     link: null,
-    commands: [replay],
+    command: replay,
   };
   return entryHtml(entry, false);
 }
 
-function entryHtml({ id, level, summary, tags, story, seen, link, commands }: Entry, isOpen: boolean): string {
-  const place = story?.source ? `<code class="place">${textHtml(`${story.source.file}:${story.source.line}`)}</code>` : "";
+function entryHtml({ id, level, summary, tags, story, seen, link, command }: Entry, isOpen: boolean): string {
+  const place = story?.source
+    ? `<code class="place">${textHtml(`${story.source.file}:${story.source.line}`)}</code>`
+    : "";
   const facts = tags.map((tag) => `<span>${textHtml(tag)}</span>`).join(" ");
   const open = link === null ? "" : `<a class="open" href="${escapeHtml(link)}">Open the run</a>`;
   return `<details class="entry"${id === null ? "" : ` id="finding-${id}"`}${isOpen ? " open" : ""}>
 <summary><span class="level ${level}">${level}</span> <span class="head"><span class="title">${textHtml(summary)}</span> <span class="tags">${place} ${facts}</span></span> ${id === null ? "" : `<code class="id">${id}</code>`}</summary>
 <div class="body">${story === null ? "" : storyHtml(story)}
-<div class="actions">${open}${commands.map(commandHtml).join("")}</div>
+<div class="actions">${open}${commandHtml(command)}</div>
 <p class="quiet">${textHtml(seen)}.</p></div></details>`;
 }
 
-export const commandHtml = (command: string): string =>
+const commandHtml = (command: string): string =>
   `<div class="command"><code>${textHtml(command)}</code><button type="button" class="copy">Copy</button></div>`;
 
 function storyHtml(story: FindingStory): string {
   const { explanation, isCertain, steps, notes } = story;
-  const cause = explanation === null ? "" : `<p><b>${isCertain ? "Cause" : "Likely cause"}:</b> ${textHtml(explanation)}</p>`;
-  const lines = steps.map((step) => `<li>${textHtml(step)}</li>`).join("");
-  const happened = steps.length === 0 ? "" : `<div><h3>What happened</h3><ol class="calls-made mono">${lines}</ol></div>`;
-  const remarks = notes.length === 0 ? "" : `<ul class="notes">${notes.map((note) => `<li>${textHtml(note)}</li>`).join("")}</ul>`;
+  const cause =
+    explanation === null
+      ? ""
+      : `<p><b>${isCertain ? "Cause" : "Likely cause"}:</b> ${textHtml(explanation)}</p>`;
+  const lines = steps.map(stepHtml).join("");
+  const happened =
+    steps.length === 0 ? "" : `<div><h3>What happened</h3><ol class="calls-made mono">${lines}</ol></div>`;
+  const remarks =
+    notes.length === 0
+      ? ""
+      : `<ul class="notes">${notes.map((note) => `<li>${textHtml(note)}</li>`).join("")}</ul>`;
   return `${cause}<div class="panes">${happened}${codeHtml(story)}</div>${remarks}`;
+}
+
+/** A step is a line of the terminal. Its first columns stay aligned, and the rest wraps beside them. */
+function stepHtml(step: string): string {
+  const [, columns = "", text = step] = /^(.{0,50} {2})(\S.*)$/.exec(step) ?? [];
+  const [asked = "", ...answer] = text.split(" → ");
+  const outcome = answer.length === 0 ? "" : ` <span class="outcome">${textHtml(answer.join(" → "))}</span>`;
+  return `<li><span class="columns">${textHtml(columns)}</span><span>${textHtml(asked)}${outcome}</span></li>`;
 }
 
 function codeHtml({ source, code, isCertain }: FindingStory): string {

@@ -30,7 +30,11 @@ interface Part {
   readonly means?: string;
 }
 
-export function servicesPage(document: CampaignDocument, comparison: BaselineComparison, links: PageLinks): string {
+export function servicesPage(
+  document: CampaignDocument,
+  comparison: BaselineComparison,
+  links: PageLinks,
+): string {
   const { rows } = document;
   const findings = documentFindings(document);
   const parts = [
@@ -44,7 +48,9 @@ export function servicesPage(document: CampaignDocument, comparison: BaselineCom
     ({ id, title, figure, caption, means = "" }) =>
       `<a class="card" href="#${id}"><span class="quiet">${title}</span> <b class="${means}">${figure}</b> <span class="quiet">${caption}</span></a>`,
   );
-  const heading = [...new Set(rows.map(({ system, policy }) => (system ?? policy).replace(/^\.\//, "")))].join(", ");
+  const heading = [
+    ...new Set(rows.map(({ system, policy }) => (system ?? policy).replace(/^\.\//, ""))),
+  ].join(", ");
   return htmlDocument({
     title: heading,
     brand: "cache-sim campaign",
@@ -55,7 +61,9 @@ export function servicesPage(document: CampaignDocument, comparison: BaselineCom
     main: [
       `<nav aria-label="Summary">${tiles.join("")}</nav><p id="said" class="unseen" role="status"></p>`,
       keptPlansSection(document),
-      ...parts.map(({ id, title, html }) => `<section class="card" id="${id}"><h2>${title}</h2>${html}</section>`),
+      ...parts.map(
+        ({ id, title, html }) => `<section class="card" id="${id}"><h2>${title}</h2>${html}</section>`,
+      ),
       gatesSection(document),
       `<section class="card"><h2>Scenarios</h2>${rowsTable(document, findings)}</section>`,
     ].join("\n"),
@@ -72,7 +80,9 @@ function findingsPart(document: CampaignDocument, comparison: BaselineComparison
       .map((group, at) => findingHtml(group, document, from, opensFirst && at === 0))
       .join("\n");
   const titled = (title: string, groups: readonly FindingGroup[], from = links): string =>
-    groups.length === 0 ? "" : `<h3 class="list">${title} (${groups.length})</h3>${list(groups, false, from)}`;
+    groups.length === 0
+      ? ""
+      : `<h3 class="list">${title} (${groups.length})</h3>${list(groups, false, from)}`;
   const levels = SEVERITIES.flatMap(({ name }) => {
     const { length } = news.filter(({ finding }) => severityOf(finding).name === name);
     return length === 0 ? [] : `${length} ${name}`;
@@ -83,11 +93,15 @@ function findingsPart(document: CampaignDocument, comparison: BaselineComparison
     id: "findings",
     title: "Findings",
     figure: count(news.length),
-    caption: [...levels, ...(known.length > 0 ? [`${known.length} more are known`] : [])].join(", ") || "in what was tested",
+    caption:
+      [...levels, ...(known.length > 0 ? [`${known.length} more are known`] : [])].join(", ") ||
+      "in what was tested",
     ...(news.length > 0 && { means: "bad" }),
     html: [
       isListed ? filter : "",
-      news.length > 0 ? list(news, true) : `<p>Nothing ${known.length > 0 ? "new " : ""}was found. <a href="#properties">Properties</a> and <a href="#routes">routes</a> say what was tested.</p>`,
+      news.length > 0
+        ? list(news, true)
+        : `<p>Nothing ${known.length > 0 ? "new " : ""}was found. <a href="#properties">Properties</a> and <a href="#routes">routes</a> say what was tested.</p>`,
       titled("Known from the baseline", known),
       // The page of their seed would show the run of today.
       titled("Gone since the baseline", vanished, { linkOf: () => null }),
@@ -110,14 +124,27 @@ function warningsPart(document: CampaignDocument): Part {
     figure: count(amount),
     caption: "do not fail the campaign",
     ...(amount > 0 && { means: "notable" }),
-    html: amount === 0 ? "<p>None.</p>" : warnings.map(warningHtml).join("\n") + (items && `<ul class="notes">${items}</ul>`),
+    html:
+      amount === 0
+        ? "<p>None.</p>"
+        : warnings.map(warningHtml).join("\n") + (items && `<ul class="notes">${items}</ul>`),
   };
 }
 
 /** Something of each variant, under its name if there are several. */
-function byVariant<T>({ rows }: CampaignDocument, dataOf: (own: CampaignDocument["rows"]) => T, htmlOf: (data: T, name: string) => string): { all: T[]; html: string } {
-  const variants = [...groupBy(rows, ({ policy }) => policy)].map(([policy, own]) => ({ name: subjectName(policy), data: dataOf(own) }));
-  const tables = variants.map(({ name, data }) => (variants.length > 1 ? `<h3 class="list">${textHtml(name)}</h3>` : "") + htmlOf(data, name));
+function byVariant<T>(
+  { rows }: CampaignDocument,
+  dataOf: (own: CampaignDocument["rows"]) => T,
+  htmlOf: (data: T, name: string) => string,
+): { all: T[]; html: string } {
+  const variants = [...groupBy(rows, ({ policy }) => policy)].map(([policy, own]) => ({
+    name: subjectName(policy),
+    data: dataOf(own),
+  }));
+  const tables = variants.map(
+    ({ name, data }) =>
+      (variants.length > 1 ? `<h3 class="list">${textHtml(name)}</h3>` : "") + htmlOf(data, name),
+  );
   return { all: variants.map(({ data }) => data), html: tables.join("\n") };
 }
 
@@ -133,16 +160,26 @@ function propertiesPart(document: CampaignDocument, failures: readonly FindingGr
     id: "properties",
     title: "Properties",
     figure: `${verdicts.filter((verdict) => verdict === "held").length} held`,
-    caption: others.map(([verdict, { length }]) => `${verdict}: ${length}`).join(", "),
+    caption: others
+      .map(
+        ([verdict, { length }]) =>
+          `${length} ${verdict === "warning" || verdict === "no violation" ? "with " : ""}${verdict}`,
+      )
+      .join(", "),
     html,
   };
 }
 
 function routesPart(document: CampaignDocument): Part {
   const { all, html } = byVariant(document, routeTableOf, (table, name) =>
-    table.rows.length === 0 ? "<p>This report does not list them.</p>" : routesTable(table, `Routes of ${name}`),
+    table.rows.length === 0
+      ? "<p>This report does not list them.</p>"
+      : routesTable(table, `Routes of ${name}`),
   );
-  const routes = all.flatMap(({ rows }) => rows);
+  // The start of replicas has a row, and is no route.
+  const routes = all
+    .flatMap(({ rows }) => rows)
+    .filter(({ cells }) => !cells.some((cell) => cell?.fault === "start"));
   const workedCount = routes.filter(({ problem }) => problem === null).length;
   const progress = trialLines(document.rows).map((line) => `${textHtml(line)}.`);
   return {

@@ -31,7 +31,9 @@ h3.list{margin:18px 0 6px;font-size:14px}
 .panes:empty{display:none}
 .panes h3{margin-bottom:4px;color:var(--soft)}
 .calls-made{list-style:none;padding:6px 12px;background:var(--raised);border-radius:6px;font-size:12px;line-height:1.6}
-.calls-made li{white-space:pre-wrap;padding:1px 0 1px 3ch;text-indent:-3ch}
+.calls-made li{display:flex;flex-wrap:wrap;padding:3px 0}.calls-made li+li{border-top:1px solid var(--line)}
+.calls-made li>:last-child{flex:1 1 30ch;min-width:0}
+.calls-made .columns{white-space:pre-wrap;color:var(--accent)}
 .entry ul.notes{color:inherit}
 ul.notes,.files{padding-left:18px;overflow-wrap:anywhere}
 .actions{display:flex;flex-wrap:wrap;gap:8px 12px;align-items:center}
@@ -42,7 +44,7 @@ td{font:13.5px/1.5 system-ui,sans-serif;font-variant-numeric:tabular-nums}
 tbody th{background:none;color:inherit;font-size:13.5px;font-weight:500}
 td.faint{color:var(--soft)}
 td a{display:inline-block;line-height:24px;margin-right:6px}
-#properties tbody th{min-width:240px}
+#properties tbody th{min-width:240px}#properties th code{margin-left:6px;color:var(--soft);font-size:12px}
 .routes tbody th{min-width:260px}
 @media (min-width:641px){
 .routes .fact{text-align:center;width:1%;min-width:66px;padding-inline:8px;border-left:1px solid var(--line)}
@@ -53,6 +55,7 @@ td a{display:inline-block;line-height:24px;margin-right:6px}
 @media (max-width:900px){nav{grid-template-columns:repeat(2,minmax(0,1fr));gap:8px}nav>:first-child{grid-column:1/3}}
 @media (max-width:640px){
 nav .card{padding:8px 12px}nav b,nav b.bad{font-size:20px}
+.verdict{border-radius:12px}.calls-made .columns{white-space:normal;padding-right:1ch}
 .filter{position:static;display:block;margin-bottom:10px}.filter input{width:100%}
 .entry>summary{grid-template-columns:10px minmax(0,1fr) auto;padding-inline:0}
 .entry .head{grid-area:2/1/3/4}

@@ -17,7 +17,11 @@ export const severityTable = (): string =>
       { title: "damage", kind: "text" },
       { title: "meaning", kind: "text" },
     ],
-    rows: SEVERITIES.map(({ name, kinds, meaning }) => [`<span class="level ${name}">${name}</span>`, kinds.join(", "), meaning]),
+    rows: SEVERITIES.map(({ name, kinds, meaning }) => [
+      `<span class="level ${name}">${name}</span>`,
+      kinds.join(", "),
+      meaning,
+    ]),
   });
 
 const MEANINGS: Readonly<Record<Property["verdict"], string>> = {
@@ -38,8 +42,8 @@ export function propertiesTable(properties: readonly Property[], label: string):
       { title: "put to the test in", kind: "text" },
       { title: "findings", kind: "text" },
     ],
-    rows: properties.map(({ name, verdict, tests, requires, ids }) => [
-      textHtml(name),
+    rows: properties.map(({ name, checks, verdict, tests, requires, ids }) => [
+      `${textHtml(name)} <code>${textHtml(checks.join(", "))}</code>`,
       { html: verdict, means: MEANINGS[verdict] },
       verdict === "not tested" ? { html: `Needs ${requires}`, means: "faint" } : tests,
       ids.map((id) => `<a class="mono" href="#finding-${id}">${id}</a>`).join(" "),
@@ -87,14 +91,24 @@ export function routesTable({ hasRaces, faults, rows }: RouteTable, label: strin
   return `<div class="routes">${table}</div>${columns.length === 0 ? "" : legend}`;
 }
 
-function remarkOf(skipped: string | null, races: RaceCount | undefined, cells: readonly (FaultCount | undefined)[]): string {
-  if (races === undefined && !cells.some(Boolean)) return `Worked, but is in no trial${skipped === null ? "" : `: ${skipped}`}`;
-  return races === undefined || races.untested === 0 ? "" : `${counted(races.untested, "pair")} could not be judged`;
+function remarkOf(
+  skipped: string | null,
+  races: RaceCount | undefined,
+  cells: readonly (FaultCount | undefined)[],
+): string {
+  if (races === undefined && !cells.some(Boolean))
+    return `Worked; no race or fault was aimed at it${skipped === null ? "" : `: ${skipped}`}`;
+  return races === undefined || races.untested === 0
+    ? ""
+    : `${counted(races.untested, "pair")} could not be judged`;
 }
 
 function countCell(count: FaultCount | RaceCount | undefined): HtmlCell {
   if (count === undefined || count.held + count.warned + count.failed === 0) return { html: "" };
-  return { html: faultCellText(count), means: count.failed > 0 ? "bad" : count.warned > 0 ? "notable" : "ok" };
+  return {
+    html: faultCellText(count),
+    means: count.failed > 0 ? "bad" : count.warned > 0 ? "notable" : "ok",
+  };
 }
 
 export function catchBlocks(summary: CodeSummary | null): string {
@@ -102,7 +116,8 @@ export function catchBlocks(summary: CodeSummary | null): string {
     return `<p class="quiet">No code was counted. <code>run</code> counts it with <code>--html</code>, <code>--output html</code> or <code>--output lcov</code>, and leaves out node_modules.</p>`;
   const { missed, catchCount, shares } = summary;
   const files = [...groupBy(missed, ({ file }) => file)].map(
-    ([file, own]) => `<li><code>${textHtml(file)}</code>: ${own.length === 1 ? "line" : "lines"} ${own.map(({ line }) => line).join(", ")}</li>`,
+    ([file, own]) =>
+      `<li><code>${textHtml(file)}</code>: ${own.length === 1 ? "line" : "lines"} ${own.map(({ line }) => line).join(", ")}</li>`,
   );
   const verdict =
     missed.length > 0

@@ -6,7 +6,7 @@ export const callsStyle = `
 .observation{margin:6px 0 10px;overflow-wrap:anywhere}
 .line{display:grid;gap:0 10px;align-items:baseline;width:100%;min-height:26px;padding:3px 6px;text-align:left;background:none;border-color:transparent;font:12.5px/1.45 ui-monospace,SFMono-Regular,Menlo,Consolas,"DejaVu Sans Mono",monospace;overflow-wrap:anywhere}
 .line[aria-current=true]{border-color:var(--accent);box-shadow:inset 3px 0 0 var(--accent)}
-.steps .line{grid-template-columns:18px 92px 76px minmax(0,1fr) fit-content(25%)}
+.steps .line{grid-template-columns:18px 106px 76px minmax(0,1fr) fit-content(25%)}
 .line .step,.line .where{color:var(--accent)}
 .line .at,.line .log{color:var(--soft)}
 .line .at{text-align:right}
@@ -18,6 +18,7 @@ export const callsStyle = `
 .outcome.error{color:var(--fail)}.outcome.unanswered{color:var(--bad)}
 #waterfall .line{grid-template-columns:76px minmax(0,1fr) fit-content(20%) 26%}
 #waterfall li+li{border-top:1px solid var(--lane)}
+#waterfall-group{max-width:280px}
 #housekeeping,#idle-polls{min-height:0}
 .change{display:block;color:var(--unknown);overflow-wrap:anywhere}
 .mark{margin-right:8px;padding:0 8px;border-radius:99px;background:var(--raised);color:var(--soft);font:600 12px/20px system-ui,sans-serif;display:inline-block}

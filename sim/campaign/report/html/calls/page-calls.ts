@@ -22,13 +22,19 @@ export function pagePrograms(replay: Replay): PagePrograms | null {
   const calls: PageCall[] = [];
   const [polls, changeOf] = [idlePolls(replay.calls), describeChanges(replay.calls)];
   for (const call of replay.calls)
-    calls.push({ ...pageCall(call, machines, calls[call.parent ?? -1]), isIdle: polls.has(call), change: changeOf(call) });
+    calls.push({
+      ...pageCall(call, machines, calls[call.parent ?? -1]),
+      isIdle: polls.has(call),
+      change: changeOf(call),
+    });
   return { calls, sources: sourceExcerpts(replay) };
 }
 
 /** By the id of each operation that is one HTTP request. */
 export function sentRequests(calls: readonly Call[]): ReadonlyMap<string, Call> {
-  const sent = calls.filter(({ from, isHousekeeping, kind }) => from === CLIENTS && !isHousekeeping && kind !== "connect");
+  const sent = calls.filter(
+    ({ from, isHousekeeping, kind }) => from === CLIENTS && !isHousekeeping && kind !== "connect",
+  );
   return new Map(
     [...groupBy(sent, ({ operation }) => operation)].flatMap(([id, [call, other]]) =>
       id !== null && other === undefined && call.protocol.startsWith("http") ? [[id, call]] : [],
@@ -37,9 +43,14 @@ export function sentRequests(calls: readonly Call[]): ReadonlyMap<string, Call> 
 }
 
 /** Such as `POST /coupons/1/redeem {"user":2}`, without the host. */
-export const requestLine = ({ request }: Call): string => request.summary.replace(/^(\S+ )[^\s/]+(?=\/)/, "$1");
+export const requestLine = ({ request }: Call): string =>
+  request.summary.replace(/^(\S+ )[^\s/]+(?=\/)/, "$1");
 
-function pageCall(call: Call, machines: readonly string[], parent: PageCall | undefined): Omit<PageCall, "isIdle" | "change"> {
+function pageCall(
+  call: Call,
+  machines: readonly string[],
+  parent: PageCall | undefined,
+): Omit<PageCall, "isIdle" | "change"> {
   const { id, protocol, isHousekeeping, sentAt, receivedAt, answeredAt, endedAt, stack, source } = call;
   return {
     id,
@@ -84,20 +95,33 @@ export function pageStory(replay: Replay, violation: Violation, all: readonly Vi
   const { steps, observation, alternatives } = describeCalls(story);
   const race = isOfFault ? null : pageRace(replay.calls, story, violation);
   const markOf = (id: number | null): string => marks.get(replay.calls[id ?? -1]?.sentAt.order ?? -1) ?? "";
-  const suspect = ofTrial.find(({ source }) => source !== null && source.file === violation.source?.file && source.line === violation.source.line);
+  const suspect = ofTrial.find(
+    ({ source }) =>
+      source !== null && source.file === violation.source?.file && source.line === violation.source.line,
+  );
   const hit = ofTrial.find(({ id }) => markOf(id) !== "" && markOf(id) !== "again");
   const last = story.calls.findLast(({ source }) => source !== null) ?? story.calls.at(-1);
   return {
     steps: steps.map((step) => ({ ...step, mark: markOf(step.call) })),
-    rows: evidence === undefined ? null : pageRows(shownRows(evidence, replay), callsAround(replay.calls, violation, ofTrial)),
+    rows:
+      evidence === undefined
+        ? null
+        : pageRows(shownRows(evidence, replay), callsAround(replay.calls, violation, ofTrial)),
     observation: observation?.text ?? null,
     alternatives: alternatives.map(({ text, calls }) => ({ text, call: calls.at(-1) ?? 0 })),
-    call: (hit?.source ? hit.id : undefined) ?? observation?.calls.at(-1) ?? race?.crossing ?? suspect?.id ?? last?.id ?? null,
+    call:
+      (hit?.source ? hit.id : undefined) ??
+      observation?.calls.at(-1) ??
+      race?.crossing ??
+      suspect?.id ??
+      last?.id ??
+      null,
     race,
   };
 }
 
-const shownRows = ({ rows }: Evidence, { hideSecrets }: RecordedCalls): Evidence["rows"] => hideSecrets?.(rows) ?? [];
+const shownRows = ({ rows }: Evidence, { hideSecrets }: RecordedCalls): Evidence["rows"] =>
+  hideSecrets?.(rows) ?? [];
 
 /** The chosen calls of a trial, and all that its requests have caused. */
 const callsAround = (calls: readonly Call[], { operations }: Violation, chosen: readonly Call[]): Call[] =>
@@ -112,7 +136,9 @@ function faultStory({ calls, events }: Replay, violation: Violation, chosen: rea
   const toUs = Math.max(...shown.map(({ sentAt, endedAt }) => (endedAt ?? sentAt).timeUs));
   const ends = events.filter(
     ({ kind, timeUs, data }) =>
-      timeUs >= fromUs && timeUs <= toUs && (kind === "machine.crash" || (kind === "journal" && (data as { type?: string }).type === "ended")),
+      timeUs >= fromUs &&
+      timeUs <= toUs &&
+      (kind === "machine.crash" || (kind === "journal" && (data as { type?: string }).type === "ended")),
   );
   return { pattern: null, alternatives: [], calls: shown, events: ends };
 }

@@ -23,7 +23,8 @@ export function describeChanges(calls: readonly Call[]): (call: Call) => string 
     if (count === 0) return `${tables}: no row changed`;
     const isUpsert = /\bdo update\b|\bon duplicate key\b/i.test(kind);
     const verb = isUpsert ? "written" : (VERBS[/^\w*/.exec(kind)?.[0].toLowerCase() ?? ""] ?? "written");
-    const rest = transaction === null ? null : (transactions.get(transaction) ?? []).filter(({ id }) => id >= call.id);
+    const rest =
+      transaction === null ? null : (transactions.get(transaction) ?? []).filter(({ id }) => id >= call.id);
     return `${tables}: ${counted(count, "row")} ${verb}${rest === null ? "" : endText(rest)}`;
   };
 }
@@ -31,10 +32,13 @@ export function describeChanges(calls: readonly Call[]): (call: Call) => string 
 /** Null if the answer does not tell. */
 function rowCountOf({ protocol, kind, access, answer }: Call): number | null {
   const isSql = protocol === "postgres" || protocol === "mysql";
-  if (answer === null || answer.isError || access.writes.length === 0 || !(isSql || protocol === "mongodb")) return null;
+  if (answer === null || answer.isError || access.writes.length === 0 || !(isSql || protocol === "mongodb"))
+    return null;
   // These count the rows of their last SELECT, and an updated row twice.
   if (/^with\b|^replace\b|\bon duplicate key\b/i.test(kind)) return null;
-  const digits = ROW_COUNT.exec(isSql ? answer.summary.replace(/\{.*/s, "") : answer.summary)?.slice(1).find(Boolean);
+  const digits = ROW_COUNT.exec(isSql ? answer.summary.replace(/\{.*/s, "") : answer.summary)
+    ?.slice(1)
+    .find(Boolean);
   return digits === undefined ? (isSql && answer.summary.startsWith("{") ? 1 : null) : Number(digits);
 }
 
@@ -42,9 +46,13 @@ function rowCountOf({ protocol, kind, access, answer }: Call): number | null {
 function endText(rest: readonly Call[]): string {
   const { kind, answer, receivedAt } = rest.at(-1) as Call;
   if (/^(?:rollback|abort)/i.test(kind) || answer?.status === "ROLLBACK") return ", then rolled back";
-  if (!/\b(?:commit|end)(?: work| transaction)?;?$|^commitTransaction/i.test(kind)) return ", never committed";
-  if (answer === null || answer.isError) return receivedAt === null ? ", never committed" : ", but the commit was not confirmed";
-  return rest.some((call) => /^rollback to/i.test(call.kind)) ? ", unless a rollback to a savepoint undid it" : "";
+  if (!/\b(?:commit|end)(?: work| transaction)?;?$|^commitTransaction/i.test(kind))
+    return ", never committed";
+  if (answer === null || answer.isError)
+    return receivedAt === null ? ", never committed" : ", but the commit was not confirmed";
+  return rest.some((call) => /^rollback to/i.test(call.kind))
+    ? ", unless a rollback to a savepoint undid it"
+    : "";
 }
 
 /** @param calls those of the trial */
@@ -55,15 +63,21 @@ export function pageRows(rows: readonly ChangedRow[], calls: readonly Call[]): P
     const fields = Object.keys({ ...before, ...after })
       .filter((name) => !keyFields.includes(name) && textOf(before, name) !== textOf(after, name))
       .map((name) => {
-        const [from = null, to = null] = [before, after].map((row) => textOf(row, name)).map((text) => text && shortened(text, VALUE_LENGTH_MAX));
+        const [from = null, to = null] = [before, after]
+          .map((row) => textOf(row, name))
+          .map((text) => text && shortened(text, VALUE_LENGTH_MAX));
         return { name, before: from, after: to };
       });
     return {
       table,
       change: before === null ? "inserted" : after === null ? "deleted" : "updated",
-      key: keyFields.map((name) => `${name} ${shortened(textOf(after ?? before, name) ?? "", VALUE_LENGTH_MAX)}`).join(", "),
+      key: keyFields
+        .map((name) => `${name} ${shortened(textOf(after ?? before, name) ?? "", VALUE_LENGTH_MAX)}`)
+        .join(", "),
       fields,
-      writers: calls.filter((call) => writesTo(call, table) && call.answer?.isError === false && rowCountOf(call) !== 0).map(({ id }) => id),
+      writers: calls
+        .filter((call) => writesTo(call, table) && call.answer?.isError === false && rowCountOf(call) !== 0)
+        .map(({ id }) => id),
     };
   });
 }

@@ -17,7 +17,12 @@ export function callDetail(payload: PagePayload, call: PageCall): Node[] {
     ),
     element("p", { class: "what" }, call.text),
     element("p", { class: `outcome ${call.result}` }, call.outcome),
-    ...(call.change === null ? [] : [element("p", { class: "change" }, call.change), quiet("Derived from the statement and its answer, not read from the database.")]),
+    ...(call.change === null
+      ? []
+      : [
+          element("p", { class: "change" }, call.change),
+          quiet("Derived from the statement and its answer, not read from the database."),
+        ]),
     ...sourceView(payload, call),
     debugCommand(payload, `${call.calledUs / 1000}ms`),
     element("h3", {}, "Request"),

@@ -24,7 +24,9 @@ export function createCallsView(model: RunModel, { calls }: PagePrograms, select
   return {
     showStory: (story) =>
       byId("call-story", HTMLElement).replaceChildren(
-        ...(story === null ? [] : storyView(story, calls, (id) => model.operationOf.get(id)?.request ?? "", choose)),
+        ...(story === null
+          ? []
+          : storyView(story, calls, (id) => model.operationOf.get(id)?.request ?? "", choose)),
       ),
     show(target) {
       const call = calls[target.call ?? -1];

@@ -6,10 +6,21 @@ import { cell, type Select } from "./rows.ts";
 const WRITERS_MAX = 4;
 
 /** What the stores had before and after a trial, with the calls that wrote to each table. */
-export function changedRowsView(rows: readonly PageRow[], calls: readonly PageCall[], select: Select): Node[] {
+export function changedRowsView(
+  rows: readonly PageRow[],
+  calls: readonly PageCall[],
+  select: Select,
+): Node[] {
   const items = rows.map(({ table, change, key, fields, writers }) => {
     const values = fields.map(({ name, before, after }) =>
-      element("span", { class: "field" }, cell("path", name), before !== null && element("del", {}, before), " ", after !== null && element("ins", {}, after)),
+      element(
+        "span",
+        { class: "field" },
+        cell("path", name),
+        before !== null && element("del", {}, before),
+        " ",
+        after !== null && element("ins", {}, after),
+      ),
     );
     const buttons = writers.slice(0, WRITERS_MAX).map((call) => {
       const { group, source } = calls[call] as PageCall;
@@ -20,12 +31,17 @@ export function changedRowsView(rows: readonly PageRow[], calls: readonly PageCa
       {},
       element("div", {}, element("b", {}, table), " ", cell("path", `${key} ${change}`)),
       element("div", {}, ...values),
-      buttons.length > 0 && element("div", { class: "writers" }, cell("path", "writes to this table:"), ...buttons),
+      buttons.length > 0 &&
+        element("div", { class: "writers" }, cell("path", "writes to this table:"), ...buttons),
     );
   });
   return [
     element("h3", {}, "Rows that changed"),
-    quiet(rows.length === 0 ? "The stores have no changed row." : "Read from the stores, before and after all of these steps."),
+    quiet(
+      rows.length === 0
+        ? "The stores have no changed row."
+        : "Read from the stores, before and after all of these steps.",
+    ),
     element("ul", { id: "changed-rows", class: "changes" }, ...items),
   ];
 }

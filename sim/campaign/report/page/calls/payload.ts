@@ -67,7 +67,11 @@ export interface PageRow {
   /** Such as `id 7`. */
   readonly key: string;
   /** Those that differ. */
-  readonly fields: readonly { readonly name: string; readonly before: string | null; readonly after: string | null }[];
+  readonly fields: readonly {
+    readonly name: string;
+    readonly before: string | null;
+    readonly after: string | null;
+  }[];
   /** The calls that have written to its table. */
   readonly writers: readonly number[];
 }

@@ -5,7 +5,12 @@ import type { PageCall, PageRace, PageStep, PageStory } from "./payload.ts";
 import { cell, outcomeCells, rowButton, type Select } from "./rows.ts";
 
 /** The few calls, faults and logs that led to a violation, numbered as in the diagram. */
-export function storyView(story: PageStory, calls: readonly PageCall[], requestOf: (operation: string) => string, select: Select): Node[] {
+export function storyView(
+  story: PageStory,
+  calls: readonly PageCall[],
+  requestOf: (operation: string) => string,
+  select: Select,
+): Node[] {
   const { steps, observation, alternatives, race, rows } = story;
   const items = steps.map((step, index) =>
     element(
@@ -39,7 +44,11 @@ export function storyView(story: PageStory, calls: readonly PageCall[], requestO
 }
 
 function saidIn({ mark, text, outcome }: PageStep, call: PageCall | undefined): (Node | string)[] {
-  return [...(mark === "" ? [] : [cell("mark", mark)]), text, ...(call === undefined || outcome === null ? [] : outcomeCells(call))];
+  return [
+    ...(mark === "" ? [] : [cell("mark", mark)]),
+    text,
+    ...(call === undefined || outcome === null ? [] : outcomeCells(call)),
+  ];
 }
 
 function raceTable(

@@ -50,7 +50,9 @@ export function createWaterfall(
         (call) => housekeeping.checked || !call.isHousekeeping || call.result !== "ok" || call === selected,
       )
       .map(({ id, sentAt }): Row => ({ ...sentAt, call: id }));
-    const all = [...logs.filter((log) => log.groups.has(choice.value)), ...rows].sort((a, b) => a.event - b.event);
+    const all = [...logs.filter((log) => log.groups.has(choice.value)), ...rows].sort(
+      (a, b) => a.event - b.event,
+    );
     const isIdle = ({ call }: Row): boolean => call !== selected?.id && calls[call ?? -1]?.isIdle === true;
     return polls.checked ? all : withPollsFolded(all, isIdle);
   }
@@ -67,7 +69,8 @@ export function createWaterfall(
     );
   }
 
-  for (const input of [choice, housekeeping, polls]) input.addEventListener("change", () => draw(rowsNow(), 0));
+  for (const input of [choice, housekeeping, polls])
+    input.addEventListener("change", () => draw(rowsNow(), 0));
   draw(rowsNow(), 0);
   return {
     reveal(target) {
