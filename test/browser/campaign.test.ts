@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { cli, root } from "../support/cli.ts";
+import { defined } from "../support/defined.ts";
 import { barriers, describeInBrowser, hiddenSideways, useBrowser } from "./chromium.ts";
 import { colourOf, decodePng } from "./pixels.ts";
 
@@ -69,7 +70,7 @@ describeInBrowser("the page of a campaign, from a file", () => {
     const [first, ...others] = links.map(
       (link) => new URL(link ?? "", pathToFileURL(join(reports, "index.html"))),
     );
-    const other = others.findLast(({ pathname }) => pathname === first?.pathname) ?? (others.at(-1) as URL);
+    const other = defined(others.findLast(({ pathname }) => pathname === first?.pathname));
     await page.goto("about:blank");
     await page.goto(other.href);
     expect(await page.innerText("#certificate h2")).toContain(other.hash.replace("#invariant=", ""));

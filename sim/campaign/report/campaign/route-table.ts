@@ -28,7 +28,7 @@ export function routeTableOf(rows: readonly CampaignRow[]): RouteTable {
   const routes = mergeRoutes(tallies.flatMap((tally) => tally.routes ?? []));
   const races = tallies.flatMap((tally) => tally.races?.table ?? []);
   const skips = tallies.flatMap((tally) => tally.races?.skipped ?? tally.faults?.skipped ?? []);
-  const [{ faults = [], rows: ofFaults = [] } = {}] = faultTablesOf(rows);
+  const { faults, rows: ofFaults } = faultTablesOf(rows)[0] ?? { faults: [], rows: [] };
   const requests = new Set([...routes, ...races, ...ofFaults, ...skips].map(({ request }) => request));
   const listed = [...requests].map((request): RouteRow => {
     const isOwn = (each: { readonly request: string }): boolean => each.request === request;

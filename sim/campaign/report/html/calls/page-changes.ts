@@ -1,6 +1,5 @@
 /** What each call has changed. Reading a store in the middle of a run would change the run, so only trials have its rows. */
 import type { Call } from "../../../../engine/contract/call.ts";
-import type { Data } from "../../../../engine/contract/history.ts";
 import type { ChangedRow } from "../../../../engine/contract/trials.ts";
 import { groupBy } from "../../../../engine/kernel/collections.ts";
 import { shortened } from "../../../../engine/text/shortened.ts";
@@ -59,7 +58,7 @@ function endText(rest: readonly Call[]): string {
 export function pageRows(rows: readonly ChangedRow[], calls: readonly Call[]): PageRow[] {
   return rows.map(({ table, keyFields, before, after }) => {
     const textOf = (row: ChangedRow["after"], name: string): string | null =>
-      row === null || !(name in row) ? null : JSON.stringify(row[name] as Data);
+      row === null || !(name in row) ? null : JSON.stringify(row[name]);
     const fields = Object.keys({ ...before, ...after })
       .filter((name) => !keyFields.includes(name) && textOf(before, name) !== textOf(after, name))
       .map((name) => {
