@@ -7,7 +7,7 @@ import { showExplanation } from "./explanation-view.ts";
 import { bindKeys } from "./keyboard.ts";
 import { showLegend } from "./legend.ts";
 import { createOrderView } from "./order-view.ts";
-import { INVARIANT_FRAGMENT, type PageOperation, type PageViolation } from "./payload.ts";
+import type { PageOperation, PageViolation } from "./payload.ts";
 import type { RunModel } from "./run-model.ts";
 import {
   chainTo,
@@ -162,12 +162,16 @@ export function startApplication(model: RunModel): void {
   showDetail(model, states, selection, (event) => select(event));
   table.show(shown, -1);
   const explained = payload.violations[payload.explanation?.violation ?? -1];
-  const linked = payload.violations.find(
-    ({ invariant }) => location.hash === INVARIANT_FRAGMENT + encodeURIComponent(invariant),
-  );
-  const worst = linked ?? explained ?? payload.violations[0];
+  const worst = linkedViolation(payload.violations) ?? explained ?? payload.violations[0];
   if (worst === undefined) timeline.redraw();
   else lookAt(worst);
+}
+
+/** The page of a campaign links to `#invariant=NAME`, with the `summary` if the run has several violations. */
+function linkedViolation(violations: readonly PageViolation[]): PageViolation | undefined {
+  const fields = new URLSearchParams(location.hash.slice(1));
+  const named = violations.filter(({ invariant }) => invariant === fields.get("invariant"));
+  return named.find(({ summary }) => summary === fields.get("summary")) ?? named[0];
 }
 
 function showHead({ payload }: RunModel): void {

@@ -182,6 +182,3 @@ export interface PageOdds {
   readonly runs: number;
   readonly failures: number;
 }
-
-/** With the name of an invariant after it, this ends the address of a page that opens on its violation. */
-export const INVARIANT_FRAGMENT = "#invariant=";

@@ -6,12 +6,12 @@ import { CLIENTS } from "../../../../engine/contract/program-steps.ts";
 import type { Evidence } from "../../../../engine/contract/trials.ts";
 import { groupBy } from "../../../../engine/kernel/collections.ts";
 import { type CallStory, callStory } from "../../../explain/calls/call-story.ts";
+import { idlePolls } from "../../../explain/calls/idle-polls.ts";
 import { hasFailed } from "../../../explain/calls/patterns.ts";
 import type { Replay } from "../../../../engine/trace/replay.ts";
 import { askedText, outcomeText } from "../../calls/call-text.ts";
 import { describeCalls } from "../../calls/described-calls.ts";
 import { LINES_AROUND, type PageCall, type PagePrograms, type PageStory } from "../../page/calls/payload.ts";
-import { idlePolls } from "./idle-polls.ts";
 import { describeChanges, pageRows } from "./page-changes.ts";
 import { pageRace } from "./page-race.ts";
 
