@@ -72,7 +72,9 @@ describeInBrowser("the page of a campaign of services", () => {
     expect(await page.innerText("#changed-rows")).toMatch(/redeemed.*inserted.*server\.mjs:10/s);
 
     await page.selectOption("#waterfall-group", "api, in the background");
-    expect(await page.innerText("#waterfall")).toMatch(/\d+ idle polls, such as redis: LPOP jobs/);
+    expect(await page.innerText("#waterfall")).toMatch(
+      /\d+ repeated calls with an empty answer, such as redis: LPOP jobs/,
+    );
     const foldedCount = await page.locator("#waterfall li").count();
     await page.check("#idle-polls");
     expect(await page.locator("#waterfall li").count()).toBeGreaterThan(foldedCount);

@@ -48,6 +48,7 @@ describeInBrowser("the page of a failure of services", () => {
       const statements = await page.locator(`#race td:nth-child(${side}) .said`).allInnerTexts();
       expect(statements.join()).toMatch(/begin.*select seats.*update shows.*commit/s);
     }
+    expect(await page.innerText("#race th")).toMatch(/ POST \//);
     expect(await page.innerText("#race .crossing .change")).toBe("shows: 1 row updated");
     // This operation waited for the lock of the other, and its last log is still its own.
     expect(await page.locator("#waterfall .log").count()).toBe(2);

@@ -101,7 +101,7 @@ function storyHtml(story: FindingStory): string {
     explanation === null
       ? ""
       : `<p><b>${isCertain ? "Cause" : "Likely cause"}:</b> ${textHtml(explanation)}</p>`;
-  const lines = steps.map(stepHtml).join("");
+  const lines = withAnswersJoined(steps).map(stepHtml).join("");
   const happened =
     steps.length === 0 ? "" : `<div><h3>What happened</h3><ol class="calls-made mono">${lines}</ol></div>`;
   const remarks =
@@ -111,6 +111,14 @@ function storyHtml(story: FindingStory): string {
   return `${cause}<div class="panes">${happened}${codeHtml(story)}</div>${remarks}`;
 }
 
+/** In a terminal, a long answer has a line of its own. */
+const withAnswersJoined = (steps: readonly string[]): string[] =>
+  steps.flatMap((step, at) => {
+    const next = steps[at + 1]?.trimStart() ?? "";
+    if (at > 0 && step.trimStart().startsWith("→ ")) return [];
+    return next.startsWith("→ ") ? `${step} ${next}` : step;
+  });
+
 /** A step is a line of the terminal. Its first columns stay aligned, and the rest wraps beside them. */
 function stepHtml(step: string): string {
   const [, columns = "", text = step] = /^(.{0,50} {2})(\S.*)$/.exec(step) ?? [];
@@ -119,13 +127,13 @@ function stepHtml(step: string): string {
   return `<li><span class="columns">${textHtml(columns)}</span><span>${textHtml(asked)}${outcome}</span></li>`;
 }
 
-function codeHtml({ source, code, isCertain }: FindingStory): string {
+function codeHtml({ source, code, isCertain, explanation }: FindingStory): string {
   if (source === null || code === undefined) return "";
   const lines = code.lines.map((text, at) => {
     const number = code.firstLine + at;
     const shown = textHtml(text.replaceAll("\t", "  "));
     return `<div${number === source.line ? ' class="here"' : ""}><span>${number}</span><code>${shown}</code></div>`;
   });
-  const title = `${isCertain ? "Source" : "The nearest line"}: ${source.file}:${source.line}`;
+  const title = `${isCertain || explanation !== null ? "Source" : "The nearest line"}: ${source.file}:${source.line}`;
   return `<div><h3>${textHtml(title)}</h3><div class="source mono">${lines.join("")}</div></div>`;
 }

@@ -44,7 +44,7 @@ td{font:13.5px/1.5 system-ui,sans-serif;font-variant-numeric:tabular-nums}
 tbody th{background:none;color:inherit;font-size:13.5px;font-weight:500}
 td.faint{color:var(--soft)}
 td a{display:inline-block;line-height:24px;margin-right:6px}
-#properties tbody th{min-width:240px}#properties th code{margin-left:6px;color:var(--soft);font-size:12px}
+#properties tbody th{min-width:240px}#properties th code{display:inline-block;margin-left:6px;color:var(--soft);font-size:12px}
 .routes tbody th{min-width:260px}
 @media (min-width:641px){
 .routes .fact{text-align:center;width:1%;min-width:66px;padding-inline:8px;border-left:1px solid var(--line)}

@@ -23,6 +23,7 @@ export const callsStyle = `
 .change{display:block;color:var(--unknown);overflow-wrap:anywhere}
 .mark{margin-right:8px;padding:0 8px;border-radius:99px;background:var(--raised);color:var(--soft);font:600 12px/20px system-ui,sans-serif;display:inline-block}
 .steps .hit{background:var(--bad-soft);border-radius:8px}.hit .outcome.error{color:var(--bad)}.hit .mark{background:var(--bad);color:var(--panel)}
+.line .brief{display:-webkit-box;-webkit-box-orient:vertical;-webkit-line-clamp:3;overflow:hidden}
 .line .folded{color:var(--soft);font-style:italic;max-height:2.9em;overflow:hidden}
 #changed-rows{margin:6px 0 10px}#changed-rows li{padding:6px 10px;background:none;border:1px solid var(--line)}
 #changed-rows .field{display:inline-block;margin-right:18px}

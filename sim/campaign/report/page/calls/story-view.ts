@@ -27,14 +27,13 @@ export function storyView(
       ),
     ),
   );
-  const titleOf = (actor: string): string => `${actor} ${requestOf(actor)}`.trimEnd();
   const list = element("ol", { class: "steps" }, ...items);
   return [
     ...(observation === null ? [] : [element("p", { class: "observation" }, observation)]),
     ...(race === null
       ? [list]
       : [
-          raceTable({ ...race, actors: [titleOf(race.actors[0]), titleOf(race.actors[1])] }, calls, select),
+          raceTable(race, calls, requestOf, select),
           element("details", {}, element("summary", {}, "With times, faults and logs"), list),
         ]),
     ...(rows === null ? [] : changedRowsView(rows, calls, select)),
@@ -54,8 +53,13 @@ function saidIn({ mark, text, outcome }: PageStep, call: PageCall | undefined): 
 function raceTable(
   { actors, rows, crossing, note }: PageRace,
   calls: readonly PageCall[],
+  requestOf: (operation: string) => string,
   select: Select,
 ): Node {
+  const titles = actors.map((actor, side) => {
+    const { group = "" } = calls[rows.find((row) => row.side === side)?.call ?? -1] ?? {};
+    return element("th", { scope: "col" }, `${actor} ${requestOf(group)}`.trimEnd());
+  });
   const lines = rows.map(({ call, side }) => {
     const made = calls[call] as PageCall;
     const button = rowButton(
@@ -74,7 +78,7 @@ function raceTable(
     "table",
     { id: "race" },
     element("caption", { class: "quiet" }, "Side by side, in the order in which they were answered"),
-    element("thead", {}, element("tr", {}, ...actors.map((actor) => element("th", { scope: "col" }, actor)))),
+    element("thead", {}, element("tr", {}, ...titles)),
     element("tbody", {}, ...lines),
   );
 }

@@ -47,7 +47,11 @@ export function createWaterfall(
     const own = calls.filter(({ group }) => group === choice.value);
     const rows = own
       .filter(
-        (call) => housekeeping.checked || !call.isHousekeeping || call.result !== "ok" || call === selected,
+        (call) =>
+          housekeeping.checked ||
+          !call.isHousekeeping ||
+          (call.result !== "ok" && !call.isIdle) ||
+          call === selected,
       )
       .map(({ id, sentAt }): Row => ({ ...sentAt, call: id }));
     const all = [...logs.filter((log) => log.groups.has(choice.value)), ...rows].sort(
@@ -137,13 +141,16 @@ function chart(model: RunModel, calls: readonly PageCall[], rows: readonly Row[]
         row,
         select,
         cell("who", machines[call.from] ?? ""),
-        cell("said folded", `${row.folded.length + 1} idle polls, such as ${call.text}`),
+        cell(
+          "said folded",
+          `${row.folded.length + 1} repeated calls with an empty answer, such as ${call.text}`,
+        ),
         cell("where"),
         cell("track", bar("idle", row.timeUs, endUs)),
       );
     }
     const { result, receivedAt, answeredAt, endedAt } = call;
-    const said = cell("said", call.text, ...outcomeCells(call));
+    const said = cell("said", cell("brief", call.text), ...outcomeCells(call));
     said.style.paddingLeft = `${Math.min(call.depth, DEPTH_MAX) * 14}px`;
     const waitedUs = endedAt?.timeUs ?? (result === "ok" ? receivedAt?.timeUs : toUs);
     const work = receivedAt === null ? [] : [bar("work", receivedAt.timeUs, answeredAt?.timeUs)];
