@@ -41,6 +41,8 @@ describeInBrowser("the page of a campaign of services", () => {
       'redis.get("redeemed")) return 409; // </code><img',
     );
 
+    expect(await race.textContent()).toContain(`cache-sim verify ${await race.locator(".id").textContent()}`);
+
     expect(await rowOf(page, "#properties", "No races")).toMatch(/broken\s+\d+ overlapping order/);
     expect(await rowOf(page, "#properties", "No leaks")).toMatch(/not tested\s+Needs a run/);
     expect(await rowOf(page, "#routes", "POST /redeem")).toMatch(/^POST \/redeem\s+0\/1 !/);

@@ -5,7 +5,7 @@ import type { FindingGroup } from "../../../search/finding-groups.ts";
 import { subjectName } from "../../../../engine/contract/subject.ts";
 import { escapeHtml } from "../../html/document.ts";
 import { textHtml } from "../../html/table.ts";
-import { commandLine } from "../../text/command-line.ts";
+import { commandLine, verifyCommand } from "../../text/command-line.ts";
 import { counted } from "../../text/units.ts";
 import { findingCommand, scenarioFileOf } from "../cases.ts";
 import { groupOthers, groupSeeds, groupTitle } from "../group-text.ts";
@@ -23,6 +23,8 @@ interface Entry {
   readonly seen: string;
   readonly link: string | null;
   readonly command: string;
+  /** Checks a repair. */
+  readonly verify: string | null;
 }
 
 export function findingHtml(
@@ -42,6 +44,7 @@ export function findingHtml(
     story: diagnosis ?? (violation && ownStoryOf(violation)),
     seen: [`Seen in ${groupSeeds(group)}`, groupOthers(group) ?? [], shrunkText(diagnosis)].flat().join("; "),
     link: runLink(finding, links),
+    verify: diagnosis?.plan === undefined ? null : verifyCommand(diagnosis.plan, id),
     command:
       diagnosis?.shrunk && diagnosis.plan !== undefined
         ? commandLine(["npx", "cache-sim", "replay", diagnosis.plan])
@@ -75,20 +78,28 @@ export function warningHtml({
     seen: `Seen in ${counted(seedCount, "run")}`,
     link: null,
     command: replay,
+    verify: null,
   };
   return entryHtml(entry, false);
 }
 
-function entryHtml({ id, level, summary, tags, story, seen, link, command }: Entry, isOpen: boolean): string {
+function entryHtml(
+  { id, level, summary, tags, story, seen, link, command, verify }: Entry,
+  isOpen: boolean,
+): string {
   const place = story?.source
     ? `<code class="place">${textHtml(`${story.source.file}:${story.source.line}`)}</code>`
     : "";
   const facts = tags.map((tag) => `<span>${textHtml(tag)}</span>`).join(" ");
+  const repair =
+    verify === null
+      ? ""
+      : `<div class="actions"><span class="quiet">After a repair:</span>${commandHtml(verify)}</div>`;
   const open = link === null ? "" : `<a class="open" href="${escapeHtml(link)}">Open the run</a>`;
   return `<details class="entry"${id === null ? "" : ` id="finding-${id}"`}${isOpen ? " open" : ""}>
 <summary><span class="level ${level}">${level}</span> <span class="head"><span class="title">${textHtml(summary)}</span> <span class="tags">${place} ${facts}</span></span> ${id === null ? "" : `<code class="id">${id}</code>`}</summary>
 <div class="body">${story === null ? "" : storyHtml(story)}
-<div class="actions">${open}${commandHtml(command)}</div>
+<div class="actions">${open}${commandHtml(command)}</div>${repair}
 <p class="quiet">${textHtml(seen)}.</p></div></details>`;
 }
 

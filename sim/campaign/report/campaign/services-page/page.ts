@@ -14,7 +14,7 @@ import { propertiesOf } from "../properties.ts";
 import { routeTableOf } from "../route-table.ts";
 import type { PageLinks } from "../run-link.ts";
 import { SEVERITIES, severityOf } from "../severity.ts";
-import { trialLines } from "../tested.ts";
+import { testedLines, trialLines } from "../tested.ts";
 import { campaignWarnings } from "../warnings.ts";
 import { findingHtml, warningHtml } from "./findings.ts";
 import { servicesStyle } from "./style.ts";
@@ -44,6 +44,7 @@ export function servicesPage(
     routesPart(document),
     codePart(document),
   ];
+  const tested = testedLines(rows).map((line) => `<p>${textHtml(line)}</p>`);
   const tiles = parts.map(
     ({ id, title, figure, caption, means = "" }) =>
       `<a class="card" href="#${id}"><span class="quiet">${title}</span> <b class="${means}">${figure}</b> <span class="quiet">${caption}</span></a>`,
@@ -65,7 +66,7 @@ export function servicesPage(
         ({ id, title, html }) => `<section class="card" id="${id}"><h2>${title}</h2>${html}</section>`,
       ),
       gatesSection(document),
-      `<section class="card"><h2>Scenarios</h2>${rowsTable(document, findings)}</section>`,
+      `<section class="card"><h2>What was tested</h2>${tested.join("")}${rowsTable(document, findings)}</section>`,
     ].join("\n"),
   });
 }
