@@ -69,6 +69,8 @@ export default defineConfig({
       "cache-sim/fast-check": fileURLToPath(new URL("sim/cli/entries/fast-check.ts", import.meta.url)),
       "cache-sim/sim": fileURLToPath(new URL("sim/cli/entries/index.ts", import.meta.url)),
       "cache-sim/system": fileURLToPath(new URL("sim/cli/entries/system.ts", import.meta.url)),
+      // Compiled code gets this file from Node.js. Vite would give a test the other build, whose classes are not the same.
+      graphql: fileURLToPath(new URL("node_modules/graphql/index.js", import.meta.url)),
       "cache-sim": fileURLToPath(new URL("src/index.ts", import.meta.url)),
     },
   },

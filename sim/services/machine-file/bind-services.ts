@@ -120,6 +120,9 @@ export function assemble(
     ),
     invariants: Object.keys(services.invariants ?? {}),
     isReadOnly: services.isReadOnly === true,
+    offChecks: Object.entries(services.checks ?? {}).flatMap(([name, level]) =>
+      level === "off" ? name : [],
+    ),
     idleChecks: () => [],
     ...deployment.generatedIntent,
   };

@@ -23,6 +23,7 @@ export interface Intent {
   readonly operations: readonly string[] | null;
   readonly invariants: readonly string[];
   readonly isReadOnly: boolean;
+  readonly offChecks: readonly string[];
   /** The checks of a generated workload that have nothing to judge. */
   readonly idleChecks: (variant: string) => readonly string[];
 }
@@ -68,7 +69,9 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
   const idle = intent.idleChecks(seen.variant);
   const ran = [
     ...plan.invariants.filter((name) => !idle.includes(name) && !isTrialCheck(name)),
-    ...(record.pairs?.some(({ orderCount }) => orderCount > 0) === true ? trialChecksOf(plan.scenario) : []),
+    ...(record.pairs?.some(({ orderCount }) => orderCount > 0) === true
+      ? trialChecksOf(plan.scenario).filter((name) => !intent.offChecks.includes(name))
+      : []),
     ...seen.checks,
     ...(hasAudit ? [AUDIT] : []),
   ];

@@ -34,6 +34,7 @@ const FAULT_TEXTS: Readonly<Record<Fault, (call: string) => string>> = {
   "lost-request": (call) => `the connection breaks before ${call}`,
   "lost-answer": (call) => `the answer to ${call} is lost`,
   slow: (call) => `the answer to ${call} takes 12 s`,
+  "slow-worker": (call) => `${call} comes after the commit`,
   "slow-commit": (call) => `${call} is slow`,
   kill: (call) => `the process is killed after ${call}`,
   sigterm: (call) => `the process gets SIGTERM at ${call}`,
@@ -48,6 +49,7 @@ const MARKS: Readonly<Record<Fault, string>> = {
   "lost-request": "lost",
   "lost-answer": "answer lost",
   slow: "slow",
+  "slow-worker": "slow",
   "slow-commit": "slow",
   kill: "then killed",
   sigterm: "SIGTERM",
@@ -63,6 +65,7 @@ const REPAIRS: Readonly<Record<Verdict["kind"], string>> = {
   hang: "answer on every path, also in the `catch`, and release the connection in a `finally`",
   unreadable: "one transaction for all writes, and release or replace the connection after an error",
   stale: "a TTL on the cached value",
+  "early-job": "hand work over only after the commit, or store it in the same transaction (an outbox)",
   unseen: "answer only after the commit",
   lost: `answer only after the commit, and pass errors on. PostgreSQL rolls a transaction back after an error, also if the program has caught it. For later work: ${OUTBOX}`,
   incomplete: `one transaction for all writes, and pass errors on; or ${OUTBOX}`,
@@ -80,6 +83,7 @@ const DAMAGES: Readonly<Record<Verdict["kind"], Damage>> = {
   unreadable: "outage",
   stale: "stale read",
   unseen: "stale read",
+  "early-job": "lost data",
   lost: "lost data",
   incomplete: "lost data",
   twice: "duplicate effect",
@@ -155,6 +159,8 @@ function summaryOf(
       return `${when}reads fail for good after ${name}.`;
     case "stale":
       return `${when}reads do not show what ${name} has stored.`;
+    case "early-job":
+      return `${name} hands work over before its commit, and loses it (${tablesOf([...missing, ...extra])}).${when.startsWith("When") ? ` It is done only w${when.slice(1, -2)}.` : ""}`;
     case "unseen":
       return `${when}${name} answers ${answer.status} first, and its client does not see its own write.`;
     case "lost":
@@ -215,7 +221,10 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
     [...verdict.stage.remains.doubled, ...verdict.stage.remains.extra].some(({ table }) =>
       writesTo(call, table),
     );
+  const isHandover = ({ id, to, access }: Call): boolean =>
+    verdict.kind === "early-job" && id < (target?.id ?? 0) && to !== target?.to && access.writes.length > 0;
   const near = [
+    shown.findLast(isHandover),
     target,
     shown.find(isDamage),
     shown.findLast(({ source, id }) => source !== null && id <= (target?.id ?? Infinity)),
@@ -327,7 +336,7 @@ function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: W
     const value = (text: string): string => shortened(renamed(text, asSent), LENGTH_MAX.value);
     return field === "(status)"
       ? `${labelOf(read.request.f)} gets ${got}; without the fault, ${expected}.`
-      : `${labelOf(read.request.f)} shows ${field || "the body"} as ${value(got)}; ${attempt.fault === null ? "expected" : "without the fault, it is"} ${value(expected)}.`;
+      : `${labelOf(read.request.f)} shows ${field || "the body"} as ${value(got)}; ${attempt.fault === null ? "expected" : kind === "early-job" ? "with a slow commit, it is" : "without the fault, it is"} ${value(expected)}.`;
   }
   const isVisible =
     unlikeAll !== null && kind !== "stuck" && (kind !== "half-done" || stage.remains.unlikeNone !== null);
@@ -339,10 +348,14 @@ function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: W
         ? []
         : [
             ...listed(
-              kind === "wrong-order" ? "Left" : `Left after ${seconds} s`,
+              kind === "wrong-order"
+                ? "Left"
+                : kind === "early-job"
+                  ? "With a slow worker"
+                  : `Left after ${seconds} s`,
               kind === "wrong-order" ? extra : rows,
             ),
-            ...listed("Missing", missing),
+            ...listed(kind === "early-job" ? "With a slow commit" : "Missing", missing),
           ];
   return [...state, ...(isVisible ? [readText(unlikeAll)] : [])];
 }

@@ -22,6 +22,7 @@ export const FAULTS = {
   /** Longer than the usual timeouts, and short enough for the client to wait. */
   slow: { column: "slow", effect: "delay", hitsAnswer: true, lastsMs: 12_000 },
   "slow-commit": { column: "read", effect: "delay", hitsAnswer: false, lastsMs: 1200 },
+  "slow-worker": { column: "slow", effect: "delay", hitsAnswer: false, lastsMs: 1200 },
   kill: { column: "kill", effect: "crash", hitsAnswer: true, lastsMs: 100 },
   /** Docker kills after 10 s. */
   sigterm: { column: "SIGTERM", effect: "terminate", hitsAnswer: true, lastsMs: 10_000 },
@@ -93,8 +94,37 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
   );
   const answeredAt = response?.answeredAt ?? { order: Infinity, timeUs: Infinity };
   const tables = effects.map(({ table }) => table).filter((table) => !isIgnored(table));
+  /**
+   * It looks at a table that the request writes in a transaction, and may come before the commit: it does so now, or another machine
+   * has been told by then. A poll does so by chance.
+   */
+  function mayBeEarly(call: LiveCall): boolean {
+    const { reads = [], writes = [] } = call.request.access ?? {};
+    function isUncommitted(write: LiveCall): boolean {
+      const isOwn =
+        write.activity === operation && write.transaction !== null && write.transaction !== call.transaction;
+      if (!isOwn || write.sentAt.order > call.sentAt.order) return false;
+      if (![...reads, ...writes].some((table) => writesTo(write.request, table))) return false;
+      const commit = calls.find((end) => end.transaction === write.transaction && isCommit(end));
+      const isHandover = (each: LiveCall): boolean =>
+        each.activity === operation &&
+        each.to !== write.to &&
+        isWrite(each) &&
+        !isBlocking(each) &&
+        each.sentAt.order > write.sentAt.order &&
+        each.sentAt.order < Math.min(call.sentAt.order, commit?.sentAt.order ?? 0);
+      return (
+        (commit?.answeredAt?.order ?? 0) > (call.answeredAt?.order ?? Infinity) || calls.some(isHandover)
+      );
+    }
+    return (
+      calls.some(isUncommitted) &&
+      calls.filter(({ request }) => request.kind === call.request.kind).length === 1
+    );
+  }
+  const early = calls.find(mayBeEarly);
   const isLate = (call: LiveCall): boolean =>
-    call.activity !== operation || call.sentAt.order > answeredAt.order;
+    call === early || call.activity !== operation || call.sentAt.order > answeredAt.order;
   const polls = new Set(
     calls
       .filter((call) => isLate(call) && NO_CHANGE.test(call.answer?.summary ?? ""))
@@ -104,7 +134,7 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
   /** Later work belongs to the request if it makes one of its effects. */
   function isOfRequest(call: LiveCall): boolean {
     const { writes = [] } = call.request.access ?? {};
-    if (!isLate(call)) return true;
+    if (!isLate(call) || call === early) return true;
     if (isEdge(call))
       return calls.some(
         (each) => each.transaction === call.transaction && isWrite(each) && isOfRequest(each),
@@ -127,7 +157,7 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
       .filter((each) => each.name === name && (isLate(call) || each.call.activity === operation)).length;
     const isDurable =
       site.roleOf(call.from) === "program" && (isEdge(call) || (isWrite(call) && call.transaction === null));
-    return nth < (isWrite(call) ? REPEATS_MAX : 1) || name.includes(" commit after ")
+    return nth < (isWrite(call) ? REPEATS_MAX : 1) || isCommitPoint({ name })
       ? [{ at: { name, nth, isLate: isLate(call) }, call, isDurable }]
       : [];
   });
@@ -154,6 +184,7 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
       (each) => each.call.to === call.to && (each.call.transaction === null) === (call.transaction === null),
     );
     const rules: [Fault, boolean][] = [
+      ["slow-worker", site.roleOf(call.to) === "store" && call === early],
       ["error", canBeRefused],
       [
         "deadlock",
@@ -177,6 +208,8 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
   }
   return points.filter(({ faults }) => faults.length > 0);
 }
+
+export const isCommitPoint = ({ name }: Pick<CallPoint, "name">): boolean => name.includes(" commit after ");
 
 export const isSamePoint = (a: CallPoint, b: CallPoint): boolean =>
   a.name === b.name && a.nth === b.nth && a.isLate === b.isLate;

@@ -12,6 +12,7 @@ import {
   endsProcess,
   type Fault,
   FAULTS,
+  isCommitPoint,
   isSamePoint,
   type Point,
   pointsOf,
@@ -39,6 +40,11 @@ type Case =
 interface Control {
   readonly soon: Observation;
   readonly late: Observation;
+}
+
+interface LongControls {
+  readonly all: Control;
+  readonly none: Control;
 }
 
 /** The controls of a request serve all of its places. */
@@ -76,7 +82,7 @@ class FaultTrials {
   private none!: Observation;
   private points: readonly Point[] = [];
   /** By the length of the long wait. */
-  private readonly controls = new Map<number, { readonly all: Control; readonly none: Control }>();
+  private readonly controls = new Map<number, LongControls>();
 
   constructor(bench: Bench, settings: Settings, pair: TrialPair) {
     this.bench = bench;
@@ -97,7 +103,7 @@ class FaultTrials {
     [this.all, this.none] = [all.soon, none.soon];
     const isSound = ({ soon }: Control): boolean =>
       soon.crash === null && soon.answers[0]?.isAccepted === true;
-    const { extent, unlikeAll } = this.stageOf(again.soon, 0).remains;
+    const { extent, unlikeAll } = this.stageOf(again.soon).remains;
     const isRemembered = unlikeAll !== null && this.pair.restarts !== true;
     if (!isSound(all) || !isSound(again) || extent !== "all" || isRemembered) {
       lab.spoil();
@@ -163,10 +169,16 @@ class FaultTrials {
   ): Promise<{ attempt: Attempt; verdict: Verdict | null } | null> {
     const record = await this.during(isFresh, (trial) => this.attempt(trial, tried, longMs, isFresh));
     if (record === null) return null;
-    let attempt = record(0);
+    let attempt = record(undefined);
     let verdict = this.verdictOf(tried, attempt);
     const needsControls = verdict !== null && !["crash", "hang", "unseen"].includes(verdict.kind);
-    if (needsControls && attempt.waitedMs >= longMs) {
+    if (tried.fault === "slow-worker") {
+      // Without a fault, either may be first. So the control is the opposite order.
+      const commit = this.points.find(({ at }) => !at.isLate && isCommitPoint(at));
+      const all = await this.control(true, longMs, isFresh, commit);
+      attempt = record({ all, none: await this.control(false, longMs, isFresh) });
+      verdict = this.verdictOf(tried, attempt);
+    } else if (needsControls && attempt.waitedMs >= longMs) {
       // In a long time, periodic jobs change things too.
       if (!this.controls.has(longMs)) {
         const [all, none] = [
@@ -176,7 +188,7 @@ class FaultTrials {
         this.bench.variation.learn(this.all, all.soon);
         this.controls.set(longMs, { all, none });
       }
-      attempt = record(longMs);
+      attempt = record(this.controls.get(longMs));
       verdict = this.verdictOf(tried, attempt);
     }
     if (verdict?.isFailure === true && verdict.mayBeOptional === true && (await this.isRestOptional(tried)))
@@ -194,6 +206,11 @@ class FaultTrials {
       const isUnseen = unlikeAll !== null && (unlikeNone === null || unlikeAll.read.status === 404);
       return isUnseen && attempt.isAcknowledged ? { kind: "unseen", isFailure: true, stage: first } : null;
     }
+    // Here the run without the fault is the one that goes wrong.
+    if (tried.fault === "slow-worker" && first.seen.crash === null && attempt.isAcknowledged) {
+      const isFailure = unlikeAll !== null || first.remains.extra.some(({ isOutside }) => isOutside);
+      return extent === "all" ? null : { kind: "early-job", isFailure, stage: first };
+    }
     const isReordered = tried.fault === "webhook-late" || (tried.fault === null && tried.isReordered);
     if (!isReordered || first.seen.crash !== null || extent === "more") return judge(attempt);
     const isHarmful =
@@ -202,13 +219,13 @@ class FaultTrials {
     return extent === "all" ? null : { kind: "wrong-order", isFailure: isHarmful, stage: first };
   }
 
-  /** @returns compares what it has seen with the controls that have waited so long */
+  /** @returns compares what it has seen with the controls that have waited long, or else with the others */
   private async attempt(
     trial: OpenTrial,
     tried: Case,
     longMs: number,
     isFresh: boolean,
-  ): Promise<((controlMs: number) => Attempt) | null> {
+  ): Promise<((long: LongControls | undefined) => Attempt) | null> {
     const { requests, reads, soonMs, pair } = this;
     const { site } = this.bench.lab;
     const { fault } = tried;
@@ -244,7 +261,7 @@ class FaultTrials {
       site.calls.traceSources(isFresh);
       waitedMs = Math.max(longMs, waitedMs);
     };
-    const { extent, unlikeAll } = this.stageOf(first, 0).remains;
+    const { extent, unlikeAll } = this.stageOf(first).remains;
     const isWhole = extent === "all" && unlikeAll === null;
     const isSettled = (isWhole || (extent === "none" && !acknowledged)) && !this.isUnreadable(first);
     // A job whose worker was hit may run again much later.
@@ -258,7 +275,7 @@ class FaultTrials {
     const firstWaitedMs = waitedMs;
 
     let retry: Observation | null = null;
-    const isDone = this.stageOf(first, 0).remains.extent === "all" && pair.identity === undefined;
+    const isDone = this.stageOf(first).remains.extent === "all" && pair.identity === undefined;
     if (!isOver() && (fault === null ? !isReordered : !acknowledged && !isDone)) {
       const again = await trial.ask(request);
       await trial.settle(soonMs);
@@ -274,16 +291,16 @@ class FaultTrials {
       atOnce === null
         ? null
         : await trial.end().then(() => this.during(isFresh, (each) => this.readAtOnce(each)));
-    return (controlMs) => ({
+    return (long) => ({
       fault,
       hit: hit?.call ?? null,
       hitsProvider: hit !== null && site.roleOf(hit.call.to) === "provider",
       identity: pair.identity,
       isAcknowledged: acknowledged,
       isUnreadable: this.isUnreadable(first),
-      isObservable: this.stageOf(this.all, 0).remains.unlikeNone !== null,
-      first: this.stageOf(first, firstWaitedMs < longMs ? 0 : controlMs, { calm }),
-      retry: retry && this.stageOf(retry, controlMs, { isRetry: true }),
+      isObservable: this.stageOf(this.all).remains.unlikeNone !== null,
+      first: this.stageOf(first, firstWaitedMs < longMs ? undefined : long, { calm }),
+      retry: retry && this.stageOf(retry, long, { isRetry: true }),
       waitedMs,
     });
   }
@@ -318,19 +335,17 @@ class FaultTrials {
       });
       await trial.settle(this.soonMs);
       armed?.disarm();
-      const { extent } = this.stageOf(await trial.look([]), 0).remains;
+      const { extent } = this.stageOf(await trial.look([])).remains;
       return answer.isAccepted && extent !== "all";
     });
   }
 
-  /** @param controlMs 0 for the controls with the short wait */
   private stageOf(
     seen: Observation,
-    controlMs: number,
+    long?: LongControls,
     { isRetry = false, calm = null }: { isRetry?: boolean; calm?: Observation | null } = {},
   ): Stage {
     const { variation, lab } = this.bench;
-    const long = this.controls.get(controlMs);
     const moment = isRetry ? "soon" : "late";
     const controls: Controls = {
       all: variation.outcomeOf(long?.all[moment] ?? this.all),
@@ -347,11 +362,15 @@ class FaultTrials {
     return { seen, remains: isMeant ? remains : { ...remains, unlikeAll: null } };
   }
 
-  private control(sends: boolean, longMs = 0, isFresh = false): Promise<Control> {
+  private control(sends: boolean, longMs = 0, isFresh = false, slowCommit?: Point): Promise<Control> {
     return this.during(isFresh, async (trial) => {
       for (const request of sends ? new Set(this.requests) : []) {
-        await trial.ask(request);
+        let armed: ArmedFault | undefined;
+        await trial.ask(request, (operation) => {
+          armed = slowCommit && arm(this.bench.lab.site, operation, slowCommit.at, "slow-commit");
+        });
         await trial.settle(this.soonMs);
+        armed?.disarm();
       }
       if (!sends) await trial.settle(this.soonMs);
       const soon = await trial.look(this.reads);

@@ -36,6 +36,7 @@ export interface Verdict {
     | "unreadable"
     | "stale"
     | "unseen"
+    | "early-job"
     | "lost"
     | "incomplete"
     | "twice"
