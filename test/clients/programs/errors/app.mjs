@@ -34,7 +34,10 @@ const routes = {
   "pg-extended": () => withPg((db, table) => db.query(`insert into ${table} values ($1)`, [1])),
   async postgres() {
     const sql = (await import("postgres")).default({ host: "db", max: 1 });
-    return transaction(sql.unsafe, (table) => sql.unsafe(`insert into ${table} values ($1)`, [1]));
+    return transaction(
+      (text) => sql.unsafe(text),
+      (table) => sql.unsafe(`insert into ${table} values ($1)`, [1]),
+    );
   },
   "mysql2-query": () => withMysql("query"),
   "mysql2-execute": () => withMysql("execute"),

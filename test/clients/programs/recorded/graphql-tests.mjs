@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import request from "supertest";
 
-test("adds a task to a project", async () => {
+void test("adds a task to a project", async () => {
   let token = "";
   const send = async (query, variables) =>
     (

@@ -16,7 +16,7 @@ async function batch(method, ...calls) {
   return (await response.json()).map(({ result }) => result && superjson.deserialize(result.data));
 }
 
-test("adds a task to a project", async () => {
+void test("adds a task to a project", async () => {
   const account = { email: "marta@realmail.test", password: "Hunter2-is-m1ne" };
   await batch("POST", ["auth.signUp", account]);
   [token] = await batch("POST", ["auth.login", account]);
