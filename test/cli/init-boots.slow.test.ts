@@ -1,5 +1,5 @@
 /** What `init` corrects so that a program starts. */
-import { readFileSync, symlinkSync } from "node:fs";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { cache } from "../../sim/cache/adapter/cache-machine.ts";
@@ -117,3 +117,34 @@ test.runIf(isFull)(
     expect((await init(cwd, "--env", "LICENCE=none")).question?.problem).toContain("does not start");
   },
 );
+
+test("a note names the other port, if routes are not found", async () => {
+  const { notes } = await init(
+    shop(`const express = require("express");
+    express().get("/", (q, r) => r.json({})).listen(8080);
+    express().post("/users", (q, r) => r.json({})).listen(9876, "localhost");`),
+  );
+  expect(notes).toContain(
+    "shop also listens on port 9876: if the routes that get 404 are there, set port: 9876 in operations and expose: true in its program, and run init again",
+  );
+});
+
+test("interrupted after it has written the file, init says so", async () => {
+  const cwd = shop(plain(""));
+  writeFileSync(
+    join(cwd, ".interrupt.cjs"),
+    `if (require("worker_threads").isMainThread) {
+      const watcher = require("fs").watch(".", (event, name) => {
+        if (name !== "shop.sim.ts") return;
+        watcher.close();
+        process.kill(process.pid, "SIGINT");
+      });
+    }`,
+  );
+  const { code, stderr } = await cli(["init"], { cwd, env: { NODE_OPTIONS: "--require ./.interrupt.cjs" } });
+  expect({ code, stderr }).toEqual({
+    code: 130,
+    stderr: "interrupted: ./shop.sim.ts is written: run init again to try it\n",
+  });
+  expect(readFileSync(join(cwd, "shop.sim.ts"), "utf8")).toContain("defineSystem");
+});

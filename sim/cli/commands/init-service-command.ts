@@ -22,6 +22,7 @@ import { writesOf } from "../../services/init/writes.ts";
 import { ProgramError } from "../../services/nodejs/program/program-error.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
+import { catchInterrupt } from "../interrupt.ts";
 import { INIT_WAYS, type InitServiceFlags } from "../routes/init.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
@@ -42,6 +43,7 @@ interface Conversation {
   readonly terminal: Terminal | undefined;
   /** Prints nothing with `--json`. */
   readonly print: (lines: readonly string[]) => void;
+  readonly onWrite: (path: string) => void;
 }
 
 interface Round {
@@ -65,19 +67,34 @@ async function initService(
   const print = (lines: readonly string[]): void => printLines(stdout, flags.json ? [] : lines.map(shown));
   const terminal = flags.json ? undefined : terminalOf(context.process);
   let answers = answersOf(flags);
-  for (;;) {
-    const { result, question, code } = await goOn(
-      { context, flags, program, root, terminal, print },
-      answers,
-    );
-    print(questionLines(result, terminal !== undefined));
-    const given = question && (await terminal?.ask(question));
-    if (given === undefined) {
-      print(nextLines(result));
-      if (flags.json) printLines(stdout, [JSON.stringify(mapLeaves(result, plain), null, 2)]);
-      return code;
+  let written: string | undefined;
+  const onWrite = (path: string): void => void (written = path);
+  const interrupt = catchInterrupt(context.process, context.takeOver);
+  interrupt.signal.addEventListener("abort", () => {
+    const state =
+      written === undefined || !existsSync(resolve(context.process.cwd(), written))
+        ? "no machine file was written"
+        : `${written} is written: run init again to try it`;
+    printLines(context.process.stderr, [shown(`interrupted: ${state}`)]);
+    context.process.exit(interrupt.exitCode);
+  });
+  try {
+    for (;;) {
+      const { result, question, code } = await goOn(
+        { context, flags, program, root, terminal, print, onWrite },
+        answers,
+      );
+      print(questionLines(result, terminal !== undefined));
+      const given = question && (await terminal?.ask(question));
+      if (given === undefined) {
+        print(nextLines(result));
+        if (flags.json) printLines(stdout, [JSON.stringify(mapLeaves(result, plain), null, 2)]);
+        return code;
+      }
+      answers = withAnswer(answers, given, result.file !== null);
     }
-    answers = withAnswer(answers, given, result.file !== null);
+  } finally {
+    interrupt.release();
   }
 }
 
@@ -116,7 +133,10 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   print(proposalLines(proposal, willWrite));
   const isChanged = text !== before;
   const isAllowed = willWrite || (isChanged && (await terminal?.confirm("Write them?")) === true);
-  if (isAllowed) await write(conversation, proposal);
+  if (isAllowed) {
+    conversation.onWrite(path);
+    await write(conversation, proposal);
+  }
   const isPending = isChanged && !isAllowed;
 
   status.show("A run without faults");

@@ -1,6 +1,7 @@
 /** Boots a draft and corrects it, until a boot shows nothing new. */
 import { basename, isAbsolute } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { isLoopback } from "../nodejs/net/addressing.ts";
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import { textsIn, usesGraphql } from "../nodejs/program/sources.ts";
 import { lastWordsOf } from "../machine-file/last-words.ts";
@@ -285,6 +286,10 @@ function* notesOn(booted: Boot<Api & { readonly port: number }>): Generator<stri
     yield `${keys.map(([name]) => name).join(" and ")} may need a real key pair: put one into .env, and run init again`;
   if (result === undefined) return;
   const met = (status: number): boolean => result.refusals.some((each) => each.status === status);
+  const [first] = booted.seen.values();
+  const otherPorts = [...(first?.listening ?? [])].filter(([port]) => port !== result.port);
+  for (const [port, address] of met(404) ? otherPorts : [])
+    yield `${working.apps[0].name} also listens on port ${port}: if the routes that get 404 are there, set port: ${port} in operations${isLoopback(address ?? "") ? " and expose: true in its program" : ""}, and run init again`;
   const { login } = result;
   if (login?.problem !== undefined && login.settings !== undefined && login.isPrivate !== true)
     yield `login is commented out, since it failed (does it need a seeded account?): ${login.problem}`;
