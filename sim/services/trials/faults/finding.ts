@@ -229,7 +229,13 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
     shown.find(isDamage),
     shown.findLast(({ source, id }) => source !== null && id <= (target?.id ?? Infinity)),
   ];
-  const { source } = near.find((call) => call?.source) ?? {};
+  const nearest = near.find((call) => call?.source);
+  // Work that begins in the same process is handed over by its caller.
+  const caller =
+    verdict.kind === "early-job" && nearest === target
+      ? target?.stack[target.stack.findIndex(({ line }) => line === target.source?.line) + 1]
+      : undefined;
+  const source = caller ?? nearest?.source;
   const place = target === undefined || target.source === null ? "" : ` (${placeOf(target)})`;
   const when = fault === null || hit === null ? "" : `When ${FAULT_TEXTS[fault](callText(hit) + place)}, `;
   const name = wording.labelOf(firstAnswerOf(attempt).request.f);
