@@ -16,7 +16,7 @@ import { type Proposal, propose } from "../../services/init/propose.ts";
 import { failedProof, prove } from "../../services/init/prove.ts";
 import { type Answers, BlockedError, type Question } from "../../services/init/questions.ts";
 import type { InitResult } from "../../services/init/result.ts";
-import { keepSecrets } from "../../services/init/secret-answers.ts";
+import { keepRecordedValues, keepSecrets } from "../../services/init/secret-answers.ts";
 import { verdictOf } from "../../services/init/verdict.ts";
 import { writesOf } from "../../services/init/writes.ts";
 import { ProgramError } from "../../services/nodejs/program/program-error.ts";
@@ -219,7 +219,10 @@ async function write(
     throw new UsageError(`${file} has changed while init ran, so it is left alone: run this again`);
   try {
     keepSecrets(root, file, secrets);
-    if (requests !== undefined) writeSourceWhole(join(root, requests.file), requests.text);
+    if (requests !== undefined) {
+      keepRecordedValues(join(root, requests.file), requests.values);
+      writeSourceWhole(join(root, requests.file), requests.text);
+    }
     if (before !== undefined && text !== before) writeSourceWhole(path, text);
   } catch (error) {
     throw error instanceof InitError ? error : new UsageError(writeProblem(file, error));

@@ -17,6 +17,18 @@ const isErrorStatus = (value: unknown): value is number =>
 export const WRITING_GET =
   /^GET \S*\/(?:create|add|append|set|update|delete|remove|copy|move|save|restore)[A-Z]\w+$/;
 
+const POSTED_READ =
+  /[/:]_?(?:search|query|find|lookup|validate|preview|ping|echo|health|exists|available)\/?$/i;
+const POSTED_CHECK = /[/.](?:check|validate)[-_]?(?:slug|name|username|email|availability)\/?$/i;
+
+/** Some requests are posted only because they have a body. @param kind such as `POST /notes/search` */
+export const isPostedRead = (kind: string, body?: string): boolean =>
+  kind.startsWith("POST ") &&
+  (POSTED_READ.test(kind) ||
+    POSTED_CHECK.test(kind) ||
+    // With a body or an id, it may set the status.
+    (/^POST [A-Za-z/_-]+\/status\/?$/.test(kind) && (body === "" || body === "{}")));
+
 /** @param body of an HTTP request. @returns undefined if it has no GraphQL document */
 export function graphqlAccess(body: string | undefined): "read" | "write" | undefined {
   if (body?.includes('"query"') !== true) return undefined;

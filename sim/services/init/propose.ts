@@ -42,7 +42,7 @@ export interface Proposal {
   /** What the text refers to, for `keepSecrets`. */
   readonly secrets: Variables;
   /** What it refers to besides: a recording without its secrets, beside the machine file. */
-  readonly requests: { readonly file: string; readonly text: string } | undefined;
+  readonly requests: { readonly file: string; readonly text: string; readonly values: string } | undefined;
 }
 
 /** @throws InitError, BlockedError, UnreadableError; SystemFileError and ProgramError for a machine file that cannot be read */
@@ -166,7 +166,7 @@ async function withRecording(
     draft.notes.add(`${from} is not used yet: name it again once the program starts`);
   if (from === undefined || api?.recorded === undefined) return { discovery, requests: undefined };
   const env = startVariables(draft.apps[0]);
-  const { text, variables, notes } = await readOrSay(({ requestsFileOf }) =>
+  const { text, values, variables, notes } = await readOrSay(({ requestsFileOf }) =>
     requestsFileOf(from, { name: from, env }),
   );
   for (const note of notes) draft.notes.add(`${from}: ${note}`);
@@ -188,7 +188,7 @@ async function withRecording(
         login: isOwn ? { ...login, code: loginCodeOf(machineFileName, existing.text) } : login,
       },
     },
-    requests: { file, text },
+    requests: { file, text, values },
     variables: Object.fromEntries(Object.entries(variables).filter(([, value]) => value !== "")),
   };
 }

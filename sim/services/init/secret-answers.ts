@@ -7,6 +7,7 @@ import { isSetting } from "../../engine/text/secret-names.ts";
 import { mapLeaves } from "../../engine/text/secrets.ts";
 import { mapFields } from "../workloads/openapi/json.ts";
 import { EMAIL, GENERIC } from "../workloads/recorded/script/stand-ins.ts";
+import { valuesFileOf } from "../workloads/recorded/script/values-file.ts";
 import type { Discovery } from "./discover.ts";
 import { InitError, isFile, type Variables } from "./draft.ts";
 import { publicVariables } from "./known-accounts.ts";
@@ -93,6 +94,12 @@ export function withoutSecrets(
     },
     secrets,
   };
+}
+
+/** @param path of the file of requests that they belong to */
+export function keepRecordedValues(path: string, values: string): void {
+  writeSourceWhole(join(valuesFileOf(path), "../.gitignore"), "*\n");
+  writeSourceWhole(valuesFileOf(path), values, 0o600);
 }
 
 /** Adds them to those that are there. @param file the machine file, from `root` @throws InitError */

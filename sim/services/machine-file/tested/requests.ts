@@ -1,7 +1,7 @@
 /** What a request of a client is for, and whether the service did it. Read from the wire, so it holds for any client library. */
 import { isErrorBody } from "../../calls/error-body.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
-import { graphqlAccess, graphqlStatus, WRITING_GET } from "../../calls/procedure-calls.ts";
+import { graphqlAccess, graphqlStatus, isPostedRead, WRITING_GET } from "../../calls/procedure-calls.ts";
 
 /** `unknown` is a protocol that does not tell. */
 export type Purpose = "health" | "sign-in" | "read" | "write" | "unknown";
@@ -18,8 +18,6 @@ const HEALTH =
 const SIGN_IN =
   /\/(?:(?:log|sign)[-_]?(?:in|out|up)(?:[-_]?(?:action|submit))?|register|authenticate|auth|token|refresh(?:[-_]?token)?)\/?$/i;
 const SIGN_UP = /\/(?:sign[-_]?up|register|users|accounts)\/?$/i;
-/** These are posted only because they have a body. */
-const POSTED_READ = /^POST .*[/:]_?(?:search|query|find|lookup|validate|preview|ping|echo|health)\/?$/i;
 
 export function clientRequestOf(call: LiveCall): ClientRequest {
   const graphql = graphqlOf(call);
@@ -39,13 +37,13 @@ function purposeOf({ request: { protocol, kind, body = "", access } }: LiveCall)
   if (!isWrite) return HEALTH.test(kind) ? "health" : "read";
   if (!kind.startsWith("POST ")) return "write";
   if (SIGN_IN.test(kind) || /"password":|(?:^|&)password=/.test(body)) return "sign-in";
-  return POSTED_READ.test(kind) ? "read" : "write";
+  return isPostedRead(kind, body) ? "read" : "write";
 }
 
 /** @param kind such as `POST /notes` */
 export const isWriteKind = (kind: string): boolean =>
   kind.startsWith("POST ")
-    ? !SIGN_IN.test(kind) && !POSTED_READ.test(kind)
+    ? !SIGN_IN.test(kind) && !isPostedRead(kind)
     : !/^(?:GET|HEAD) /.test(kind) || WRITING_GET.test(kind);
 
 /** It is a write only in a service that has no other, since it would hide that all others are refused. */

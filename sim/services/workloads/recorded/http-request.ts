@@ -1,5 +1,5 @@
 /** A request as data, with its query and body decoded, so that each of its values can be replaced. */
-import { graphqlAccess, WRITING_GET } from "../../calls/procedure-calls.ts";
+import { graphqlAccess, isPostedRead, WRITING_GET } from "../../calls/procedure-calls.ts";
 import { type Fields, fieldsOf, type Id, isObject, textOf } from "../openapi/json.ts";
 
 export const ENCODINGS = ["json", "form", "multipart", "text"] as const;
@@ -81,11 +81,21 @@ export const isRead = (request: HttpRequest): boolean =>
   request.method === "HEAD" ||
   graphqlOf(request)?.isRead === true;
 
+/** A `POST` that stores nothing, such as `/teams/check-slug`. */
+export const onlyAsks = ({ method, path, body }: HttpRequest): boolean =>
+  isPostedRead(`${method} ${path}`, body === undefined ? "" : JSON.stringify(body));
+
+/** How SvelteKit and Next.js tell the actions of one page apart. */
+function actionOf({ query, headers }: HttpRequest): string | undefined {
+  const named = Object.keys(query).find((key) => /^\/\w+$/.test(key));
+  return named?.slice(1) ?? /^[\da-f]{8}/.exec(textOf(headers["next-action"]))?.[0].replace(/^/, "action-");
+}
+
 /** Such as `PUT /notes/{id}`, or `POST /graphql createNote`. */
 export function labelOf(request: HttpRequest): string {
   const path = request.path.replaceAll(/[^/]+/g, (segment) =>
     segment.includes("{{") || isGenerated(segment) ? "{id}" : segment,
   );
-  const graphql = graphqlOf(request);
-  return `${request.method} ${path}${graphql === undefined ? "" : ` ${graphql.name}`}`;
+  const name = graphqlOf(request)?.name ?? actionOf(request);
+  return `${request.method} ${path}${name === undefined ? "" : ` ${name}`}`;
 }

@@ -21,16 +21,19 @@ import {
 } from "../generated-workload.ts";
 import { fieldsOf } from "../openapi/json.ts";
 import { invariantOf } from "../problem-invariants.ts";
-import { isRead, labelOf } from "./http-request.ts";
+import { isRead, labelOf, onlyAsks } from "./http-request.ts";
 import { readScript } from "./read-script.ts";
 import { type Baseline, measureBaseline } from "./replay/baseline.ts";
 import { finalCheck } from "./replay/final-check.ts";
+import type { Origins } from "./replay/find-links.ts";
 import { type Log, Player } from "./replay/player.ts";
+import { hasRecorded } from "./replay/recorded-values.ts";
 import { isDeletion, linksTo } from "./replay/sources.ts";
 import type { Template } from "./replay/template.ts";
 import { createRecordedRequests, createTrialClient } from "./replay/trial-requests.ts";
 import { isFailure, namesNewAccount, newUserState, type Sent, User, type UserState } from "./replay/user.ts";
 import { placeholdersIn, type Step, VISITOR } from "./script/script.ts";
+import { PASSWORD } from "./script/stand-ins.ts";
 import { formOf, type Script } from "./script/to-script.ts";
 
 const settingsSchema = z.strictObject({
@@ -76,7 +79,11 @@ export async function loadRecorded(
         : await (await import("./formats/of-tests.ts")).requestsOfTests(source.$tests, context),
       { name: isFile ? source : "the requests of the tests", env: context.envOf(variants[0]), host },
     ));
-  const all = script.steps.map((step) => ({ ...step, path: basePath.replace(/\/$/, "") + step.path }));
+  const all = script.steps.map((step) => ({
+    ...step,
+    path: basePath.replace(/\/$/, "") + step.path,
+    recorded: script.recorded.get(step.name),
+  }));
   const excluded = new Set(exclude.flatMap((pattern) => matching(all, pattern)));
   const steps = all.filter((step) => !excluded.has(step) && !(step.isSignIn && login !== undefined));
   const operations = operationsOf(steps);
@@ -99,7 +106,7 @@ export async function loadRecorded(
     baselines.set(
       variant,
       await context.withoutFaults(variant, (client) =>
-        measureBaseline(client, steps, service, originsOf(env, port)),
+        measureBaseline(client, steps, service, originsOf(env, machines[0], port)),
       ),
     );
   }
@@ -108,6 +115,7 @@ export async function loadRecorded(
   // Nobody has recorded a second sign-up, and a first administrator has none.
   for (const [f, same] of operations)
     if (same[0].account === VISITOR && refusalOf(same, first) && operations.size > 1) operations.delete(f);
+  for (const [f, { step }] of templatesOf(operations, first)) if (step.isSignIn) operations.delete(f);
   const templates = templatesOf(operations, first);
   const unset = named.filter((name) => first.service.variable(name) === undefined);
   const weightOf = (template: Template): number =>
@@ -125,9 +133,10 @@ export async function loadRecorded(
       [FINAL_CHECK]: { weight: 0 },
     },
     outcomes: [
-      ...[...first.refused].flatMap(([step, sent]) =>
-        step.isSignIn ? { ...outcomeOf(step, sent), isSignIn: true } : [],
-      ),
+      ...failedSignIn(operations, first).map(([step, sent]) => ({
+        ...outcomeOf(step, sent),
+        isSignIn: true,
+      })),
       ...[...operations.values()].map((same) => outcomeOf(same[0], refusalOf(same, first))),
       ...[...new Set([...excluded].map(labelOf))].map((label) => ({ label, isExcluded: true })),
     ],
@@ -214,8 +223,20 @@ function templatesOf(operations: Operations, { service, refused }: Baseline): Ma
 const refusalOf = (same: readonly [Step, ...Step[]], { refused }: Baseline): Sent | undefined =>
   same.every((step) => refused.has(step)) ? refused.get(same[0]) : undefined;
 
+/** The refused steps of the sign-in. None if it works without them, as when the seed data has done the setup. */
+function failedSignIn(operations: Operations, baseline: Baseline): [Step, Sent][] {
+  const refused = [...baseline.refused].filter(([step]) => step.isSignIn);
+  const hasLogin = [...baseline.service.templates.values()].some(
+    ({ step, slots }) => step.isSignIn && slots.some(({ place }) => PASSWORD.test(place.name)),
+  );
+  const all = [...operations.values()].filter(([step]) => step.account !== VISITOR);
+  const working = all.filter((same) => refusalOf(same, baseline) === undefined);
+  const isLockedOut = all.some((same) => refusalOf(same, baseline)?.reply.status === 401);
+  return hasLogin && !isLockedOut && working.length > all.length / 2 ? [] : refused;
+}
+
 function outcomeOf(step: Step, sent: Sent | undefined): Outcome {
-  const isWrite = !isRead(step) && !step.isSignIn && step.account !== VISITOR;
+  const isWrite = !isRead(step) && !onlyAsks(step) && !step.isSignIn && step.account !== VISITOR;
   return {
     label: labelOf(step),
     isWrite,
@@ -223,18 +244,21 @@ function outcomeOf(step: Step, sent: Sent | undefined): Outcome {
   };
 }
 
-/** Those that a check of the `Origin` header may allow. */
-function originsOf(env: Readonly<Record<string, string>>, port: number): string[] {
+function originsOf(env: Readonly<Record<string, string>>, machine: string, port: number): Origins {
   const named = Object.entries(env).flatMap(([name, value]) =>
-    /ORIGIN|(?:APP|BASE|PUBLIC|SITE|AUTH|FRONTEND|CLIENT|WEB)_?UR[LI]/.test(name) ? value.split(",") : [],
+    /ORIGIN|(?:^|APP|BASE|PUBLIC|SITE|AUTH|FRONTEND|CLIENT|WEB|ROOT|SERVER|EXTERNAL)_?UR[LI]/i.test(name)
+      ? value.split(",")
+      : [],
   );
-  return [
-    ...new Set(
-      [...named, `http://localhost:${port}`].flatMap((url) =>
-        /^https?:/.test(url) && URL.canParse(url) ? new URL(url).origin : [],
-      ),
-    ),
+  const originsIn = (urls: readonly string[]): string[] => [
+    ...new Set(urls.flatMap((url) => (/^https?:/.test(url) && URL.canParse(url) ? new URL(url).origin : []))),
   ];
+  // A variable such as `BILLING_BASE_URL` names another service.
+  const isOwn = (url: string): boolean =>
+    originsIn([url]).some((each) => each.endsWith(`:${port}`) || each.includes("//localhost"));
+  const configured = originsIn([...named.filter(isOwn), `http://localhost:${port}`]);
+  const others = originsIn([...named, `https://${machine}:${port}`, `http://127.0.0.1:${port}`]);
+  return { configured, others: others.filter((each) => !configured.includes(each)) };
 }
 
 function described({ template, refusal = "" }: Sent): string {
@@ -249,10 +273,16 @@ function described({ template, refusal = "" }: Sent): string {
 function notesOn(operations: Operations, baseline: Baseline): string[] {
   const { service, refused, durable, deleting, secondSignIn } = baseline;
   const failed = [...operations.values()].flatMap((same) => refusalOf(same, baseline) ?? []);
-  const signIn = [...refused].flatMap(([step, sent]) => (step.isSignIn ? sent : []));
+  const signIn = failedSignIn(operations, baseline).map(([, sent]) => sent);
+  const needless = [...refused].flatMap(([step, sent]) =>
+    step.isSignIn && !signIn.includes(sent) ? sent : [],
+  );
   const isExisting = signIn.some(({ template }) => !template.isRead && !namesNewAccount(template));
   const labels = (names: Iterable<string>): string =>
     listed([...new Set([...names].map((name) => service.templates.get(name)?.label ?? name))]) || "nothing";
+  const labelsWhere = (test: (template: Template) => boolean): string[] => [
+    ...new Set([...service.templates.values()].filter(test).map(({ label }) => label)),
+  ];
   return [
     `without faults, ${operations.size - failed.length} of ${operations.size} operations succeed`,
     ...noteOf(
@@ -261,10 +291,21 @@ function notesOn(operations: Operations, baseline: Baseline): string[] {
         : "the sign-in fails",
       signIn.map(described),
     ),
+    ...noteOf("the sign-in works without these, which are refused", needless.map(described)),
     ...noteOf("refused in the replay", failed.map(described)),
+    ...noteOf(
+      "sent only with the sign-in, since they work only once",
+      labelsWhere(({ isSetup }) => isSetup === true),
+    ),
+    ...noteOf(
+      "sent with recorded values, which git does not get, since made-up ones are refused",
+      labelsWhere((each) => each.isRefused !== true && hasRecorded(each)),
+    ),
     ...(secondSignIn === undefined
       ? []
-      : [`a second sign-in fails at ${secondSignIn}; exclude requests that change the account`]),
+      : [
+          `a second sign-in fails, so the first session is kept: ${shortened(secondSignIn, 2 * ANSWER_LENGTH_MAX)}`,
+        ]),
     `checked for loss: ${durable.size === 0 ? "nothing" : `what ${labels(durable.keys())} creates`}; for return after deletion: ${labels(deleting)}`,
   ];
 }

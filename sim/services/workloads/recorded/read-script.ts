@@ -5,6 +5,7 @@ import type { RecordedRequest } from "./formats/recorded-request.ts";
 import { parseScript, scriptText } from "./script/script-file.ts";
 import { Selector } from "./script/select-requests.ts";
 import { type Script, toScript } from "./script/to-script.ts";
+import { readValues, valuesText } from "./script/values-file.ts";
 
 export interface ScriptOptions {
   /** Stands for the recording in messages. */
@@ -32,7 +33,12 @@ export async function readScript(
     const script =
       text === undefined
         ? toScript(selector.select(host), env)
-        : { steps: parseScript(text), variables: new Map(), notes: [] };
+        : {
+            steps: parseScript(text),
+            variables: new Map(),
+            recorded: readValues(source as string),
+            notes: [],
+          };
     if (script.steps.every(({ isSignIn }) => isSignIn))
       throw new WorkloadError(
         ["it has no request to test besides signing in: record what a user does next", ...script.notes].join(
@@ -54,6 +60,8 @@ export interface RequestsFile {
    * that existed before, with their recorded values. `recorded()` reads them from `process.env`. Never write or print the values.
    */
   readonly variables: Readonly<Record<string, string>>;
+  /** JSON with the recorded values of the placeholders, for where the service refuses made-up ones. Keep it out of git. */
+  readonly values: string;
   /** What was left out, and why. */
   readonly notes: readonly string[];
 }
@@ -63,9 +71,10 @@ export async function requestsFileOf(
   source: string | readonly RecordedRequest[],
   options: ScriptOptions,
 ): Promise<RequestsFile> {
-  const { steps, variables, notes } = await readScript(source, options);
+  const { steps, variables, recorded, notes } = await readScript(source, options);
   return {
     text: scriptText(steps),
+    values: valuesText(recorded),
     requestCount: steps.length,
     variables: Object.fromEntries([...variables].filter(([name]) => options.env?.[name] === undefined)),
     notes,

@@ -3,8 +3,9 @@ import { unescape } from "node:querystring";
 import { Parser } from "htmlparser2";
 import { isErrorBody } from "../../calls/error-body.ts";
 import { graphqlStatus } from "../../calls/procedure-calls.ts";
-import { cookiesIn } from "../login-visit.ts";
-import { type Fields, parsedJson } from "../openapi/json.ts";
+import { cookiesIn, CSRF } from "../login-visit.ts";
+import { type Fields, fieldsOf, leavesOf, parsedJson } from "../openapi/json.ts";
+import { embeddedValues, type Texts } from "./embedded-values.ts";
 import { graphqlOf, type HttpRequest, isGenerated, isRead } from "./http-request.ts";
 
 export interface RawResponse {
@@ -31,6 +32,10 @@ export interface Parts {
   readonly option?: Fields;
   /** The body of the request, or else its query. */
   readonly sent?: unknown;
+  /** The headers of a write, and the segments of its path by the words before them. */
+  readonly request?: Fields;
+  /** See `embeddedValues`. */
+  readonly embedded?: Fields;
 }
 
 export interface Reply {
@@ -57,32 +62,59 @@ const BASE = "http://service";
 
 export function replyOf(request: HttpRequest, { status, headers, text }: RawResponse): Reply {
   const header = Object.fromEntries(headers);
-  const target = header["location"] ?? header["hx-redirect"];
+  const target = header["location"] ?? header["hx-redirect"] ?? header["x-remix-redirect"];
   const location = target !== undefined && URL.canParse(target, BASE) ? new URL(target, BASE) : undefined;
   const isPage = /html/.test(header["content-type"] ?? "") && /^\s*</.test(text ?? "");
-  const { error, ...ofBody } =
+  const { error, texts, ...ofBody }: Page =
     text === undefined
       ? {}
       : isPage
         ? partsOfPage(text)
         : { body: parsedJson(text) ?? text.slice(0, TEXT_LENGTH_MAX) };
+  let embedded: Fields | undefined;
   const parts: Parts = {
     ...ofBody,
     header: Object.fromEntries(headers.filter(([name]) => !USUAL_HEADER.test(name))),
     cookie: Object.fromEntries(cookiesIn(headers).map(([name, value]) => [name, unescape(value)])),
     location: location && Object.fromEntries([...location.searchParams, ...namedSegments(location.pathname)]),
     sent: request.body ?? request.query,
+    request: isRead(request) ? undefined : requestPart(request),
+    // Few links need it.
+    get embedded() {
+      return (embedded ??= embeddedValues({
+        code: texts?.code ?? (typeof parts.body === "string" ? [text ?? ""] : []),
+        fields: [...(texts?.fields ?? leavesOf(parts.body)), ...Object.entries(parts.header ?? {})],
+        cookies: parts.cookie ?? {},
+      }));
+    },
   } as Parts;
+  // A form action of SvelteKit has its status in the body.
+  const { type, status: inner } = fieldsOf(parts.body);
+  const own = status === 200 && type === "failure" && typeof inner === "number" ? inner : status;
   return {
-    status: graphqlOf(request) === undefined ? status : graphqlStatus(status, parts.body),
+    status: graphqlOf(request) === undefined ? own : graphqlStatus(status, parts.body),
     parts,
     redirect: status >= 300 && status < 400 ? location?.pathname : undefined,
     error: isRead(request) ? undefined : error,
   };
 }
 
+export const requestPart = ({ path, headers }: HttpRequest): Fields =>
+  Object.fromEntries([
+    ...namedSegments(path),
+    ...Object.entries(headers).filter(([name]) => /id$/.test(name)),
+  ]);
+
 export const isRefusal = ({ status, parts, error }: Reply): boolean =>
   status >= 400 || error !== undefined || isErrorBody(parts.body);
+
+/** The tokens in a refusal by which a login goes on. */
+export const pendingTokensOf = ({ status, parts }: Reply): string[] =>
+  leavesOf(status >= 400 && status < 500 ? parts.body : undefined).flatMap(([name, value]) =>
+    /token|ticket|challenge/i.test(name) && !CSRF.test(name) && /^\S{16,}$/.test(String(value))
+      ? String(value)
+      : [],
+  );
 
 function namedSegments(path: string): [word: string, segment: string][] {
   const segments = path.split("/");
@@ -105,12 +137,15 @@ function idsIn([attribute, value]: [string, string]): [word: string, id: string]
   );
 }
 
-function partsOfPage(page: string): Parts & Pick<Reply, "error"> {
+type Page = Parts & Pick<Reply, "error"> & { readonly texts?: Omit<Texts, "cookies"> };
+
+function partsOfPage(page: string): Page {
+  const texts = { code: [] as string[], fields: [] as [string, string][] };
   const html = new Map<string, string>();
   const ids = new Map<string, Set<string>>();
   const options = new Map<string, string[]>();
   /** Of the open elements, what each is. */
-  const open: ("code" | "hidden" | "error" | undefined)[] = [];
+  const open: ("script" | "style" | "hidden" | "error" | undefined)[] = [];
   let [text, error, select] = ["", "", ""];
   new Parser({
     onopentag(tag, attributes) {
@@ -118,14 +153,16 @@ function partsOfPage(page: string): Parts & Pick<Reply, "error"> {
       const isHidden = "hidden" in attributes || HIDDEN.test(`${classes} ${style}`) || tag === "template";
       open.push(
         tag === "script" || tag === "style"
-          ? "code"
+          ? tag
           : isHidden
             ? "hidden"
             : ERROR.test(classes)
               ? "error"
               : undefined,
       );
-      const { name, value = attributes["content"] } = attributes;
+      if (tag === "script") texts.code.push("");
+      else if (tag !== "link") texts.fields.push(...Object.entries(attributes));
+      const { name = attributes["id"], value = attributes["content"] } = attributes;
       if ((tag === "input" || tag === "meta") && name && value && !html.has(name)) html.set(name, value);
       if (tag === "select") select = name ?? "";
       if (tag === "option" && value)
@@ -135,7 +172,8 @@ function partsOfPage(page: string): Parts & Pick<Reply, "error"> {
     },
     onclosetag: () => void open.pop(),
     ontext(piece) {
-      if (open.includes("code")) return;
+      if (open.at(-1) === "script") texts.code.push(`${texts.code.pop() ?? ""}${piece}`);
+      if (open.includes("script") || open.includes("style")) return;
       text += ` ${piece}`;
       if (open.at(-1) === "error" && !open.includes("hidden")) error += ` ${piece}`;
     },
@@ -143,6 +181,7 @@ function partsOfPage(page: string): Parts & Pick<Reply, "error"> {
   return {
     body: text.replaceAll(/\s+/g, " ").trim().slice(0, TEXT_LENGTH_MAX),
     error: error.replaceAll(/\s+/g, " ").trim() || undefined,
+    texts,
     option: Object.fromEntries(options),
     html: Object.fromEntries(html),
     href: Object.fromEntries([...ids].map(([word, all]) => [word, [...all]])),

@@ -47,17 +47,18 @@ function requestOf(entry: Fields, attachments: Attachments): RecordedRequest {
   const fields = listOf(post["params"]).map((each) => fieldOf(fieldsOf(each), isMultipart));
   const responseHeaders = headersOf(response, content);
   const isText = !/^(?:image|font|audio|video)\/|script|css|wasm/.test(textOf(content["mimeType"]));
+  const isEmpty = responseHeaders.some(([name, value]) => name === "content-length" && value === "0");
+  const text = isEmpty ? "" : isText ? textIn(content, attachments) : undefined;
   return {
     method: textOf(request["method"]).toUpperCase(),
     url: textOf(request["url"]),
     headers: { ...headers, ...(cookies.length > 0 && { cookie: cookies.join("; ") }) },
     body: textIn(post, attachments) ?? (fields.length > 0 ? fields : undefined),
     // 0 and -1 stand for a request that was cancelled or blocked, and a 304 repeats an older answer.
-    response:
-      status > 0 && status !== 304
-        ? { status, headers: responseHeaders, text: isText ? textIn(content, attachments) : undefined }
-        : undefined,
+    response: status > 0 && status !== 304 ? { status, headers: responseHeaders, text } : undefined,
     resourceType: textOf(entry["_resourceType"]),
+    messageCount: listOf(entry["_webSocketMessages"]).filter((each) => fieldsOf(each)["type"] === "send")
+      .length,
   };
 }
 

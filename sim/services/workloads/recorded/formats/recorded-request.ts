@@ -15,6 +15,8 @@ export interface RecordedRequest {
   readonly response?: RawResponse | undefined;
   /** What the browser took it for, such as `xhr` or `image`. */
   readonly resourceType?: string | undefined;
+  /** Of a WebSocket, how many messages the client has sent. */
+  readonly messageCount?: number;
 }
 
 const UNKNOWN_FIRST = 987_650_000_000_000;

@@ -1,9 +1,10 @@
 /** Replays a script without faults. Only what holds then is demanded after faults, and the rest is reported to the user. */
 import type { Client } from "../../generated-workload.ts";
 import { waitUntilListening } from "../../listening.ts";
+import { onlyAsks } from "../http-request.ts";
 import { nounsOf } from "../script/offers.ts";
-import type { Step } from "../script/script.ts";
-import { LinkFinder } from "./find-links.ts";
+import { type Step, VISITOR } from "../script/script.ts";
+import { LinkFinder, type Origins } from "./find-links.ts";
 import { learnLinks } from "./learn-links.ts";
 import { type Known, type Played, Player } from "./player.ts";
 import { playAbout, readerOf, type Sight, sightOf } from "./read-back.ts";
@@ -30,12 +31,11 @@ const TIMEOUT_MS = 10_000;
 const WAIT_MS = 30_000;
 const NEEDS_MAX = 4;
 
-/** @param origins see `LinkFinder` */
 export async function measureBaseline(
   client: Client,
   steps: readonly Step[],
   given: Omit<Service, "templates">,
-  origins: readonly string[],
+  origins: Origins,
 ): Promise<Baseline> {
   const templates = new Map<string, Template>();
   const service = { ...given, templates };
@@ -52,10 +52,15 @@ export async function measureBaseline(
     [...templates.values()].filter(({ step, isRefused }) => !step.isSignIn && isRefused !== true);
 
   const witnesses: Played[] = [];
+  let hasRepeated = false;
   for (const template of working()) {
     if (template.isRead ? linksTo(template, service).length === 0 : isDeletion(template)) continue;
-    const { learned, witness } = await learnToRepeat(template, working(), player, caller);
+    const { learned, witness, isUnique } = await learnToRepeat(template, working(), player, caller);
     templates.set(template.step.name, learned);
+    const writes = working().filter(({ isRead, step }) => !isRead && step.account !== VISITOR);
+    if (isUnique === true && !hasRepeated && template.step.account !== VISITOR && writes.length > 1)
+      moveToSetup(learned, templates, player);
+    else hasRepeated ||= !template.isRead && !onlyAsks(template.step);
     if (witness !== undefined && readerOf(learned, service) !== undefined) witnesses.push(witness);
     await waitUntilListening(client, caller.machine, service.port);
   }
@@ -106,13 +111,24 @@ export async function measureBaseline(
   };
 }
 
+/** What works only once, and comes before all that can be repeated, is what the others may depend on. */
+function moveToSetup(template: Template, templates: Map<string, Template>, player: Player): void {
+  const { user, log } = player;
+  const { step, isRead } = template;
+  const sent = log.played.find((each) => each.template.step.name === step.name && each.refusal === undefined);
+  if (sent === undefined) return;
+  for (const source of sourcesOf(template, user.service)) moveToSetup(source, templates, player);
+  templates.set(step.name, { ...template, step: { ...step, isSignIn: true }, isSetup: !isRead });
+  user.state.signedIn.set(step.name, sent);
+}
+
 /** Finds out what it takes to send a step again: other names, writes before it, or new resources. */
 async function learnToRepeat(
   template: Template,
   all: readonly Template[],
   player: Player,
   caller: Caller,
-): Promise<{ learned: Template; witness?: Played }> {
+): Promise<{ learned: Template; witness?: Played; isUnique?: boolean }> {
   const { service } = player.user;
   const before = all.slice(
     0,
@@ -159,5 +175,5 @@ async function learnToRepeat(
     }
     return { learned: { ...learned, isOnce: true }, witness };
   }
-  return { learned: template };
+  return { learned: template, isUnique: true };
 }

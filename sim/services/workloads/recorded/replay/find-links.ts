@@ -1,7 +1,7 @@
 /** What a slot may be filled with, judging by the responses of a replay. The service then decides. */
 import { CSRF } from "../../login-visit.ts";
 import { plainName } from "../../openapi/json.ts";
-import { isRead } from "../http-request.ts";
+import { isGenerated, isRead } from "../http-request.ts";
 import {
   fitOf,
   ID_NAME,
@@ -16,7 +16,9 @@ import {
   VERSION,
 } from "../script/offers.ts";
 import type { Link, Step } from "../script/script.ts";
+import { formLike } from "../script/stand-ins.ts";
 import { locate } from "./inputs.ts";
+import { recordedContent } from "./recorded-values.ts";
 import type { Content, Slot } from "./template.ts";
 import type { Sent } from "./user.ts";
 
@@ -24,6 +26,21 @@ const OPAQUE = /^(?=.*\d)[\w+/=.-]{16,}$/;
 const CANDIDATES_MAX = 3;
 /** An offer of the right kind of resource. */
 const GOOD_FIT = 4;
+const SAME_VALUE_FIT = 20;
+
+/** Those that a check of the `Origin` header may allow. */
+export interface Origins {
+  readonly configured: readonly string[];
+  readonly others: readonly string[];
+}
+
+const originContent = (value: string): Content => ({ kind: "literal", value, isGuess: true });
+
+/** Whether both look like ids of one generator. */
+const isShapedAlike = (a: string, b: string): boolean =>
+  a.length >= 8 &&
+  isGenerated(b) &&
+  (/^\d+$/.test(a) ? /^\d{8,}$/.test(b) : a.length === b.length && !/[\s:]/.test(b));
 
 export class LinkFinder {
   /** By the names of their steps. */
@@ -32,12 +49,26 @@ export class LinkFinder {
   private readonly found = new Map<string, string>();
   private readonly origins: Content[];
 
-  /** @param origins that the service may trust besides its own */
-  constructor(origins: readonly string[]) {
+  /** What a sign-up has taken from the recording, by its account and field. */
+  private readonly identities = new Map<string, Content>();
+
+  /**
+   * The origins of the settings come before the machine's own. A service that compares with `Host` refuses them at once, while one
+   * that compares with its settings may do so only after it has bound the session to the wrong one.
+   */
+  constructor({ configured, others }: Origins) {
     this.origins = [
+      ...configured.map(originContent),
       { kind: "origin" },
-      ...[...origins, ""].map((value) => ({ kind: "literal", value, isGuess: true }) as const),
+      ...[...others, ""].map(originContent),
     ];
+  }
+
+  /** A refusal may say which one is expected. */
+  noteOrigins(refusal: string): void {
+    for (const [origin] of refusal.matchAll(/https?:\/\/[\w.-]+(?::\d+)?(?=[/'"\s\\])/g))
+      if (!this.origins.some((each) => each.kind === "literal" && each.value === origin))
+        this.origins.push(originContent(origin));
   }
 
   /** @param recorded the slots as the script has them */
@@ -48,6 +79,8 @@ export class LinkFinder {
     for (const { key, content } of recorded) {
       const chosen = slots.find((slot) => slot.key === key)?.content as Content;
       if (content.kind === "find" && chosen.kind === "link") this.found.set(content.number, textOf(chosen));
+      if (content.kind === "user" && chosen.kind === "recorded")
+        this.identities.set(`${step.account} ${content.field}`, chosen);
       if (content.kind === "origin")
         this.origins.unshift(...this.origins.splice(this.origins.indexOf(chosen), 1));
     }
@@ -57,6 +90,7 @@ export class LinkFinder {
   candidates(slot: Slot, step: Step): Content[] {
     const { content, place } = slot;
     if (content.kind === "origin") return [...this.origins];
+    if (content.kind === "user") return [this.identities.get(`${step.account} ${content.field}`) ?? content];
     if (content.kind !== "find" && content.kind !== "link") return [content];
     const source = content.kind === "link" ? this.accepted.get(content.step)?.sent : undefined;
     const own =
@@ -93,23 +127,51 @@ export class LinkFinder {
         : { kind: "made-up", form: "word" };
     const good = distinct.filter(({ score }) => score >= GOOD_FIT);
     const weak = distinct.filter((each) => !good.includes(each));
+    // The client may have made up the id, or the seed data may have it.
+    const recorded = String(slot.recorded ?? "");
+    const mayBeNew =
+      content.kind === "find" &&
+      !isSecret &&
+      !isRead(step) &&
+      /\D/.test(recorded) &&
+      isGenerated(recorded) &&
+      !VERSION.test(place.name);
+    const fresh: Content[] =
+      mayBeNew && (place.part !== "path" || step.method === "PUT")
+        ? [{ kind: "made-up", form: formLike(recorded) }]
+        : [];
+    const isOwnId = place.part === "body" && step.method === "POST" && /^_?(?:id|uuid)$/i.test(place.name);
+    const last = [
+      ...(place.part === "path" || isOwnId ? [] : fresh),
+      ...(own.length + distinct.length === 0 ? [guess] : []),
+      ...recordedContent(slot),
+      ...(place.part === "path" ? fresh : []),
+    ];
     return [
       ...own,
       ...good.map(linkOf),
-      ...(fallback === undefined
-        ? [...weak.map(linkOf), ...(own.length + distinct.length === 0 ? [guess] : [])]
-        : [guess, ...weak.map(linkOf)]),
+      ...(isOwnId ? fresh : []),
+      ...(fallback === undefined ? [...weak.map(linkOf), ...last] : [guess, ...weak.map(linkOf)]),
     ];
   }
 
   /** Below 1 for what does not fit at all. */
-  private scoreOf({ place, content }: Slot, step: Step, offer: Offer): number {
+  private scoreOf({ place, content, recorded = "" }: Slot, step: Step, offer: Offer): number {
     const { name, path, value } = offer;
+    // Only small numbers are equal by chance.
+    const isUnique =
+      content.kind === "find" && content.fallback === undefined && offer.step.account === step.account;
+    if (isUnique && this.found.get(content.number) === textOf({ step: offer.step.name, path }))
+      return SAME_VALUE_FIT;
+    if (path[0] === "request") return 0;
     const isAlike = plainName(name) === plainName(place.name);
     const isOfAccount = offer.step.account === step.account;
     if (place.part !== "path" && CSRF.test(place.name)) {
       const isToken =
         CSRF.test(name) || (CSRF.test(offer.step.path) && path[0] === "body" && String(value).length > 8);
+      // A script may call it anything.
+      const isInPage = path[0] === "embedded" || path[0] === "html";
+      if (!isToken && isInPage && isOfAccount && /token|nonce/i.test(name)) return 2;
       // The cookie `_csrf` holds the secret from which tokens are made.
       const wantsCookie = place.name.startsWith("x-xsrf") && name !== "_csrf";
       return isToken && isOfAccount && path[0] !== "sent"
@@ -138,9 +200,15 @@ export class LinkFinder {
     if (path[0] === "header" || path[0] === "cookie" || CSRF.test(name)) return 0;
     const isOpen = place.part === "path" || ROLE.test(place.name) || /^_?ids?$/i.test(place.name);
     if (!(isIdOffer(offer) ? isOfKind || isOpen || isAlike : isAlike || (isOfKind && KEY_NAME.test(name))))
-      return 0;
+      return path[0] === "body" && isShapedAlike(String(recorded), String(value))
+        ? 1 + Number(isIdOffer(offer)) / 2
+        : 0;
     const score =
-      fitOf(place, step, offer) + Number(isAlike) + Number(name === "slug") - Number(!isOfAccount) / 2;
+      fitOf(place, step, offer) -
+      2 * Number(path[0] === "embedded") +
+      Number(isAlike) +
+      Number(name === "slug") -
+      Number(!isOfAccount) / 2;
     if (content.kind !== "find") return score;
     const text = textOf({ step: offer.step.name, path });
     if (this.found.get(content.number) === text && (isOfKind || isOpen)) return score + GOOD_FIT;

@@ -2,15 +2,17 @@
 import { isDeepStrictEqual } from "node:util";
 import { waitUntilListening } from "../../listening.ts";
 import { CSRF } from "../../login-visit.ts";
+import { pendingTokensOf } from "../response-parts.ts";
 import { isCredentialName } from "../script/offers.ts";
 import { type Step, VISITOR } from "../script/script.ts";
 import type { LinkFinder } from "./find-links.ts";
 import type { Known, Played, Player } from "./player.ts";
+import { hasRecorded, withNamedValues, withOtherValues } from "./recorded-values.ts";
 import { isDeletion, sourcesOf } from "./sources.ts";
-import { type Content, linksOf, type Slot, type Template, templateOf } from "./template.ts";
+import { ADDED_TOKEN, type Content, linksOf, type Slot, type Template, templateOf } from "./template.ts";
 import { type Caller, isUnauthorized, type Sent } from "./user.ts";
 
-const ATTEMPTS_MAX = 16;
+const LINK_ATTEMPTS_MAX = 12;
 
 export interface Learning {
   readonly player: Player;
@@ -39,7 +41,7 @@ export async function learnLinks(
     const mayAddBearer = step.account !== VISITOR && !("authorization" in step.headers);
     const withBearer = templateOf({
       ...step,
-      headers: { ...step.headers, authorization: "Bearer {{find.token}}" },
+      headers: { ...step.headers, authorization: `Bearer {{find.${ADDED_TOKEN}}}` },
     });
     let recorded = mayAddBearer && needBearer.has(step.account) ? withBearer : templateOf(step);
     let best = bestOf(recorded);
@@ -53,9 +55,23 @@ export async function learnLinks(
       yield { template: bestOf(withBearer), recorded: withBearer };
       if (!isRejected(last())) [recorded, best] = [withBearer, bestOf(withBearer)];
     }
-    const isAboutAccess = ({ content, place }: Slot): boolean =>
-      content.kind === "origin" || CSRF.test(place.name) || isCredentialName(place.name);
-    const wasRejected = isRejected(last());
+    const first = last();
+    let telling = first;
+    for (const template of withOtherOrigins(best, recorded, first)) {
+      yield { template, recorded };
+      // It has come further, to the validation.
+      if (isInvalid(last()) && !isInvalid(first)) {
+        [best, telling] = [template, last()];
+        break;
+      }
+    }
+    const wasRejected = isRejected(telling);
+    let latest = telling;
+    if (!wasRejected)
+      for (const template of withNamedValues(best, () => latest)) {
+        yield { template, recorded };
+        latest = last();
+      }
     // Its resource may be deleted by now, or in another state.
     if (!wasRejected && sourcesOf(best, user.service).length > 0)
       yield { template: best, recorded, isAnew: true };
@@ -67,18 +83,45 @@ export async function learnLinks(
       )
     )
       yield { template: { ...best, variesKeys: true }, recorded };
-    const slots = recorded.slots.filter(
-      (slot) => wasRejected || last().reply.status >= 500 || !isAboutAccess(slot),
-    );
-    const linked = bestOf(recorded, true);
-    // Recorded ids that a new database does not have fail together.
+    const slots = recorded.slots
+      .filter(({ content }) => content.kind === "link" || content.kind === "find")
+      .filter((slot) => wasRejected || telling.reply.status >= 500 || !isAboutAccess(slot))
+      .toSorted((a, b) => Number(isAboutAccess(b)) - Number(isAboutAccess(a)));
+    let count = 0;
+    for (const template of withOtherLinks(best, bestOf(recorded, true), slots)) {
+      if (count++ === LINK_ATTEMPTS_MAX) break;
+      yield { template, recorded };
+    }
+    if (step.isSignIn || !isUnauthorized(telling))
+      for (const template of withOtherValues(best)) yield { template, recorded };
+  }
+
+  /** All places of the origin change together. */
+  function withOtherOrigins(best: Template, recorded: Template, refused: Sent): Template[] {
+    const isOrigin = (at: number): boolean => recorded.slots[at]?.content.kind === "origin";
+    const first = best.slots.findIndex((_, at) => isOrigin(at));
+    if (first < 0) return [];
+    if (isAboutOrigin(refused)) finder.noteOrigins(refused.refusal ?? "");
+    // Few refusals give the reason, and the usual check compares with `Host`.
+    const isLikely = isAboutOrigin(refused) || [403, 419].includes(refused.reply.status);
+    return finder
+      .candidates(recorded.slots[first] as Slot, best.step)
+      .slice(1)
+      .filter(({ kind }) => isLikely || kind === "origin")
+      .map((content) => ({
+        ...best,
+        slots: best.slots.map((slot, at) => (isOrigin(at) ? { ...slot, content } : slot)),
+      }));
+  }
+
+  /** @param linked has links in place of recorded ids: those that a new database does not have fail together */
+  function* withOtherLinks(best: Template, linked: Template, slots: readonly Slot[]): Generator<Template> {
     for (const base of isDeepStrictEqual(linked, best) ? [best] : [linked, best]) {
-      if (base !== best) yield { template: base, recorded };
-      for (const slot of slots.toSorted((a, b) => Number(isAboutAccess(b)) - Number(isAboutAccess(a)))) {
+      if (base !== best) yield base;
+      for (const slot of slots) {
         const tried = base.slots.find(({ key }) => key === slot.key)?.content;
-        for (const content of finder.candidates(slot, step))
-          if (!isDeepStrictEqual(content, tried))
-            yield { template: withContent(base, slot, content), recorded };
+        for (const content of finder.candidates(slot, best.step))
+          if (!isDeepStrictEqual(content, tried)) yield withContent(base, slot, content);
       }
     }
   }
@@ -107,11 +150,17 @@ export async function learnLinks(
       templates.delete(step.name);
       templates.set(step.name, template);
       user.catchUp(template, history);
-      const sent = step.isSignIn
+      let sent = step.isSignIn
         ? await user.sendToSignIn(template, caller)
         : isAnew
           ? await player.playAnew(template, caller)
           : await player.play(template, known, caller);
+      // Without recorded responses, nothing else tells that the login has a second step.
+      if (step.isSignIn && sent.refusal !== undefined && pendingTokensOf(sent.reply).length > 0) {
+        const expecting = { ...template, step: { ...template.step, status: sent.reply.status } };
+        templates.set(step.name, expecting);
+        sent = await user.sendToSignIn(expecting, caller);
+      }
       history.push(sent);
       if (sent.reply.status === 0) await waitUntilListening(user.client, caller.machine, user.service.port);
       await user.client.sleep(1);
@@ -121,9 +170,12 @@ export async function learnLinks(
         finder.accept(sent, recorded.slots);
         return void refused.delete(step);
       }
-      if (answers.push(sent) === ATTEMPTS_MAX || sent.reply.status === 429) break;
+      answers.push(sent);
+      if (sent.reply.status === 429) break;
     }
-    const telling = (answers.find((each) => !isRejected(each)) ?? answers[0]) as Sent;
+    const telling = (answers.find(
+      (each) => !isRejected(each) && !hasRecorded(each.template) && !isAboutOrigin(each),
+    ) ?? answers[0]) as Sent;
     refused.set(step, telling);
     if (step.isSignIn) templates.delete(step.name);
     else templates.set(step.name, { ...telling.template, isRefused: true });
@@ -150,6 +202,10 @@ export async function learnLinks(
 }
 
 const isRejected = (sent: Sent): boolean => isUnauthorized(sent) || [403, 419].includes(sent.reply.status);
+const isAboutOrigin = ({ refusal = "" }: Sent): boolean =>
+  /origin(?!al)|referr?er|\bcors\b|cross.site/i.test(refusal);
+const isInvalid = (sent: Sent): boolean => [400, 422].includes(sent.reply.status) && !isAboutOrigin(sent);
+const isAboutAccess = ({ place }: Slot): boolean => CSRF.test(place.name) || isCredentialName(place.name);
 
 /** If another slot has this link, the two change places, as the ends of a transfer may have to. */
 function withContent(template: Template, { key }: Slot, content: Content): Template {

@@ -1,13 +1,15 @@
 /** A step that is ready to be sent: its slots are the places whose values differ from one request to the next. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { CSRF } from "../../login-visit.ts";
-import { type Fields, fieldsOf, type Id, isId, isObject } from "../../openapi/json.ts";
+import { type Fields, fieldsOf, type Id, isId, isObject, textOf } from "../../openapi/json.ts";
 import { type HttpRequest, isRead, labelOf, mapValues, type Place } from "../http-request.ts";
 import { ID_NAME, isCredentialName, KEY_NAME, VERSION } from "../script/offers.ts";
 import { type Link, PLACEHOLDER, type Placeholder, placeholderOf, type Step } from "../script/script.ts";
 
 export type Content =
   | Placeholder
+  /** It is private, so it is no part of an input. */
+  | { readonly kind: "recorded"; readonly value: Id; readonly as?: Link["as"] }
   | { readonly kind: "literal"; readonly value: Id; readonly as?: Link["as"]; readonly isGuess?: boolean };
 
 export interface Slot {
@@ -15,6 +17,8 @@ export interface Slot {
   readonly key: string;
   readonly place: Place;
   readonly content: Content;
+  /** What the recording had here. */
+  readonly recorded?: Id | undefined;
 }
 
 export interface Template {
@@ -30,6 +34,8 @@ export interface Template {
   readonly needs?: readonly string[];
   /** It works only once for the resources that it names. */
   readonly isOnce?: boolean;
+  /** It works only once at all, and has become a part of the sign-in. */
+  readonly isSetup?: boolean;
   /** It has never worked without faults. */
   readonly isRefused?: boolean;
 }
@@ -84,7 +90,27 @@ export function templateOf(step: Step): Template {
     return "";
   });
   const label = labelOf(step);
-  return { step, label, kind: `${step.account} ${label}`, isRead: isRead(step), slots };
+  return {
+    step,
+    label,
+    kind: `${step.account} ${label}`,
+    isRead: isRead(step),
+    slots: withRecorded(slots, step),
+  };
+}
+
+/** What the replay puts into a step that has lost its `Authorization`. */
+export const ADDED_TOKEN = "token";
+
+/** After an edit of the step, the recorded values no longer fit. */
+function withRecorded(slots: readonly Slot[], { recorded = [] }: Step): readonly Slot[] {
+  const placeholders = slots.filter(
+    ({ content }) =>
+      content.kind !== "literal" && !(content.kind === "find" && content.number === ADDED_TOKEN),
+  );
+  if (placeholders.length !== recorded.length) return slots;
+  const values = new Map(placeholders.map((slot, at) => [slot, recorded[at] ?? undefined]));
+  return slots.map((slot) => ({ ...slot, recorded: values.get(slot) }));
 }
 
 /** @param valueOf gives `""` for a header that is to be left out */
@@ -148,11 +174,15 @@ export function encoded({ path, query, headers, encoding, body }: HttpRequest) {
   const named = Object.entries(headers).map(
     ([name, value]) => [name, plain(value).replace(/^(\w+ )(?=\1)/, "")] as const,
   );
+  const origin = textOf(headers["origin"]);
   return {
     target: Object.keys(query).length === 0 ? path : `${path}?${formOf(query)}`,
     headers: {
       accept: "application/json, */*;q=0.5",
       ...(encoding !== undefined && { "content-type": types[encoding] }),
+      ...(origin !== "" && { referer: `${origin}/` }),
+      // As a proxy would say, without which a service sets no secure cookie.
+      ...(origin.startsWith("https:") && { "x-forwarded-proto": "https" }),
       ...Object.fromEntries(named.filter(([, value]) => !/^(?:\w+ )?$/.test(value))),
     } as Record<string, string>,
     body:

@@ -17,7 +17,7 @@ import { type Link, VISITOR } from "../script/script.ts";
 import { inputOf, locate } from "./inputs.ts";
 import { inherited, linksTo, type Resource, shiftOf, sourcesOf } from "./sources.ts";
 import { type Input, isToken, linksOf, type Template } from "./template.ts";
-import { isFailure, namesNewAccount, type Service, User } from "./user.ts";
+import { isFailure, namesNewAccount, newUserState, type Service, User } from "./user.ts";
 
 interface Prepared extends Resource {
   /** Of its request in the setup. */
@@ -198,6 +198,7 @@ export function createTrialClient(
   client: Client,
 ): (call: WorkloadCall) => Promise<unknown> {
   const users = new Map<number, User>();
+  const { versions } = newUserState();
   const signIn = [...service.templates.values()].filter(({ step }) => step.isSignIn);
   const hasSecondAccount = ({ slots }: Template): boolean =>
     slots.some(
@@ -206,7 +207,8 @@ export function createTrialClient(
 
   return async ({ f, id, input, machine, signal, user: number = 1 }) => {
     const caller = { id, machine, signal: () => signal };
-    if (f === LOG_IN || !users.has(number)) users.set(number, new User(service, client, number));
+    if (f === LOG_IN || !users.has(number))
+      users.set(number, new User(service, client, number, { ...newUserState(), versions }));
     const user = users.get(number) as User;
     if (f === LOG_IN) {
       const refused = await user.signIn(caller);

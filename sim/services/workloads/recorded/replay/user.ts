@@ -1,5 +1,6 @@
 /** One user of the service, with the cookies and tokens of each of its accounts. Requests go only to simulated machines. */
 import { unescape } from "node:querystring";
+import { givenSecrets } from "../../../../engine/text/secrets.ts";
 import { shortened } from "../../../../engine/text/shortened.ts";
 import type { OpenapiSettings } from "../../declarations.ts";
 import type { Client } from "../../generated-workload.ts";
@@ -11,6 +12,7 @@ import { type Link, MAIN_ACCOUNT, type Step, VISITOR } from "../script/script.ts
 import { PASSWORD } from "../script/stand-ins.ts";
 import { inputOf, locate, MADE_UP_PASSWORD } from "./inputs.ts";
 import { encoded, filled, type Input, isToken, linksOf, type Slot, type Template } from "./template.ts";
+import { noteVersions, type Versions, withNewestVersions } from "./versions.ts";
 
 /** What all runs share. */
 export interface Service {
@@ -56,6 +58,7 @@ export interface UserState {
   /** What the function `login` has returned. */
   headers: Readonly<Record<string, string>>;
   isSignedIn: boolean;
+  readonly versions: Versions;
 }
 
 export const newUserState = (): UserState => ({
@@ -65,6 +68,7 @@ export const newUserState = (): UserState => ({
   signedIn: new Map(),
   headers: {},
   isSignedIn: false,
+  versions: new Map(),
 });
 
 export const isFailure = ({ reply: { status } }: Sent): boolean => status === 0 || status >= 500;
@@ -114,10 +118,12 @@ export class User {
         ...newUserState(),
         generation,
         signedIn,
+        versions: state.versions,
       });
       await next.callLogin(caller);
       this.hasOwnLogin = next.hasOwnLogin;
       for (const template of this.signInSteps) {
+        if (template.isSetup === true && signedIn.has(template.step.name)) continue;
         const sent = await next.sendToSignIn(template, caller);
         // Some services answer 500 to a name that is taken.
         const isDown = isFailure(sent) && sent.reply.status !== 500;
@@ -183,14 +189,14 @@ export class User {
       linksOf(each).some(({ content }) => content.step === step.name),
     );
     return (
-      (isRead || later.some((each) => this.isLogin(each))) &&
+      (isRead || template.isSetup === true || later.some((each) => this.isLogin(each))) &&
       (this.state.signedIn.has(step.name) || !isLinked)
     );
   }
 
   /** Of an account's requests with its name or password, the first signs up, unless the account existed before. */
-  private isLogin({ step, slots }: Template): boolean {
-    if (!step.isSignIn) return false;
+  private isLogin({ step, slots, isSetup }: Template): boolean {
+    if (!step.isSignIn || isSetup === true) return false;
     const signUp = this.signInSteps.find(
       (each) => each.step.account === step.account && namesNewAccount(each),
     );
@@ -204,9 +210,13 @@ export class User {
   async send(template: Template, input: Input, caller: Caller, keepsSession = true): Promise<Sent> {
     const { step } = template;
     const session = this.sessionOf(step.account);
-    const request = filled(template, input, (slot) =>
-      slot.key in input ? input[slot.key] : this.ownValue(slot, step, caller),
-    );
+    const fill = (values: Input): HttpRequest =>
+      filled(template, values, (slot) =>
+        slot.key in values ? values[slot.key] : this.ownValue(slot, step, caller),
+      );
+    const planned = fill(input);
+    const current = withNewestVersions(this.state.versions, template, input, planned);
+    const request = current === input ? planned : fill(current);
     const { target, headers, body } = encoded(request);
     const given = step.account === VISITOR ? {} : this.state.headers;
     const cookie = [headers["cookie"], given["cookie"], ...[...session.cookies].map((pair) => pair.join("="))]
@@ -233,6 +243,8 @@ export class User {
       if (keepsSession && (step.account !== VISITOR || template.isRead)) {
         keepCookies(session.cookies, response.headers);
         this.noteTokens(template, reply, this.service.templates.values());
+        if (!isRefusal(reply))
+          noteVersions(this.state.versions, this.service.templates.values(), request, reply.parts);
       }
     } catch (error) {
       reply = { status: 0, parts: { body: errorText(error) } };
@@ -323,6 +335,10 @@ export class User {
     const { variable } = this.service;
     if (content.kind === "user") return this.identity(content.field, step.account);
     if (content.kind === "origin") return this.originOf(caller.machine);
+    if (content.kind === "recorded") {
+      givenSecrets.add(String(content.value));
+      return content.value;
+    }
     if (content.kind === "made-up") return MADE_UP_PASSWORD;
     if (content.kind === "env")
       return (
@@ -343,5 +359,5 @@ export class User {
 }
 
 /** A sign-up, or the login that follows one. */
-export const namesNewAccount = ({ step, slots }: Template): boolean =>
-  step.isSignIn && slots.some(({ content }) => content.kind === "user");
+export const namesNewAccount = ({ step, slots, isSetup }: Template): boolean =>
+  step.isSignIn && isSetup !== true && slots.some(({ content }) => content.kind === "user");

@@ -30,6 +30,7 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
   const accounts: Account[] = [];
   const byToken = new Map<string, Account>();
   const signUpLabels = new Set<string>();
+  const signInLabels = new Set<string>();
   const credentials = exchanges.map(({ request }) => credentialsIn(request));
   let current: Account | undefined;
 
@@ -51,20 +52,23 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
           names.some((name) => later.has(name)) &&
           labelOf((exchanges[then] as Exchange).request) !== label,
       );
-    let role: Attributed["role"];
-    if (LOGOUT.test(label)) role = "logout";
-    else if (
-      LOGIN.test(label) &&
-      !SIGN_UP.test(label) &&
-      (hasPassword || (names.length > 0 && !isRead(request)))
-    )
-      role = "login";
-    else if (
-      known === undefined &&
+    // `POST /tokens { name }` or `POST /devices/register { name }` of somebody who is signed in names no account.
+    const namesAccount =
       names.length > 0 &&
       !isRead(request) &&
-      (SIGN_UP.test(label) || signUpLabels.has(label))
-    )
+      (hasPassword ||
+        known !== undefined ||
+        signUpLabels.has(label) ||
+        signInLabels.has(label) ||
+        (current === undefined &&
+          valuesOf(request).some(
+            ({ place }) => place.name !== "name" && (IDENTITY.test(place.name) || PHONE.test(place.name)),
+          )) ||
+        (current === undefined && /sign.?(?:up|in)|log.?in|regist|join/i.test(label)));
+    let role: Attributed["role"];
+    if (LOGOUT.test(label)) role = "logout";
+    else if (LOGIN.test(label) && !SIGN_UP.test(label) && (hasPassword || namesAccount)) role = "login";
+    else if (known === undefined && namesAccount && (SIGN_UP.test(label) || signUpLabels.has(label)))
       role = "sign-up";
     else if (
       isOpen &&
@@ -78,6 +82,7 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
       (current === undefined || (known !== undefined && fields.size === 2))
     )
       role = "login";
+    if (role === "login" && !hasPassword) signInLabels.add(label);
     if (role === undefined || role === "logout") return { ...exchange, account: sender, role };
 
     const account = known ??

@@ -9,6 +9,7 @@ import {
   isIdOffer,
   KEY_NAME,
   namesOwnKind,
+  ODD_WORD,
   type Offer,
   ROLE,
   sharesKind,
@@ -39,7 +40,7 @@ const CREATED_FIT = 3;
 
 export const namesResource = ({ part, name }: Place): boolean =>
   part === "path" || ID_NAME.test(name) || ROLE.test(name);
-const isSent = ({ path }: Offer): boolean => path[0] === "sent";
+const isSent = ({ path }: Offer): boolean => path[0] === "sent" || path[0] === "request";
 const hasSameName = ({ place }: Use, { name }: Offer): boolean => plainName(name) === plainName(place.name);
 const isAlike = (use: Use, offer: Offer): boolean =>
   hasSameName(use, offer) || sharesKind(use.place, use.request, offer);
@@ -118,6 +119,7 @@ const plainWord: Rule = {
     if (namesOwnKind(offer))
       return !isRepeated(use, offer) && (place.part === "path" || hasSameName(use, offer));
     if (isRepeated(use, offer) || !(isIdOffer(offer) || KEY_NAME.test(offer.name))) return false;
+    if (ID_NAME.test(offer.name) && ODD_WORD.test(text)) return true;
     if (part === "href" || offer.name.includes("slug")) return isAlike(use, offer);
     const isCreated = isSent(offer) || (part === "body" && !isRead(offer.step) && isIdOffer(offer));
     return (
@@ -134,7 +136,10 @@ export function chooseOffer(use: Use, offers: readonly Offer[]): Offer | undefin
     appliesTo(use),
   );
   if (rule === undefined) return undefined;
-  const fitting = offers.filter((offer) => rule.fits(use, offer));
+  const all = offers.filter((offer) => rule.fits(use, offer));
+  // The place of a value inside of a text is the least stable.
+  const plain = all.filter(({ path }) => path[0] !== "embedded");
+  const fitting = plain.length > 0 ? plain : all;
   const ranks = fitting.map((offer) => rule.rank(use, offer, fitting));
   return fitting[ranks.indexOf(Math.max(...ranks))];
 }

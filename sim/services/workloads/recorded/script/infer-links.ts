@@ -1,9 +1,11 @@
 /** Turns each recorded request into a step: a value that an earlier response gave becomes a link, and a private one a placeholder. */
+import { unescape } from "node:querystring";
 import { isCommon, isRandom, isSecret } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
 import { type Fields, type Id, stemOf, textOf } from "../../openapi/json.ts";
 import { isUnknown } from "../formats/recorded-request.ts";
-import { type HttpRequest, isGenerated, isRead, labelOf, type Place } from "../http-request.ts";
+import { type HttpRequest, isGenerated, isRead, labelOf, onlyAsks, type Place } from "../http-request.ts";
+import { requestPart } from "../response-parts.ts";
 import { type Account, type Attributed, passwordKey } from "./accounts.ts";
 import { chooseOffer, namesResource } from "./choose-offer.ts";
 import { mapInnerValues, valuesOf } from "./inner-values.ts";
@@ -14,11 +16,13 @@ import {
   KEY_NAME,
   kindOf,
   namesOwnKind,
+  ODD_WORD,
   type Offer,
   offersOf,
+  VERSION,
 } from "./offers.ts";
-import { MAIN_ACCOUNT, type Step } from "./script.ts";
-import { EMAIL, GENERIC, PASSWORD, People, standInFor, UUID } from "./stand-ins.ts";
+import { MAIN_ACCOUNT, PLACEHOLDER, type Step } from "./script.ts";
+import { EMAIL, formLike, GENERIC, PASSWORD, People, standInFor, UUID } from "./stand-ins.ts";
 
 export interface Surroundings {
   /** The recorded one. */
@@ -33,15 +37,19 @@ const DROPPED_HEADERS = new Set(
   `cache-control host cookie content-length content-encoding transfer-encoding user-agent referer connection
   keep-alive te dnt pragma priority purpose range expect alt-used upgrade-insecure-requests if-none-match if-
   modified-since traceparent tracestate sentry-trace baggage postman-token forwarded x-real-ip trpc-accept
-  x-client-data`.split(/\s+/),
+  x-client-data next-router-state-tree next-url`.split(/\s+/),
 );
 /** The client makes up a new one for each request. */
 const REQUEST_ID = /idempoten|(?:request|correlation|trace|mutation)[-_]?id$/i;
+/** A UUID or an ObjectId, as in a filter, an address or a binary message. */
+const INNER_ID = /([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\b[\da-f]{24}\b)/;
+const SCHEME = /^(?:Bearer|Token|JWT) /;
 /** Such a request names what a later one creates. */
-const ONLY_ASKS = /(?:validate|check|exists|available|preview|search)\w*\/?$/i;
+const NAMES_LATER = /(?:validate|check(?!out)|exists|available|preview|search)\w*\/?$/i;
 const SMALL_ID = /^[1-9]\d{0,5}$/;
 const OBJECT_ID = /^[\da-f]{24}$/;
 const OFFERS_MAX = 60;
+const HEADER_VALUES_MAX = 5;
 const FIXED_KEY = /key|secret|application|client/i;
 
 export class Linker {
@@ -53,11 +61,14 @@ export class Linker {
   /** Only values that some request has are looked for in responses. */
   private readonly offers = new Map<string, Offer[]>();
   private readonly numbers = new Map<string, number>();
+  private readonly headerValues = new Map<string, string[]>();
   private readonly slugs: string[] = [];
   /** The names of those that responses have set. */
   private readonly cookies = new Set<string>();
   /** The words in the labels of earlier writes. */
   private readonly written = new Set<string>();
+  /** Those of reads too. */
+  private readonly kinds = new Set<string>();
   /** Whether the response to a write is missing, which may have given an id or a token. */
   private lacksResponse = false;
 
@@ -67,7 +78,11 @@ export class Linker {
     for (const { request, reply } of exchanges) {
       this.people.note([request.body, reply?.parts.body]);
       for (const { text, place } of valuesOf(request)) {
-        this.offers.set(text, []);
+        const inner =
+          place.name === "cookie"
+            ? cookiePairs(text).map(([, value]) => value)
+            : text.split(INNER_ID).filter((_, at) => at % 2 === 1);
+        for (const each of [text, ...inner]) this.offers.set(each, []);
         if (place.part !== "path" && place.part !== "headers") this.people.noteText(place.name, text);
       }
     }
@@ -78,10 +93,18 @@ export class Linker {
     const { request, reply, account, role } = exchange;
     const isSignIn = role === "sign-up" || role === "login";
     const replaced = new Set<string>();
-    const template = mapInnerValues({ ...request, headers: this.headersOf(exchange) }, (value, place) => {
+    const madeUp = new Set<string>();
+    const recorded: (Id | null)[] = [];
+    const write = (value: Id, place: Place): Id => {
       const written = this.write(value, place, exchange);
       if (written !== value && !PASSWORD.test(place.name)) replaced.add(String(value));
+      if (/^\{\{(?:uuid|like\.)/.test(String(written))) madeUp.add(String(value));
+      recorded.push(...replacedBy(String(written), value, place));
       return written;
+    };
+    const template = mapInnerValues({ ...request, headers: this.headersOf(exchange) }, (value, place) => {
+      const pieces = this.piecesOf(value, place);
+      return pieces === undefined ? write(value, place) : pieces.map((piece) => write(piece, place)).join("");
     });
     const index = this.accounts.indexOf(account);
     const status = reply !== undefined && reply.status >= 300 ? reply.status : undefined;
@@ -91,14 +114,20 @@ export class Linker {
       account: index === 0 ? MAIN_ACCOUNT : `user${index + 1}`,
       isSignIn,
       status,
+      recorded,
     };
-    for (const offer of offersOf(step, reply?.parts ?? { sent: request.body })) {
+    for (const offer of offersOf(
+      step,
+      reply?.parts ?? { sent: request.body, request: requestPart(request) },
+    )) {
       const text = String(offer.value);
+      if (offer.path[0] === "request" && !madeUp.has(text)) continue;
       const isSent = offer.path[0] === "sent";
       if (
         isSent &&
         (isRead(request) ||
-          ONLY_ASKS.test(request.path) ||
+          onlyAsks(request) ||
+          NAMES_LATER.test(request.path) ||
           !(
             replaced.has(text) ||
             KEY_NAME.test(offer.name) ||
@@ -110,7 +139,8 @@ export class Linker {
       if (offer.path.some(this.people.isHandle)) continue;
       if (isSent && /\w \w/.test(text))
         this.slugs.push(text.toLowerCase().replaceAll(/\W+/g, "-").replace(/-$/, ""));
-      const forms = offer.path[0] === "cookie" ? [text, encodeURIComponent(text)] : [text];
+      const forms =
+        offer.path[0] === "cookie" ? [text, encodeURIComponent(text)] : [text, text.replace(SCHEME, "")];
       for (const form of new Set(forms)) {
         const same = this.offers.get(form);
         // The first may have created it, and the last are the current ones.
@@ -119,11 +149,29 @@ export class Linker {
       }
     }
     for (const cookie of Object.keys(reply?.parts.cookie ?? {})) this.cookies.add(cookie);
-    for (const word of isRead(request) ? [] : kindOf([labelOf(request)], request)) this.written.add(word);
+    for (const word of kindOf([labelOf(request)], request)) {
+      this.kinds.add(word);
+      if (!isRead(request)) this.written.add(word);
+    }
     this.lacksResponse ||=
       !isRead(request) && reply?.status !== 204 && status === undefined && reply?.parts.body === undefined;
     return step;
   }
+
+  /** Cuts a text at the ids of earlier responses, unless it is itself from one. */
+  private piecesOf(value: Id, { part, name, isKey }: Place): string[] | undefined {
+    if (typeof value !== "string" || isKey === true || part === "headers" || part === "path")
+      return undefined;
+    if (this.isOffered(value) || PASSWORD.test(name) || !INNER_ID.test(value)) return undefined;
+    const pieces = [""];
+    for (const [at, piece] of value.split(INNER_ID).entries()) {
+      if (at % 2 === 1 && this.isOffered(piece)) pieces.push(piece, "");
+      else pieces.push(`${pieces.pop()}${piece}`);
+    }
+    return pieces.length > 1 ? pieces : undefined;
+  }
+
+  private isOffered = (text: string): boolean => (this.offers.get(text)?.length ?? 0) > 0;
 
   private headersOf({ request, account }: Attributed): Fields {
     const { accept, "content-type": type, cookie, origin, ...others } = request.headers;
@@ -146,6 +194,12 @@ export class Linker {
     const isGiven = (pair: string): boolean => this.cookies.has(pair.replace(/=.*/, ""));
     if (account === undefined && sessions.length > 0 && !sessions.some(isGiven))
       headers["cookie"] = sessions.join("; ");
+    // A script of the page may keep a token in a cookie.
+    const stored = cookiePairs(textOf(cookie)).filter(
+      ([name, value]) => !this.cookies.has(name) && !isCommon(value) && this.isOffered(value),
+    );
+    if (account !== undefined && stored.length > 0)
+      headers["cookie"] = stored.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join("; ");
     return headers;
   }
 
@@ -155,8 +209,8 @@ export class Linker {
     if (text === "") return value;
     if (place.isKey === true) {
       const isPlain =
-        /^[\w$.[\]:-]*$/.test(text) &&
-        (/^\d{1,2}$/.test(text) || !isGenerated(text)) &&
+        /^\/?[\w$.[\]:-]*$/.test(text) &&
+        (/^\d{1,2}$|\$ACTION_/.test(text) || !isGenerated(text)) &&
         !this.people.isHandle(text);
       return isPlain || part === "headers"
         ? value
@@ -164,6 +218,10 @@ export class Linker {
     }
     if (name === "$file") return `file${/\.\w{1,5}$/.exec(text)?.[0].toLowerCase() ?? ".txt"}`;
     if (part === "headers" && name === "origin") return "{{origin}}";
+    if (part === "headers" && name === "cookie" && exchange.account !== undefined)
+      return cookiePairs(text)
+        .map(([key, each]) => `${key}=${this.linkTo(each, place, exchange.request, true) ?? ""}`)
+        .join("; ");
     const own = this.ofAccount(text, place, exchange);
     if (own !== undefined) return own;
     const standIn = part === "path" ? this.inPath(text) : standInFor(value, place, this.people);
@@ -172,9 +230,31 @@ export class Linker {
     const { request } = exchange;
     const link = this.linkTo(value, place, request, standIn !== undefined);
     if (link !== undefined) return link;
+    if (this.isChosenByClient(text, place, request)) return `{{${formLike(text)}}}`;
     if (part === "headers") return this.unlinkedHeader(value, place, request, standIn);
     if (part !== "path") return this.unlinkedField(value, place, request, standIn);
     return standIn === undefined ? value : EMAIL.test(text) ? standIn : this.find(value, place);
+  }
+
+  /** The id of a new resource, which no response has given. */
+  private isChosenByClient(text: string, { part, name }: Place, request: HttpRequest): boolean {
+    if (isRead(request) || request.method === "DELETE" || this.lacksResponse) return false;
+    if (!UUID.test(text) && !(/^[\w-]{8,64}$/.test(text) && isRandom(text))) return false;
+    if (part === "path")
+      return request.method === "PUT" && request.path.endsWith(text) && this.accounts[0] !== undefined;
+    if (part === "headers")
+      return (
+        UUID.test(text) &&
+        ID_NAME.test(name) &&
+        !FIXED_KEY.test(name) &&
+        !isCredentialName(name) &&
+        !/tenant|project|org|space|account|app|user/.test(name)
+      );
+    return (
+      part === "body" &&
+      /^_?(?:id|uuid)$/i.test(name) &&
+      (request.method === "POST" || this.accounts[0] !== undefined)
+    );
   }
 
   private ofAccount(text: string, place: Place, { account, role }: Attributed): string | undefined {
@@ -231,7 +311,7 @@ export class Linker {
     const offer = chooseOffer(use, this.offers.get(text) ?? []);
     if (offer === undefined) return undefined;
     const type =
-      String(offer.value) !== text
+      String(offer.value).replace(SCHEME, "") !== text.replace(SCHEME, "")
         ? "|encoded"
         : typeof offer.value === typeof value
           ? ""
@@ -239,11 +319,11 @@ export class Linker {
     return `{{${[offer.step.name, ...offer.path].join(".")}${type}}}`;
   }
 
-  private find(value: Id, place: Place): string {
+  private find(value: Id, place: Place, mayStay = false): string {
     const text = String(value);
     if (!this.numbers.has(text)) this.numbers.set(text, this.numbers.size + 1);
     // Such an id may be of the seed data.
-    const fallback = SMALL_ID.test(text) ? `=${text}` : "";
+    const fallback = mayStay || SMALL_ID.test(text) ? `=${text}` : "";
     return `{{find.${place.name.replaceAll(/[^\w-]/g, "") || "id"}.${this.numbers.get(text)}${fallback}${typeOf(value, place)}}}`;
   }
 
@@ -264,7 +344,14 @@ export class Linker {
       (SMALL_ID.test(text) || (standIn !== undefined && this.lacksResponse && !FIXED_KEY.test(name)))
     )
       return this.find(value, place);
-    return standIn === undefined ? value : this.variable(name, text);
+    if (standIn === undefined) return value;
+    // Such a header may have another value in each request.
+    const values = this.headerValues.get(name) ?? [];
+    if (!values.includes(text)) this.headerValues.set(name, [...values, text]);
+    const index = values.includes(text) ? values.indexOf(text) : values.length;
+    return index >= HEADER_VALUES_MAX
+      ? standIn
+      : this.variable(index === 0 ? name : `${name}${index + 1}`, text);
   }
 
   private unlinkedField(value: Id, place: Place, request: HttpRequest, standIn: Id | undefined): Id {
@@ -273,20 +360,45 @@ export class Linker {
       return this.find(value, place);
     if (isCredential(name, text) && place.part === "query" && FIXED_KEY.test(name))
       return this.variable(name, text);
-    // Clients choose the ids of some new resources.
-    const isOwnId = /^_?(?:id|uuid)$/i.test(name) && place.part === "body" && request.method === "POST";
-    if (isOwnId && UUID.test(text) && !this.lacksResponse) return "{{uuid}}";
+    if (
+      this.lacksResponse &&
+      VERSION.test(name) &&
+      request.method !== "POST" &&
+      /^\d{4}-\d\d-\d\dT|^[1-9]\d?$/.test(text) &&
+      place.path.length < 4
+    )
+      return this.find(value, place);
     const isId = standIn !== undefined && !EMAIL.test(text) && (ID_NAME.test(name) || isGenerated(text));
     if (namesResource(place) && (SMALL_ID.test(text) || isId)) return this.find(value, place);
     // `product: 7` names one, if a response that is missing may have given it.
     const namesKind = this.lacksResponse && this.written.has(stemOf(name));
     if (OBJECT_ID.test(text) || (namesKind && (SMALL_ID.test(text) || UUID.test(text))))
       return this.find(value, place);
+    if (this.lacksResponse && standIn === undefined && this.kinds.has(stemOf(name)) && ODD_WORD.test(text))
+      return this.find(value, place, true);
     // Where the service is to send the browser next.
     const [, host, path = ""] = /^(?:https?:\/\/([^/]+))?((?:\/[a-z-]*)*)$/.exec(text) ?? [];
     if (this.people.isIn(path)) return standIn ?? value;
     return host === this.surroundings.host ? `{{origin}}${path}` : path === text ? value : (standIn ?? value);
   }
+}
+
+const cookiePairs = (header: string): [name: string, value: string][] =>
+  header.split(/; */).map((pair) => [pair.replace(/=.*/, ""), unescape(pair.replace(/^[^=]*=?/, ""))]);
+
+/** The value of each placeholder in a written text. A token is of no use in another session. */
+function replacedBy(written: string, value: Id, { part, name }: Place): (Id | null)[] {
+  const text = String(value);
+  return [...written.matchAll(PLACEHOLDER)].map(({ 0: all, index }, _, { length }) => {
+    const isToken = CSRF.test(name) || JWT.test(text) || (part === "headers" && isCredentialName(name));
+    if (length > 1 || isToken || isUnknown(value) || /^\{\{(?:env\.|origin)/.test(all)) return null;
+    const after = written.slice(index + all.length);
+    return all === written
+      ? value
+      : index === 0 && text.endsWith(after)
+        ? text.slice(0, -after.length)
+        : null;
+  });
 }
 
 const isCredential = (name: string, text: string): boolean =>

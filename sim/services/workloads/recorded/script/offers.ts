@@ -16,12 +16,14 @@ export interface Offer {
 
 export const JWT = /^eyJ[\w-]+\.[\w-]+\.[\w-]*$/;
 export const ID_NAME = /(?:^|[_.-])(?:ids?|uuids?|pk)$|[a-z\d](?:Ids?|IDs?|Uuids?|UUID)$|^(?:ID|UUID)$/;
+/** With a digit or with capitals inside, as a short id such as `2KxeDn08MR` has. */
+export const ODD_WORD = /^(?=.*[A-Za-z])(?=.*(?:\d|.[A-Z].*[a-z]|[a-z][A-Z]))[\w-]{5,}$/;
 /** Chosen by people, and often unique. */
 export const KEY_NAME = /(?:slug|key|code|sku|name|handle|number|ref|reference|alias|address|hash)$/i;
 /** The role of a resource, and not its kind. */
 export const ROLE = /^(?:from|to|source|target|destination|other|parent|input|json)$/;
 /** Only the service can have chosen these. */
-export const VERSION = /(?:version|revision|rev|etag|if-match|updated_?at)$/i;
+export const VERSION = /(?:version(?:_?id)?|revision|rev|etag|if-match|(?:updated|modified)_?at)$/i;
 
 /** Words that say nothing of the kind of a resource. */
 const FILLER = new Set(
@@ -66,7 +68,8 @@ export function offersOf(step: Step, parts: Parts): Offer[] {
   function add(value: unknown, path: Link["path"], name: string): void {
     const [part] = path;
     if (isId(value)) return void offers.push({ step, path, name, value });
-    const isDeep = part === "body" || part === "sent" || part === "href" || part === "option";
+    const isDeep =
+      part === "body" || part === "sent" || part === "href" || part === "option" || part === "embedded";
     for (const [key, inner] of typeof value === "object" && path.length < 12
       ? Object.entries(value ?? {})
       : []) {
@@ -84,6 +87,7 @@ export const isIdOffer = ({ path: [part], name }: Offer): boolean =>
   part === "location" ||
   part === "href" ||
   part === "option" ||
+  part === "request" ||
   (part === "body" && /^(?:data|json|result|)$/.test(name));
 
 /** The name that a request has given to what it creates, as `collection` in `POST /collections`. */

@@ -1,4 +1,5 @@
 /** A script is a recording with placeholders for its ids, secrets and personal data. It is what `init` writes, and what is replayed. */
+import type { Id } from "../../openapi/json.ts";
 import type { HttpRequest } from "../http-request.ts";
 import type { Parts } from "../response-parts.ts";
 
@@ -11,7 +12,11 @@ export interface Step extends HttpRequest {
   readonly isSignIn: boolean;
   /** The recorded status, if it was no 2xx. */
   readonly status?: number | undefined;
+  readonly recorded?: RecordedValues | undefined;
 }
+
+/** What each placeholder of a step has replaced, in their order. Null for a token. They are private. */
+export type RecordedValues = readonly (Id | null)[];
 
 export const MAIN_ACCOUNT = "user";
 /** Somebody who never signs in. */
@@ -64,9 +69,20 @@ export function placeholderOf(text: string): Placeholder | undefined {
   if (/^env\.\w+$/.test(plain)) return { kind: "env", variable: second, as };
   const [, name, number = "", fallback] = /^find\.([\w-]+)(?:\.(\d+))?(?:=(.+))?$/.exec(plain) ?? [];
   if (name !== undefined) return { kind: "find", name, number: number || name, fallback, as };
-  if (second === "body" || second === "sent" || second === "href" || second === "option")
+  if (
+    second === "body" ||
+    second === "sent" ||
+    second === "href" ||
+    second === "option" ||
+    second === "embedded"
+  )
     return { kind: "link", step: first, path: [second, ...rest], as };
-  const isNamed = second === "header" || second === "cookie" || second === "location" || second === "html";
+  const isNamed =
+    second === "header" ||
+    second === "cookie" ||
+    second === "location" ||
+    second === "html" ||
+    second === "request";
   return isNamed && rest.length > 0
     ? { kind: "link", step: first, path: [second, rest.join(".")], as }
     : undefined;

@@ -32,9 +32,9 @@ const ASSET_TYPE =
 const ASSET_MEDIA =
   /^(?:image|font|audio|video)\/|^text\/(?:css|event-stream)|(?:java|ecma)script|wasm|font-|manifest/;
 const ASSET_PATH =
-  /\.(?:m?js|css|map|png|jpe?g|gif|webp|avif|svg|ico|woff2?|ttf|otf|eot|mp[34]|webm|wasm|webmanifest)$|^\/(?:@vite|@fs|_next\/(?:static|image|webpack-hmr)|__webpack_hmr|\.well-known\/appspecific)\b/;
-/** Polling in place of a WebSocket, and what a CDN adds. */
-const NOT_OF_THE_SERVICE = /\/(?:socket\.io|sockjs(?:-node)?|cdn-cgi)\//;
+  /\.(?:m?js|css|map|png|jpe?g|gif|webp|avif|svg|ico|woff2?|ttf|otf|eot|mp[34]|webm|wasm|webmanifest|sql|sqlite)$|^\/(?:@vite|@fs|_next\/(?:static|image|webpack-hmr)|__webpack_hmr|\.well-known\/appspecific)\b/;
+const SOCKET_POLLING = /\/(?:socket\.io|sockjs(?:-node)?)\//;
+const OF_A_CDN = /\/cdn-cgi\//;
 
 /** Bounds for each host, so that memory does not grow with the recording. */
 const REPEATS_MAX = 50;
@@ -46,10 +46,15 @@ export class Selector {
   private assetCount = 0;
   private count = 0;
   private overCount = 0;
+  private socketCount = 0;
+  private messageCount = 0;
 
   readonly add = (recorded: RecordedRequest): void => {
     this.count++;
     const url = new URL(recorded.url);
+    if (/^wss?:$/.test(url.protocol) || recorded.response?.status === 101) this.socketCount++;
+    this.messageCount +=
+      recorded.method === "POST" && SOCKET_POLLING.test(url.pathname) ? 1 : (recorded.messageCount ?? 0);
     if (!isCall(recorded, url)) return void this.assetCount++;
     const host: Host = this.hosts.get(url.host) ?? { kept: [], counts: new Map(), score: 0, textLength: 0 };
     this.hosts.set(url.host, host);
@@ -98,6 +103,10 @@ export class Selector {
           ...(this.overCount > 0 ? [`all after the first ${REQUESTS_MAX}`] : []),
           ...names.flatMap((name) => (name === host ? [] : `those to ${name}`)),
         ]),
+        ...noteOf("writes over WebSocket or socket.io cannot be replayed, and the recording has", [
+          ...(this.socketCount > 0 ? [counted(this.socketCount, "connection")] : []),
+          ...(this.messageCount > 0 ? [`${counted(this.messageCount, "message")} from the client`] : []),
+        ]),
       ],
     };
   }
@@ -107,9 +116,16 @@ function isCall({ method, response, resourceType = "", headers }: RecordedReques
   const type = response?.headers.findLast(([name]) => name === "content-type")?.[1] ?? "";
   if (!/^https?:$/.test(url.protocol) || !/^(?:GET|POST|PUT|PATCH|DELETE)$/.test(method)) return false;
   // The request that follows one of these redirects is the same again.
-  if ([101, 301, 307, 308].includes(response?.status ?? 0) || NOT_OF_THE_SERVICE.test(url.pathname))
+  if (
+    [101, 301, 307, 308].includes(response?.status ?? 0) ||
+    [SOCKET_POLLING, OF_A_CDN].some((each) => each.test(url.pathname))
+  )
     return false;
   if (method !== "GET") return true;
+  const has = (wanted: string): boolean => response?.headers.some(([name]) => name === wanted) === true;
+  const isStaticFile =
+    has("last-modified") && has("accept-ranges") && !has("set-cookie") && !/json/.test(type);
+  if (isStaticFile || "next-router-prefetch" in headers) return false;
   if (ASSET_TYPE.test(resourceType) || /^(?:image|font|style|script)$/.test(headers["sec-fetch-dest"] ?? ""))
     return false;
   return !ASSET_MEDIA.test(type) && (/json/.test(type) || !ASSET_PATH.test(url.pathname));

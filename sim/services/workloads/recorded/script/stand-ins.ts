@@ -32,12 +32,18 @@ interface Value {
 }
 
 const KEEP = undefined;
-const like = ({ text }: Value): string =>
-  `{{like.${text
+const like = ({ text }: Value): string => `{{${formLike(text)}}}`;
+
+/** The form of made-up values that look like the text. */
+export function formLike(text: string): string {
+  if (UUID.test(text)) return "uuid";
+  if (/^(?=.*[a-f])[\da-f]{12,128}$/.test(text)) return `like.${"x".repeat(text.length)}`;
+  return `like.${text
     .slice(0, 64)
     .replaceAll(/[^A-Z\d_.:+/-]/g, "a")
     .replaceAll(/[A-Z]/g, "A")
-    .replaceAll(/\d/g, "0")}}}`;
+    .replaceAll(/\d/g, "0")}`;
+}
 
 /** The first rule that fits counts. */
 const RULES: readonly (readonly [
@@ -45,10 +51,10 @@ const RULES: readonly (readonly [
   standIn: string | typeof like | typeof KEEP,
 ])[] = [
   [({ text }) => /^(?:|true|false|null|undefined|on|off|yes|no|\*)$/.test(text), KEEP],
-  // What GraphQL and superjson need.
+  // What GraphQL, superjson, Next.js and Remix need.
   [
     ({ name, place }) =>
-      /^(?:operationName|sha256Hash|__typename|_method)$/.test(name) ||
+      /^(?:operationName|sha256Hash|__typename|_method|next-action|_data|_routes)$/.test(name) ||
       /(?:^|,)meta,values\b/.test(place.path.join()),
     KEEP,
   ],
@@ -104,6 +110,15 @@ const RULES: readonly (readonly [
   [
     ({ text, name, namesPerson }) =>
       !namesPerson && CHOICE.test(name) && /^[\w ,.:;=*/+-]{1,80}$/.test(text) && !isGenerated(text),
+    KEEP,
+  ],
+  // Lists of fields, and filters: `tags,authors.roles` or `type:paid+active:true`.
+  [
+    ({ text, name, namesPerson, place }) =>
+      !namesPerson &&
+      place.part === "query" &&
+      (CHOICE.test(name) || /^(?:filter|group)s?$/.test(name)) &&
+      /^[a-z_]+(?:[,.:+-]+[a-z][A-Za-z_]*)+$/.test(text),
     KEEP,
   ],
   [({ text, name }) => ARTICLE.test(name) && /^[A-Z][A-Z_-]*\d{0,3}$/.test(text), KEEP],

@@ -1,14 +1,22 @@
 /** Makes a short script of the requests to a service: with links, without repetitions, and with the sign-in apart. */
 import { noteOf } from "../../generated-workload.ts";
 import { CSRF, LOGIN_PAGE } from "../../login-visit.ts";
-import { textOf } from "../../openapi/json.ts";
+import { leavesOf, textOf } from "../../openapi/json.ts";
 import { isRead, labelOf } from "../http-request.ts";
-import { isRefusal } from "../response-parts.ts";
+import { isRefusal, pendingTokensOf } from "../response-parts.ts";
 import { type Attributed, attribute } from "./accounts.ts";
 import { Linker } from "./infer-links.ts";
 import { valuesOf } from "./inner-values.ts";
 import { isCredentialName } from "./offers.ts";
-import { placeholdersIn, sourcesOf, type Step, uniqueName, VISITOR, withPlaceholders } from "./script.ts";
+import {
+  placeholdersIn,
+  type RecordedValues,
+  sourcesOf,
+  type Step,
+  uniqueName,
+  VISITOR,
+  withPlaceholders,
+} from "./script.ts";
 import type { Exchange, Selection } from "./select-requests.ts";
 import { PASSWORD } from "./stand-ins.ts";
 
@@ -16,6 +24,8 @@ export interface Script {
   readonly steps: readonly Step[];
   /** The recorded value of each variable that the steps name. Empty if the recording has only a variable too. */
   readonly variables: ReadonlyMap<string, string>;
+  /** By the names of the steps. */
+  readonly recorded: ReadonlyMap<string, RecordedValues>;
   readonly notes: readonly string[];
 }
 
@@ -23,18 +33,29 @@ interface Draft {
   step: Step;
   readonly role: Attributed["role"];
   readonly setsCookie: boolean;
+  readonly reply: Exchange["reply"];
 }
 
+/** What is done once, before or while the first user signs in. */
+const SETUP =
+  /(?<!as|re)set[-_]?up|install|wizard|onboard|bootstrap|initiali[sz]|first.?run|accept.?(?:terms|tos|eula|licen)|\/(?:terms|eula)\b/i;
+
 const STEPS_MAX = 300;
+/** Of the reads before a step of the sign-in that may have a value for it. */
+const SOURCES_MAX = 3;
 /** Of writes that differ only in their values. Others stay if a later request links to them. */
 const REPEATS_MAX = 2;
 
 export function toScript(selection: Selection, env: Readonly<Record<string, string>>): Script {
-  const exchanges = attribute(withFormPages(selection.exchanges.filter((each) => !isRefused(each))));
+  const failed = new Set(
+    selection.exchanges.filter((each, at, all) => isRefused(each) && !leadsOn(each, all.slice(at + 1))),
+  );
+  const exchanges = attribute(withFormPages(selection.exchanges.filter((each) => !failed.has(each))));
   const linker = new Linker(exchanges, { host: selection.host, env });
   let drafts = exchanges.map((exchange, at): Draft => ({
     step: linker.stepOf(exchange, `s${at}`),
     role: exchange.role,
+    reply: exchange.reply,
     setsCookie: exchange.reply === undefined || Object.keys(exchange.reply.parts.cookie ?? {}).length > 0,
   }));
   markSignIn(drafts);
@@ -57,14 +78,21 @@ export function toScript(selection: Selection, env: Readonly<Record<string, stri
   const missing = (all: readonly string[]): string[] =>
     [...new Set(all)].filter((label) => !labels.has(label));
   // Their labels must be without personal data too.
-  const refused = selection.exchanges
-    .filter(isRefused)
-    .map((each) => linker.stepOf({ ...each, account: undefined, role: undefined }, "refused"));
+  const refused = [...failed].map((each) =>
+    linker.stepOf({ ...each, account: undefined, role: undefined }, "refused"),
+  );
+  const damaged = drafts.filter(
+    ({ step }) => step.encoding === "text" && String(step.recorded).includes("\uFFFD"),
+  );
   return {
-    steps,
+    steps: steps.map(({ recorded: _, ...step }) => step),
+    recorded: new Map(steps.map(({ name, recorded = [] }) => [name, recorded])),
     variables: new Map([...linker.variables].filter(([name]) => used.has(`env.${name}`))),
     notes: [
       ...selection.notes,
+      ...noteOf("the binary bodies of these cannot be sent as they were", [
+        ...new Set(damaged.map(({ step }) => labelOf(step))),
+      ]),
       ...noteOf("left out, since they failed in the recording", missing(refused.map(labelOf))),
       ...noteOf(
         "left out, since they would lock the user out",
@@ -89,6 +117,13 @@ function isRefused({ request, reply }: Exchange): boolean {
   );
 }
 
+/** A login may be refused with a token for its next step, such as accepting the terms. */
+function leadsOn({ request, reply }: Exchange, later: readonly Exchange[]): boolean {
+  if (reply === undefined || !valuesOf(request).some(({ place }) => PASSWORD.test(place.name))) return false;
+  const tokens = new Set(pendingTokensOf(reply));
+  return tokens.size > 0 && later.some((each) => valuesOf(each.request).some(({ text }) => tokens.has(text)));
+}
+
 /** Whoever copies only the request of a form leaves out the page that has its CSRF token. */
 function withFormPages(exchanges: readonly Exchange[]): Exchange[] {
   return exchanges.flatMap((exchange, at) => {
@@ -108,6 +143,30 @@ function withFormPages(exchanges: readonly Exchange[]): Exchange[] {
   });
 }
 
+/** The writes that lead from an empty database to a user who can work, besides the sign-up and the login. */
+function setupOf(drafts: readonly Draft[]): Set<Draft> {
+  const writes = drafts.filter(({ step, role }) => !isRead(step) || role === "login");
+  const first = writes.findIndex(({ role }) => role === "login" || role === "sign-up");
+  if (first < 0) return new Set();
+  const loginAt = writes.findIndex(({ role }) => role === "login");
+  const isNamed = ({ step }: Draft): boolean => SETUP.test(labelOf(step).replaceAll("{id}", ""));
+  const { role, reply, setsCookie } = writes[first] as Draft;
+  const givesSession = setsCookie || leavesOf(reply?.parts.body).some(([name]) => isCredentialName(name));
+  // Until the login, nobody could do anything else.
+  let end =
+    role === "sign-up" && !givesSession && loginAt > 0
+      ? loginAt
+      : writes.slice(0, Math.max(first, loginAt) + 1).findLastIndex(isNamed);
+  const start = writes.slice(0, end + 1).some(isNamed) ? 0 : first;
+  end = Math.max(end, start === 0 ? -1 : first);
+  const setup = writes.slice(start, end + 1);
+  for (const each of writes.slice(Math.max(end, first) + 1)) {
+    if (each.role === undefined && !isNamed(each)) break;
+    setup.push(each);
+  }
+  return new Set(setup.filter((each) => each.role === undefined));
+}
+
 /** The sign-in also has what gives it a cookie or a token, and what gives a token to the other requests. */
 function markSignIn(drafts: readonly Draft[]): void {
   const byName = new Map(drafts.map((draft) => [draft.step.name, draft]));
@@ -122,10 +181,15 @@ function markSignIn(drafts: readonly Draft[]): void {
     for (const name of sourcesOf(step))
       if (byName.get(name)?.step.isSignIn === false) mark(byName.get(name), draft.step.account);
   }
+  const setup = setupOf(drafts);
   for (const [at, draft] of drafts.entries()) {
     const { step, role } = draft;
     const before = drafts.slice(0, at);
-    if (role === "sign-up" || role === "login") {
+    const previous = before.at(-1);
+    // The session may begin only where the login redirects to.
+    const isFollowed = previous?.step.isSignIn === true && previous.reply?.redirect !== undefined;
+    if (isFollowed && isRead(step) && draft.reply?.redirect !== undefined && draft.setsCookie) mark(draft);
+    if (role === "sign-up" || role === "login" || setup.has(draft)) {
       const since = before.slice(before.findLastIndex((each) => !isRead(each.step)) + 1);
       const findsCsrf = placeholdersIn(step).some((text) => text.startsWith("find.") && CSRF.test(text));
       const isAlone = (each: Draft): boolean =>
@@ -138,6 +202,8 @@ function markSignIn(drafts: readonly Draft[]): void {
         ),
         step.account,
       );
+      if (placeholdersIn(step).some((text) => text.startsWith("find.")))
+        for (const each of since.filter(isAlone).slice(-SOURCES_MAX)) mark(each, step.account);
       // Between a sign-up and its first login, the recording must have had a reason to log out.
       const own = before.filter((each) => each.step.account === step.account && each.role !== undefined);
       if (role === "login" && own.length === 2 && own[0]?.role === "sign-up" && own[1]?.role === "logout")
@@ -250,6 +316,7 @@ function withoutRepeats(steps: readonly Step[], all: readonly Draft[]): Step[] {
   const counts = new Map<string, number>();
   const needed = new Set<string>();
   const signedInAt = steps.findIndex((step) => step.isSignIn && !isRead(step));
+  const workAt = steps.findIndex((step) => !step.isSignIn && !isRead(step));
   for (const [at, step] of steps.entries()) {
     // A second one matters if it is about something else, as when each of two orders is paid before its next step.
     const form = `${step.isSignIn} ${formOf(step)}`;
@@ -257,7 +324,9 @@ function withoutRepeats(steps: readonly Step[], all: readonly Draft[]): Step[] {
     // A user who has signed in is sent away from the pages that lead there.
     const isEntrance =
       isRead(step) &&
-      (LOGIN_PAGE.test(step.path) || (at < signedInAt && step.headers["accept"] === "text/html"));
+      (LOGIN_PAGE.test(step.path) ||
+        (signedInAt >= 0 && at < workAt && SETUP.test(step.path)) ||
+        (at < signedInAt && step.headers["accept"] === "text/html"));
     const isWanted = step.isSignIn || ((step.status ?? 0) < 400 && !isEntrance);
     if (!isWanted) continue;
     counts.set(form, (counts.get(form) ?? 0) + 1);
@@ -282,6 +351,7 @@ function asVisitor(signUp: Step, signIn: readonly Step[]): Step[] {
     name: `${step.name}v`,
     account: VISITOR,
     isSignIn: false,
+    recorded: undefined,
   }));
 }
 

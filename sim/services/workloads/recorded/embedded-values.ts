@@ -1,0 +1,58 @@
+/** The values that a response has inside of other texts: in scripts, attributes, JSON in strings, addresses and cookies. */
+import { type Fields, leavesOf } from "../openapi/json.ts";
+import { isGenerated } from "./http-request.ts";
+
+/**
+ * A quoted text with the name before it, or a numeric id. It is no parser, since the text may be JavaScript, JSON in a string of
+ * JavaScript, or the stream format of a framework.
+ */
+const LITERAL =
+  /(?:(?<![\w$-])([\w$-]{1,60})\\*["']?\]?\s{0,9}[:=]\s{0,9})?\\*["'`]([\w+/=.:|~%-]{6,2000})(?=\\*["'`])|\b(\w{0,40}(?:id|Id))\\*"?: ?(\d{1,20})\b/g;
+const ADDRESS = /^(?:https?:\/)?\/\S+$/;
+const VALUES_MAX = 100;
+
+export interface Texts {
+  /** Scripts, or a body that is neither JSON nor a page. */
+  readonly code: readonly string[];
+  /** Attributes, headers and the strings of JSON, with their names. */
+  readonly fields: readonly (readonly [name: string, value: unknown])[];
+  readonly cookies: Fields;
+}
+
+/** By their names, in the order in which they occur. One without a name is a `value`. */
+export function embeddedValues({ code, fields, cookies }: Texts): Record<string, string[]> {
+  const found = new Map<string, Set<string>>();
+  function add(name: string, value: string): void {
+    const same = found.get(name) ?? new Set();
+    if (same.size < VALUES_MAX) found.set(name, same.add(value));
+  }
+  function addAddress(address: string): void {
+    const words = address.replace(/^https?:\/\/[^/]*/, "").split(/[/?&=#]/);
+    for (const [at, word] of words.entries()) if (isGenerated(word)) add(words[at - 1] || "value", word);
+  }
+  function addCode(text: string): void {
+    for (const [, name, value = "", idName, id = ""] of text.matchAll(LITERAL)) {
+      if (idName !== undefined) add(idName, id);
+      else if (name !== undefined || isGenerated(value)) add(name ?? "value", value);
+    }
+  }
+  code.forEach(addCode);
+  for (const [name, value] of fields) {
+    if (typeof value !== "string") continue;
+    if (/^\s*[[{]/.test(value)) addCode(value);
+    else if (ADDRESS.test(value)) addAddress(value);
+    else if (name.startsWith("data-") && /^\S+$/.test(value)) add(name, value);
+  }
+  // A token may be signed, or be wrapped in JSON or base64.
+  for (const [name, value] of leavesOf(cookies)) {
+    const text = String(value);
+    const decoded = Buffer.from(text.replace(/^base64-|\..*/g, ""), "base64").toString();
+    for (const form of /^[ -~]+$/.test(decoded) ? [text, decoded] : [text]) {
+      if (/^(?:j:)?[[{"]/.test(form)) addCode(form);
+      else
+        for (const piece of form.split(/[|.:]/))
+          if (piece !== text && piece.length >= 12) add(name.replaceAll(".", "-"), piece);
+    }
+  }
+  return Object.fromEntries([...found].map(([name, all]) => [name, [...all]]));
+}

@@ -1,0 +1,63 @@
+/** Where the service refuses made-up values, the recorded ones are tried: as few as possible, since those do not vary. */
+import { plainName } from "../../openapi/json.ts";
+import { KEY_NAME } from "../script/offers.ts";
+import type { Content, Slot, Template } from "./template.ts";
+import type { Sent } from "./user.ts";
+
+const ROUNDS_MAX = 4;
+
+export const recordedContent = ({ recorded, content }: Slot): Content[] =>
+  recorded === undefined ? [] : [{ kind: "recorded", value: recorded, as: content.as }];
+
+export const hasRecorded = ({ slots }: Template): boolean =>
+  slots.some(({ content }) => content.kind === "recorded");
+
+/** Outside of the sign-in, the account is the one that has signed up. */
+const replaceable = ({ slots, step }: Template): Slot[] =>
+  slots.filter(
+    ({ content, recorded }) =>
+      recorded !== undefined &&
+      (content.kind === "made-up" ||
+        (content.kind === "user" && step.isSignIn) ||
+        (content.kind === "literal" && content.isGuess === true)),
+  );
+
+const withRecorded = (template: Template, chosen: readonly Slot[]): Template => ({
+  ...template,
+  slots: template.slots.map((slot) =>
+    chosen.includes(slot) ? { ...slot, content: recordedContent(slot)[0] as Content } : slot,
+  ),
+});
+
+/** The fields that the refusals name, by their names or their values. */
+export function* withNamedValues(template: Template, last: () => Sent): Generator<Template> {
+  let current = template;
+  for (let round = 0; round < ROUNDS_MAX; round++) {
+    const { reply, input } = last();
+    const answer = plainName(reply.error ?? JSON.stringify(reply.parts.body ?? ""));
+    const isNamed = (text: unknown): boolean =>
+      typeof text === "string" && plainName(text).length > 2 && answer.includes(plainName(text));
+    const named = replaceable(current).filter(({ key, place }) => isNamed(place.name) || isNamed(input[key]));
+    if (named.length === 0) return;
+    // Many errors have a field `name` of their own.
+    const others = named.filter(({ place }) => place.name !== "name");
+    yield (current = withRecorded(current, others.length > 0 ? others : named));
+  }
+}
+
+/** For a refusal that names nothing. Names and texts come last: they may have to be unique, and are the most private. */
+export function* withOtherValues(template: Template): Generator<Template> {
+  const all = replaceable(template);
+  const isFree = ({ content, place }: Slot): boolean =>
+    content.kind === "user" ||
+    KEY_NAME.test(place.name) ||
+    (content.kind === "made-up" && /^(?:text|email|uuid)/.test(content.form));
+  const [strict, free] = [all.filter((slot) => !isFree(slot)), all.filter(isFree)];
+  const choices = [
+    ...(strict.length > ROUNDS_MAX ? [] : strict.map((slot) => [slot])),
+    ...(strict.length > 1 ? [strict] : []),
+    ...(free.length > ROUNDS_MAX ? [] : free.map((slot) => [...strict, slot])),
+    ...(free.length > 1 ? [all] : []),
+  ];
+  for (const chosen of choices) yield withRecorded(template, chosen);
+}

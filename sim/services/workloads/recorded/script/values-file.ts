@@ -1,0 +1,25 @@
+/** The file beside a file of requests that has the recorded values of its placeholders. Git ignores it, so it may be missing. */
+import { existsSync, readFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { WorkloadError } from "../../generated-workload.ts";
+import { isId, isObject, parsedJson } from "../../openapi/json.ts";
+import type { RecordedValues } from "./script.ts";
+
+const isValues = (list: unknown): list is RecordedValues =>
+  Array.isArray(list) && list.every((each) => each === null || each === "" || isId(each));
+
+export const valuesFileOf = (requestsFile: string): string =>
+  join(dirname(requestsFile), ".cache-sim", `${basename(requestsFile).replace(/\.\w+$/, "")}.json`);
+
+export const valuesText = (recorded: ReadonlyMap<string, RecordedValues>): string =>
+  `${JSON.stringify(Object.fromEntries(recorded))}\n`;
+
+/** @throws WorkloadError, which shows nothing of the content */
+export function readValues(requestsFile: string): Map<string, RecordedValues> {
+  const path = valuesFileOf(requestsFile);
+  if (!existsSync(path)) return new Map();
+  const data = parsedJson(readFileSync(path, "utf8"));
+  if (!isObject(data) || !Object.values(data).every(isValues))
+    throw new WorkloadError(`${path} is damaged: delete it, or run init --from again`);
+  return new Map(Object.entries(data as Record<string, RecordedValues>));
+}

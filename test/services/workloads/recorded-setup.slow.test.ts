@@ -1,0 +1,117 @@
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import type { Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { dirname, resolve } from "node:path";
+import { beforeAll, expect, test } from "vitest";
+import { run } from "../../../sim/engine/run/run.ts";
+import { requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
+import { valuesFileOf } from "../../../sim/services/workloads/recorded/script/values-file.ts";
+import { createServiceFiles, drawn } from "../../support/service-files.ts";
+
+const { fileOf } = createServiceFiles();
+const WIKI = resolve("test/fixtures/recorded/wiki.mjs");
+const entries: object[] = [];
+const curlLines: string[] = [];
+
+const pairs = (fields: Iterable<[string, string]>) => [...fields].map(([name, value]) => ({ name, value }));
+
+/** Records a visit to the real server. */
+beforeAll(async () => {
+  const { server } = (await import(WIKI)) as { server: Server };
+  if (!server.listening) await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  let headers: Record<string, string> = { origin: `http://localhost:${port}`, cookie: "wizard=1" };
+  async function send(line: string, data?: object | string): Promise<string> {
+    const [method = "", path] = line.split(" ");
+    const url = `http://127.0.0.1:${port}${path}`;
+    const body = typeof data === "object" ? JSON.stringify(data) : (data ?? null);
+    const all = {
+      ...headers,
+      "content-type": `application/${typeof data === "string" ? "protobuf" : "json"}`,
+    };
+    const response = await fetch(url, { method, headers: all, body });
+    const text = await response.text();
+    entries.push({
+      request: { method, url, headers: pairs(Object.entries(all)), postData: { text: body } },
+      response: { status: response.status, headers: pairs(response.headers), content: { text } },
+    });
+    const flags = Object.entries(all).map(([name, value]) => `-H '${name}: ${value}'`);
+    curlLines.push(
+      `curl -X ${method} ${url} ${flags.join(" ")} ${body === null ? "" : `--data-raw '${body}'`}`,
+    );
+    return text;
+  }
+  const field = (text: string, name: string): string =>
+    new RegExp(`${name}\\W+([^"]+)`).exec(text)?.[1] ?? "";
+
+  const _csrf = field(await send("GET /setup"), "SETUP_TOKEN");
+  await send("GET /setup/status");
+  const account = { email: "marta@realmail.test", password: "Hunter2-Hunter2" };
+  await send("POST /setup/create-user", { _csrf, ...account });
+  await send("POST /setup/finish", { _csrf });
+  const pendingToken = field(await send("POST /login", account), "pendingToken");
+  const token = field(await send("POST /login/accept-terms", { pendingToken }), "item");
+  headers = { ...headers, authorization: `Bearer ${token}` };
+  await send("POST /workspace", { name: "Kowalczyk family" });
+  const type = field(await send("GET /types"), "id");
+  let page = await send("POST /pages", { title: "Divorce papers", type, layout: "Two columns" });
+  const id = field(page, "id");
+  for (const change of [{ title: "Call Piotr" }, { status: "published" }])
+    page = await send(`PUT /pages/${id}`, { ...change, updated_at: field(page, "updated_at") });
+  await send("POST /sync", `\x12$${id}\x1a`);
+  await send("POST /files", { id: "V1StGXR8Z5jdHi6BmyT42" });
+  await send("GET /files/V1StGXR8Z5jdHi6BmyT42");
+  await send("POST /user/tokens", { name: "laptop" });
+  entries.push({
+    request: { method: "GET", url: `ws://127.0.0.1:${port}/live` },
+    _webSocketMessages: [{ type: "send" }, { type: "receive" }, { type: "send" }],
+  });
+  server.close();
+  server.closeAllConnections();
+});
+
+const systemOf = (source: string): string =>
+  fileOf(
+    `${source}.sim.mjs`,
+    `import { defineSystem, program, recorded } from "cache-sim/node";
+    export const system = defineSystem({
+      machines: { api: program("${WIKI}", { env: { PORT: 3000, WIKI_PORT: 3000 } }) },
+      operations: recorded("./${source}"),
+    });`,
+  );
+
+test("a visit with a wizard, a login in two steps and strict validation works from the files that init writes", async () => {
+  const har = fileOf("wiki.har", JSON.stringify({ log: { entries } }));
+  const { text, values, notes } = await requestsFileOf(har, { name: "FILE" });
+  expect(text).not.toMatch(/marta|realmail|hunter2|kowalczyk|divorce|piotr|V1St/i);
+  expect(notes.join()).toContain("cannot be replayed, and the recording has: 1 connection, 2 messages");
+  const valuesFile = valuesFileOf(fileOf("wiki.yaml", text));
+  mkdirSync(dirname(valuesFile), { recursive: true });
+  writeFileSync(valuesFile, values);
+
+  const { plan, options } = await drawn(systemOf("wiki.yaml"), "calm");
+  const said = String(options.system.notes);
+  expect(said).toContain("8 of 8 operations succeed");
+  expect(said).toContain("since they work only once: POST /workspace");
+  expect(said).toMatch(
+    /made-up ones are refused: POST \/setup\/create-user, POST \/login, POST \/pages, POST \/sync/,
+  );
+  const { violations, record } = await run(plan, options);
+  expect(violations).toEqual([]);
+  expect(JSON.stringify(plan)).not.toMatch(/marta|Two columns/);
+  // Each change of a page has its newest version, unless two overlap, and each file has a new id.
+  const statuses = (name: RegExp): unknown[] =>
+    record.history
+      .filter(({ f }) => name.test(String(f)))
+      .map(({ output }) => Reflect.get(Object(output), "status"));
+  const changes = statuses(/^put-pages/);
+  expect(changes.filter((status) => status === 200).length).toBeGreaterThan(changes.length * 0.8);
+  expect(new Set(statuses(/^post-files/))).toEqual(new Set([200]));
+});
+
+test("the same visit works from curl lines, which have no responses", async () => {
+  fileOf("wiki.sh", curlLines.filter((line) => !line.includes("/sync")).join("\n"));
+  const { options } = await drawn(systemOf("wiki.sh"), "calm");
+  expect(String(options.system.notes)).toContain("7 of 7 operations succeed");
+});
