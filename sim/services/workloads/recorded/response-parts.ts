@@ -102,7 +102,7 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
 export const requestPart = ({ path, headers }: HttpRequest): Fields =>
   Object.fromEntries([
     ...namedSegments(path),
-    ...Object.entries(headers).filter(([name]) => /id$/.test(name)),
+    ...Object.entries(headers).filter(([name]) => name.endsWith("id")),
   ]);
 
 export const isRefusal = ({ status, parts, error }: Reply): boolean =>

@@ -36,7 +36,7 @@ export function noteVersions(
       // Small ids repeat among kinds, so those count only with the path that they were seen under.
       const key = keyOf(id, path);
       const known = byResource.get(key) ?? [];
-      // A cache or a replica may show an old one again.
+      // A replica may show an old one again.
       if (!known.includes(version)) byResource.set(key, [...known, version]);
     }
   }

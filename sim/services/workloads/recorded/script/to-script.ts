@@ -41,6 +41,7 @@ const SETUP =
   /(?<!as|re)set[-_]?up|install|wizard|onboard|bootstrap|initiali[sz]|first.?run|accept.?(?:terms|tos|eula|licen)|\/(?:terms|eula)\b/i;
 
 const STEPS_MAX = 300;
+const WIZARD_STEPS_MAX = 6;
 /** Of the reads before a step of the sign-in that may have a value for it. */
 const SOURCES_MAX = 3;
 /** Of writes that differ only in their values. Others stay if a later request links to them. */
@@ -85,7 +86,7 @@ export function toScript(selection: Selection, env: Readonly<Record<string, stri
     ({ step }) => step.encoding === "text" && String(step.recorded).includes("\uFFFD"),
   );
   return {
-    steps: steps.map(({ recorded: _, ...step }) => step),
+    steps: steps.map((step) => ({ ...step, recorded: undefined })),
     recorded: new Map(steps.map(({ name, recorded = [] }) => [name, recorded])),
     variables: new Map([...linker.variables].filter(([name]) => used.has(`env.${name}`))),
     notes: [
@@ -148,7 +149,10 @@ function setupOf(drafts: readonly Draft[]): Set<Draft> {
   const writes = drafts.filter(({ step, role }) => !isRead(step) || role === "login");
   const first = writes.findIndex(({ role }) => role === "login" || role === "sign-up");
   if (first < 0) return new Set();
-  const loginAt = writes.findIndex(({ role }) => role === "login");
+  // Whoever has logged out or done much before the login had a session without it.
+  const entrance = drafts.findIndex(({ role }) => role === "login" || role === "logout");
+  const at = drafts[entrance]?.role === "login" ? writes.indexOf(drafts[entrance]) : -1;
+  const loginAt = at - first > WIZARD_STEPS_MAX ? -1 : at;
   const isNamed = ({ step }: Draft): boolean => SETUP.test(labelOf(step).replaceAll("{id}", ""));
   const { role, reply, setsCookie } = writes[first] as Draft;
   const givesSession = setsCookie || leavesOf(reply?.parts.body).some(([name]) => isCredentialName(name));
