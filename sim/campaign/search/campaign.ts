@@ -46,6 +46,8 @@ export interface CampaignOptions {
   readonly systemsModule?: URL | undefined;
   /** Workers that have been started already. The campaign ends them. By default it starts its own. */
   readonly executor?: Executor | undefined;
+  /** Leaves the given workers running if they end idle, so that later runs find their code loaded and optimized. */
+  readonly keepsWorkers?: boolean | undefined;
   /** Ends the campaign early, with the results so far. */
   readonly signal?: AbortSignal | undefined;
   /** Called a few times a second with the progress of the campaign. */
@@ -195,6 +197,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
       options.onCheckpoint?.(reportSoFar("signal"));
     }, options.checkpointMs?.() ?? CHECKPOINT_EVERY_MS);
   let checkpointTimer = checkpointLater();
+  let areIdle = false;
 
   try {
     const batchMs = options.batchMs ?? BATCH_MS;
@@ -221,15 +224,16 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
       failsFast: failuresMax === 1,
     };
     const slots = Array.from({ length: slotCount }, (_, slot) => runSlot(slot, context));
-    await Promise.race([Promise.all(slots), stopper.isOverdue]);
+    const haveEnded = await Promise.race([Promise.all(slots).then(() => true), stopper.isOverdue]);
     if (ledger.cut !== null && stopper.reason === "failures") await finishAtCut(context);
+    areIdle = haveEnded === true;
   } finally {
     queue.close();
     clearTimeout(budget);
     clearInterval(progressTimer);
     clearTimeout(checkpointTimer);
     signal?.removeEventListener("abort", onAbort);
-    await executor.close();
+    if (!areIdle || options.keepsWorkers !== true) await executor.close();
   }
 
   return reportSoFar(stopper.reason);

@@ -73,6 +73,7 @@ export async function printedCampaign(
             timeBudgetMs: searchBudgetMs(context, flags.timeBudget, parts.startedMs),
             runLimitMs: flags.runLimit,
             executor,
+            keepsWorkers: true,
             signal: interrupt.signal,
             onProgress: (now) => progress.show(progressText(now)),
             onSlowRun(slow) {

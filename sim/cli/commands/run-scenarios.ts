@@ -119,6 +119,7 @@ export async function runScenarios(
         await import("./diagnose-findings.ts")
       ).diagnoseFindings(context, searched, plans, flags, executor)
     : [];
+  await executor.close();
   const document = { ...searched, ...(diagnoses.length > 0 && { diagnoses }) };
   const comparison = compareWith(document, baseline);
   printLines(stdout, renderCampaign({ document, comparison, invariantFiles, isFull: flags.full }, page));
