@@ -19,7 +19,7 @@ import {
 } from "../../wire/postgres.ts";
 import { USE_INSTALLED } from "./session-functions.ts";
 import { createSessionObjects } from "./session-objects.ts";
-import { createSessionSettings, type SessionSettings } from "./session-settings.ts";
+import { ChangingFunctions, createSessionSettings, type SessionSettings } from "./session-settings.ts";
 import { readTimeouts, TIMEOUT_ERRORS, type TimeoutName, type Timeouts, timeoutsOf } from "./timeouts.ts";
 import { featuresIn } from "./used-features.ts";
 
@@ -90,6 +90,7 @@ export function serve(
   }
   const used = new Set(featuresIn(rowsOf(ask(message("Q", FUNCTION_BODIES))).join()));
   const objects = createSessionObjects(ask, used);
+  const functions = new ChangingFunctions();
   /** Closed sessions whose objects are dropped before the next turn. */
   const closed: Session[] = [];
 
@@ -105,7 +106,7 @@ export function serve(
       return null;
     }
     const [texts] = textsOf(first.subarray(4), first.subarray(4).filter((byte) => byte === 0).length);
-    const settings = createSessionSettings([...database.defaults.flat(), ...texts]);
+    const settings = createSessionSettings([...database.defaults.flat(), ...texts], functions);
     const session: Session = {
       pid: 100 + ++count,
       secret: Math.floor(Math.random() * 2 ** 31),
@@ -185,12 +186,16 @@ export function serve(
     session.timers.set("queue", setTimeout(giveUp, Math.min(lockMs, statementMs)));
   }
 
-  function leave(): void {
-    if (present === null) return;
-    present.settings.leave(ask);
+  /** @returns whether the settings stay in force for the next session */
+  function leave(next?: Session): boolean {
+    if (present === null) return false;
+    // Objects are hidden and dropped with the rights of the server.
+    const hasObjects = used.has("temporary") || used.has("named");
+    const areKept = present.settings.leave(ask, hasObjects ? undefined : next?.settings);
     objects.leave(present.pid);
     ask(message("Q", "discard sequences"));
     present = null;
+    return areKept;
   }
 
   /** A message as the database gets it. One that is refused must fail in there, so that its transaction aborts. */
@@ -213,10 +218,10 @@ export function serve(
     if (holder === null) beforeTurn();
     const batch = session.waiting.shift() as readonly Message[];
     if (holder === null && (present !== session || closed.some(({ pid }) => objects.has(pid)))) {
-      leave();
+      const areKept = leave(session);
       for (const { pid } of closed.splice(0)) objects.drop(pid);
       objects.enter(session.pid);
-      session.settings.enter(ask, batch);
+      session.settings.enter(ask, batch, areKept);
       present = session;
     }
     const answer = ask(...batch.map((each) => translate(session, each)));
@@ -361,6 +366,7 @@ export function serve(
     if (holder !== null) return null;
     present?.settings.leave(ask);
     const answer = Buffer.from(database.answer(messages, surroundings));
+    functions.note(messagesOf(answer));
     // As before a `Bind`, since a query drops the statement without a name.
     present?.settings.enter(ask, [{ type: "B", body: Buffer.alloc(0) }]);
     return answer;

@@ -18,12 +18,19 @@ export interface SessionSettings {
    * Puts its settings in force.
    *
    * @param next what it is about to ask: it may be about the statement without a name, which others have replaced
+   * @param areKept whether `leave` has kept them in force for it
    */
-  enter(ask: Ask, next: readonly Message[]): void;
+  enter(ask: Ask, next: readonly Message[], areKept?: boolean): void;
   /** The database has dropped all prepared statements. It gets them again in this session's next turn, unless this session has asked for that. */
   dropped(isAskedFor: boolean): void;
-  /** Takes them back, and remembers them. */
-  leave(ask: Ask): void;
+  /** Equal for sessions with the same settings, as those of one pool. */
+  key(): string;
+  /**
+   * Remembers them, and takes them back unless the next session has the same.
+   *
+   * @returns whether they stay in force
+   */
+  leave(ask: Ask, next?: SessionSettings): boolean;
 }
 
 /** What a connection begins with and what is no setting. */
@@ -40,10 +47,30 @@ const CHANGING: ReadonlySet<string> = new Set(["SET\0", "RESET\0", "DISCARD ALL\
 const CHANGING_FUNCTIONS =
   "select 1 from pg_catalog.pg_proc where oid >= 16384 and (prosrc ilike '%set%' or prosqlbody is not null) limit 1";
 
+/** The command tags of statements that define no function. */
+const PLAIN =
+  /^(?:SELECT|INSERT|UPDATE|DELETE|MERGE|BEGIN|START|COMMIT|ROLLBACK|SAVEPOINT|RELEASE|SET|SHOW)\b/;
+
+/** Whether the database has a function that may change a setting. It is asked again only when that may have changed. */
+export class ChangingFunctions {
+  private areThere: boolean | null = null;
+
+  exist(ask: Ask): boolean {
+    return (this.areThere ??= rowsOf(ask(message("Q", CHANGING_FUNCTIONS))).length > 0);
+  }
+
+  note(answer: readonly Message[]): void {
+    if (answer.some(({ type, body }) => type === "C" && !PLAIN.test(body.toString()))) this.areThere = null;
+  }
+}
+
 let count = 0;
 
 /** @param first what its connection began with: names and values in turn */
-export function createSessionSettings(first: readonly string[]): SessionSettings {
+export function createSessionSettings(
+  first: readonly string[],
+  functions: ChangingFunctions,
+): SessionSettings {
   const prefix = `s${++count}:`;
   const statements = new Set<string>();
   const pairs = first.flatMap((name, index): (readonly [string, string])[] =>
@@ -57,6 +84,10 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
   ];
   /** Whether the client has ever run a statement that can change a setting. */
   let hasChanged = false;
+  /** Whether it has done so in this turn. */
+  let isStale = false;
+  /** Whether it may do so at any time without a sign, as with a prepared `set_config`. */
+  let isUnpredictable = false;
   /** Those that PostgreSQL has in no list. */
   const unlisted = new Set([
     "session_authorization",
@@ -119,15 +150,16 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
         for (const [, set, called] of body.toString().matchAll(MADE_UP))
           unlisted.add(((set ?? called) as string).replaceAll('"', ""));
       }
-      hasChanged ||=
-        answer.some(({ type, body }) => type === "C" && CHANGING.has(body.toString())) ||
-        asked.some(
-          ({ type, body }) =>
-            (type === "Q" || type === "P") && /set_config|pg_settings/i.test(body.toString()),
-        );
+      functions.note(answer);
+      isStale ||= answer.some(({ type, body }) => type === "C" && CHANGING.has(body.toString()));
+      isUnpredictable ||= asked.some(
+        ({ type, body }) => (type === "Q" || type === "P") && /set_config|pg_settings/i.test(body.toString()),
+      );
+      hasChanged ||= isStale || isUnpredictable;
     },
-    enter(ask, [first]) {
-      if (values.length > 0) {
+    key: () => JSON.stringify(values),
+    enter(ask, [first], areKept = false) {
+      if (values.length > 0 && !areKept) {
         const calls = values.map(([name, value]) => `set_config(${quoted(name)}, ${quoted(value)}, false)`);
         ask(message("Q", `select ${calls.join(", ")}`));
       }
@@ -141,16 +173,18 @@ export function createSessionSettings(first: readonly string[]): SessionSettings
       if (isAskedFor) prepared.clear();
       else areDropped = true;
     },
-    leave(ask) {
-      if (!hasChanged && values.length === 0) return;
-      hasChanged ||= rowsOf(ask(message("Q", CHANGING_FUNCTIONS))).length > 0;
-      if (hasChanged) {
+    leave(ask, next) {
+      if (!hasChanged && values.length === 0) return false;
+      if (isStale || isUnpredictable || functions.exist(ask)) {
+        hasChanged = true;
+        isStale = false;
         const names = [...unlisted].map(quoted).join();
         const query = `select name, setting from pg_settings where source = 'session' union all
         select name, current_setting(name, true) from unnest(array[${names}]) name where current_setting(name, true) not in ('', 'none')`;
         values = rowsOf(ask(message("Q", query))).map(([name, value]) => [name ?? "", value ?? ""] as const);
-      }
+      } else if (next?.key() === JSON.stringify(values)) return true;
       ask(message("Q", "set session authorization postgres; reset role; reset all"));
+      return false;
     },
   };
 }
