@@ -1,13 +1,13 @@
 import { fileURLToPath } from "node:url";
 import { setFlagsFromString } from "node:v8";
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
-import { compileLess } from "./sim/cli/compile-less.ts";
+import { tuneV8 } from "./sim/cli/tune-v8.ts";
 import { COMPILED_FILES, compiledCode } from "./test/support/compiled-code.ts";
 import { isFull } from "./test/support/depth.ts";
 import { LATE_WASM_TIERING } from "./test/support/v8-flags.ts";
 
 // The threads of the tests run simulations, so they get the settings of a campaign's workers.
-compileLess();
+tuneV8();
 setFlagsFromString("--min-semi-space-size=64");
 setFlagsFromString("--max-semi-space-size=64");
 setFlagsFromString(LATE_WASM_TIERING);

@@ -1,7 +1,7 @@
 import { inspect } from "node:util";
 import { ExitCode as ParserExitCode, run } from "@stricli/core";
 import { app } from "./app.ts";
-import { compileLess } from "./compile-less.ts";
+import { tuneV8 } from "./tune-v8.ts";
 import type { CliProcess } from "./context.ts";
 import { EXIT } from "./exit-code.ts";
 
@@ -17,7 +17,7 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
     process.stderr.write(`${inspect(error)}\n`);
     process.exit(1);
   });
-  compileLess();
+  tuneV8();
   const args = process.argv.slice(2);
   // A default command of the parser would take a mistyped command for a file.
   const isBareInit = args[0] === "init" && /^(?:--(?!help).*)?$/s.test(args[1] ?? "");

@@ -5,7 +5,7 @@ import { loadRegressions } from "../../sim/cli/commands/kept-plans.ts";
 import { registry } from "../../sim/cli/known.ts";
 import { expectedViolations, rowFindings } from "../../sim/campaign/search/findings.ts";
 import { type JobTally, tallyError, tallyOutcome } from "../../sim/campaign/search/tally.ts";
-import { compileLess } from "../../sim/cli/compile-less.ts";
+import { tuneV8 } from "../../sim/cli/tune-v8.ts";
 import { expectationsFor } from "../../sim/engine/check/measures/expectations.ts";
 import type { Violation } from "../../sim/engine/contract/invariant.ts";
 import { holdGuards } from "../../sim/engine/kernel/guards.ts";
@@ -19,7 +19,7 @@ import { asked, patchesOn } from "./switch.ts";
 
 // A process that hunts the mutant that is switched on in it.
 
-compileLess();
+tuneV8();
 
 const isExpected = expectedViolations(registry, false);
 
