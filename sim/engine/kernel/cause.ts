@@ -67,6 +67,7 @@ class BackgroundCause extends Ordinals implements Cause {
   readonly hash: number;
   private readonly root: string;
   private readonly depth: number;
+  private text: string | null = null;
 
   constructor(root: string, hash: number, depth: number) {
     super();
@@ -76,7 +77,8 @@ class BackgroundCause extends Ordinals implements Cause {
   }
 
   get label(): string {
-    return this.depth === 0 ? this.root : `${this.root}~${this.depth}.${finalize(this.hash).toString(16)}`;
+    if (this.depth === 0) return this.root;
+    return (this.text ??= `${this.root}~${this.depth}.${finalize(this.hash).toString(16)}`);
   }
 
   nextOrdinal(place: number): number {

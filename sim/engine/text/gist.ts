@@ -6,8 +6,12 @@ const WORD = /^[A-Za-z][A-Za-z_-]{0,23}$/;
 
 /** Names the kind of a log line, or of a message in an unknown protocol: its first words, without values. Empty if it has none. */
 export function gistOf(text: string): string {
-  const [line = ""] = text.slice(0, LOOKED_AT).split("\n", 1);
-  return (NAMING_FIELD.exec(line)?.[1] ?? line.replaceAll(/":\s*"[^"]*"/g, '"'))
+  const head = text.slice(0, LOOKED_AT);
+  const end = head.indexOf("\n");
+  const line = end < 0 ? head : head.slice(0, end);
+  const named = NAMING_FIELD.exec(line)?.[1];
+  if (named !== undefined && WORD.test(named)) return named;
+  return (named ?? line.replaceAll(/":\s*"[^"]*"/g, '"'))
     .split(/[\s"{}[\]():,]+/)
     .filter((word) => WORD.test(word))
     .slice(0, WORDS_MAX)

@@ -41,13 +41,23 @@ const wordsOf = (name: string): string =>
 /** @param outer that of the object in which the name is a field */
 export function secrecyOf(name: string, outer: Secrecy = SECRECY.never): Secrecy {
   if (outer === SECRECY.never && !HAS_SECRET_WORD.test(name)) return outer;
+  const [least, most] = boundsOf(name);
+  return Math.min(Math.max(least, outer), most) as Secrecy;
+}
+
+/** A system has few names, and each of its messages repeats them. */
+const bounds = new Map<string, readonly [least: Secrecy, most: Secrecy]>();
+const NAMES_MAX = 1000;
+
+function boundsOf(name: string): readonly [least: Secrecy, most: Secrecy] {
+  let found = bounds.get(name);
+  if (found !== undefined) return found;
   const words = wordsOf(name).replaceAll(PUBLIC_KEY, "id");
   const own = RULES.find(([rule]) => rule.test(words))?.[1];
-  if (own === SECRECY.never) return own;
-  return Math.min(
-    Math.max(own ?? 0, outer),
-    ADDRESS.test(words) ? SECRECY.ifRandom : SECRECY.always,
-  ) as Secrecy;
+  const most = own === SECRECY.never ? own : ADDRESS.test(words) ? SECRECY.ifRandom : SECRECY.always;
+  if (bounds.size >= NAMES_MAX) bounds.clear();
+  bounds.set(name, (found = [own ?? SECRECY.never, most]));
+  return found;
 }
 
 export const isSecretName = (name: string): boolean => secrecyOf(name) === SECRECY.always;

@@ -22,6 +22,8 @@ const NAMED = new RegExp(
   "gi",
 );
 
+const IN_NAME = /[\w.%[\]-]/;
+
 /** The group is the secret. */
 const SHAPES: readonly RegExp[] = [
   /:\/\/[^\s:/@"']*:([^\s/"']+)(?=@)/dg,
@@ -35,9 +37,15 @@ const HAS_SHAPE = /@|Bearer |Basic |AUTH |eyJ|k_|gh._|xox|-----/;
 export function findSecrets(text: string): NamedSpan[] {
   const found: NamedSpan[] = [];
   let nestedUntil = 0;
-  for (const { 0: whole, 1: tail = "", 2: separator = "", index } of text.matchAll(NAMED)) {
-    const [, before = "", head = ""] = /([</]?)([\w.%[\]-]*)$/.exec(textBefore(text, index)) ?? [];
-    const name = head + tail;
+  // `matchAll` would copy the pattern for each text.
+  NAMED.lastIndex = 0;
+  for (let match = NAMED.exec(text); match !== null; match = NAMED.exec(text)) {
+    const { 0: whole, 1: tail = "", 2: separator = "", index } = match;
+    const first = Math.max(0, index - NAME_LENGTH_MAX);
+    let start = index;
+    while (start > first && IN_NAME.test(text[start - 1] as string)) start--;
+    const before = start > first ? text[start - 1] : "";
+    const name = text.slice(start, index) + tail;
     const secrecy = secrecyOf(name);
     const at = index + whole.length;
     if (secrecy === SECRECY.never || (separator === ">" && before !== "<")) continue;

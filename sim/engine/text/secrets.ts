@@ -94,7 +94,9 @@ export class Secrets {
   /** Returns where the text has secrets by name or shape. */
   private learn(text: string, name: string, secrecy: Secrecy): readonly Span[] {
     const isWhole = isSecret(name, text, secrecy);
-    const named = [...findSecrets(text), ...(isWhole ? [{ name, start: 0, end: text.length }] : [])];
+    const named = findSecrets(text);
+    if (isWhole) named.push({ name, start: 0, end: text.length });
+    if (named.length === 0) return named;
     for (const span of named) {
       const value = text.slice(span.start, span.end);
       this.add(value);
@@ -174,10 +176,12 @@ export function mapLeaves<T>(
   if (Array.isArray(data)) return data.map((each: unknown) => mapLeaves(each, change, name, secrecy)) as T;
   if (typeof data !== "object" || data === null || Object.getPrototypeOf(data) !== Object.prototype)
     return data;
-  return Object.fromEntries(
-    Object.entries(data).map(([key, value]) => [
-      /^[A-Za-z]{0,11}$/.test(key) ? key : (change(key, "", SECRECY.never) ?? key),
-      mapLeaves(value, change, key, secrecyOf(key, secrecy)),
-    ]),
-  ) as T;
+  const copy: Record<string, unknown> = {};
+  for (const key of Object.keys(data)) {
+    const shown = /^[A-Za-z]{0,11}$/.test(key) ? key : (change(key, "", SECRECY.never) ?? key);
+    const value = mapLeaves((data as typeof copy)[key], change, key, secrecyOf(key, secrecy));
+    if (shown !== "__proto__") copy[shown] = value;
+    else Object.defineProperty(copy, shown, { value, writable: true, enumerable: true, configurable: true });
+  }
+  return copy as T;
 }

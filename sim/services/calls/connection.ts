@@ -12,13 +12,13 @@ import {
   type Request,
   type Side,
   type Substituter,
-  success,
+  withBody,
 } from "./decoder.ts";
 import { Input } from "../wire/input.ts";
 import { type Attribution, canFail, type LiveCall } from "./live-call.ts";
 import { detect } from "./protocols/detect.ts";
 import { prolongPostgres } from "./protocols/real-errors.ts";
-import { type Sender, stepName } from "./steps.ts";
+import type { Sender, StepNames } from "./steps.ts";
 import { bytesText } from "./values.ts";
 
 /** Called before a request or an answer leaves. */
@@ -28,6 +28,7 @@ export type CallListener = (call: LiveCall, isAnswer: boolean, message: Outgoing
 export interface CallLog {
   readonly calls: LiveCall[];
   readonly secrets: Secrets;
+  readonly stepNames: StepNames;
   readonly step?: StepListener | undefined;
   /** Whether messages can be held or lost: see `Sender`. */
   readonly hasSenders: boolean;
@@ -150,15 +151,16 @@ export class Connection implements Conversation {
     if (this.decode(side)) return;
     this[side].position = this.writtenBytes[side];
     const body = bytesText(bytes);
-    const unanswered =
-      side === "server"
-        ? [...this.waiting].find((call) => call.answeredAt === null && call !== this.attempt)
-        : undefined;
-    if (unanswered !== undefined)
-      return this.exchangeOf(unanswered).answer({ ...success("bytes", body), body });
+    const unanswered = side === "server" ? this.oldestUnanswered() : undefined;
+    if (unanswered !== undefined) return this.exchangeOf(unanswered).answer(withBody("bytes", body));
     const [line] = attribute().origin.stack;
     const kind = line === undefined ? "write" : `write at ${line.file}:${line.line}`;
     this.oneWay(side, { protocol: "tcp", kind, summary: body, body });
+  }
+
+  private oldestUnanswered(): LiveCall | undefined {
+    for (const call of this.waiting) if (call.answeredAt === null && call !== this.attempt) return call;
+    return undefined;
   }
 
   /** A side writes no more. That may be how its last message ends. */
@@ -170,10 +172,15 @@ export class Connection implements Conversation {
   /** A side has read so many bytes in all. Returns the calls whose messages it has finished, or else the one that it is in. */
   read(side: Side, totalBytes: number): LiveCall[] {
     const marks = this.marks[otherThan(side)];
-    const unread = marks.findIndex(({ position }) => position > totalBytes);
-    const arrived = marks.splice(0, unread < 0 ? marks.length : unread);
-    for (const { arrive } of arrived) arrive();
-    return [...new Set((arrived.length > 0 ? arrived : marks.slice(0, 1)).map(({ call }) => call))];
+    let count = 0;
+    while (count < marks.length && (marks[count] as Mark).position <= totalBytes) count++;
+    if (count === 0) return marks.length === 0 ? [] : [(marks[0] as Mark).call];
+    const calls: LiveCall[] = [];
+    for (const { call, arrive } of marks.splice(0, count)) {
+      arrive();
+      if (!calls.includes(call)) calls.push(call);
+    }
+    return calls;
   }
 
   /** The client waits no longer. Returns the calls that this ends. */
@@ -216,7 +223,7 @@ export class Connection implements Conversation {
     );
     for (const listener of listeners) listener(call, isAnswer, message);
     if (step === undefined) return;
-    const name = this.secrets.hide(stepName(call.request, isAnswer));
+    const name = this.log.stepNames.of(call.request, isAnswer);
     step(this.machines[writer], "sends", name, message);
     this.mark(writer, call, () => step(this.machines[otherThan(writer)], "receives", name));
   }

@@ -67,6 +67,14 @@ export const success = (status: string, summary = status): CallAnswer => ({
   isError: false,
 });
 
+/** A success whose summary is its body. */
+export const withBody = (status: string, body: string): CallAnswer => ({
+  status,
+  summary: body,
+  isError: false,
+  body,
+});
+
 export const failure = (status: string, text: string): CallAnswer => ({
   status,
   summary: `${status} ${text}`,

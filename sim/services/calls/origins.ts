@@ -11,6 +11,7 @@
  * These are V8's promise hooks. `async_hooks` would add frames to the stack traces that programs print.
  */
 import { promiseHooks } from "node:v8";
+import { memoized } from "../../engine/kernel/collections.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import { runningInstance } from "../nodejs/program-instance.ts";
 import type { Attribution, LiveCall, Origin, Scope } from "./live-call.ts";
@@ -18,12 +19,31 @@ import { UserStacks } from "./user-stack.ts";
 
 const UNKNOWN: Origin = { operation: null, parent: null, stack: [], order: 0, isInLibrary: true };
 
+const NO_CALLS: readonly LiveCall[] = [];
+
 const isSameScope = (a: Scope, b: Scope): boolean => a.operation === b.operation && a.parent === b.parent;
 const isSame = (a: Origin, b: Origin): boolean => isSameScope(a, b) && a.stack[0] === b.stack[0];
+
+/** Where the work of one activity on one machine stood, and when. */
+interface Context {
+  scope: Scope;
+  entry: Origin;
+  atUs: number;
+}
+
+/** Work of which only the scope is known. */
+const originIn = (operation: string | null, parent: LiveCall | null): Origin => ({
+  operation,
+  parent,
+  stack: UNKNOWN.stack,
+  order: 0,
+  isInLibrary: true,
+});
 
 export interface OriginOptions {
   readonly kernel: Kernel;
   readonly isOperation: (label: string) => boolean;
+  readonly hasUserCode: (machine: string) => boolean;
   readonly nextOrder: () => number;
   /** Called before the context is used, to report what the program has read by now. */
   readonly catchUp: () => void;
@@ -36,11 +56,9 @@ export class Origins {
   private readonly stacks = new UserStacks();
   private readonly ofPromise = new WeakMap<object, Origin>();
   /** By machine and activity, for work that a timer resumes. */
-  private readonly resumable = new Map<
-    string,
-    { readonly scope: Scope; readonly entry: Origin; readonly atUs: number }
-  >();
-  private key = "";
+  private readonly resumable = new Map<string | undefined, Map<string | null, Context>>();
+  /** That of the present event. */
+  private context: Context = { scope: UNKNOWN, entry: UNKNOWN, atUs: -1 };
   private event = -1;
   /** That of the promise whose job runs. */
   private job: Origin | undefined;
@@ -106,7 +124,7 @@ export class Origins {
 
   /** What runs next handles a request. */
   serve(parent: LiveCall): void {
-    this.resume({ ...UNKNOWN, operation: parent.origin.operation, parent });
+    this.resume(originIn(parent.origin.operation, parent));
   }
 
   /** What runs next handles the answers to these calls, or their failure. */
@@ -123,7 +141,9 @@ export class Origins {
 
   private capture(callee: (...args: never[]) => unknown): Origin | null {
     this.update();
-    const found = this.stopHooks === null ? null : this.stacks.capture(callee);
+    if (this.stopHooks === null || !this.options.hasUserCode(runningInstance()?.machine.id ?? ""))
+      return null;
+    const found = this.stacks.capture(callee);
     if (found === null) return null;
     const { operation, parent } = this.job ?? this.scope;
     const origin = {
@@ -139,9 +159,10 @@ export class Origins {
   }
 
   private enter(scope: Scope, entry: Origin): void {
-    this.scope = scope;
-    this.entry = entry;
-    this.resumable.set(this.key, { scope, entry, atUs: this.options.kernel.nowUs });
+    const { context } = this;
+    context.scope = this.scope = scope;
+    context.entry = this.entry = entry;
+    context.atUs = this.options.kernel.nowUs;
   }
 
   /** Each event of the kernel begins in the context of its cause. */
@@ -150,20 +171,24 @@ export class Origins {
     if (this.event !== kernel.eventCount) {
       this.event = kernel.eventCount;
       this.correct();
-      const operation = isOperation(kernel.cause.label) ? kernel.cause.label : null;
-      this.key = `${runningInstance()?.machine.id} ${operation}`;
-      const last = this.resumable.get(this.key);
-      const isAtOnce = last?.atUs === kernel.nowUs;
-      const isOwn = operation !== null && last?.scope.operation === operation;
-      const blank = { ...UNKNOWN, operation, parent: isOwn ? last.scope.parent : null };
-      [this.scope, this.entry] = isAtOnce ? [last.scope, last.entry] : [blank, blank];
+      const { label } = kernel.cause;
+      const operation = isOperation(label) ? label : null;
+      const ofMachine = memoized(this.resumable, runningInstance()?.machine.id, () => new Map());
+      this.context = memoized(ofMachine, operation, () => ({ scope: UNKNOWN, entry: UNKNOWN, atUs: -1 }));
+      const { scope, entry, atUs } = this.context;
+      const isAtOnce = atUs === kernel.nowUs;
+      const isOwn = operation !== null && scope.operation === operation;
+      this.entry = isAtOnce ? entry : originIn(operation, isOwn ? scope.parent : null);
+      this.scope = isAtOnce ? scope : this.entry;
     }
     catchUp();
   }
 
   private correct(): void {
     const { ended, settled } = this;
-    [this.ended, this.settled] = [[], []];
+    this.ended = NO_CALLS;
+    if (settled.length === 0) return;
+    this.settled = [];
     const distinct = settled.filter((origin, at) => at === 0 || !isSame(origin, settled[at - 1] as Origin));
     const paired = [settled, distinct].find(({ length }) => length === ended.length);
     for (const [at, call] of ended.entries()) {

@@ -1,7 +1,7 @@
 /** Records the calls of one run of programs. Only a run that asks for calls loads this folder. */
 import { ClientRequest } from "node:http";
 import type { Http2Stream } from "node:http2";
-import type { CallSink, UncaughtError } from "../../engine/contract/call.ts";
+import type { CallMessage, CallSink, UncaughtError } from "../../engine/contract/call.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import { hiddenOf } from "../nodejs/internals.ts";
@@ -13,6 +13,7 @@ import { finishCalls, type LiveCall } from "./live-call.ts";
 import { LostWrites } from "./lost-writes.ts";
 import { Origins } from "./origins.ts";
 import { linesWithoutSecrets } from "./source-secrets.ts";
+import { StepNames } from "./steps.ts";
 import { type Recording, TappedSocket } from "./tapped-socket.ts";
 import { thrownAt } from "./user-stack.ts";
 import type { CallListener, CallLog } from "./connection.ts";
@@ -54,11 +55,28 @@ function trafficOf({ calls, connections }: Recording): Traffic {
   };
 }
 
+/** Most messages of a run repeat an earlier one, and a text shows the same secrets each time. */
+function noteSecrets(calls: readonly LiveCall[], secrets: Secrets): void {
+  const seen = new Set<string>();
+  const isNew = (text: string): boolean => seen.size < seen.add(text).size;
+  function note({ summary, headers, body }: CallMessage): void {
+    if (isNew(summary)) secrets.note(summary);
+    if (headers !== undefined) secrets.note(headers);
+    if (body !== undefined && isNew(body)) secrets.note(body);
+  }
+  for (const { request, answer } of calls) {
+    note(request);
+    if (answer !== null) note(answer);
+  }
+}
+
 /**
  * @param sink without it, calls are only decoded: finding their source lines costs most of the time
  * @param step hears of each message as it is written and read
+ * @param withoutUserCode machines whose stacks need not be read
  */
 export function recordCalls(
+  withoutUserCode: ReadonlySet<string>,
   kernel: Kernel,
   plan: Plan,
   secrets: Secrets,
@@ -72,13 +90,16 @@ export function recordCalls(
   const origins = new Origins({
     kernel,
     // Trials name their operations as they go, after the client.
-    isOperation: (label) => operations.has(label) || clients.has(label.split("#", 1)[0] as string),
+    isOperation: (label) =>
+      operations.has(label) || (clients.size > 0 && clients.has(label.split("#", 1)[0] as string)),
+    hasUserCode: (machine) => !withoutUserCode.has(machine),
     nextOrder: () => ++order,
     catchUp: () => recording.decrypting?.catchUp(),
   });
   const recording: Recording = {
     calls: [],
     secrets,
+    stepNames: new StepNames(secrets),
     origins,
     step,
     hasSenders: step !== undefined || plan.trials !== undefined,
@@ -135,8 +156,7 @@ export function recordCalls(
     setWiretap(null);
     onRequest.remove();
     origins.stop();
-    for (const { request, answer } of recording.calls)
-      secrets.note([request, answer].map((each) => each && [each.summary, each.headers, each.body]));
+    noteSecrets(recording.calls, secrets);
     if (sink === undefined) return trafficOf(recording);
     const hideSecrets = <T>(data: T): T => secrets.hideIn(data);
     // A secret that is written in the source may also be in a log.

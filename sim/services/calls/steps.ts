@@ -1,5 +1,7 @@
 /** Calls as the steps that faults aim at. A name must not depend on source lines, which only a recorded run knows. */
 import { ANSWER } from "../../engine/contract/program-steps.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
+import type { Secrets } from "../../engine/text/secrets.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import { gistOf } from "../../engine/text/gist.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
@@ -8,9 +10,29 @@ import type { Request } from "./decoder.ts";
 
 const NAME_LENGTH_MAX = 200;
 
-export function stepName({ protocol, kind, body = "" }: Request, isAnswer: boolean): string {
-  const name = protocol === "tcp" ? gistOf(body) || "bytes" : kind.slice(0, NAME_LENGTH_MAX);
-  return isAnswer ? `${ANSWER}${name}` : name;
+/** The names of a run's steps, without secrets. A name is searched for them again only when the run has shown a new secret. */
+export class StepNames {
+  private readonly secrets: Secrets;
+  private readonly ofRequests = new Map<string, string>();
+  private readonly ofAnswers = new Map<string, string>();
+  private secretCount = 0;
+
+  constructor(secrets: Secrets) {
+    this.secrets = secrets;
+  }
+
+  of({ protocol, kind, body = "" }: Request, isAnswer: boolean): string {
+    const { secrets, ofRequests, ofAnswers } = this;
+    if (this.secretCount !== secrets.values.size) {
+      this.secretCount = secrets.values.size;
+      ofRequests.clear();
+      ofAnswers.clear();
+    }
+    const name = protocol === "tcp" ? gistOf(body) || "bytes" : kind.slice(0, NAME_LENGTH_MAX);
+    return memoized(isAnswer ? ofAnswers : ofRequests, name, () =>
+      secrets.hide(isAnswer ? ANSWER + name : name),
+    );
+  }
 }
 
 /** One side of a connection, as faults act on what it writes. */
@@ -29,7 +51,8 @@ export class Sender {
   begin(canRepeat: boolean, substitutes?: Pick<Outgoing, "fail" | "prolong">): Outgoing {
     this.copy = null;
     return {
-      ...substitutes,
+      fail: substitutes?.fail,
+      prolong: substitutes?.prolong,
       lose: () => this.socket.hinder?.("lost"),
       holdUntil: (untilUs) => this.socket.hinder?.(untilUs),
       repeat: canRepeat ? () => this.resend.bind(this, (this.copy ??= [])) : undefined,

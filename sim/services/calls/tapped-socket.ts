@@ -149,11 +149,13 @@ export class TappedSocket implements SocketTap {
   }
 
   /** @returns other bytes to send, if a call is to fail */
-  private decode({ buffer, byteOffset, length }: Uint8Array): Uint8Array | undefined {
-    if (this.connection === undefined || length === 0 || this.instance.isOver) return undefined;
+  private decode(written: Uint8Array): Uint8Array | undefined {
+    if (this.connection === undefined || written.length === 0 || this.instance.isOver) return undefined;
     this.recording.decrypting?.catchUp();
     this.connection.isEncrypted = this.tls !== null;
-    const bytes = Buffer.from(buffer, byteOffset, length);
+    const bytes = Buffer.isBuffer(written)
+      ? written
+      : Buffer.from(written.buffer, written.byteOffset, written.length);
     const sent = this.connection.wrote(this.side, bytes, this.attribute);
     return sent === bytes ? undefined : sent;
   }

@@ -11,9 +11,9 @@ const CONTROL = /[\0-\x08\x0b\x0c\x0e-\x1f]/;
 /** Null if the bytes are not text. */
 export function asText(bytes: Buffer): string | null {
   let end = Math.min(bytes.length, KEPT_BYTES);
-  while (end > 0 && (bytes[end] ?? 0) >> 6 === 2) end--;
+  while (end > 0 && end < bytes.length && (bytes[end] as number) >> 6 === 2) end--;
   const text = bytes.toString("utf8", 0, end);
-  return isUtf8(bytes.subarray(0, end)) && !CONTROL.test(text) ? text : null;
+  return !CONTROL.test(text) && (!text.includes("\ufffd") || isUtf8(bytes.subarray(0, end))) ? text : null;
 }
 
 /** Text as it is, and other bytes with escapes. Plain hexadecimal would carry secrets past the search for them. */
@@ -32,11 +32,12 @@ export class Body {
   private length = 0;
 
   add(bytes: Buffer): void {
-    if (this.length <= KEPT_BYTES) this.chunks.push(bytes.subarray(0, KEPT_BYTES + 1));
+    if (this.length <= KEPT_BYTES)
+      this.chunks.push(bytes.length > KEPT_BYTES ? bytes.subarray(0, KEPT_BYTES + 1) : bytes);
     this.length += bytes.length;
   }
 
   get bytes(): Buffer {
-    return Buffer.concat(this.chunks);
+    return this.chunks.length === 1 ? (this.chunks[0] as Buffer) : Buffer.concat(this.chunks);
   }
 }

@@ -46,7 +46,7 @@ export function watchCalls(
   { file, machines, labels }: Deployment,
   intent: Intent,
   checks: readonly CallCheckName[],
-  ...recording: Parameters<typeof recordCalls>
+  ...recording: Parameters<typeof recordCalls> extends [unknown, ...infer Rest] ? Rest : never
 ): CallWatch {
   const [kernel, , secrets, sink] = recording;
   const programs = new Set(
@@ -54,7 +54,8 @@ export function watchCalls(
   );
   const services = new Map(machines.map(({ name, service }) => [name, service]));
   const serviceOf = (machine: string): string => services.get(machine) ?? machine;
-  const tap = recordCalls(...recording);
+  const builtIn = machines.filter(({ file }) => file !== null && isOfSimulator(file)).map(({ name }) => name);
+  const tap = recordCalls(new Set(builtIn), ...recording);
   const observer = checks.length === 0 ? null : new Observer(kernel, programs, sink !== undefined);
   const main = machines.find(({ name }) => programs.has(name))?.file ?? undefined;
   let traffic: Traffic;

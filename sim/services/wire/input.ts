@@ -24,17 +24,23 @@ export class Input {
   *take(count: number): Reading<Buffer> {
     if (!Number.isInteger(count) || count < 0) throw new RangeError(`${count} is not a length`);
     const all = yield* this.peek(count);
+    this.skip(all, count);
+    return count === all.length ? all : all.subarray(0, count);
+  }
+
+  private skip(all: Buffer, count: number): void {
     this.chunks = count === all.length ? [] : [all.subarray(count)];
     this.length -= count;
     this.position += count;
-    return all.subarray(0, count);
   }
 
   /** Takes a line, and returns it without its CRLF. */
   *line(): Reading<string> {
     let all = yield* this.peek();
-    while (!all.includes("\r\n")) all = yield* this.peek(all.length + 1);
-    return (yield* this.take(all.indexOf("\r\n") + 2)).toString().slice(0, -2);
+    let end;
+    while ((end = lineEndIn(all)) < 0) all = yield* this.peek(all.length + 1);
+    this.skip(all, end + 2);
+    return all.toString("utf8", 0, end);
   }
 
   /** Waits for a byte or for the end. */
@@ -42,6 +48,14 @@ export class Input {
     while (this.length === 0 && !this.isEnded) yield;
     return this.length > 0;
   }
+}
+
+const [CR, LF] = [13, 10];
+
+/** Most lines have a few bytes, for which a call of `indexOf` costs more than this loop. */
+function lineEndIn(bytes: Buffer): number {
+  for (let at = 1; at < bytes.length; at++) if (bytes[at] === LF && bytes[at - 1] === CR) return at - 1;
+  return -1;
 }
 
 export function inputOf(bytes: Buffer): Input {

@@ -27,7 +27,9 @@ export class HttpMessage {
   }
 
   get headers(): Record<string, string> {
-    return Object.fromEntries([...this.fields].filter(([name]) => !name.startsWith(":")));
+    const headers: Record<string, string> = {};
+    for (const [name, value] of this.fields) if (!name.startsWith(":")) headers[name] = value;
+    return headers;
   }
 }
 

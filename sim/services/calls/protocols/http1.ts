@@ -81,9 +81,7 @@ function* readMessage(
   parser[HTTPParser.kOnMessageComplete] = () => {
     seen.end = true;
     seen.length = Reflect.get(parser, "offset") as number;
-    Reflect.set(parser, "offset", Infinity);
-    // Otherwise it takes that for too long a header, and makes an error with a stack trace for every message.
-    Reflect.set(parser, "maxHeaderSize", Infinity);
+    Reflect.set(parser, "offset", Reflect.get(parser, "end"));
   };
   while (!seen.end) {
     if (yield* input.hasMore()) {

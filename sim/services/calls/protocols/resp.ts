@@ -3,7 +3,7 @@ import { exists, getKeyIndexes, hasFlag } from "@ioredis/commands";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
 import { isRandom, isSecret } from "../../../engine/text/secret-names.ts";
 import type { Secrets } from "../../../engine/text/secrets.ts";
-import { type Decoder, type Exchange, type Request, success } from "../decoder.ts";
+import { type Decoder, type Exchange, type Request, success, withBody } from "../decoder.ts";
 import type { Reading } from "../../wire/input.ts";
 import { readResp, type RespValue as Value } from "../../wire/resp.ts";
 import { bytesText, isWord } from "../values.ts";
@@ -116,9 +116,9 @@ function replyOf(type: string, value: Value, secrets: Secrets): CallAnswer {
     const hide = (each: Value, at: number, list: Value[]): Value =>
       Array.isArray(each) ? each.map(hide) : isNamedSecret(list, at) ? secrets.add(String(each)) : each;
     const body = JSON.stringify(value.map(hide));
-    return { ...success("array", body), body };
+    return withBody("array", body);
   }
   const text = String(value);
   if ("+-!".includes(type)) return { status: text.split(" ")[0] ?? "", summary: text, isError: type !== "+" };
-  return { ...success(type === ":" ? "integer" : "string", text), body: text };
+  return withBody(type === ":" ? "integer" : "string", text);
 }

@@ -72,6 +72,7 @@ export function withAllAddresses(
 
 /** IPv4 and IPv6 in turn, beginning with the kind of the first; each address once. */
 function inTurn(found: readonly Partial<LookupAddress>[]): readonly LookupAddress[] {
+  if (found.length <= 1) return found as readonly LookupAddress[];
   const valid = found.filter(
     ({ address = "", family }, index) =>
       net.isIP(address) > 0 &&
