@@ -1,9 +1,8 @@
 /** What `init` corrects so that a program starts. */
+import { execFileSync } from "node:child_process";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { cache } from "../../sim/cache/adapter/cache-machine.ts";
-import { propose } from "../../sim/services/init/propose.ts";
 import { initResultSchema } from "../../sim/services/init/result.ts";
 import { cli } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
@@ -47,20 +46,15 @@ test("a home, folders, the outputs of commands, and the fields of a stand-in's a
   expect(writes).toMatchObject({ count: 1, workedCount: 1 });
 });
 
-test("a slow program is explored once, and still gets its machines", async () => {
-  let seconds = 0;
-  const { text, discovery } = await propose({
-    root: shop(ASKS_PROVIDER),
-    file: undefined,
-    entry: undefined,
-    answers: {},
-    cache,
-    cpuS: () => seconds,
-    onBoot: () => void (seconds += 100),
-  });
+test("a large program is explored once, and still gets its machines", async () => {
+  const { text, notes } = await init(
+    shop(`const redis = require("net").connect(6379, "redis").resume();
+    redis.write("*1\\r\\n$4\\r\\nPING\\r\\n".repeat(2001));
+    ${ASKS_PROVIDER}`),
+  );
   expect(text).toContain('"billing.example": http({ routes: { "*"');
   expect(text).toContain('"POST /notes"');
-  expect([...discovery.draft.notes].join()).toContain("not explored again");
+  expect(notes.join()).toContain("not explored again");
 });
 
 test("the question names unset variables, also if the packages are elsewhere", async () => {
@@ -118,15 +112,132 @@ test.runIf(isFull)(
   },
 );
 
-test("a note names the other port, if routes are not found", async () => {
-  const { notes } = await init(
-    shop(`const express = require("express");
+test("of several ports, the one with the routes is taken, or the one that is named", async () => {
+  const cwd = shop(`const express = require("express");
     express().get("/", (q, r) => r.json({})).listen(8080);
-    express().post("/users", (q, r) => r.json({})).listen(9876, "localhost");`),
+    express().post("/users", (q, r) => r.json({})).post("/apps", (q, r) => r.json({})).listen(9876, "localhost");`);
+  const { text, writes } = await init(cwd);
+  expect(text).toContain("expose: true");
+  expect(text).toContain("port: 9876");
+  expect(writes).toMatchObject({ count: 2, workedCount: 2 });
+  const named = await init(cwd, "--port", "8080");
+  expect(named.text).toContain("port: 8080");
+  expect(named.question?.ways[0]?.command).toBe("npx cache-sim init --port 9876");
+  expect(await cli(["init", "--port", "81"], { cwd })).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("--port 81: shop listens on 8080 and 9876") as string,
+  });
+});
+
+test("few working writes are no success, and a recording is asked for", async () => {
+  const cwd = shop(`const app = require("express")().post("/ping", (q, r) => r.json({}));
+    for (const name of "abc") app.post("/" + name, (q, r) => r.sendStatus(400));
+    app.listen(80);`);
+  const { code, stdout } = await cli(["init"], { cwd });
+  expect(stdout).toMatch(/It does not work yet:[^]*What blocks: Too few.*\n.*\n  A recording/);
+  expect(code).toBe(1);
+});
+
+test("a launcher's program runs, with the home, folder and tools that it only hopes for", async () => {
+  const { text, notes, writes } = await init(
+    projectOf({
+      "package.json": { name: "shop" },
+      "server.js": 'require("child_process").fork(__dirname + "/app.js");',
+      "app.js": `const hasHome = Boolean(process.env.HOME), key = process.env.CLOUD_SECRET;
+      setInterval(() => {}, 1e6);
+      require("child_process").spawn("esbuild", ["--service"]).on("error", ({ code }) => {
+        try { require("fs").readdirSync("public/icons"); } catch (error) { return console.error(error); }
+        if (hasHome && code === "ENOENT") ${plain("")}
+      });`,
+    }),
   );
-  expect(notes).toContain(
-    "shop also listens on port 9876: if the routes that get 404 are there, set port: 9876 in operations and expose: true in its program, and run init again",
+  expect(text).toContain('program("./app.js"');
+  expect(text).toContain('folders: ["/home/node", "./public/icons"]');
+  expect(text).not.toContain("CLOUD_SECRET");
+  expect(notes.join()).toContain("left out of shop: running esbuild");
+  expect(writes).toMatchObject({ count: 1, workedCount: 1 });
+});
+
+test("a variable keeps its default, and a secret gets the length that is demanded", async () => {
+  const { text, writes } = await init(
+    projectOf({
+      "package.json": { name: "shop" },
+      ".env.example": "APP_SECRET=changeme",
+      "server.js": `const days = process.env.TOKEN_EXPIRES_IN || 30;
+      if (!/^[0-9a-f]{64}$/.test(process.env.APP_SECRET)) throw new Error("APP_SECRET must be 32 bytes in hex");
+      ${plain("")}`,
+    }),
   );
+  expect(text).not.toMatch(/EXPIRES|HOME/);
+  expect(writes).toMatchObject({ count: 1, workedCount: 1 });
+});
+
+/** Only its seed reads the first account, from a copy of the variables. */
+const withAdministrator = (): string =>
+  projectOf(
+    {
+      "package.json": { name: "shop" },
+      ".env.example": "BASE_URL=https://shop.example",
+      "seeds/users.js": `const env = Object.fromEntries(Object.entries(process.env));
+      module.exports = { email: env.DEFAULT_ADMIN_EMAIL, secret: env.DEFAULT_ADMIN_PASSWORD };`,
+      "server.js": `const express = require("express"), admin = require("./seeds/users.js");
+      express().use(express.json())
+        .use((q, r, next) => (process.env.BASE_URL === "http://" + q.get("host") ? next() : r.status(400).send("Invalid host")))
+        .post("/login", ({ body }, r) => (admin.email && body.email === admin.email && body.password === admin.secret ? r.json({ token: "t-0123456789abcdef" }) : r.sendStatus(401)))
+        .post("/notes", (q, r) => r.sendStatus(q.get("authorization") === "Bearer t-0123456789abcdef" ? 201 : 401))
+        .listen(80);`,
+      "session.sh": `curl http://localhost:3000/login --json '{"email":"ann@shop.example","password":"real-9Secret"}'
+curl http://localhost:3000/notes -H 'authorization: Bearer t-fedcba9876543210' --json '{"title":"first"}'`,
+    },
+    ".",
+  );
+
+test.each([
+  ["--from", "session.sh"],
+  ["--account", "ann@shop.example:real-9Secret"],
+])("the account of %s is created by variables, and the public URL is the machine's", async (flag, value) => {
+  const cwd = withAdministrator();
+  const { text, writes } = await init(cwd, flag, flag === "--from" ? join(cwd, value) : value);
+  expect(text).toContain('BASE_URL: "http://shop"');
+  expect(text).not.toMatch(/ann@|9Secret/);
+  expect(writes).toMatchObject({ count: 1, workedCount: 1 });
+});
+
+test.runIf(isFull)("a server for one user is set up with a password alone", async () => {
+  const { writes } = await init(
+    shop(`const express = require("express");
+    let known;
+    express().use(express.json())
+      .post("/bootstrap", ({ body }, r) => (!known && Object.hasOwn(body, "password") ? r.json({ ok: Boolean(known = body.password) }) : r.sendStatus(400)))
+      .post("/login", ({ body: { password } }, r) => (known && password === known ? r.json({ token: "t-1" }) : r.sendStatus(401)))
+      .post("/notes", (q, r) => r.sendStatus(q.get("authorization") === "Bearer t-1" ? 201 : 401))
+      .listen(80);`),
+  );
+  expect(writes.causes.flatMap(({ operations }) => operations.map(({ label }) => label))).not.toContain(
+    "POST /notes",
+  );
+  expect(writes.workedCount).toBeGreaterThan(0);
+});
+
+test.each([
+  ["Could not locate the bindings file. Tried: node_modules/re2/build/re2.node", "--build 'npm rebuild re2'"],
+  ["Please install sqlite3 package manually", "cannot be simulated even if it is built"],
+  ["ENOENT: no such file or directory, open 'web/index.html'", "mkdir -p web && touch web/index.html"],
+])("the question says what lifts: %s", async (error, way) => {
+  const { question } = await init(shop(`throw new Error(${JSON.stringify(error)});`));
+  expect(JSON.stringify(question)).toContain(way);
+});
+
+test.runIf(isFull)("an addon that crashes as it loads is named", async () => {
+  const cwd = projectOf({
+    "package.json": { name: "shop", engines: { node: ">=99" } },
+    "server.js": 'require("./crash.node");',
+    "crash.c": "__attribute__((constructor)) static void crash(void) { *(volatile int *)0 = 1; }",
+  });
+  execFileSync("cc", ["-shared", "-fPIC", "crash.c", "-o", "crash.node"], { cwd });
+  const { trial, question } = await init(cwd);
+  expect(trial.join()).toMatch(/crash\.node.*loading it crashes Node\.js .*SIGSEGV/);
+  expect(question?.problem).toContain("It asks for Node.js 99");
 });
 
 test("interrupted after it has written the file, init says so", async () => {

@@ -117,7 +117,6 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
       entry: program === undefined ? undefined : entryOf(program, cwd),
       answers,
       cache,
-      cpuS: () => process.cpuUsage().user / 1e6,
       onBoot: (count) => status.show(`Boot ${count} in the simulator`),
     }).finally(status.clear);
   } catch (error) {

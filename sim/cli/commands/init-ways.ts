@@ -6,6 +6,8 @@ import type { CliProcess } from "../context.ts";
 import { INIT_WAYS, type InitServiceFlags } from "../routes/init.ts";
 import { UsageError } from "../usage-error.ts";
 
+const PORT_MAX = 65_535;
+
 function pairOf(way: Way, input: string, pattern: RegExp): [string, string] {
   const [, name, value] = pattern.exec(input) ?? [];
   if (name === undefined || value === undefined)
@@ -21,8 +23,11 @@ export function answersOf({
   curl,
   from,
   build,
+  port,
   package: chosen,
 }: Partial<InitServiceFlags>): Answers {
+  if (port !== undefined && !(/^[1-9]\d*$/.test(port) && Number(port) <= PORT_MAX))
+    throw new UsageError(`--port: expected a number from 1 to ${PORT_MAX}`);
   const [user, password] = account === undefined ? [] : pairOf("account", account, /^([^:]+):(.+)$/);
   const headers = header?.map((each) =>
     pairOf("header", each, /^\s*([\w-]+):\s*([!-~](?:[ -~]*[!-~])?)\s*$/),
@@ -34,6 +39,7 @@ export function answersOf({
     curl,
     from,
     build,
+    port: port === undefined ? undefined : Number(port),
     package: chosen,
   };
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));

@@ -77,6 +77,7 @@ export const INIT_WAYS = {
   from: text("FILE", "A recording: HAR, curl or Postman"),
   env: repeatable(text("NAME=VALUE", "A variable for the program")),
   build: text("COMMAND", "A build command, which init runs"),
+  port: text("PORT", "The port of the API, among several"),
   package: text("NAME", "The package of the workspace"),
 };
 

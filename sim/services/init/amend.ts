@@ -1,15 +1,19 @@
 /** Corrects a draft by what a boot has shown. Each table has the rules for one thing, and applies them in order. */
 import { existsSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { basename, dirname, extname, resolve } from "node:path";
 import type { Call } from "../../engine/contract/call.ts";
 import { isLoopback } from "../nodejs/net/addressing.ts";
 import { connectTarget, connectVariables, publicValues } from "./addresses.ts";
-import { type App, type Backend, type Draft, variablesOf } from "./draft.ts";
-import { kindBy } from "./kinds.ts";
-import type { Boot } from "./observe/boot.ts";
+import { type App, type Backend, type Draft, isFile, isFixed, variablesOf } from "./draft.ts";
+import { fillFirstAccount } from "./first-account.ts";
+import { kindBy, SQLITE3 } from "./kinds.ts";
+import { publicVariables } from "./known-accounts.ts";
+import { type Boot, troubleOf } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
 import type { Seen } from "./observe/watch-program.ts";
-import { HOME, HOST_VARIABLE } from "./placeholders.ts";
+import { CHOICE_VARIABLE, HOME, HOST_VARIABLE, placeholder } from "./placeholders.ts";
+import { likelyDatabase, variablesInProducts } from "./project/products.ts";
+import { fillPublicUrl } from "./public-url.ts";
 import { fillVariables } from "./variable-rules.ts";
 
 interface Rule<Subject> {
@@ -40,38 +44,113 @@ const ANSWER_FIELDS: readonly (readonly [RegExp, unknown])[] = [
   [/^(?:data|list)$|^(?!error|warning|header|detail|is|has)[a-z]\w*[^su]s$/, []],
 ];
 
-const lastWordsOf = ({ record }: Boot<Api>, { name }: App): string =>
-  record.endings?.findLast(({ machine }) => machine === name)?.lastWords ?? "";
+/** What a container has, and few programs need. */
+const OF_CONTAINER = { PATH: "/usr/local/bin:/usr/bin:/bin", PWD: ".", USER: "node" };
+
+/** Where a program is likely to keep a database file. */
+function dataFolders(app: App): string[] {
+  const named = Object.entries(publicVariables(app)).flatMap(([name, value]) => {
+    const path = value.replace(/^(?:file|sqlite):(?:\/\/)?/, "");
+    return /\.(?:db|sqlite3?)$/.test(path)
+      ? dirname(path)
+      : /(?:DATA|DB)\w*_(?:DIR|PATH|FOLDER)$/.test(name)
+        ? path
+        : [];
+  });
+  return (named.length > 0 ? named : ["data", "db"]).map((each) =>
+    resolve(app.launch.cwd ?? app.folder, each),
+  );
+}
 
 /** `envBefore` is the program's `env` as JSON, before any rule. */
 const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[] = [
+  {
+    name: "a launcher gives way to the program that it starts",
+    apply({ draft, boot, app, seen }) {
+      const [, path, args = ""] =
+        /^\S*node\S* (?:-\S+ )*(.+?\.[cm]?[jt]s)(?: (.*))?$/.exec(seen.commands.at(-1) ?? "") ?? [];
+      const program = resolve(app.launch.cwd ?? app.folder, path ?? ".");
+      // A server may start a helper too.
+      const isLauncher =
+        seen.listening.size + seen.targets.size + (seen.frameworks?.routes().length ?? 0) === 0;
+      if (!isLauncher || !isFile(program) || !/child_process\.\w+ cannot/.test(troubleOf(boot, app))) return;
+      if (Object.values(app.secrets).some((value) => value.length > 1 && args.includes(value))) return;
+      draft.notes.add(
+        `left out of ${app.name}: ${basename(app.launch.program)}, which starts ${basename(program)} as a process`,
+      );
+      app.launch = { ...app.launch, program, args: args.split(" ").filter(Boolean) };
+    },
+  },
+  {
+    name: "another database is chosen if the program uses sqlite3, which cannot be simulated",
+    apply({ draft, boot, app, seen }) {
+      const kind = SQLITE3.test(troubleOf(boot, app)) ? likelyDatabase(app) : undefined;
+      if (kind === undefined) return;
+      const names = [...Object.keys(variablesOf(app)), ...seen.unset.keys(), ...variablesInProducts(app)];
+      for (const name of names.filter((each) => CHOICE_VARIABLE.test(each) && !isFixed(app, each))) {
+        app.env[name] = placeholder(name, kind);
+        draft.notes.add(
+          `${name} chooses ${kind} for ${app.name}, since the package sqlite3 cannot be simulated`,
+        );
+      }
+    },
+  },
+  {
+    name: "the variables of a container are given after one of them may have been undefined",
+    apply({ boot, app, seen }) {
+      if (
+        !/undefined \(reading '(?:split|replace|includes)'\)|"paths?(?:\[\d\])?" argument/.test(
+          troubleOf(boot, app),
+        )
+      )
+        return;
+      for (const [name, value] of Object.entries(OF_CONTAINER))
+        if (seen.unset.has(name)) app.env[name] = value;
+    },
+  },
+  {
+    name: "a program that lacks a login gets a first account, and one that refuses an origin its public URL",
+    apply({ draft, boot: { result }, app, seen }) {
+      if (app !== draft.apps[0] || result === undefined) return;
+      if (result.login?.problem !== undefined) fillFirstAccount(app, true);
+      fillPublicUrl(app, seen, result);
+    },
+  },
   {
     name: "missing variables get values",
     apply: ({ draft, boot, app, seen }) => fillVariables(app, seen, boot, app === draft.apps[0]),
   },
   {
-    name: "a folder is made if the program has ended for want of it",
+    name: "a folder is made if the program has failed for want of it",
     apply({ boot, app }) {
+      const trouble = troubleOf(boot, app);
       const [, call, path] =
-        /ENOENT: no such file or directory, (mkdir|open|scandir|opendir|chdir) '([^']+)'/.exec(
-          lastWordsOf(boot, app),
+        /ENOENT: no such file or directory, (mkdir|open|scandir|opendir|chdir|l?stat|access|realpath|watch) '([^']+)'/.exec(
+          trouble,
         ) ?? [];
       const whole = resolve(app.launch.cwd ?? app.folder, path ?? ".");
       const folder = call === "mkdir" || call === "open" ? dirname(whole) : whole;
       // A folder does not help a program that reads a file in it.
-      const isWritten = call !== "open" || /\.(?:log|pid|lock|db|sqlite3?)$/.test(whole);
+      const isWritten =
+        call === "open"
+          ? /\.(?:log|pid|lock|db|sqlite3?)$/.test(whole)
+          : /dir$/.test(call ?? "") || extname(whole) === "";
       const isSecret = Object.values(app.secrets).some((value) => value.length > 1 && path?.includes(value));
       const wanted = [
         ...(call !== undefined && isWritten && !isSecret && !existsSync(folder) ? [folder] : []),
+        ...(/directory does not exist|unable to open database file/.test(trouble)
+          ? dataFolders(app).filter((each) => !existsSync(each))
+          : []),
         ...(app.env["HOME"] === HOME ? [HOME] : []),
       ];
       if (wanted.length > 0) app.folders = [...new Set([...(app.folders ?? []), ...wanted])];
     },
   },
   {
-    name: "commands that only ask for something get an output, if the program has ended for want of one",
+    name: "commands that only ask for something get an output, if the program may have failed for want of one",
     apply({ draft, boot, app, seen }) {
-      if (!/child_process\.spawn cannot|spawn\w* .*ENOENT/.test(lastWordsOf(boot, app))) return;
+      const isDown = app === draft.apps[0] && seen.listening.size === 0;
+      if (!isDown && !/child_process\.spawn cannot|spawn\w* .*ENOENT/.test(troubleOf(boot, app))) return;
       for (const line of seen.commands) {
         const [pattern, output = ""] = INQUIRIES.find(([each]) => each.test(line)) ?? [];
         const start = pattern?.exec(line)?.[1];
@@ -93,6 +172,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     apply({ app, seen }) {
       const addresses = [...seen.listening.values()];
       if (addresses.length > 0 && addresses.every((each) => isLoopback(each ?? ""))) app.expose = true;
+      app.expose ||= seen.needsExposing === true;
     },
   },
   {

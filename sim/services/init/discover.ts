@@ -1,11 +1,7 @@
 /** Boots a draft and corrects it, until a boot shows nothing new. */
 import { basename, isAbsolute } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { isLoopback } from "../nodejs/net/addressing.ts";
-import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import { textsIn, usesGraphql } from "../nodejs/program/sources.ts";
-import { lastWordsOf } from "../machine-file/last-words.ts";
-import { shortened } from "../../engine/text/shortened.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
 import type { OpenapiSettings } from "../workloads/declarations.ts";
@@ -13,30 +9,29 @@ import type { Client } from "../workloads/generated-workload.ts";
 import { accountsInSeeds, accountsInVariables, publicVariables } from "./known-accounts.ts";
 import type { LoginLeads } from "./observe/find-login.ts";
 import type { ExampleRequest } from "./example-request.ts";
-import { loaderOf, type Recording, replayRecording } from "./observe/replay-recording.ts";
+import { loaderOf, type Recording, replayRecording, userOf } from "./observe/replay-recording.ts";
 import { amend } from "./amend.ts";
+import { endingsIn, notesOn, otherPortsIn, whyDown } from "./boot-notes.ts";
 import { type Draft, isFixed, pathFrom, startVariables, variablesOf } from "./draft.ts";
-import { backendCall } from "./machines.ts";
-import {
-  KEY_PAIR_VARIABLE,
-  kindOfVariable,
-  placeholder,
-  SECRET_VARIABLE,
-  URL_VARIABLE,
-} from "./placeholders.ts";
+import { clearFirstAccount, fillFirstAccount } from "./first-account.ts";
+import { createHome } from "./home.ts";
+import { kindOfVariable, SECRET_VARIABLE, URL_VARIABLE } from "./placeholders.ts";
+import { SET_UP } from "./observe/account-routes.ts";
+import { choosePort } from "./observe/choose-port.ts";
+import { createExploringBudget } from "./observe/exploring-budget.ts";
 import { withBodyReads } from "./observe/body-reads.ts";
 import { type Boot, boot, type Setting } from "./observe/boot.ts";
 import { createCaller } from "./observe/caller.ts";
 import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
 import { type Api, exploreApi, type Leads, waitUntilReady } from "./observe/explore-api.ts";
 import type { Frameworks } from "./observe/frameworks.ts";
-import { fillFirstAccount, wantedBy } from "./variable-rules.ts";
-import { readManifest } from "./project/manifest.ts";
+import { wantedBy } from "./variable-rules.ts";
 
 export interface Discovery {
   readonly draft: Draft;
   /** Undefined if the program did not start. */
-  readonly api: (Api & { readonly port: number }) | undefined;
+  readonly api: Api | undefined;
+  readonly otherPorts?: readonly number[];
   /** Why it did not. */
   readonly problem: string | undefined;
   /** Whether a program could not even be loaded. */
@@ -47,11 +42,7 @@ export interface Discovery {
 
 /** A program may name only one missing variable at each start. */
 const BOOTS_MAX = 15;
-/** Of CPU time. After that, a program that serves is explored again only with new variables, and after twice that, not at all. */
-const EXPLORING_S_MAX = 20;
 const NAMES_MAX = 15;
-const ERRORS_MAX = 3;
-const ERROR_LENGTH_MAX = 250;
 const PATHS_MAX = 50;
 
 /** The machine file is not written. */
@@ -94,7 +85,6 @@ async function bootUntilSettled(
     .slice(0, PATHS_MAX);
 
   const learned: Leads["learned"] = new Map();
-  if (existing === undefined) fillFirstAccount(draft.apps[0]);
   const seeded = accountsInSeeds(folder);
   function loginLeads({ declared }: Client): LoginLeads {
     const accounts = [...accountsInVariables(draft.apps[0]), ...seeded];
@@ -122,24 +112,34 @@ async function bootUntilSettled(
   const { source, host } = answered.recording
     ? { source: answered.recording.path, host: undefined }
     : (existing?.recorded ?? {});
-  const load =
-    typeof source === "string"
-      ? await loaderOf({ source, host }, file, startVariables(draft.apps[0]))
-      : undefined;
+  const { load, script } =
+    typeof source === "string" ? await loaderOf({ source, host }, file, startVariables(draft.apps[0])) : {};
+  const user = script && userOf(script);
+  const setsUp = script?.steps.some(
+    ({ isSignIn, method, path }) => isSignIn && method !== "GET" && SET_UP.some((each) => each.test(path)),
+  );
+  if (setsUp === true && user === undefined) clearFirstAccount(draft.apps[0]);
+  else if (existing === undefined || user !== undefined) fillFirstAccount(draft.apps[0], user !== undefined);
+  const home = createHome(existing === undefined ? draft.apps : []);
+  const isPortOpen =
+    setting.port === undefined && (existing?.operations === undefined || answered.recording !== undefined);
 
   return withBodyReads(async (reads) => {
     let failed: Discovery | undefined;
     /** The last draft that has served requests, in case a correction breaks it. */
     let served: Discovery | undefined;
-    const fromS = setting.cpuS();
+    const isWorthExploring = createExploringBudget();
     /** An exploration that is not repeated. The machines are still corrected. */
     let kept: Discovery["api"];
     let notes = new Set<string>();
     for (let count = 1; ; count++) {
       onBoot(count);
       if (kept === undefined) notes = new Set();
-      const booted = await boot(draft, setting, async (client, seen, port) => {
+      const booted = await boot(draft, setting, async (client, seen, usual) => {
         if (kept !== undefined) return kept;
+        const requests = script?.steps ?? seen.frameworks?.routes() ?? [];
+        const port = isPortOpen ? await choosePort(client, { machine: name, usual }, seen, requests) : usual;
+        if (port === undefined) return undefined;
         const leads = {
           file,
           descriptions,
@@ -152,36 +152,49 @@ async function bootUntilSettled(
           given: existing?.operations,
           example: answered.example,
           learned,
+          isForLogin: load !== undefined,
         };
         const caller = createCaller(client, name, port, reads);
         const { recording } = answered;
         const { $recorded } = client.declared as { readonly $recorded?: Recording["settings"] };
         const settings = recording === undefined ? $recorded : { source: recording.path };
-        if (settings === undefined || load === undefined)
-          return { ...(await exploreApi(caller, leads)), port };
+        if (settings === undefined || load === undefined) return exploreApi(caller, leads);
         // Exploring would create the accounts that a recording signs up.
         const needsLogin = recording?.hasSignIn === false || answered.headers !== undefined;
         const { login } = needsLogin ? await exploreApi(caller, leads) : { login: undefined };
         await waitUntilReady(caller, healthPath);
         const env = startVariables(draft.apps[0]);
-        const replayed = { settings, isGiven: recording === undefined, file, machine: name, port, env, load };
-        return { ...(await replayRecording(caller, replayed, leads.login, login)), port };
+        const replayed = {
+          settings,
+          isGiven: recording === undefined,
+          file,
+          machine: name,
+          port,
+          env,
+          load,
+          user,
+        };
+        return replayRecording(caller, replayed, leads.login, login);
       });
       const { working, result } = booted;
+      home.note(booted);
       const explored = (): Discovery => {
         const all = new Set([...working.notes, ...notes, ...notesOn(booted)]);
-        return { draft: { ...working, notes: all }, api: result, problem: undefined };
+        const apps = result === undefined ? working.apps : home.withoutUnread(working.apps);
+        return {
+          draft: { ...working, apps, notes: all },
+          api: result,
+          otherPorts: otherPortsIn(booted),
+          problem: undefined,
+        };
       };
       if (result !== undefined) served = explored();
       const before = structuredClone(draft);
       amend(draft, booted);
       if (count < BOOTS_MAX && !isDeepStrictEqual(behaviourOf(draft), behaviourOf(before))) {
-        const hasSameVariables = isDeepStrictEqual(draft.apps[0].env, before.apps[0].env);
-        if (
-          booted.result !== undefined &&
-          setting.cpuS() - fromS > EXPLORING_S_MAX * (hasSameVariables ? 1 : 2)
-        ) {
-          kept = booted.result;
+        const hasNewVariables = !isDeepStrictEqual(draft.apps[0].env, before.apps[0].env);
+        if (kept === undefined && result !== undefined && !isWorthExploring(booted, hasNewVariables)) {
+          kept = result;
           for (const note of endingsIn(booted)) notes.add(note);
           notes.add(
             "to save time, the routes were not explored again after the last corrections: run init again for that",
@@ -236,77 +249,4 @@ function dropUnsimulatedStep({ apps, notes }: Draft, { record, logs }: Boot<Api>
     notes.add(`left out of ${app.name}: its step ${basename(step.program)}, which failed: ${lastWords}`);
     return true;
   });
-}
-
-function whyDown(name: string, { record, logs }: Boot<Api>): string {
-  const printed = lastWordsOf(logs.filter(({ machine }) => machine === name));
-  const troubles = programTroubles(record, { callUs: 0, returnUs: Infinity });
-  return `${name} does not serve requests${troubles}${printed === "" || troubles.includes("had ended") ? "" : `; it printed "${printed}"`}`;
-}
-
-function* endingsIn({ working, record, result, seen }: Boot<Api>): Generator<string> {
-  for (const { name } of working.apps.slice(result === undefined ? 1 : 0)) {
-    const ending = record.endings?.findLast(({ machine }) => machine === name);
-    if (ending !== undefined)
-      yield `${name} ended ${ending.how} while it was explored, without any fault: ${ending.lastWords}`;
-  }
-  for (const [{ name }, { commands }] of seen) {
-    const [command] = commands.at(-1)?.split(" ") ?? [];
-    const { lastWords = "" } = record.endings?.findLast(({ machine }) => machine === name) ?? {};
-    if (command !== undefined && lastWords.includes("child_process.spawn cannot"))
-      yield `${name} runs ${basename(command)}: if a fixed output will do, give it in the option commands`;
-  }
-}
-
-function* notesOn(booted: Boot<Api & { readonly port: number }>): Generator<string> {
-  const { working, record, logs, result } = booted;
-  for (const backend of working.backends) {
-    const { name, standsFor, leftOut } = backend;
-    if (leftOut !== undefined)
-      yield `${name} is commented out${standsFor === undefined ? "" : ` (${standsFor} cannot be simulated)`}: ${leftOut}`;
-    else if (standsFor !== undefined)
-      yield `${name} is a stand-in for ${standsFor}: write the answers that your program needs`;
-    if (backend.isGiven !== true && backendCall(working, backend).maker === "cache")
-      yield `${name} is cache(), which has no lists or streams: for a job queue, install Redis and use redis()`;
-    const missing = record.calls?.find(
-      ({ to, answer, operation }) =>
-        to === name &&
-        operation !== null &&
-        answer?.isError === true &&
-        /(?:relation|Table) .* (?:does not|doesn't) exist/.test(answer.summary),
-    );
-    if (missing !== undefined)
-      yield `${name} lacks tables (${missing.answer?.summary}): give it a schema or a setup, as in docs/simulator/backends.md`;
-  }
-  yield* endingsIn(booted);
-  const keys = Object.entries(working.apps[0].env).filter(
-    ([name, value]) => KEY_PAIR_VARIABLE.test(name) && value === placeholder(name),
-  );
-  if (keys.length > 0)
-    yield `${keys.map(([name]) => name).join(" and ")} may need a real key pair: put one into .env, and run init again`;
-  if (result === undefined) return;
-  const met = (status: number): boolean => result.refusals.some((each) => each.status === status);
-  const [first] = booted.seen.values();
-  const otherPorts = [...(first?.listening ?? [])].filter(([port]) => port !== result.port);
-  for (const [port, address] of met(404) ? otherPorts : [])
-    yield `${working.apps[0].name} also listens on port ${port}: if the routes that get 404 are there, set port: ${port} in operations${isLoopback(address ?? "") ? " and expose: true in its program" : ""}, and run init again`;
-  const { login } = result;
-  if (login?.problem !== undefined && login.settings !== undefined && login.isPrivate !== true)
-    yield `login is commented out, since it failed (does it need a seeded account?): ${login.problem}`;
-  else if (login?.problem !== undefined) yield `no login works: ${login.problem}`;
-  const issuer = Object.keys(variablesOf(working.apps[0])).find((name) => /JWKS?_|_JWKS?$/.test(name));
-  if (login?.problem !== undefined && issuer !== undefined)
-    yield `${issuer} suggests tokens of another issuer, which no answer can give: serve a key set from an http() machine, and sign tokens in login`;
-  const errors = logs
-    .filter(({ text }) => met(500) && /(?:\n|\\n)\s+at /.test(text))
-    .map((line) => lastWordsOf([line]));
-  // Of those that differ only in numbers, such as the time, one is enough.
-  const distinct = new Map(errors.map((error) => [error.replaceAll(/\d+/g, ""), error]));
-  for (const error of [...distinct.values()].slice(0, ERRORS_MAX))
-    yield `logged while it was explored: ${shortened(error, ERROR_LENGTH_MAX)}`;
-  if (met(429))
-    yield "a rate limit answered 429: raise it for the simulation, where all clients have one address";
-  if (readManifest(working.apps[0].folder).hasSupertest)
-    yield `your supertest files can be the workload too: operations: tests(FILES, { port: ${result.port} })`;
-  if (result.count === 0) yield "no route was found: list them in routes()";
 }

@@ -25,7 +25,7 @@ export interface App {
   readonly name: string;
   /** That of its package, absolute. */
   readonly folder: string;
-  readonly launch: Launch;
+  launch: Launch;
   readonly envFiles: readonly string[];
   /** What these files hold, and the `.env` that the program may load by itself. */
   readonly fromFiles: Readonly<Variables>;
@@ -49,6 +49,8 @@ export interface App {
   folders?: readonly string[];
   /** What the commands that it runs print. */
   commands?: Readonly<Variables>;
+  /** Whether its first account is made by a request, so that no variable may make one. */
+  hasSetupPage?: boolean;
   readonly restart?: "no" | "on-failure" | undefined;
 }
 

@@ -66,3 +66,5 @@ export const isDatabase = (kind: Kind | undefined): boolean =>
   kind === "postgres" || kind === "mysql" || kind === "mongodb";
 /** Not a provider: it has a fixed port, and no TLS. */
 export const isServer = (kind: Kind | undefined): boolean => isDatabase(kind) || kind === "redis";
+/** In an error: the package of that name, which is neither better-sqlite3 nor the ending of a file. */
+export const SQLITE3 = /(?<!better[-_]|\.)sqlite3\b/;

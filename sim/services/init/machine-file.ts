@@ -98,19 +98,26 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
   ];
   const isShared = mayShare && Object.keys(shared).length > 0 && others.some(hasShared);
 
-  function programText({ program, before, ...given }: ServiceProgram): string {
+  function programText({ program, before, ...given }: ServiceProgram, isSetup = false): string {
     const steps = before?.map(
       ({ program: step, ...its }) => new Code(call("program", quoted(step), literal(its))),
     );
     const own = { ...given, ...(steps && { before: steps }) };
     if (!isShared || !hasShared(own)) return call("program", quoted(program), literal(own));
-    const rest = Object.entries(own).filter(
-      ([name, value]) => !isDeepStrictEqual(value, Reflect.get(shared, name)),
-    );
+    const unlike = (fields: object, common: object = {}): object =>
+      Object.fromEntries(
+        Object.entries(fields).filter(
+          ([name, value]) => !isDeepStrictEqual(value, Reflect.get(common, name)),
+        ),
+      );
+    const rest = unlike(own, shared);
+    // A variable that the program gets later, such as its first account, has to reach its seeds too.
+    if (isSetup && "env" in rest && shared.env !== undefined)
+      rest.env = new Code(list(["...settings.env", ...entriesOf(unlike(own.env ?? {}, shared.env))]));
     return call(
       "program",
       quoted(program),
-      rest.length === 0 ? "settings" : list(["...settings", ...entriesOf(Object.fromEntries(rest))]),
+      Object.keys(rest).length === 0 ? "settings" : list(["...settings", ...entriesOf(rest)]),
     );
   }
 
@@ -123,7 +130,7 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
         ),
       );
       const { maker, settings } = backendCall(draft, { ...backend, routes: new Set(routes) });
-      const setup = settings.setup?.map((each) => new Code(programText(each)));
+      const setup = settings.setup?.map((each) => new Code(programText(each, true)));
       const line = `${keyOf(backend.name)}: ${call(maker, literal({ ...settings, ...(setup && { setup }) }))}`;
       const mark =
         backend.standsFor === undefined ? "" : `${comment(`STAND-IN for ${backend.standsFor}.`)}\n`;
@@ -151,11 +158,14 @@ export const system = defineSystem(${system});
 `;
 }
 
+/** The one that operations call unless they name another. */
+export const usualPortOf = ({ apps }: Draft): number => Number(variablesOf(apps[0])["PORT"] ?? 80);
+
 function operationsText(
   { draft, api }: Discovery,
   call: (maker: string, ...args: string[]) => string,
 ): string {
-  const usualPort = Number(variablesOf(draft.apps[0])["PORT"] ?? 80);
+  const usualPort = usualPortOf(draft);
   const { description, procedures, recorded, table = {}, login, exclude = [], port = usualPort } = api ?? {};
   const steps = entriesOf(login?.settings ?? {}).map(oneLine);
   const loginText =
@@ -169,7 +179,7 @@ function operationsText(
   );
   const options = list([
     ...entriesOf({
-      ...(port !== usualPort && { port }),
+      ...((port !== usualPort || api?.namesPort === true) && { port }),
       ...(description?.basePath !== undefined && { basePath: description.basePath }),
       ...(Object.keys(recorded?.variables ?? {}).length > 0 && { variables: recorded?.variables }),
       ...(procedures?.schema !== undefined && { schema: procedures.schema }),

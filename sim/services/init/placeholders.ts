@@ -12,7 +12,8 @@ export const URL_VARIABLE = /(?:UR[LI]|DSN|CONNECTION(?:_STRING)?|ENDPOINT|ORIGI
 export const HOST_VARIABLE = /HOST(?:NAME)?$/;
 
 /** Which database a program with several clients is to use. */
-const CHOICE_VARIABLE = /(?:^|_)(?:DB|DATABASE)_?(?:CLIENT|TYPE|DIALECT|DRIVER|ENGINE|VENDOR|PROVIDER)$/;
+export const CHOICE_VARIABLE =
+  /(?:^|_)(?:DB|DATABASE)_?(?:CLIENT|TYPE|DIALECT|DRIVER|ENGINE|VENDOR|PROVIDER)$/;
 export const HOME = "/home/node";
 
 export function databaseNamedIn(variables: Readonly<Variables>): Kind | undefined {

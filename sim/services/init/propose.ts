@@ -10,7 +10,8 @@ import { type Answered, discover, type Discovery } from "./discover.ts";
 import { type Draft, InitError, isFile, startVariables, type Variables } from "./draft.ts";
 import { type Change, loginCodeOf, merge } from "./existing/merge.ts";
 import { type Existing, readExisting } from "./existing/read-existing.ts";
-import { machineFile } from "./machine-file.ts";
+import { variablesForAccount } from "./first-account.ts";
+import { machineFile, usualPortOf } from "./machine-file.ts";
 import type { CacheMaker } from "./observe/boot.ts";
 import { requireInstalled } from "./project/manifest.ts";
 import { readProject } from "./project/read-project.ts";
@@ -26,7 +27,6 @@ export interface Request {
   readonly entry: string | undefined;
   readonly answers: Answers;
   readonly cache: CacheMaker;
-  readonly cpuS: () => number;
   readonly onBoot: (count: number) => void;
 }
 
@@ -47,7 +47,8 @@ export interface Proposal {
 
 /** @throws InitError, BlockedError, UnreadableError; SystemFileError and ProgramError for a machine file that cannot be read */
 export async function propose(request: Request): Promise<Proposal> {
-  const { root, answers, cache, cpuS, onBoot } = request;
+  const { root, cache, onBoot } = request;
+  let { answers } = request;
   forgetOwnCode();
   const answered = await answeredIn(answers);
   const { file, project, read } = locate(request);
@@ -63,6 +64,8 @@ export async function propose(request: Request): Promise<Proposal> {
     };
   const [app] = draft.apps;
   requireInstalled(app.folder);
+  if (answers.account !== undefined)
+    answers = { ...answers, env: { ...variablesForAccount(app, answers.account), ...answers.env } };
   givenSecrets.note(draft.apps.map(({ secrets }) => secrets));
   const headers = { ...answered.headers, ...answered.likelyHeaders };
   givenSecrets.note(headers);
@@ -72,13 +75,16 @@ export async function propose(request: Request): Promise<Proposal> {
   app.fixed = { ...app.fixed, ...answers.env };
   Object.assign(app.env, answers.env);
 
-  const found = await discover(draft, { file: path, cache, existing, cpuS }, answered, onBoot);
+  const found = await discover(draft, { file: path, cache, existing, port: answers.port }, answered, onBoot);
   const { discovery, requests, variables } = await withRecording(found, answers.from, file, existing);
   const { discovery: plain, secrets } = withoutSecrets(discovery, answers, variables);
   const written =
     existing === undefined
       ? { text: machineFile(file, plain), changes: [] }
-      : merged(file, existing, plain, requests !== undefined);
+      : merged(file, existing, plain, {
+          hasNewRecording: requests !== undefined,
+          hasNewPort: answers.port !== undefined,
+        });
   return {
     file,
     read: existing === undefined ? read : [file],
@@ -197,7 +203,7 @@ function merged(
   file: string,
   { text, base, operations }: Existing,
   discovery: Discovery,
-  hasNewRecording: boolean,
+  { hasNewRecording, hasNewPort }: { readonly hasNewRecording: boolean; readonly hasNewPort: boolean },
 ): Pick<Proposal, "text" | "changes"> {
   const { api } = discovery;
   const { table = api?.table ?? {}, exclude = [] } = operations ?? {};
@@ -207,6 +213,8 @@ function merged(
     api: api &&
       operations && {
         ...api,
+        ...(operations.port !== undefined && { port: operations.port, namesPort: true }),
+        ...(operations.port === undefined && hasNewPort && { port: usualPortOf(base) }),
         table,
         exclude,
         login: undefined,
@@ -216,7 +224,11 @@ function merged(
   return merge(file, {
     own: text,
     base: machineFile(file, before, false),
-    next: machineFile(file, discovery, false),
+    next: machineFile(
+      file,
+      { ...discovery, api: api && { ...api, namesPort: operations?.port !== undefined } },
+      false,
+    ),
     replacesOperations: hasNewRecording || (operations === undefined && api !== undefined && api.count > 0),
   });
 }

@@ -19,6 +19,8 @@ export interface Answers {
   readonly header?: Readonly<Record<string, string>> | undefined;
   /** `--curl`: a request that works. */
   readonly curl?: string | undefined;
+  /** `--port`: that of the API, if the program has several. */
+  readonly port?: number | undefined;
   /** `--from`: the path of a recording. */
   readonly from?: string | undefined;
 }

@@ -1,11 +1,11 @@
 /** When a variable without a value gets a made-up one. It may have a default, so there has to be a sign that it needs one. */
 import { stripVTControlCharacters } from "node:util";
 import { type App, isSecret, type Kind, variablesOf } from "./draft.ts";
+import { accountValue, FIRST_ACCOUNT, isOfAccount, isPassword } from "./first-account.ts";
 import { isDatabase, isServer, kindBy } from "./kinds.ts";
 import { KEY_VARIABLE, OF_OTHERS } from "./known-accounts.ts";
-import type { Boot } from "./observe/boot.ts";
+import { type Boot, troubleOf } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
-import { PASSWORD } from "./observe/learn-body.ts";
 import type { Seen } from "./observe/watch-program.ts";
 import {
   databaseNamedIn,
@@ -15,8 +15,9 @@ import {
   SECRET_VARIABLE,
   URL_VARIABLE,
 } from "./placeholders.ts";
+import { hasDefault } from "./project/defaults.ts";
 import { readManifest } from "./project/manifest.ts";
-import { likelyDatabase, variablesInProducts } from "./project/products.ts";
+import { likelyDatabase } from "./project/products.ts";
 
 /** What a boot has shown of a program and one of its variables. */
 interface Signs {
@@ -32,6 +33,10 @@ interface Signs {
   readonly isDown: boolean;
   /** It is down, or has answered with 5xx. */
   readonly hasFailed: boolean;
+  /** It is down, and says that something else is missing. */
+  readonly hasOtherCause: boolean;
+  /** The frame of a stack trace at which it has read the variable. */
+  readonly readAt: string;
   readonly lacksLogin: boolean;
   /** It is the name or the password of an account, and the program has read the other too. */
   readonly isPaired: boolean;
@@ -50,32 +55,21 @@ const isAddress = (name: string): boolean => URL_VARIABLE.test(name) || HOST_VAR
 const isOfLostServer = ({ name, kind, isAstray, isWanted }: Signs): boolean =>
   isWanted && isServer(kind) && isAstray && !/TEST|SHADOW/.test(name);
 const isOwnSetting = ({ kind, isWanted }: Signs): boolean => isWanted && !isServer(kind);
-const FIRST_ACCOUNT =
-  /(?:ADMIN|ROOT|SUPER_?USER|OWNER|SEED|INITIAL|DEFAULT_USER)\w*?_(?:EMAIL|USER(?:NAME)?|PASS(?:WORD)?)$/;
-const ACCOUNT_PART = /^(.*?)(?:EMAIL|USER(?:NAME)?|LOGIN|PASS(?:WORD)?)$/;
+const mayHaveFailedFor = (signs: Signs): boolean =>
+  isOwnSetting(signs) && signs.hasFailed && !signs.hasOtherCause && !hasDefault(signs.name, signs.readAt);
 /** A program that lacks these falls back on others, or on what the system tells it. */
 const OF_SYSTEM =
   /^(?:DEBUG|NODE_(?!ENV)|DOTENV_|XDG_|(?:HOME(?:PATH|DRIVE)|USERPROFILE|(?:LOCAL)?APPDATA|PATH|PWD|SHELL|TERM|LANG|TMPDIR|TE?MP|(?:HTTPS?|ALL|NO)_PROXY)$)/;
 
-const isPassword = (name: string): boolean => /PASS(?:WORD)?$/.test(name);
-const accountValue = (name: string): string =>
-  name.endsWith("EMAIL") ? "admin@example.com" : isPassword(name) ? PASSWORD : "admin";
+/** What a program says that has failed for want of something else than a variable. */
+const OTHER_CAUSE =
+  /\bENOENT\b|Cannot find (?:module|package)|bindings file|cannot be simulated|\bECONNREFUSED\b/;
+const ABOUT_LENGTH = /\bhex|\bchar(?:acter)?s\b|\blength\b|\bbytes\b|too short|insecure|must be changed/i;
 
-/** Whether it is the name or the password of an account, and the other is among `names`. */
-function isOfAccount(name: string, names: readonly string[]): boolean {
-  const prefixOf = (each: string): string | undefined => ACCOUNT_PART.exec(each)?.[1];
-  return (
-    prefixOf(name) !== undefined &&
-    !OF_OTHERS.test(name) &&
-    names.some((other) => prefixOf(other) === prefixOf(name) && isPassword(other) !== isPassword(name))
-  );
-}
-
-/** A product makes its first account when it is installed, which takes long, so this comes before any boot. */
-export function fillFirstAccount(app: App): void {
-  const names = [...variablesInProducts(app)].filter((name) => FIRST_ACCOUNT.test(name));
-  if (names.some((name) => variablesOf(app)[name] && !isSecret(app, name))) return;
-  for (const name of names) if (isOfAccount(name, names)) app.env[name] = accountValue(name);
+/** As long as the error demands, or else as `openssl rand -hex 32` prints it. */
+function longSecret(complaint: string): string {
+  const [, length = "64"] = /(?:exactly|must be|length of) (\d{2,3}) char/i.exec(complaint) ?? [];
+  return "0123456789abcdef".repeat(64).slice(0, Number(length));
 }
 
 /** The first that applies gives the value. */
@@ -87,6 +81,12 @@ const RULES: readonly VariableRule[] = [
     value: accountValue,
   },
   {
+    name: "the password of a server for one user, if no login works",
+    applies: ({ name, lacksLogin, isWanted, readAt }) =>
+      lacksLogin && isWanted && isPassword(name) && !OF_OTHERS.test(name) && !hasDefault(name, readAt),
+    value: accountValue,
+  },
+  {
     name: "the key for clients, if no login works",
     applies: ({ name, lacksLogin, isWanted }) => lacksLogin && isWanted && KEY_VARIABLE.test(name),
   },
@@ -94,9 +94,9 @@ const RULES: readonly VariableRule[] = [
     name: "the switch for TLS, which a simulated database has refused",
     applies: ({ name, kind, said }) =>
       isServer(kind) &&
-      /(?:SSL|TLS)(?:_ENABLED?)?$/.test(name) &&
+      /(?:SSL|TLS)(?:_ENABLED?|_?MODE)?$/.test(name) &&
       /does not support (?:SSL|secure)/.test(said),
-    value: () => "false",
+    value: (name) => (name.endsWith("MODE") ? "disable" : "false"),
   },
   { name: "an error names it", applies: ({ isNamed }) => isNamed },
   {
@@ -125,11 +125,17 @@ const RULES: readonly VariableRule[] = [
       /USER|PASS/.test(signs.name),
   },
   {
-    name: "a secret, an expiry or the mail account, after a failure",
+    name: "a secret or the mail account, after a failure",
     applies: (signs) =>
-      isOwnSetting(signs) &&
-      signs.hasFailed &&
-      (SECRET_VARIABLE.test(signs.name) || /EXPIR|(?:MAIL|SMTP).*USER/.test(signs.name)),
+      (SECRET_VARIABLE.test(signs.name) || /(?:MAIL|SMTP).*USER/.test(signs.name)) && mayHaveFailedFor(signs),
+  },
+  {
+    // A library of settings has defaults that are not seen, and refuses a value in another unit.
+    name: "an expiry, after a failure",
+    applies: (signs) =>
+      signs.name.includes("EXPIR") &&
+      (!signs.readAt.includes("node_modules") || /expiresIn|\bexpires\b|maxAge/.test(signs.said)) &&
+      mayHaveFailedFor(signs),
   },
   {
     name: "an address, after an error about a URL",
@@ -168,12 +174,9 @@ export const wantedBy = ({ unset, ofProduct }: Seen): string[] =>
             [OF_PRODUCT, FIRST_ACCOUNT, KEY_VARIABLE].some((pattern) => pattern.test(name))))),
   );
 
-export function fillVariables(
-  app: App,
-  seen: Seen,
-  { record, logs, result, working }: Boot<Api>,
-  isFirst: boolean,
-): void {
+export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: boolean): void {
+  const { record, logs, result, working } = boot;
+  const trouble = troubleOf(boot, app);
   const { unset, targets, listening } = seen;
   const wanted = wantedBy(seen);
   // A project may have the clients of several databases.
@@ -206,12 +209,18 @@ export function fillVariables(
       /"([A-Z][A-Z\d_]+)\\?" is (?:required|not allowed to be empty)|(?:property '?|environment variables?:? \\?["']?|"path": ?\[\s*")([A-Z][A-Z\d_]+)|\b([A-Z][A-Z\d]*_[A-Z\d_]+)\\?["'`]? (?:[Ee]nv\w* [Vv]ar\w* )?(?:is (?:missing|not (?:set|defined)|required|undefined)|must be (?:set|defined|provided))/g,
     ),
   ].map(([, a, b, c]) => a ?? b ?? c ?? "");
-  const lacksLogin = isFirst && result?.login?.problem !== undefined;
+  const lacksLogin = isFirst && result?.login?.problem !== undefined && app.hasSetupPage !== true;
   const blank = Object.keys(variables).filter((name) => isBlank(name, variables[name]));
   // The values of `.env` cannot be written into a login.
   const hidden = lacksLogin
     ? Object.keys(app.secrets).filter((name) => FIRST_ACCOUNT.test(name) || KEY_VARIABLE.test(name))
     : [];
+  // Examples and placeholders have values that a careful program refuses.
+  for (const name of isDown ? words : []) {
+    const complaint = said.split("\n").find((line) => line.includes(name) && ABOUT_LENGTH.test(line));
+    if (complaint !== undefined && variables[name] && /SECRET|KEY$|SALT$/.test(name))
+      app.env[name] = longSecret(complaint);
+  }
   for (const name of new Set([...unset.keys(), ...blank, ...demanded, ...hidden])) {
     // A value in `.env` does not help a program that does not load that file.
     const isSet = Boolean(variables[name]) && !blank.includes(name) && !isSecret(app, name);
@@ -232,6 +241,8 @@ export function fillVariables(
         used.length === 0 ? hasFailed : used.some(({ host }) => host === "localhost" || host === "undefined"),
       isDown,
       hasFailed,
+      hasOtherCause: isDown && OTHER_CAUSE.test(trouble),
+      readAt: seen.readAt.get(name) ?? "",
       lacksLogin,
       isPaired: wanted.includes(name) && isOfAccount(name, wanted),
       said,

@@ -1,12 +1,9 @@
 /** Whether a machine file is good enough to search with, and else the one thing to ask for. */
-import { basename, dirname, relative } from "node:path";
-import { ignoredAmong } from "../../engine/files/git-ignore.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import type { Discovery } from "./discover.ts";
-import { type Draft, isFile } from "./draft.ts";
-import { findNamed } from "./project/own-files.ts";
 import type { Proof } from "./prove.ts";
-import type { Question } from "./questions.ts";
+import type { Question, Way } from "./questions.ts";
+import { installQuestion, whyNotStarted } from "./why-not-started.ts";
 import type { Cause, Writes } from "./writes.ts";
 
 export const STATUSES = ["works", "works-in-part", "blocked"] as const;
@@ -25,10 +22,14 @@ const WAYS: Readonly<Partial<Record<Cause, Question["ways"]>>> = {
   "no-answer": ["env", "from"],
   "rate-limit": ["env"],
 };
+/** A recording is there already, so the system has to change. */
+const FOR_RECORDED_LOGIN = ["env", "account", "from", "header"] as const;
 const ANSWER_LENGTH_MAX = 200;
+/** With fewer of its writes working, a search would test next to nothing of a service. */
+const WORKING_SHARE_MIN = 1 / 3;
 
 export function verdictOf(
-  { draft, api, problem, unset = [] }: Discovery,
+  { draft, api, problem, unset = [], otherPorts = [] }: Discovery,
   proof: Proof,
   writes: Writes,
 ): Verdict {
@@ -39,7 +40,12 @@ export function verdictOf(
       problem: proof.problem,
       ways: /\blogin failed/.test(proof.problem) ? FOR_LOGIN : ["env", "from"],
     });
-  const { login } = api ?? {};
+  const { login, recorded } = api ?? {};
+  const isEnough = 2 * writes.workedCount >= writes.count;
+  const hasFailed =
+    writes.causes.some(({ cause }) => cause === "server-error") || / HTTP 5/.test(login?.problem ?? "");
+  const install = hasFailed && !isEnough ? installQuestion(draft) : undefined;
+  if (install !== undefined && writes.workedCount === 0) return blocked(install);
   const isRefused = proof.outcomes.some(
     ({ refusal }) => refusal !== undefined && [302, 303, 401, 403, 419].includes(refusal.status),
   );
@@ -47,11 +53,13 @@ export function verdictOf(
   if (isRefused && (login?.isRefused === true || (login?.problem !== undefined && proof.share === 0)))
     return blocked({
       problem: `No login works: ${login.problem ?? "the guarded routes refuse what it returns"}`,
-      ways: FOR_LOGIN,
+      ways: recorded === undefined ? FOR_LOGIN : FOR_RECORDED_LOGIN,
     });
-  const isEnough = 2 * writes.workedCount >= writes.count;
-  const status = proof.share === 0 ? "blocked" : proof.share >= 0.5 && isEnough ? "works" : "works-in-part";
+  const isFew = writes.workedCount < WORKING_SHARE_MIN * writes.count;
+  const status =
+    proof.share === 0 || isFew ? "blocked" : proof.share >= 0.5 && isEnough ? "works" : "works-in-part";
   if (status !== "blocked" && isEnough) return { status, question: undefined };
+  if (install !== undefined) return { status, question: install };
   const { cause, summary, operations: [first, ...others] = [] } = rootCause(writes) ?? {};
   if (cause === undefined || first === undefined)
     return {
@@ -60,54 +68,28 @@ export function verdictOf(
     };
   const more = others.length === 0 ? "" : ` and ${others.length} more`;
   const answer = shortened(first.answer ?? "", ANSWER_LENGTH_MAX);
-  return {
-    status,
-    question: {
-      problem: `${first.label}${more}: ${summary} (${answer})`,
-      ways: WAYS[cause] ?? ["from", "curl"],
-    },
-  };
+  const refused = `${first.label}${more}: ${summary} (${answer})`;
+  if (otherPorts.length > 0 && writes.causes[0]?.cause === "not-found")
+    return {
+      status,
+      question: { problem: refused, ways: ["port", "from"], choices: otherPorts.map(String) },
+    };
+  const ways = WAYS[cause] ?? ["from", "curl"];
+  const before = (way: Way): Question["ways"] => [way, ...ways.filter((each) => each !== way)];
+  if (recorded !== undefined) return { status, question: { problem: refused, ways: before("env") } };
+  // One more answer would hardly make the rest work.
+  if (isFew && writes.workedCount > 0)
+    return {
+      status,
+      question: {
+        problem: `Too few writing operations work, and a recording shows how to call them. ${refused}`,
+        ways: before("from"),
+      },
+    };
+  return { status, question: { problem: refused, ways } };
 }
 
 /** The most frequent. Ids are usually missing because a creation fails, so that comes last. */
 const rootCause = ({ causes }: Writes): Writes["causes"][number] | undefined =>
   causes.find(({ cause }) => cause !== "excluded" && cause !== "not-found") ??
   causes.find(({ cause }) => cause === "not-found");
-
-const EXAMPLE =
-  /(?:\.(?:example|sample|template|dist)|(?<=config|settings)[_-](?:example|sample|template))(?=\.\w+$|$)/;
-
-function whyNotStarted(
-  { root, apps: [app], questions = [] }: Draft,
-  problem: string,
-  unset: readonly string[],
-): Question {
-  if (questions[0] !== undefined) return questions[0];
-  const copies = findNamed(app.folder, EXAMPLE)
-    .map((example) => [example, `${dirname(example)}/${basename(example).replace(EXAMPLE, "")}`] as const)
-    .filter(
-      ([example, own]) =>
-        isFile(example) &&
-        !isFile(own) &&
-        /\.(?:[cm]?[jt]s|json5?|ya?ml|toml|ini)$/.test(own) &&
-        !/compose/.test(own),
-    );
-  const ignored = ignoredAmong(copies.map(([example]) => example));
-  const missing = copies
-    .filter(([example]) => !ignored.has(example))
-    .map((pair) => pair.map((path) => relative(root, path)));
-  if (missing.length > 0 && missing.flat().every((path) => /^[\w./@-]+$/.test(path)))
-    return {
-      problem: `The program does not start, and lacks ${missing.map(([, own]) => own).join(" and ")}, for which the project has examples`,
-      ways: ["build", "env"],
-      choices: [missing.map((pair) => `cp ${pair.join(" ")}`).join(" && ")],
-    };
-  const isUnbuilt =
-    /Cannot find (?:module|package)|Could not resolve|there is no (?:module|file)|generate|bindings/.test(
-      problem,
-    );
-  return {
-    problem: `The program does not start${isUnbuilt || unset.length === 0 || problem.includes("cannot be simulated") ? "" : `. It has found these variables unset: ${unset.join(", ")}`}`,
-    ways: isUnbuilt ? ["build", "env"] : ["env", "build"],
-  };
-}

@@ -19,7 +19,7 @@ let count = 0;
 http.createServer((request, response) => {
   if (request.url === "/fail") setTimeout(() => { throw new Error("nobody caught me") }, 1);
   if (request.url === "/exit") process.exit(3);
-  if (request.url === "/spawn") spawn("date");
+  if (request.url === "/spawn") spawn("node");
   if (request.url === "/lost") void (async () => { await fetch("http://nowhere/") })();
   if (request.url === "/broken") response.statusCode = 500;
   response.setHeader("content-type", "application/json");

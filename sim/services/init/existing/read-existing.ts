@@ -11,8 +11,10 @@ import { fieldsOf, listOf, textOf } from "../../workloads/openapi/json.ts";
 import { type Shape, tableOf } from "../../workloads/route-table.ts";
 import { type App, type Backend, type Draft, InitError, isFile, type Kind } from "../draft.ts";
 import { isDatabase } from "../kinds.ts";
+import { placeholder } from "../placeholders.ts";
 import { envFilesOf } from "../project/env-files.ts";
 import { findMigrations } from "../project/migrations.ts";
+import { isPublicUrl } from "../public-url.ts";
 
 /** What a machine file says about its generated operations. */
 export interface GivenOperations {
@@ -99,6 +101,9 @@ function appOf(
   const env = Object.fromEntries(all.filter(([key]) => !(key in computed)));
   const dotenv = join(folder, ".env");
   const known = project?.apps.find((each) => each.name === name);
+  /** A public URL that `init` has copied or made up is not the user's decision. */
+  const isOpen = (key: string, value: string): boolean =>
+    isPublicUrl(key) && [known?.env[key], placeholder(key)].includes(value);
   return {
     name,
     folder,
@@ -114,7 +119,7 @@ function appOf(
     },
     secrets: { ...envFilesOf(root, folder, envFiles, []).secrets, ...computed },
     env,
-    fixed: { ...env },
+    fixed: Object.fromEntries(Object.entries(env).filter(([key, value]) => !isOpen(key, value))),
     computed: Object.keys(computed),
     forward: { ...machine.forward },
     expose: machine.expose === true,

@@ -140,8 +140,10 @@ export async function learnSignUp(
   account: KnownAccount,
 ): Promise<SignUp | undefined> {
   let best: (SignUp & { readonly isSure: boolean }) | undefined;
-  await learnBody(shapeOf(route.body?.media["schema"]), async (shape): Promise<Answer> => {
+  let hasSentPassword = false;
+  async function ask(shape: Shape): Promise<Answer> {
     if (!hasPassword(shape)) return caller.call(route, shape);
+    hasSentPassword = true;
     const body = asAccount(caller.draw(shape), account, true);
     const answer = await caller.call(route, body as Shape);
     const isSure = isAccepted(answer) || answer.status === 302 || answer.status === 303;
@@ -149,7 +151,11 @@ export async function learnSignUp(
     if (isSure || (best === undefined && answer.status >= 500))
       best = { path: targetOf(route), body, optional: answer.reads, isSure };
     return isSure ? { ...answer, status: 200, reads: [] } : answer;
-  });
+  }
+  await learnBody(shapeOf(route.body?.media["schema"]), ask);
+  // A server for one user asks only for a password, and may test for that field without reading it.
+  if (!hasSentPassword && SET_UP.some((pattern) => pattern.test(route.path)))
+    await learnBody({ password: PASSWORD }, ask);
   return best;
 }
 

@@ -11,11 +11,12 @@ import { SystemFileError } from "../../../engine/registry/custom/own-system.ts";
 import { runWithoutFaults } from "../../machine-file/without-faults.ts";
 import { assemble, loadPrograms, loadBackends } from "../../machine-file/bind-services.ts";
 import { noteSystemSecrets } from "../../machine-file/given-secrets.ts";
+import { lastWordsOf } from "../../machine-file/last-words.ts";
 import { machinesOf } from "../../machine-file/service-machines.ts";
 import type { Machine, ServiceProgram, ServiceSystem } from "../../machine-file/service-system.ts";
 import type { Client } from "../../workloads/generated-workload.ts";
 import { STARTUP_MS } from "../../workloads/listening.ts";
-import { type App, type Backend, type Draft, variablesOf } from "../draft.ts";
+import { type App, type Backend, type Draft, InitError, variablesOf } from "../draft.ts";
 import { overlay } from "../existing/overlay.ts";
 import type { Existing } from "../existing/read-existing.ts";
 import { backendCall, programOf } from "../machines.ts";
@@ -39,7 +40,7 @@ export interface Boot<T> {
 /** The function `cache()` of machine files. */
 export type CacheMaker = (settings: object) => Machine;
 
-type Visit<T> = (client: Client, seen: Seen, port: number) => Promise<T>;
+type Visit<T> = (client: Client, seen: Seen, port: number) => Promise<T | undefined>;
 
 /** A program that has ended so often will not start. */
 const STARTS_MAX = 2;
@@ -56,8 +57,8 @@ export interface Setting {
   readonly file: string;
   readonly cache: CacheMaker;
   readonly existing: Existing | undefined;
-  /** The CPU time of this process so far. */
-  readonly cpuS: () => number;
+  /** The one that the user has answered. */
+  readonly port: number | undefined;
 }
 
 /** With a machine file of the user's, its login and its stand-ins are functions of that. */
@@ -210,12 +211,18 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
       await client.sleep(STEP_MS);
     for (let ms = 0; ms < SETTLE_MS && !isDead(); ms += STEP_MS) await client.sleep(STEP_MS);
     const port = [
-      setting.existing?.operations?.port ?? 0,
+      setting.port ?? setting.existing?.operations?.port ?? 0,
       Number(variablesOf(app)["PORT"]),
       ...first.listening.keys(),
     ].find((each) => first.listening.has(each));
     first.isGivenUp = isDead();
-    if (port === undefined || isDead() || isLoopback(first.listening.get(port) ?? "")) return;
+    if (port === undefined || isDead()) return;
+    if (port !== (setting.port ?? port)) {
+      const ports = [...first.listening.keys()].join(" and ");
+      return void errors.push(new InitError(`--port ${setting.port}: ${app.name} listens on ${ports}`));
+    }
+    first.needsExposing = isLoopback(first.listening.get(port) ?? "");
+    if (first.needsExposing) return;
     result = await visit(client, first, port).catch((error: unknown) => void errors.push(error));
     await client.sleep(SETTLE_MS);
   }
@@ -241,6 +248,13 @@ async function dropBrokenWorkers(draft: Draft, setting: Setting): Promise<void> 
       draft.notes.add(`${app.name} is left out, since it cannot be loaded: ${error.message}`);
     }
   }
+}
+
+/** The last words of a program that has ended, or that stays without listening. */
+export function troubleOf({ record, logs, seen }: Boot<unknown>, app: App): string {
+  const ending = record.endings?.findLast(({ machine }) => machine === app.name);
+  if (ending !== undefined || seen.get(app)?.listening.size !== 0) return ending?.lastWords ?? "";
+  return lastWordsOf(logs.filter(({ machine }) => machine === app.name));
 }
 
 function logsOf({ logs = [] }: RunRecord): LogLine[] {

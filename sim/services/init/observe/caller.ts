@@ -15,6 +15,7 @@ import { IDEMPOTENCY_KEY, idempotencyKeyOf } from "../../workloads/openapi/idemp
 export interface Caller {
   readonly client: Client;
   readonly url: string;
+  readonly port: number;
   /** Sent with each request. */
   credentials: Readonly<Record<string, string>>;
   /** All but the successful ones. */
@@ -73,6 +74,7 @@ export function createCaller(client: Client, machine: string, port: number, read
   const caller: Caller = {
     client,
     url: `http://${machine}:${port}`,
+    port,
     credentials: {},
     refusals,
     fetch,

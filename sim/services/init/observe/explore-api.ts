@@ -18,6 +18,9 @@ import { type Answer, type Attempt, isAccepted, learnAgain, shapeOf } from "./le
 import type { ProcedureApi } from "./procedure-apis.ts";
 
 export interface Api {
+  readonly port: number;
+  /** Whether the machine file names it even if it is the usual one. */
+  readonly namesPort?: boolean;
   readonly description: Description | undefined;
   readonly procedures: ProcedureApi | undefined;
   /** For `routes()`, if there is no description. */
@@ -50,14 +53,19 @@ export interface Leads {
   readonly example: ExampleRequest | undefined;
   /** The bodies of routes, from one boot to the next. */
   readonly learned: Map<string, Attempt>;
+  /** A recording has the requests, and lacks only that. */
+  readonly isForLogin: boolean;
 }
+
+/** Without a login, further routes would only be refused too. */
+const VISITS_WITHOUT_LOGIN_MAX = 60;
 
 export const waitUntilReady = (caller: Caller, healthPath = "/"): Promise<boolean> =>
   waitUntil(caller.client, async () => !isUnavailable((await caller.get(healthPath)).status));
 
 export async function exploreApi(
   caller: Caller,
-  { healthPath, given, example, learned, ...leads }: Leads,
+  { healthPath, given, example, learned, isForLogin, ...leads }: Leads,
 ): Promise<Api> {
   await waitUntilReady(caller, healthPath);
   const own = given?.table ?? {};
@@ -141,12 +149,15 @@ export async function exploreApi(
     return answer;
   }
   const called = routes.filter((route) => !excluded.includes(route));
+  const step = login?.problem === undefined ? 1 : Math.ceil(called.length / VISITS_WITHOUT_LOGIN_MAX);
+  const visited = isForLogin ? [] : called.filter((_, at) => at % step === 0);
   const again: Route[] = [];
   // A creation may need the id of a later one.
-  for (const route of called)
+  for (const route of visited)
     if (route.creates !== undefined && !isAccepted(await visit(route))) again.push(route);
-  for (const route of called) if (route.creates === undefined || again.includes(route)) await visit(route);
+  for (const route of visited) if (route.creates === undefined || again.includes(route)) await visit(route);
   return {
+    port: caller.port,
     description,
     procedures,
     table,

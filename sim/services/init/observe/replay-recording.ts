@@ -7,11 +7,13 @@ import {
   type WorkloadContext,
   WorkloadError,
 } from "../../workloads/generated-workload.ts";
+import type { Script } from "../../workloads/recorded/script/to-script.ts";
 import type { Variables } from "../draft.ts";
 import type { KnownAccount } from "../known-accounts.ts";
 import type { Caller } from "./caller.ts";
 import type { Api } from "./explore-api.ts";
 import type { Login, LoginLeads } from "./find-login.ts";
+import { PASSWORD } from "./learn-body.ts";
 
 export interface Recording {
   /** The arguments of `recorded()`. */
@@ -24,6 +26,8 @@ export interface Recording {
   readonly port: number;
   readonly env: Variables;
   readonly load: Loader;
+  /** The account that it signs in with, if that existed before. */
+  readonly user: { readonly name: string; readonly password: string } | undefined;
 }
 
 type Loader = (given: object, context: WorkloadContext) => Promise<GeneratedWorkload>;
@@ -37,30 +41,37 @@ export async function loaderOf(
   { source, host }: { source: string; host: string | undefined },
   file: string,
   env: Variables,
-): Promise<Loader> {
+): Promise<{ load: Loader; script: Script | undefined }> {
   const { loadRecorded } = await import("../../workloads/recorded/load-recorded.ts");
   const { readScript } = await import("../../workloads/recorded/read-script.ts");
   const script = readScript(resolve(dirname(file), source), { name: source, env, host });
-  await script.catch(() => {});
-  return async (given, context) => loadRecorded(given, context, await script);
+  return {
+    load: async (given, context) => loadRecorded(given, context, await script),
+    script: await script.catch(() => undefined),
+  };
 }
 
 const ACCOUNTS_MAX = 3;
 
-const variablesFor = ({ email, name, password }: KnownAccount): Variables => ({
-  CACHE_SIM_USER: email ?? name ?? "",
-  CACHE_SIM_PASSWORD: password,
-});
+export function userOf({ variables }: Script): Recording["user"] {
+  const password = variables.get("CACHE_SIM_PASSWORD");
+  return password === undefined ? undefined : { name: variables.get("CACHE_SIM_USER") ?? "", password };
+}
 
 /** @param login one that was found for a recording that does not sign in. The caller has its credentials */
 export async function replayRecording(
   caller: Caller,
-  { settings, isGiven, file, machine, port, env, load }: Recording,
+  { settings, isGiven, file, machine, port, env, load, user }: Recording,
   { account, accounts }: LoginLeads,
   login: Login | undefined,
 ): Promise<Api> {
   const { client, credentials } = caller;
   const own = { ...settings, ...(Object.keys(credentials).length > 0 && { login: () => credentials }) };
+  const hasName = /^[^@]+$/.test(user?.name ?? "");
+  const variablesFor = ({ email, name, password }: KnownAccount): Variables => ({
+    CACHE_SIM_USER: (hasName ? name : email) ?? email ?? name ?? "",
+    CACHE_SIM_PASSWORD: password,
+  });
 
   async function replay(as: KnownAccount | undefined) {
     const given = { ...own, variables: { ...own.variables, ...(as && variablesFor(as)) } };
@@ -88,19 +99,23 @@ export async function replayRecording(
     }
     return { as, outcomes, problem };
   }
-  let best = await replay(account);
-  for (const other of account !== undefined || isGiven ? [] : accounts.slice(0, ACCOUNTS_MAX)) {
+  const others = account !== undefined || isGiven ? [] : accounts.slice(0, ACCOUNTS_MAX);
+  // The simulated database has the account that was made up for it, and hardly the recorded one.
+  const madeUp = user && others.find(({ password }) => password === PASSWORD);
+  let best = await replay(madeUp ?? account);
+  for (const other of others.map((each) => (each === madeUp ? undefined : each))) {
     if (best.problem === undefined) break;
     const tried = await replay(other);
     if (tried.problem === undefined) best = tried;
   }
   const { as, outcomes, problem } = best;
   return {
+    port,
     description: undefined,
     procedures: undefined,
     table: {},
     recorded: {
-      variables: as && problem === undefined ? variablesFor(as) : {},
+      variables: as && (problem === undefined || as === madeUp) ? variablesFor(as) : {},
       isPrivate: as?.isPrivate === true,
     },
     login: problem === undefined ? login : { problem, isRefused: true },

@@ -15,6 +15,11 @@ export interface Seen {
   readonly targets: Map<string, Target>;
   /** Variables that were read and had no value. True if the project's own code asked. */
   readonly unset: Map<string, boolean>;
+  /** The frame of a stack trace at which each of them was read last. */
+  readonly readAt: Map<string, string>;
+  readsHome?: boolean;
+  /** Whether the port that clients may need is open only to localhost. */
+  needsExposing?: boolean;
   /** Those that a server has read which the project installs as a package. */
   readonly ofProduct: Set<string>;
   /** The command lines that it has tried to run in vain, the latest last. */
@@ -60,6 +65,7 @@ export function watchProgram(
     listening: new Map(),
     targets: new Map(),
     unset: new Map(),
+    readAt: new Map(),
     ofProduct: new Set(),
     commands: [],
   };
@@ -68,6 +74,7 @@ export function watchProgram(
 
   function get(env: NodeJS.ProcessEnv, name: string | symbol): unknown {
     const value: unknown = Reflect.get(env, name);
+    if (name === "HOME") seen.readsHome = true;
     if (
       !value &&
       typeof name === "string" &&
@@ -77,6 +84,7 @@ export function watchProgram(
     ) {
       readCounts.set(name, (readCounts.get(name) ?? 0) + 1);
       const [frame = ""] = framesAbove(get);
+      seen.readAt.set(name, frame);
       if (isProduct(packageOf(frame))) seen.ofProduct.add(name);
       seen.unset.set(
         name,

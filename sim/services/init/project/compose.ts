@@ -52,7 +52,7 @@ const KNOWN =
 const REPLACED = "!replaced";
 
 /**
- * The main file, and its override or else its file for development.
+ * The main file and its override, as Compose takes them. Any other is an alternative: without a main file, that for development.
  *
  * @param named `COMPOSE_FILE`
  * @returns also the files beside them that are not used
@@ -71,10 +71,8 @@ export function findComposeFiles(root: string, named = ""): { files: string[]; o
         : [];
     const withSuffix = (suffix: string): string[] =>
       names.filter((name) => (NAME.exec(name)?.[1] ?? "") === suffix).slice(0, 1);
-    const found = [
-      ...withSuffix(""),
-      ...["override", "dev", "development", "local"].flatMap(withSuffix).slice(0, 1),
-    ];
+    const usual = ["", "override"].flatMap(withSuffix);
+    const found = usual.length > 0 ? usual : ["dev", "development", "local"].flatMap(withSuffix).slice(0, 1);
     const files = given.length > 0 ? given : found.map((name) => join(folder, name));
     if (files.length > 0)
       return {

@@ -56,7 +56,9 @@ export function containerOf(folder: string, service?: ComposeService): Container
   const folders = [
     ...[hostPathOf(mounts, workdir) ?? [], guesses]
       .flat()
-      .filter((each) => existsSync(each) || pathInBuild(each) !== undefined),
+      .filter((each) => existsSync(each) || pathInBuild(each) !== undefined)
+      // A build that was not made may be a copy of its package, with the scripts that start it.
+      .flatMap((each) => (existsSync(each) ? each : [each, packageOf(each) ?? each])),
     ...packages.filter((each) => isFile(join(each, "package.json"))),
   ].filter((each) => isNode && (packageOf(each) !== undefined || service === undefined));
   return {

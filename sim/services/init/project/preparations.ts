@@ -30,14 +30,14 @@ function scriptsLike(root: string, folder: string, patterns: readonly RegExp[]):
     .map((name) => scriptCommand(root, folder, name));
 }
 
+export const buildCommands = (root: string, folder: string): string[] =>
+  [...new Set([folder, root])].flatMap((each) => scriptsLike(root, each, BUILD_SCRIPTS));
+
 /** @param output a file that a command starts */
 export function buildQuestion(root: string, output: string): Question {
-  const commands = [...new Set([packageOf(dirname(output)) ?? root, root])].flatMap((folder) =>
-    scriptsLike(root, folder, BUILD_SCRIPTS),
-  );
   return asked(
     `the start needs ${relative(root, output)}, which is not built, and whose source was not found`,
-    commands,
+    buildCommands(root, packageOf(dirname(output)) ?? root),
   );
 }
 

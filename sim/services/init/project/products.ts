@@ -1,7 +1,7 @@
 /** A project may only configure and start a server that it installs as a package. These are called products here. */
 import { readFileSync, realpathSync, statSync } from "node:fs";
-import { basename, join } from "node:path";
-import { fieldsOf } from "../../workloads/openapi/json.ts";
+import { basename, join, relative } from "node:path";
+import { fieldsOf, textOf } from "../../workloads/openapi/json.ts";
 import { type App, isFile, type Kind } from "../draft.ts";
 import { isDatabase, kindBy } from "../kinds.ts";
 import { installedFolder, readJson, readManifest } from "./manifest.ts";
@@ -12,6 +12,7 @@ const FRAMEWORKS = /^(?:express|fastify|koa|hono|restify|@hapi\/hapi|@nestjs\/co
 /** Of a product that has the clients of several. */
 const PREFERRED: readonly Kind[] = ["postgres", "mysql", "mongodb"];
 const INSTALLING = /env|config|admin|bootstrap|setup|seed|install/i;
+const SEEDS = /(?:^|\/)(?:seed(?:er)?s?|config)\//;
 const FILES_MAX = 500;
 const BYTES_MAX = 300_000;
 
@@ -52,21 +53,43 @@ function foldersOf(app: App): string[] {
   });
 }
 
-/** What looks like the name of a variable in the products' code for settings and installation. They often read a copy of `process.env`. */
-export function variablesInProducts(app: App): Set<string> {
-  const files = foldersOf(app)
-    .flatMap((folder) => [folder, join(folder, "dist"), join(folder, "build")])
-    .flatMap((folder) => findNamed(folder, /\.[cm]?js$/))
-    .filter((file) => INSTALLING.test(basename(file)) && isFile(file) && statSync(file).size <= BYTES_MAX)
+/** What looks like the name of a variable in code for settings and installation. It often reads a copy of `process.env`. */
+export function variablesInCode(folders: readonly string[]): string[] {
+  const files = folders
+    .flatMap((folder) =>
+      findNamed(folder, /(?<!\.d)\.[cm]?[jt]s$/).map((file) => ({ file, path: relative(folder, file) })),
+    )
+    .filter(({ file, path }) => INSTALLING.test(basename(file)) || SEEDS.test(path))
+    .map(({ file }) => file)
+    .filter((file) => isFile(file) && statSync(file).size <= BYTES_MAX)
     .slice(0, FILES_MAX);
-  return new Set(
-    files.flatMap((file) => readFileSync(file, "utf8").match(/(?<=\benv(?:\.|\[["']))[A-Z][A-Z\d_]+/g) ?? []),
+  return files.flatMap(
+    (file) =>
+      readFileSync(file, "utf8").match(/(?<=\benv(?:\.|\[["']|(?:\.get)?\(["']))[A-Z][A-Z\d_]+/g) ?? [],
   );
+}
+
+export const variablesInProducts = (app: App): string[] =>
+  variablesInCode(foldersOf(app).flatMap((folder) => [folder, join(folder, "dist"), join(folder, "build")]));
+
+/** What the app and its products depend on. */
+export const packagesOf = (app: App): string[] => [
+  ...[app.folder, ...foldersOf(app)].flatMap(needsOf),
+  ...readManifest(app.folder).devDependencies,
+];
+
+/** The oldest major version of Node.js that the app and its products all accept. 0 if none says. */
+export function nodeMajorMin(app: App): number {
+  const minima = [app.folder, ...foldersOf(app)].map((folder) => {
+    const range = textOf(fieldsOf(readJson(join(folder, "package.json"))["engines"])["node"]);
+    return Math.min(...range.split("||").map((each) => Number(/^[\s>=^~v]*(\d+)/.exec(each)?.[1] ?? 0)));
+  });
+  return Math.max(...minima);
 }
 
 /** The database that an app most likely uses, before it has connected to any. */
 export function likelyDatabase(app: App): Kind | undefined {
-  const clients = foldersOf(app).flatMap(needsOf);
+  const clients = [app.folder, ...foldersOf(app)].flatMap(needsOf);
   return (
     readManifest(app.folder).database ??
     sqlDialectIn(app.folder) ??

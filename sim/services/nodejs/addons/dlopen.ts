@@ -1,4 +1,5 @@
 /** `process.dlopen` of one instance. An addon is loaded once, for real. One that does more than compute is refused at its first call. */
+import { spawnSync } from "node:child_process";
 import { readFileSync, writeSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -28,6 +29,19 @@ interface Addon {
 
 const STDERR = 2;
 const addons = new Map<string, Addon>();
+/** The signal with which each has ended a trial, if it has. */
+const crashes = new Map<string, string | undefined>();
+
+/** A fault while an addon loads would end this process without a word, so another process tries first. */
+function crashOf(file: string): string | undefined {
+  const script = `try { process.dlopen({ exports: {} }, process.argv[1]); }
+    finally { require("fs").writeSync(1, "survived"); process.exit(); }`;
+  const env = { ...process.env, NODE_OPTIONS: "" };
+  const { signal, stdout } = spawnSync(process.execPath, ["-e", script, file], { env, encoding: "utf8" });
+  return /^SIG(?:SEGV|BUS|ILL|ABRT)$/.test(signal ?? "") && !stdout.includes("survived")
+    ? String(signal)
+    : undefined;
+}
 
 function load(file: string, flags: readonly number[]): Addon {
   const addon: Addon = addons.get(file) ?? { exports: {}, imports: null };
@@ -53,6 +67,11 @@ export function createDlopen(instance: ProgramInstance) {
   return function dlopen(module: { exports: unknown }, path: string, ...flags: readonly number[]): void {
     const file = resolve(instance.folder, path);
     const name = file.split("/node_modules/").at(-1) as string;
+    if (!crashes.has(file)) crashes.set(file, crashOf(file));
+    if (crashes.get(file) !== undefined) {
+      const hint = `loading it crashes Node.js ${process.versions.node} (${crashes.get(file)}); use the version of Node.js that its package asks for, or rebuild it`;
+      instance.refuse(new UnsimulatedError(`the native addon ${name}`, hint));
+    }
     const addon = load(file, flags);
     if (isBetterSqlite(addon.exports))
       return void (module.exports = createBetterSqlite(instance, addon.exports));

@@ -24,6 +24,7 @@ export function commandsOf(outputs: Readonly<Record<string, string>>): Commands 
 const ERRNO = -constants.errno.ENOENT;
 const NO_RESULT = { status: null, signal: null, output: null, pid: 0, stdout: null, stderr: null };
 const PID = 1000;
+const NODE = /(?:^|[\\/])node(?:js|\.exe)?(?: |$)/;
 
 /** As the option `encoding` among the arguments asks. */
 function encoded(text: string, rest: readonly unknown[], usual: string): string | Buffer {
@@ -33,7 +34,7 @@ function encoded(text: string, rest: readonly unknown[], usual: string): string 
   return encoding !== null && Buffer.isEncoding(encoding) ? bytes.toString(encoding) : bytes;
 }
 
-/** @param refused `node:child_process`, in which `fork` and any other `spawn` stay refused: they start parts of the service itself */
+/** @param refused `node:child_process`, in which `fork` and a `spawn` of Node.js stay refused: they start parts of the service itself */
 export function createCommands(instance: ProgramInstance, refused: object): object {
   const outputOf = (command: string, [args]: readonly unknown[]): string | undefined =>
     instance.commands?.([command, ...(Array.isArray(args) ? (args as unknown[]) : [])].join(" "));
@@ -58,7 +59,7 @@ export function createCommands(instance: ProgramInstance, refused: object): obje
       stderr: new PassThrough().end(),
     };
     const child = Object.assign(new EventEmitter(), pipes, { kill: () => false, ref() {}, unref() {} });
-    if (typeof result === "string") Object.assign(child, { pid: PID, stdio: Object.values(pipes) });
+    Object.assign(child, { stdio: Object.values(pipes) }, typeof result === "string" && { pid: PID });
     emitClosed(instance, () => {
       if (typeof result !== "string") child.emit("error", result);
       else Object.assign(child, { exitCode: 0 }).emit("exit", 0, null);
@@ -101,8 +102,23 @@ export function createCommands(instance: ProgramInstance, refused: object): obje
 
   function spawn(command: string, ...rest: readonly unknown[]): unknown {
     const output = outputOf(command, rest);
-    return output === undefined ? (refused as { spawn: () => never }).spawn() : childOf(output);
+    if (output === undefined && NODE.test(command)) return (refused as { spawn: () => never }).spawn();
+    return childOf(output ?? notFound("spawn", command));
   }
 
-  return changedModule(refused, { exec, execFile: exec, execSync, execFileSync: execSync, spawn, spawnSync });
+  function fork(file: unknown, ...[args]: readonly unknown[]): never {
+    // Whoever watches the commands learns which program was meant.
+    outputOf("node", [[String(file), ...(Array.isArray(args) ? (args as unknown[]) : [])]]);
+    return (refused as { fork: () => never }).fork();
+  }
+
+  return changedModule(refused, {
+    exec,
+    execFile: exec,
+    execSync,
+    execFileSync: execSync,
+    spawn,
+    spawnSync,
+    fork,
+  });
 }

@@ -1,0 +1,92 @@
+/** What the user should know of a boot, in sentences. */
+import { basename } from "node:path";
+import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
+import { shortened } from "../../engine/text/shortened.ts";
+import { lastWordsOf } from "../machine-file/last-words.ts";
+import { variablesOf } from "./draft.ts";
+import { backendCall } from "./machines.ts";
+import type { Boot } from "./observe/boot.ts";
+import type { Api } from "./observe/explore-api.ts";
+import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
+import { readManifest } from "./project/manifest.ts";
+
+const ERRORS_MAX = 3;
+const ERROR_LENGTH_MAX = 250;
+
+export function otherPortsIn({ seen, result }: Boot<Api>): number[] {
+  const [first] = seen.values();
+  return [...(first?.listening.keys() ?? [])].filter((port) => port !== result?.port);
+}
+
+export function whyDown(name: string, { record, logs }: Boot<Api>): string {
+  const printed = lastWordsOf(logs.filter(({ machine }) => machine === name));
+  const troubles = programTroubles(record, { callUs: 0, returnUs: Infinity });
+  return `${name} does not serve requests${troubles}${printed === "" || troubles.includes("had ended") ? "" : `; it printed "${printed}"`}`;
+}
+
+export function* endingsIn({ working, record, result, seen }: Boot<Api>): Generator<string> {
+  for (const { name } of working.apps.slice(result === undefined ? 1 : 0)) {
+    const ending = record.endings?.findLast(({ machine }) => machine === name);
+    if (ending !== undefined)
+      yield `${name} ended ${ending.how} while it was explored, without any fault: ${ending.lastWords}`;
+  }
+  for (const [{ name }, { commands }] of seen) {
+    // Arguments and variables may be secret.
+    const names = new Set(
+      commands.map((line) => basename(line.split(" ").find((word) => !word.includes("=")) ?? "")),
+    );
+    if (names.size > 0)
+      yield `left out of ${name}: running ${[...names].join(", ")}, since a machine has no commands. If a fixed output will do, give it in the option commands`;
+  }
+}
+
+export function* notesOn(booted: Boot<Api>): Generator<string> {
+  const { working, record, logs, result } = booted;
+  for (const backend of working.backends) {
+    const { name, standsFor, leftOut } = backend;
+    if (leftOut !== undefined)
+      yield `${name} is commented out${standsFor === undefined ? "" : ` (${standsFor} cannot be simulated)`}: ${leftOut}`;
+    else if (standsFor !== undefined)
+      yield `${name} is a stand-in for ${standsFor}: write the answers that your program needs`;
+    if (backend.isGiven !== true && backendCall(working, backend).maker === "cache")
+      yield `${name} is cache(), which has no lists or streams: for a job queue, install Redis and use redis()`;
+    const missing = record.calls?.find(
+      ({ to, answer, operation }) =>
+        to === name &&
+        operation !== null &&
+        answer?.isError === true &&
+        /(?:relation|Table) .* (?:does not|doesn't) exist/.test(answer.summary),
+    );
+    if (missing !== undefined)
+      yield `${name} lacks tables (${missing.answer?.summary}): give it a schema or a setup, as in docs/simulator/backends.md`;
+  }
+  yield* endingsIn(booted);
+  const keys = Object.entries(working.apps[0].env).filter(
+    ([name, value]) => KEY_PAIR_VARIABLE.test(name) && value === placeholder(name),
+  );
+  if (keys.length > 0)
+    yield `${keys.map(([name]) => name).join(" and ")} may need a real key pair: put one into .env, and run init again`;
+  if (result === undefined) return;
+  const met = (status: number): boolean => result.refusals.some((each) => each.status === status);
+  for (const port of met(404) ? otherPortsIn(booted) : [])
+    yield `${working.apps[0].name} also listens on port ${port}: if the routes that get 404 are there, give --port ${port}`;
+  const { login } = result;
+  if (login?.problem !== undefined && login.settings !== undefined && login.isPrivate !== true)
+    yield `login is commented out, since it failed (does it need a seeded account?): ${login.problem}`;
+  else if (login?.problem !== undefined) yield `no login works: ${login.problem}`;
+  const issuer = Object.keys(variablesOf(working.apps[0])).find((name) => /JWKS?_|_JWKS?$/.test(name));
+  if (login?.problem !== undefined && issuer !== undefined)
+    yield `${issuer} suggests tokens of another issuer, which no answer can give: serve a key set from an http() machine, and sign tokens in login`;
+  const errors = logs
+    .filter(({ text }) => met(500) && /(?:\n|\\n)\s+at /.test(text))
+    .map((line) => lastWordsOf([line]));
+  // Of those that differ only in numbers, such as the time, one is enough.
+  const distinct = new Map(errors.map((error) => [error.replaceAll(/\d+/g, ""), error]));
+  for (const error of [...distinct.values()].slice(0, ERRORS_MAX))
+    yield `logged while it was explored: ${shortened(error, ERROR_LENGTH_MAX)}`;
+  if (met(429))
+    yield "a rate limit answered 429: raise it for the simulation, where all clients have one address";
+  if (readManifest(working.apps[0].folder).hasSupertest)
+    yield `your supertest files can be the workload too: operations: tests(FILES, { port: ${result.port} })`;
+  if (result.count === 0) yield "no route was found: list them in routes()";
+}

@@ -1,0 +1,84 @@
+/** Many programs create their first administrator from variables. These get an account that `init` can sign in with. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type App, isFile, isFixed, isSecret, type Variables, variablesOf } from "./draft.ts";
+import { accountsInSeeds, OF_OTHERS } from "./known-accounts.ts";
+import { PASSWORD } from "./observe/learn-body.ts";
+import { variablesInCode, variablesInProducts } from "./project/products.ts";
+import type { Account } from "./questions.ts";
+
+export const FIRST_ACCOUNT =
+  /(?:ADMIN|ROOT|SUPER_?USER|OWNER|SEED|INITIAL|(?:DEFAULT|FIRST|INIT)_USER)\w*?_(?:EMAIL|USER(?:NAME)?|LOGIN|PASS(?:WORD)?)$/;
+const ACCOUNT_PART = /^(.*?)(?:EMAIL|USER(?:NAME)?|LOGIN|PASS(?:WORD)?)$/;
+/** They often have these variables as comments. */
+const EXAMPLES = /env.*(?:example|sample|template)|(?:example|sample).*env|compose.*\.ya?ml$|^readme/i;
+
+export const isPassword = (name: string): boolean => /PASS(?:WORD)?$/.test(name);
+export const accountValue = (name: string): string =>
+  name.endsWith("EMAIL") ? "admin@example.com" : isPassword(name) ? PASSWORD : "admin";
+const prefixOf = (name: string): string | undefined => ACCOUNT_PART.exec(name)?.[1];
+
+/** Whether it is the name or the password of an account, and the other is among `names`. */
+export function isOfAccount(name: string, names: readonly string[]): boolean {
+  return (
+    prefixOf(name) !== undefined &&
+    !OF_OTHERS.test(name) &&
+    names.some((other) => prefixOf(other) === prefixOf(name) && isPassword(other) !== isPassword(name))
+  );
+}
+
+const variablesInExamples = (folder: string): string[] =>
+  readdirSync(folder)
+    .toSorted()
+    .map((name) => (EXAMPLES.test(name) ? join(folder, name) : ""))
+    .filter(isFile)
+    .flatMap((file) => readFileSync(file, "utf8").match(/\b[A-Z][A-Z\d_]+(?=[=:])/g) ?? []);
+
+/** With the account's full name, which a table may demand. Often only a seed reads them, which no boot watches. */
+function accountVariables(app: App, hasOwn: boolean): string[] {
+  const own = hasOwn ? [...variablesInCode([app.folder]), ...variablesInExamples(app.folder)] : [];
+  const all = [...new Set([...variablesInProducts(app), ...own])];
+  const likely = all.filter((name) => FIRST_ACCOUNT.test(name));
+  const names = likely.filter((name) => isOfAccount(name, likely));
+  return all.filter((name) => names.some((each) => name === each || name === `${prefixOf(each)}NAME`));
+}
+
+const isMadeUp = (app: App, name: string): boolean => app.env[name] === accountValue(name);
+const isSet = (app: App, name: string): boolean => Boolean(variablesOf(app)[name]) && !isSecret(app, name);
+
+/**
+ * A product makes its first account when it is installed, which takes long, so this comes before any boot.
+ *
+ * @param hasOwn whether the project's own code counts too. Its variables may have defaults, so only if an account is lacking
+ */
+export function fillFirstAccount(app: App, hasOwn: boolean): void {
+  const names = app.hasSetupPage === true ? [] : accountVariables(app, hasOwn);
+  if (names.some((name) => isPassword(name) && isSet(app, name))) return;
+  for (const name of names) if (!isSet(app, name) && !isFixed(app, name)) app.env[name] = accountValue(name);
+}
+
+/** For a recording that creates the first account itself: the program allows that only while it has none. */
+export function clearFirstAccount(app: App): void {
+  app.hasSetupPage = true;
+  for (const name of Object.keys(app.env).filter((each) => FIRST_ACCOUNT.test(each) && isMadeUp(app, each))) {
+    app.env[name] = "";
+    app.fixed = { ...app.fixed, [name]: "" };
+  }
+}
+
+/** The variables that create an account which the user has named. None if the project has its own values, or seeds that account. */
+export function variablesForAccount(app: App, { user, password }: Account): Variables {
+  const names = accountVariables(app, true);
+  const isTaken = (name: string): boolean => (isSet(app, name) || isFixed(app, name)) && !isMadeUp(app, name);
+  if (names.length === 0 || names.some(isTaken)) return {};
+  if (accountsInSeeds(app.folder).some(({ email, name }) => [email, name].includes(user))) return {};
+  const parts = names.filter((name) => FIRST_ACCOUNT.test(name) && !isPassword(name));
+  const fitting = parts.filter((name) => name.endsWith("EMAIL") === user.includes("@"));
+  const forUser = fitting.length > 0 ? fitting : parts;
+  return Object.fromEntries(
+    names.map((name) => [
+      name,
+      isPassword(name) ? password : forUser.includes(name) ? user : accountValue(name),
+    ]),
+  );
+}

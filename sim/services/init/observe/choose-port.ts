@@ -1,0 +1,62 @@
+/** Finds which of a program's ports serves the requests that are to be tested. */
+import { isLoopback } from "../../nodejs/net/addressing.ts";
+import type { Client } from "../../workloads/generated-workload.ts";
+import { TIMEOUT_MS } from "./caller.ts";
+import type { Registered } from "./frameworks.ts";
+import type { Seen } from "./watch-program.ts";
+
+const PROBES_MAX = 12;
+const READS_MIN = 3;
+const PARAMETER = /\{\{.*?\}\}|:\w+/g;
+
+/** They change nothing. Express answers `OPTIONS` for each path that it has. */
+function probesFor(requests: readonly Registered[]): Registered[] {
+  const reads = requests.filter(({ method, path }) => method === "GET" && path.search(PARAMETER) < 0);
+  const others = requests
+    .filter((each) => reads.length < READS_MIN && !reads.includes(each))
+    .map(({ path }) => ({ method: "OPTIONS", path: path.replaceAll(PARAMETER, "1") }));
+  const all = [...reads, ...others];
+  return all.filter((_, at) => at % Math.ceil(all.length / PROBES_MAX) === 0);
+}
+
+/** From 0 to 1. A port that answers all paths alike may still have them, behind a login. */
+async function shareServed(client: Client, origin: string, probes: readonly Registered[]): Promise<number> {
+  async function ask(method: string, path: string): Promise<string | undefined> {
+    try {
+      const signal = client.timeout(TIMEOUT_MS);
+      const response = await client.fetch(origin + path, { method, redirect: "manual", signal });
+      await response.arrayBuffer();
+      const { status, headers } = response;
+      return status === 404 || status === 426 ? undefined : `${status} ${headers.get("content-type")}`;
+    } catch {
+      return undefined;
+    }
+  }
+  let score = 0;
+  for (const { method, path } of probes) {
+    const answer = await ask(method, path);
+    if (answer !== undefined) score += answer === (await ask(method, "/no-such-path")) ? 0.05 : 1;
+  }
+  return score / probes.length;
+}
+
+/** @returns undefined if a port has to be exposed first */
+export async function choosePort(
+  client: Client,
+  { machine, usual }: { readonly machine: string; readonly usual: number },
+  seen: Seen,
+  requests: readonly Registered[],
+): Promise<number | undefined> {
+  const others = [...seen.listening].filter(([port]) => port !== usual);
+  const probes = probesFor(requests);
+  if (others.length === 0 || probes.length === 0) return usual;
+  let best = { port: usual, share: await shareServed(client, `http://${machine}:${usual}`, probes) };
+  if (best.share > 0.5) return usual;
+  seen.needsExposing = others.some(([, address]) => isLoopback(address ?? ""));
+  if (seen.needsExposing) return undefined;
+  for (const [port] of others) {
+    const share = await shareServed(client, `http://${machine}:${port}`, probes);
+    if (share > best.share) best = { port, share };
+  }
+  return best.port;
+}

@@ -1,0 +1,22 @@
+/** Whether code does without a variable, since it has a default for it. */
+import { readFileSync } from "node:fs";
+import { type Node, oxc, walk } from "../../nodejs/program/transform/syntax.ts";
+import { isFile } from "../draft.ts";
+
+/** An empty text is no value, and another variable may be unset too. */
+const isValue = (node: Node): boolean =>
+  node.type === "Literal" ? node.value !== "" && node.value !== null : node.type === "BinaryExpression";
+
+/** @param frame of a stack trace, where the variable was read */
+export function hasDefault(name: string, frame: string): boolean {
+  const [, file = ""] = /((?:\b\w:)?\/[^()]*):\d+:\d+\)?$/.exec(frame.replace("file://", "")) ?? [];
+  if (!isFile(file)) return false;
+  const text = readFileSync(file, "utf8");
+  const mention = new RegExp(`\\b${name}\\b`);
+  let isFound = false;
+  walk(oxc().parseSync(file, text, { sourceType: "unambiguous" }).program, (node) => {
+    if (node.type === "AssignmentPattern" || (node.type === "LogicalExpression" && node.operator !== "&&"))
+      isFound ||= isValue(node.right) && mention.test(text.slice(node.left.start, node.left.end));
+  });
+  return isFound;
+}
