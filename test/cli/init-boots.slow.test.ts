@@ -57,6 +57,18 @@ test("a large program is explored once, and still gets its machines", async () =
   expect(notes.join()).toContain("not explored again");
 });
 
+test("a stand-in with which the program no longer starts is left out", async () => {
+  const { text, notes, writes } = await init(
+    shop(`fetch("http://updates.example/latest").then((r) => r.json(), () => null).then((release) => {
+      if (release) release.build.number;
+      ${plain("if (!process.env.APP_SECRET) throw new Error()")}
+    });`),
+  );
+  expect(text).toContain('// "updates.example": http(');
+  expect(notes.join()).toContain("with its made-up answers");
+  expect(writes).toMatchObject({ count: 1, workedCount: 1 });
+});
+
 test("the question names unset variables, also if the packages are elsewhere", async () => {
   const cwd = projectOf({
     "package.json": { name: "shop" },
@@ -130,7 +142,7 @@ test("of several ports, the one with the routes is taken, or the one that is nam
 });
 
 test("few working writes are no success, and a recording is asked for", async () => {
-  const cwd = shop(`const app = require("express")().post("/ping", (q, r) => r.json({}));
+  const cwd = shop(`const app = require("express")().post("/notes", (q, r) => r.json({}));
     for (const name of "abc") app.post("/" + name, (q, r) => r.sendStatus(400));
     app.listen(80);`);
   const { code, stdout } = await cli(["init"], { cwd });

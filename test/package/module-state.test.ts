@@ -88,6 +88,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/services/nodejs/internals.ts runWaiting": "restored after each call",
   "sim/services/nodejs/addons/dlopen.ts addons":
     "a process can load an addon only once; running twice detects native state that a run can see",
+  "sim/services/nodejs/addons/dlopen.ts crashes": "a fact about a file, the same in every run",
   "sim/services/nodejs/addons/native-call.ts resourceCount": "only its increase during one call counts",
   "sim/services/nodejs/files/open-files.ts tables": "weak, and by the instance",
   "sim/services/nodejs/http2/http2.ts loaded": "Node's own module",

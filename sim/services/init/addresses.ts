@@ -156,7 +156,7 @@ export function connectTarget(draft: Draft, app: App, target: Target): void {
       backend.standsFor =
         target.kind === undefined ? "a server whose protocol is not simulated" : "an HTTP service";
   }
-  if (backend.standsFor !== undefined) backend.leftOut = undefined;
+  if (backend.standsFor !== undefined && backend.isHarmful !== true) backend.leftOut = undefined;
   if (!isServer(backend.kind) && backend.isGiven !== true) {
     if ((backend.kind === "smtp" ? [25, 465, 587] : [80, 443]).includes(port)) delete backend.settings.port;
     else backend.settings.port = port;

@@ -41,6 +41,7 @@ const ANSWER_FIELDS: readonly (readonly [RegExp, unknown])[] = [
   [/^(?:ok|success|valid|active|verified)$/, true],
   [/^(?:access_?)?token$/i, "token"],
   [/^expires_?in$/i, 3600],
+  [/^(?:tag_name|version|latest(?:_?version)?)$/i, "0.0.0"],
   [/^(?:data|list)$|^(?!error|warning|header|detail|is|has)[a-z]\w*[^su]s$/, []],
 ];
 

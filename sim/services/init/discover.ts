@@ -2,6 +2,7 @@
 import { basename, isAbsolute } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { textsIn, usesGraphql } from "../nodejs/program/sources.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
 import type { OpenapiSettings } from "../workloads/declarations.ts";
@@ -12,7 +13,7 @@ import type { ExampleRequest } from "./example-request.ts";
 import { loaderOf, type Recording, replayRecording, userOf } from "./observe/replay-recording.ts";
 import { amend } from "./amend.ts";
 import { endingsIn, notesOn, otherPortsIn, whyDown } from "./boot-notes.ts";
-import { type Draft, isFixed, pathFrom, startVariables, variablesOf } from "./draft.ts";
+import { type App, type Draft, isFixed, pathFrom, startVariables, variablesOf } from "./draft.ts";
 import { clearFirstAccount, fillFirstAccount } from "./first-account.ts";
 import { createHome } from "./home.ts";
 import { kindOfVariable, SECRET_VARIABLE, URL_VARIABLE } from "./placeholders.ts";
@@ -74,15 +75,14 @@ async function bootUntilSettled(
   onBoot: (count: number) => void,
 ): Promise<Discovery> {
   const { file, existing } = setting;
-  const [{ name, folder, launch, healthPath }] = draft.apps;
+  const [{ name, folder, healthPath }] = draft.apps;
   const descriptions: Description[] = [];
   for (const path of descriptionFiles(folder).map((each) => pathFrom(draft.root, each)))
     descriptions.push(...tryDescription(path, path, file, draft.notes));
-  const texts = isAbsolute(launch.program) ? textsIn(launch.program) : [];
-  const hasGraphql = isAbsolute(launch.program) && usesGraphql(launch.program);
-  const paths = [healthPath ?? "", ...texts]
-    .flatMap((text) => /^(?:[A-Z]+ )?(\/[\w:/-]+)$/.exec(text)?.[1] ?? [])
-    .slice(0, PATHS_MAX);
+  const sources = new Map<string, ReturnType<typeof readSources>>();
+  /** A launcher may give way to another program. */
+  const sourcesOf = ({ launch: { program } }: App) =>
+    memoized(sources, program, () => readSources(program, healthPath));
 
   const learned: Leads["learned"] = new Map();
   const seeded = accountsInSeeds(folder);
@@ -104,7 +104,7 @@ async function bootUntilSettled(
       },
       accounts,
       variables: publicVariables(draft.apps[0]),
-      texts,
+      texts: sourcesOf(draft.apps[0]).texts,
       mailbox: mail && `${mail.name}:${mail.settings.mailboxPort}`,
     };
   }
@@ -134,6 +134,7 @@ async function bootUntilSettled(
     let notes = new Set<string>();
     for (let count = 1; ; count++) {
       onBoot(count);
+      const { paths, hasGraphql } = sourcesOf(draft.apps[0]);
       if (kept === undefined) notes = new Set();
       const booted = await boot(draft, setting, async (client, seen, usual) => {
         if (kept !== undefined) return kept;
@@ -207,6 +208,7 @@ async function bootUntilSettled(
         for (const route of draft.backends[at]?.routes ?? []) routes.add(route);
       if (result !== undefined) return explored();
       if (served !== undefined) {
+        if (count < BOOTS_MAX && dropNewStandIns(draft, served.draft)) continue;
         served.draft.notes.add(`later corrections are left out, since with them ${whyDown(name, booted)}`);
         return served;
       }
@@ -218,6 +220,28 @@ async function bootUntilSettled(
         variablesOf(draft.apps[0])["NODE_ENV"] === "production" ? "development" : "production";
     }
   });
+}
+
+function readSources(program: string, healthPath = "") {
+  const texts = isAbsolute(program) ? textsIn(program) : [];
+  const paths = [healthPath, ...texts]
+    .flatMap((text) => /^(?:[A-Z]+ )?(\/[\w:/-]+)$/.exec(text)?.[1] ?? [])
+    .slice(0, PATHS_MAX);
+  return { texts, paths, hasGraphql: isAbsolute(program) && usesGraphql(program) };
+}
+
+/** A check for updates or of a licence may bear an unreachable host, but not a made-up answer. @returns whether there were any */
+function dropNewStandIns({ backends }: Draft, served: Draft): boolean {
+  const added = backends.filter(
+    ({ name, kind, leftOut }) =>
+      kind === "http" && leftOut === undefined && !served.backends.some((each) => each.name === name),
+  );
+  for (const backend of added)
+    Object.assign(backend, {
+      isHarmful: true,
+      leftOut: "with its made-up answers, the program does not start",
+    });
+  return added.length > 0;
 }
 
 /** A stand-in that `init` has made answers all routes alike, so naming one changes nothing. */

@@ -88,6 +88,8 @@ export interface Backend {
   answer?: Readonly<Record<string, unknown>>;
   /** What a stand-in stands in for. */
   standsFor?: string;
+  /** Whether it stays commented out although a program calls it. */
+  isHarmful?: boolean;
   /** Why it is commented out. */
   leftOut?: string | undefined;
 }

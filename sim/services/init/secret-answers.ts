@@ -19,8 +19,12 @@ import type { Answers } from "./questions.ts";
 /** Such as `admin`, which is nobody's own name. */
 const isGeneric = (user: string): boolean => GENERIC.test(user.replace(/@example\.com$/, ""));
 
-export const secretVariables = ({ env = {} }: Answers): Variables =>
-  Object.fromEntries(Object.entries(env).filter(([name, value]) => !isSetting(name, value)));
+export const secretVariables = ({ env = {}, account }: Answers): Variables =>
+  Object.fromEntries(
+    Object.entries(env).filter(
+      ([name, value]) => !isSetting(name, value) || (value === account?.user && !isGeneric(value)),
+    ),
+  );
 
 /**
  * @param ofRecording the accounts and keys that a recording needs
@@ -67,7 +71,9 @@ export function withoutSecrets(
       if (/pass|pwd|secret|token|key$/i.test(name) && text !== "*" && (isPrivate || isOfVariable(text)))
         return refer(freeName("LOGIN_PASSWORD", text), text);
       const namesUser = IDENTITY.test(name) || name === "name" || EMAIL.test(text);
-      return isPrivate && namesUser && !isGeneric(text) ? refer(freeName("LOGIN_USER", text), text) : text;
+      return (isPrivate || isOfVariable(text)) && namesUser && !isGeneric(text)
+        ? refer(freeName("LOGIN_USER", text), text)
+        : text;
     });
     return { ...rest, settings: { ...plain, ...(fixed && { headers: inHeaders(fixed, true) }) } };
   }
