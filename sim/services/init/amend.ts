@@ -135,7 +135,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
       const isWritten =
         call === "open"
           ? /\.(?:log|pid|lock|db|sqlite3?)$/.test(whole)
-          : /dir$/.test(call ?? "") || extname(whole) === "";
+          : call?.endsWith("dir") === true || extname(whole) === "";
       const isSecret = Object.values(app.secrets).some((value) => value.length > 1 && path?.includes(value));
       const wanted = [
         ...(call !== undefined && isWritten && !isSecret && !existsSync(folder) ? [folder] : []),
