@@ -250,7 +250,8 @@ describe("other HAR files", () => {
     const { text, requests, variables } = await written(
       harOf(
         entry("GET /people?q=kowalczyk", undefined, [{ username: "piotr" }]),
-        entry("POST /piotr/orders", { ...kept, ...personal }, {}, { headers }),
+        entry("GET /slugs/my-divorce", undefined, {}),
+        entry("POST /piotr/orders", { ...kept, ...personal, title: "My divorce" }, {}, { headers }),
       ),
     );
     expect(requests.at(-1)).toMatchObject({
@@ -258,7 +259,7 @@ describe("other HAR files", () => {
       headers: { "x-api-key": "{{env.CACHE_SIM_X_API_KEY}}" },
     });
     expect(text).not.toMatch(
-      /marta|piotr|kowalczyk|lipowa|34500|601234|1983|5555|49\.2|hunter2|9f8e|830721/i,
+      /marta|piotr|divorce|kowalczyk|lipowa|34500|601234|1983|5555|49\.2|hunter2|9f8e|830721/i,
     );
     expect(variables).toMatchObject({
       CACHE_SIM_X_API_KEY: headers["X-Api-Key"],
@@ -370,6 +371,58 @@ test("a name that a request gives to its own kind is a link, and a second login 
   );
   expect(requests[1]).toMatchObject({ request: "POST /items/{{post-collections.sent.collection}}" });
   expect(variables).toEqual({ CACHE_SIM_USER: "marta", CACHE_SIM_PASSWORD: "Hunter2" });
+});
+
+test("the actions of a page are told apart, and their refusals are seen", async () => {
+  const action = (hash: string) => ({ headers: { "Next-Action": hash.repeat(10) } });
+  const { requests, notes } = await written(
+    harOf(
+      entry("POST /notes?/create", {}, { type: "success", status: 200 }),
+      entry("POST /notes?/pin", {}, { type: "failure", status: 400 }),
+      entry("POST /join", {}, "", { status: 302, sets: { Location: "/?error=closed" } }),
+      entry("POST /board", [], "", action("7f3a")),
+      entry("POST /board", [], "", action("40c1")),
+      entry("GET /index.html", undefined, "", {
+        sets: { "Content-Type": "text/html", "Last-Modified": "x", "Accept-Ranges": "bytes" },
+      }),
+    ),
+  );
+  expect(requests).toMatchObject([
+    { query: { "/create": "" } },
+    { headers: { "next-action": "7f3a".repeat(10) } },
+    { headers: { "next-action": "40c1".repeat(10) } },
+  ]);
+  expect(notes).toContain("left out, since they failed in the recording: POST /notes pin, POST /join");
+});
+
+test("values inside of cookies and strings are links, also in a cookie that a script sets", async () => {
+  const [token, csrf, id] = ["k3j4h5g6f7d8s9a0q1w2", "z9x8c7v6b5n4m3l2", "64b7f0c2a1d3e4f5a6b7c8d9"];
+  const account = { email: "marta@realmail.test", password: "Hunter2" };
+  const headers = { Cookie: `jwt=${token}`, "X-CSRF-Token": csrf };
+  const { requests } = await written(
+    harOf(
+      entry("POST /login", account, { token }, { sets: { "Set-Cookie": `csrf=${csrf}%7Csignature` } }),
+      entry("POST /invites", {}, { link: `https://shop.example.org/invites/${id}` }, { headers }),
+      entry(`GET /events?filter=invite:${id}`, undefined, []),
+    ),
+  );
+  expect(requests).toMatchObject([
+    {
+      headers: { cookie: "jwt={{post-login.body.token}}", "x-csrf-token": "{{post-login.embedded.csrf.0}}" },
+    },
+    { query: { filter: "invite:{{post-invites.embedded.invites.0}}" } },
+  ]);
+});
+
+test("an account that goes on with Basic authentication signs up under its own name", async () => {
+  const headers = { Authorization: `Basic ${btoa("marta:Hunter2")}` };
+  const { signIn } = await written(
+    harOf(
+      entry("POST /register", { username: "marta", password: "Hunter2" }, {}),
+      entry("POST /notes", {}, {}, { headers }),
+    ),
+  );
+  expect(signIn).toMatchObject([{ json: { username: "{{env.CACHE_SIM_USER}}" } }]);
 });
 
 test("without responses, a field that is named after a kind is looked for, and a GET may write", async () => {

@@ -95,7 +95,7 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
     status: graphqlOf(request) === undefined ? own : graphqlStatus(status, parts.body),
     parts,
     redirect: status >= 300 && status < 400 ? location?.pathname : undefined,
-    error: isRead(request) ? undefined : error,
+    error: isRead(request) ? undefined : (error ?? errorOfRedirect(request, location)),
   };
 }
 
@@ -107,6 +107,15 @@ export const requestPart = ({ path, headers }: HttpRequest): Fields =>
 
 export const isRefusal = ({ status, parts, error }: Reply): boolean =>
   status >= 400 || error !== undefined || isErrorBody(parts.body);
+
+/** A form that is refused often leads back to its page, or to an address with the error. */
+function errorOfRedirect({ path }: HttpRequest, location: URL | undefined): string | undefined {
+  if (location === undefined) return undefined;
+  const isBack = location.pathname === path && /\/(?:sign[-_]?up|register)\/?$/i.test(path);
+  return isBack || location.searchParams.get("error")
+    ? `to ${location.pathname}${location.search}`
+    : undefined;
+}
 
 /** The tokens in a refusal by which a login goes on. */
 export const pendingTokensOf = ({ status, parts }: Reply): string[] =>

@@ -13,6 +13,9 @@ import { ADDED_TOKEN, type Content, linksOf, type Slot, type Template, templateO
 import { type Caller, isUnauthorized, type Sent } from "./user.ts";
 
 const LINK_ATTEMPTS_MAX = 12;
+/** By the status. A person is slower than the replay, and meets no rate limit and no service that is still starting. */
+const PAUSES_MS: Readonly<Record<number, number>> = { 429: 60_000, 503: 5000 };
+const PAUSES_MAX = 4;
 
 export interface Learning {
   readonly player: Player;
@@ -33,6 +36,7 @@ export async function learnLinks(
   /** Chrome leaves `Authorization` out of the HAR files that it exports. */
   const needBearer = new Set<string>();
   const history: Sent[] = [];
+  let pauseCount = 0;
 
   function* attemptsOf(
     step: Step,
@@ -101,6 +105,8 @@ export async function learnLinks(
     const isOrigin = (at: number): boolean => recorded.slots[at]?.content.kind === "origin";
     const first = best.slots.findIndex((_, at) => isOrigin(at));
     if (first < 0) return [];
+    for (const { content, recorded: origin } of recorded.slots)
+      if (content.kind === "origin" && origin !== undefined) finder.noteOrigins(`${origin}/`);
     if (isAboutOrigin(refused)) finder.noteOrigins(refused.refusal ?? "");
     // Few refusals give the reason, and the usual check compares with `Host`.
     const isLikely = isAboutOrigin(refused) || [403, 419].includes(refused.reply.status);
@@ -150,11 +156,18 @@ export async function learnLinks(
       templates.delete(step.name);
       templates.set(step.name, template);
       user.catchUp(template, history);
-      let sent = step.isSignIn
-        ? await user.sendToSignIn(template, caller)
-        : isAnew
-          ? await player.playAnew(template, caller)
-          : await player.play(template, known, caller);
+      const send = (): Promise<Sent> =>
+        step.isSignIn
+          ? user.sendToSignIn(template, caller)
+          : isAnew
+            ? player.playAnew(template, caller)
+            : player.play(template, known, caller);
+      let sent = await send();
+      const pauseMs = PAUSES_MS[sent.reply.status];
+      if (pauseMs !== undefined && pauseCount++ < PAUSES_MAX) {
+        await user.client.sleep(pauseMs);
+        sent = await send();
+      }
       // Without recorded responses, nothing else tells that the login has a second step.
       if (step.isSignIn && sent.refusal !== undefined && pendingTokensOf(sent.reply).length > 0) {
         const expecting = { ...template, step: { ...template.step, status: sent.reply.status } };

@@ -22,12 +22,16 @@ const replaceable = ({ slots, step }: Template): Slot[] =>
         (content.kind === "literal" && content.isGuess === true)),
   );
 
-const withRecorded = (template: Template, chosen: readonly Slot[]): Template => ({
-  ...template,
-  slots: template.slots.map((slot) =>
-    chosen.includes(slot) ? { ...slot, content: recordedContent(slot)[0] as Content } : slot,
-  ),
-});
+/** Fields that were equal stay so, as a password and its confirmation. */
+function withRecorded(template: Template, chosen: readonly Slot[]): Template {
+  const all = replaceable(template).filter((slot) =>
+    chosen.some(({ recorded }) => recorded === slot.recorded),
+  );
+  const slots = template.slots.map((slot) =>
+    all.includes(slot) ? { ...slot, content: recordedContent(slot)[0] as Content } : slot,
+  );
+  return { ...template, slots };
+}
 
 /** The fields that the refusals name, by their names or their values. */
 export function* withNamedValues(template: Template, last: () => Sent): Generator<Template> {

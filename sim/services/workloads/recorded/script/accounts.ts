@@ -32,6 +32,8 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
   const signUpLabels = new Set<string>();
   const signInLabels = new Set<string>();
   const credentials = exchanges.map(({ request }) => credentialsIn(request));
+  // A header cannot be made of a made-up name and password, so such an account keeps its own.
+  const inBasic = new Set(exchanges.map(({ request }) => basicUserOf(request)));
   let current: Account | undefined;
 
   const all = exchanges.map((exchange, at): Attributed => {
@@ -86,7 +88,10 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
     if (role === undefined || role === "logout") return { ...exchange, account: sender, role };
 
     const account = known ??
-      (names.length === 0 ? current : undefined) ?? { signsUp: role === "sign-up", fields: new Map() };
+      (names.length === 0 ? current : undefined) ?? {
+        signsUp: role === "sign-up" && !names.some((name) => inBasic.has(name)),
+        fields: new Map(),
+      };
     if (!accounts.includes(account)) accounts.push(account);
     for (const [value, field] of fields) if (!account.fields.has(value)) account.fields.set(value, field);
     // An administrator who creates an account is still the one who is signed in.
@@ -100,6 +105,11 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
     return { ...exchange, account, role };
   });
   return all.map((each) => ({ ...each, account: each.account ?? accounts[0] }));
+}
+
+function basicUserOf({ headers }: HttpRequest): string | undefined {
+  const [, encoded] = /^Basic (.+)/.exec(textOf(headers["authorization"])) ?? [];
+  return encoded && Buffer.from(encoded, "base64").toString().replace(/:.*/s, "");
 }
 
 function credentialsIn(request: HttpRequest): Account["fields"] {

@@ -62,7 +62,7 @@ export class Linker {
   private readonly offers = new Map<string, Offer[]>();
   private readonly numbers = new Map<string, number>();
   private readonly headerValues = new Map<string, string[]>();
-  private readonly slugs: string[] = [];
+  private readonly slugs = new Set<string>();
   /** The names of those that responses have set. */
   private readonly cookies = new Set<string>();
   /** The words in the labels of earlier writes. */
@@ -83,6 +83,9 @@ export class Linker {
             ? cookiePairs(text).map(([, value]) => value)
             : text.split(INNER_ID).filter((_, at) => at % 2 === 1);
         for (const each of [text, ...inner]) this.offers.set(each, []);
+        // A client may ask whether a slug is free before it sends the title.
+        if (place.part === "body" && /\w \w/.test(text) && standInFor(text, place, this.people) !== undefined)
+          this.slugs.add(text.toLowerCase().replaceAll(/\W+/g, "-").replace(/-$/, ""));
         if (place.part !== "path" && place.part !== "headers") this.people.noteText(place.name, text);
       }
     }
@@ -137,8 +140,6 @@ export class Linker {
       )
         continue;
       if (offer.path.some(this.people.isHandle)) continue;
-      if (isSent && /\w \w/.test(text))
-        this.slugs.push(text.toLowerCase().replaceAll(/\W+/g, "-").replace(/-$/, ""));
       const forms =
         offer.path[0] === "cookie" ? [text, encodeURIComponent(text)] : [text, text.replace(SCHEME, "")];
       for (const form of new Set(forms)) {
@@ -299,7 +300,7 @@ export class Linker {
     const isWord = /^[A-Za-z_$~.][\w$~.,:*-]*$/.test(text) && !isGenerated(text);
     const isPrivate =
       this.people.isHandle(text) ||
-      this.slugs.some((slug) => text.toLowerCase().startsWith(slug)) ||
+      [...this.slugs].some((slug) => text.toLowerCase().startsWith(slug)) ||
       (isRandom(text) && text.length > 11);
     return isWord && !isPrivate ? undefined : "{{word}}";
   }
@@ -390,6 +391,8 @@ const cookiePairs = (header: string): [name: string, value: string][] =>
 function replacedBy(written: string, value: Id, { part, name }: Place): (Id | null)[] {
   const text = String(value);
   return [...written.matchAll(PLACEHOLDER)].map(({ 0: all, index }, _, { length }) => {
+    // A service may trust the port of its web client by default.
+    if (name === "origin" && /^https?:\/\/(?:localhost|127\.0\.0\.1)(?::\d+)?$/.test(text)) return text;
     const isToken = CSRF.test(name) || JWT.test(text) || (part === "headers" && isCredentialName(name));
     if (length > 1 || isToken || isUnknown(value) || /^\{\{(?:env\.|origin)/.test(all)) return null;
     const after = written.slice(index + all.length);
