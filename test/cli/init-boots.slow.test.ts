@@ -46,7 +46,7 @@ test("a home, folders, the outputs of commands, and the fields of a stand-in's a
   expect(writes).toMatchObject({ count: 1, workedCount: 1 });
 });
 
-test("a large program is explored once, and still gets its machines", async () => {
+test.runIf(isFull)("a large program is explored once, and still gets its machines", async () => {
   const { text, notes } = await init(
     shop(`const redis = require("net").connect(6379, "redis").resume();
     redis.write("*1\\r\\n$4\\r\\nPING\\r\\n".repeat(2001));
@@ -57,7 +57,7 @@ test("a large program is explored once, and still gets its machines", async () =
   expect(notes.join()).toContain("not explored again");
 });
 
-test("a stand-in with which the program no longer starts is left out", async () => {
+test.runIf(isFull)("a stand-in with which the program no longer starts is left out", async () => {
   const { text, notes, writes } = await init(
     shop(`fetch("http://updates.example/latest").then((r) => r.json(), () => null).then((release) => {
       if (release) release.build.number;
@@ -170,19 +170,22 @@ test("a launcher's program runs, with the home, folder and tools that it only ho
   expect(writes).toMatchObject({ count: 1, workedCount: 1 });
 });
 
-test("a variable keeps its default, and a secret gets the length that is demanded", async () => {
-  const { text, writes } = await init(
-    projectOf({
-      "package.json": { name: "shop" },
-      ".env.example": "APP_SECRET=changeme",
-      "server.js": `const days = process.env.TOKEN_EXPIRES_IN || 30;
+test.runIf(isFull)(
+  "a variable keeps its default, and a secret gets the length that is demanded",
+  async () => {
+    const { text, writes } = await init(
+      projectOf({
+        "package.json": { name: "shop" },
+        ".env.example": "APP_SECRET=changeme",
+        "server.js": `const days = process.env.TOKEN_EXPIRES_IN || 30;
       if (!/^[0-9a-f]{64}$/.test(process.env.APP_SECRET)) throw new Error("APP_SECRET must be 32 bytes in hex");
       ${plain("")}`,
-    }),
-  );
-  expect(text).not.toMatch(/EXPIRES|HOME/);
-  expect(writes).toMatchObject({ count: 1, workedCount: 1 });
-});
+      }),
+    );
+    expect(text).not.toMatch(/EXPIRES|HOME/);
+    expect(writes).toMatchObject({ count: 1, workedCount: 1 });
+  },
+);
 
 /** Only its seed reads the first account, from a copy of the variables. */
 const withAdministrator = (): string =>
