@@ -12,11 +12,15 @@ export const isPublicUrl = (name: string): boolean =>
 
 const ABOUT_ORIGIN = /\borigin\b|cross-site|\bCORS\b|(?:invalid|untrusted|unknown) ?host/i;
 
-function isRefusedForOrigin({ refusals, recorded, login, count }: Api): boolean {
+const namesOrigin = ({ refusals }: Api): boolean =>
+  refusals.some(({ text }) => ABOUT_ORIGIN.test(text.slice(0, 300)));
+
+function isRefusedForOrigin(api: Api): boolean {
+  const { refusals, recorded, login, count } = api;
   // A recording has worked at the URL that the program was given then, and not every refusal gives its reason.
   const isRecordingRefused =
     recorded !== undefined && (login?.problem !== undefined || 2 * refusals.length > count);
-  return isRecordingRefused || refusals.some(({ text }) => ABOUT_ORIGIN.test(text.slice(0, 300)));
+  return isRecordingRefused || namesOrigin(api);
 }
 
 export function fillPublicUrl(app: App, { unset, ofProduct }: Seen, api: Api): void {
@@ -32,6 +36,8 @@ export function fillPublicUrl(app: App, { unset, ofProduct }: Seen, api: Api): v
   ];
   for (const name of names.filter((each) => !isFixed(app, each))) {
     const value = isSecret(app, name) ? "" : (variables[name] ?? "");
+    // Without a value, it may as well be meant as the prefix of all paths.
+    if (value === "" && name.includes("BASE") && !namesOrigin(api)) continue;
     const [whole, path = ""] = /^https?:\/\/[^/]*(.*)$|^$/.exec(value) ?? [];
     if (whole !== undefined) app.env[name] = new URL(`http://${app.name}:${api.port}`).origin + path;
   }
