@@ -24,11 +24,11 @@ const replaceable = ({ slots, step }: Template): Slot[] =>
 
 /** Fields that were equal stay so, as a password and its confirmation. */
 function withRecorded(template: Template, chosen: readonly Slot[]): Template {
-  const all = replaceable(template).filter((slot) =>
-    chosen.some(({ recorded }) => recorded === slot.recorded),
+  const all = new Set(
+    replaceable(template).filter((slot) => chosen.some(({ recorded }) => recorded === slot.recorded)),
   );
   const slots = template.slots.map((slot) =>
-    all.includes(slot) ? { ...slot, content: recordedContent(slot)[0] as Content } : slot,
+    all.has(slot) ? { ...slot, content: recordedContent(slot)[0] as Content } : slot,
   );
   return { ...template, slots };
 }
