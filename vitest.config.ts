@@ -1,3 +1,5 @@
+import { existsSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { setFlagsFromString } from "node:v8";
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
@@ -16,6 +18,13 @@ setFlagsFromString(LATE_WASM_TIERING);
 if (process.env["NODE_EXTRA_CA_CERTS"])
   process.env["npm_config_cafile"] ??= process.env["NODE_EXTRA_CA_CERTS"];
 delete process.env["NODE_EXTRA_CA_CERTS"];
+
+// Tests have a disk cache of their own, which begins empty but for what compilers and `initdb` have made.
+const CACHE = fileURLToPath(new URL("node_modules/.cache/tests", import.meta.url));
+const ENTRIES = join(CACHE, "cache-sim/entries");
+process.env["CACHE_SIM_CACHE"] = CACHE;
+for (const name of existsSync(ENTRIES) ? readdirSync(ENTRIES) : [])
+  if (name !== "tools") rmSync(join(ENTRIES, name), { recursive: true, force: true });
 
 /** Measure, patch or kill the thread or process that they run in, which no other test may see. */
 const APART = [

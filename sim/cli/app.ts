@@ -20,6 +20,7 @@ import { EXIT_CODES, type FlagsOf, type Route } from "./route.ts";
 import { bugs } from "./routes/bugs.ts";
 import { calibrate } from "./routes/calibrate.ts";
 import { check } from "./routes/check.ts";
+import { clean } from "./routes/clean.ts";
 import { compare } from "./routes/compare.ts";
 import { explain } from "./routes/explain.ts";
 import { explore } from "./routes/explore.ts";
@@ -78,7 +79,9 @@ ${EXIT_CODES}
 
 ENVIRONMENT
   NO_COLOR, FORCE_COLOR   no colours, or colours even without a terminal
-  COLUMNS                 width of the output without a terminal`,
+  COLUMNS                 width of the output without a terminal
+  CACHE_SIM_CACHE         where the disk cache lies (default: ~/.cache), or off;
+                          --no-cache switches it off for any one command`,
 };
 
 /** Every page of help ends with examples, and with the exit codes where there are several. */
@@ -127,6 +130,7 @@ const GROUPS = {
     shrink: command(shrink, () => import("./commands/shrink-command.ts")),
     check: command(check, () => import("./commands/check-command.ts")),
     list: command(list, () => import("./commands/list-command.ts")),
+    clean: command(clean, () => import("./commands/clean-command.ts")),
   },
   "SEARCH AND EXPLAIN": {
     hunt: command(hunt, () => import("./commands/hunt-command.ts")),

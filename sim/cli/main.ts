@@ -1,5 +1,6 @@
 import { inspect } from "node:util";
 import { ExitCode as ParserExitCode, run } from "@stricli/core";
+import { CACHE_VARIABLE } from "../engine/files/disk-cache-settings.ts";
 import { app } from "./app.ts";
 import { tuneV8 } from "./tune-v8.ts";
 import type { CliProcess } from "./context.ts";
@@ -18,7 +19,7 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
     process.exit(1);
   });
   tuneV8();
-  const args = process.argv.slice(2);
+  const args = withoutCacheFlag(process);
   // A default command of the parser would take a mistyped command for a file.
   const isBareInit = args[0] === "init" && /^(?:--(?!help).*)?$/s.test(args[1] ?? "");
   await run(app, isBareInit ? ["init", "service", ...args.slice(1)] : args, {
@@ -28,6 +29,15 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
   const code = documentedExitCode(process.exitCode);
   await Promise.all([process.stdout, process.stderr].map(written));
   process.exit(code);
+}
+
+/** Every command takes `--no-cache`. Threads and processes find it in their environment. */
+function withoutCacheFlag({ argv, env }: NodeJS.Process): string[] {
+  const args = argv.slice(2);
+  const endOfFlags = args.includes("--") ? args.indexOf("--") : args.length;
+  const others = args.filter((word, at) => word !== "--no-cache" || at > endOfFlags);
+  if (others.length < args.length) env[CACHE_VARIABLE] = "off";
+  return others;
 }
 
 /** Resolves when everything is written that was given to the stream. */

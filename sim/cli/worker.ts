@@ -17,6 +17,7 @@ import type { CellTask } from "../experiments/study/cell.ts";
 import type { ValidationTask } from "./commands/validate-command.ts";
 import type { DiagnoseTask } from "./commands/diagnose-task.ts";
 import type { VerifyTask } from "./commands/verify-task.ts";
+import type { PrepareTask } from "./commands/prepare-task.ts";
 import type { PageTask } from "./commands/page-thread.ts";
 
 type Task =
@@ -25,6 +26,7 @@ type Task =
   | DiagnoseTask
   | VerifyTask
   | PageTask
+  | PrepareTask
   | CellTask
   | CompareTask
   | ValidationTask;
@@ -50,6 +52,8 @@ async function work(task: Task): Promise<unknown> {
     case "load":
       registry = await withFilesOfPlan(registry, task.plan);
       return null;
+    case "prepare":
+      return (await import("./commands/prepare-task.ts")).prepare(task, registry);
     case "kept": {
       const { plan, slot } = task;
       const own = await withFilesOfPlan(registry, plan);

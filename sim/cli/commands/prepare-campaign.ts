@@ -1,10 +1,12 @@
 import { existsSync, statSync } from "node:fs";
 import { visible } from "../../campaign/report/text/visible.ts";
+import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
 import { mayBeIn } from "../../engine/files/scenario-file.ts";
 import { adaptedScenario } from "../../engine/registry/adapted-scenario.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
+import { isServiceFile } from "../../services/machine-file/service-file.ts";
 import { adaptationRemarks } from "../adaptation-remarks.ts";
 import { type CliContext, printLines } from "../context.ts";
 import { faultRemarks } from "../fault-remarks.ts";
@@ -13,9 +15,10 @@ import { createRecordings } from "../recordings.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
 import { scenarioFiles, trialScenarioCalled } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
-import { namedVariants, registryFor, subjectPath, systemSubjects } from "../user-subjects.ts";
+import { namedVariants, pathFrom, registryFor, subjectPath, systemSubjects } from "../user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases } from "../user-releases.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
+import type { PreparationLimits, Preparer } from "./prepare-in-worker.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { TRIAL_SCENARIOS, type TrialScenario } from "../../engine/contract/trials.ts";
 import { trialJobOf } from "../../engine/registry/trial-job.ts";
@@ -41,6 +44,8 @@ export interface UsualJobs {
   readonly scenarios?: readonly string[] | undefined;
   /** Whether the command can run the scenarios of trials. */
   readonly hasTrials?: boolean;
+  /** Those that will search. One of them prepares a system of services. */
+  readonly workers?: WorkerPool;
 }
 
 export interface PreparedCampaign {
@@ -53,16 +58,19 @@ export interface PreparedCampaign {
  * Loads everything that the command line names. Throws a UsageError with all that is wrong.
  */
 export async function prepareCampaign(
-  { process }: CliContext,
-  flags: JobFlags & { readonly output?: readonly ReportOutput[]; readonly html?: boolean },
+  context: CliContext,
+  flags: JobFlags &
+    PreparationLimits & { readonly output?: readonly ReportOutput[]; readonly html?: boolean },
   words: readonly string[],
   usual: UsualJobs = {},
 ): Promise<PreparedCampaign> {
+  const { process } = context;
   const { stderr } = process;
   const cwd = process.cwd();
   const invariantFiles = requireInvariantFiles(flags.invariant ?? [], cwd);
   const { system } = flags;
   const named = namedVariants(flags);
+  const preparer = await preparerOf(context, flags, usual);
   const subjects = system === undefined ? named : await systemSubjects(system, named, cwd);
   const recordings = createRecordings();
   const formats = new Set(flags.output?.map(({ format }) => format));
@@ -134,10 +142,13 @@ export async function prepareCampaign(
     throw new UsageError(`${searches[0]}: name the machine file of a service with --system`);
   const trialJobs: FileJob[] = [];
   for (const subject of subjects) {
+    if (findSubject(registry.systems, subject)?.system.firstStart !== undefined)
+      await preparer?.start(subject);
+    const givenUp = searches.length > 0 ? await preparer?.survey(subject, searches, isUsual) : null;
     // The searches share what they have found out about the requests.
     const printed = new Set<string>();
     for (const name of searches) {
-      const job = await trialJobOf(registry, subjectPath(subject, cwd), name);
+      const job = givenUp ?? (await trialJobOf(registry, subjectPath(subject, cwd), name));
       if (typeof job === "string" && !isUsual)
         throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
       const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);
@@ -149,6 +160,20 @@ export async function prepareCampaign(
     }
   }
   return { jobs: [...trialJobs, ...jobs], registry, invariantFiles };
+}
+
+/** It has loaded the machine file. Null for another system. */
+async function preparerOf(
+  context: CliContext,
+  flags: JobFlags & PreparationLimits,
+  { workers }: UsualJobs,
+): Promise<Preparer | null> {
+  if (flags.system === undefined || workers === undefined) return null;
+  const file = pathFrom(flags.system, context.process.cwd());
+  if (!isServiceFile(file)) return null;
+  const preparer = (await import("./prepare-in-worker.ts")).createPreparer(context, workers, flags);
+  await preparer.load(file);
+  return preparer;
 }
 
 /** A run of programs is expensive, so each has to try much. */

@@ -21,7 +21,7 @@ import {
 import { groupFindings } from "../../campaign/search/finding-groups.ts";
 import { createHunt, type Hunt } from "../../campaign/search/hunt.ts";
 import { countErrors } from "../../campaign/search/tally.ts";
-import { startWorkers } from "../../campaign/search/worker-pool.ts";
+import { startWorkers, type WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { subjectName } from "../../engine/contract/subject.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
@@ -50,7 +50,7 @@ const UNTESTED_RUNS_MAX = 20;
 export async function runHunt(
   context: CliContext,
   flags: HuntFlags,
-  workers: Executor,
+  workers: WorkerPool,
   words: readonly string[],
 ): Promise<ExitCode> {
   const { stdout } = context.process;
@@ -58,6 +58,7 @@ export async function runHunt(
   const earlier = earlierHunt(folder, shard);
   const prepared = await prepareCampaign(context, flags, words, {
     policies: usualPolicies(earlier),
+    workers,
     scenarios: earlier?.campaign.jobs?.map(({ scenario }) => scenario),
   });
   const { jobs, registry } = prepared;

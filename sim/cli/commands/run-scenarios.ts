@@ -37,6 +37,7 @@ export async function runScenarios(
   const startedMs = performance.now();
   const { jobs, registry, invariantFiles } = await prepareCampaign(context, flags, words, {
     hasTrials: true,
+    workers: executor,
   });
   requireFolder("--reports", flags.reports);
   if (flags.corpus !== undefined) requireFolder("--corpus", flags.corpus);

@@ -72,7 +72,8 @@ clearly more or less often.
 
 With --time-budget, all scenarios and policies share the time, and failures
 count as they come. If the time ends the campaign, the report is marked partial.
-The time includes the regressions and the survey of a service's requests.
+The time includes the regressions and the preparation of a service. Its setup
+and its run without faults cannot be cut short; later commands reuse them.
 Shrinking comes after it, and --html takes up to a tenth more.
 
 SEVERAL MACHINES

@@ -93,6 +93,8 @@ export const CALLS = "calls";
 
 /** Behaviour of the world that a plan has to ask for, so that plans from before it replay unchanged. */
 const ruleSchema = z.enum([
+  // If the first start of the services is long, databases and disks begin as it leaves them: see `System.firstStart`.
+  "after-first-start",
   // Programs get ANTITHESIS_OUTPUT_DIR.
   "antithesis-output",
   // If the system starts slowly, clients and faults begin when it is ready: see `afterStartup`.

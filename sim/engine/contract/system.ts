@@ -202,6 +202,14 @@ export function stepNamesOf(systems: readonly Pick<System, "messages" | "hooks" 
   return { sends: messages, receives: messages, reaches };
 }
 
+/** A first start that runs can leave out, such as one that migrates a database. */
+export interface FirstStart {
+  /** How many calls to databases a later start makes less. */
+  readonly savedCalls: number;
+  /** When a later start without faults is over. */
+  readonly startupMs: number;
+}
+
 /** A system under test. One file binds one system to the harness. */
 export interface System {
   readonly name: string;
@@ -226,7 +234,11 @@ export interface System {
    */
   host?(plan: Plan, calls?: CallSink, extras?: Extras): Host;
   /** Finds the pairs of requests to try in a scenario of trials, in a run without faults. @returns a text if none can be looked for */
-  findPairs?(subject: string, scenario: TrialScenario): Promise<TrialCatalog | string>;
+  findPairs?(
+    subject: string,
+    scenario: TrialScenario,
+    isAborted?: () => boolean,
+  ): Promise<TrialCatalog | string>;
   /** How the machines run as processes of this computer, if they can. */
   readonly programs?: Programs;
   /**
@@ -236,6 +248,8 @@ export interface System {
   prepare?(plan: Plan): Promise<void> | void;
   /** When a first start without faults is over, for plans with the rule `await-startup`. It may run a plan of its own. */
   readonly startupMs?: ((subject: string, isAborted?: () => boolean) => Promise<number>) | undefined;
+  /** For plans with the rule `after-first-start`. Null if they begin with the first start, as others do. It may run plans of its own. */
+  readonly firstStart?: (subject: string, isAborted?: () => boolean) => Promise<FirstStart | null>;
   /** Starts one incarnation of a machine. Called at the start of the run and after each restart. */
   boot(machine: MachineEnv, plan: Plan, options?: BootOptions): SystemNode;
   /**

@@ -15,7 +15,10 @@ export const TESTED_LISTS = {
 } as const;
 
 /** Sorted lists of names. That of several runs is their union. */
-export type Tested = Readonly<Record<keyof typeof TESTED_LISTS, readonly string[]>>;
+export type Tested = Readonly<Record<keyof typeof TESTED_LISTS, readonly string[]>> & {
+  /** Of services with an installed database: whether runs have `skipped` the first start, or `tried` it with faults or replicas. */
+  readonly firstStarts?: readonly string[] | undefined;
+};
 
 /** Why a run has done no work, although some requests may have succeeded. */
 export interface Blocked {
@@ -33,11 +36,13 @@ export const sortedNames = (names: Iterable<string>): string[] =>
 
 export function mergeTested(a: Tested | undefined, b: Tested | undefined): Tested | undefined {
   if (a === undefined || b === undefined) return a ?? b;
-  const lists = Object.keys(TESTED_LISTS) as (keyof Tested)[];
-  return Object.fromEntries(lists.map((list) => [list, sortedNames([...a[list], ...b[list]])])) as Record<
-    keyof Tested,
-    string[]
-  >;
+  const lists = Object.keys(TESTED_LISTS) as (keyof typeof TESTED_LISTS)[];
+  const merged = Object.fromEntries(lists.map((list) => [list, sortedNames([...a[list], ...b[list]])]));
+  const firstStarts = sortedNames([...(a.firstStarts ?? []), ...(b.firstStarts ?? [])]);
+  return {
+    ...(merged as Record<keyof typeof TESTED_LISTS, string[]>),
+    ...(firstStarts.length > 0 && { firstStarts }),
+  };
 }
 
 /** Whether what blocked one run is true of all those that `tested` stands for. */

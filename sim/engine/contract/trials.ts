@@ -129,6 +129,8 @@ export type TrialPair = z.infer<typeof pairSchema>;
 /** All pairs that are worth trying in a system. Plain data. The pair at index 0 has seed 1. */
 export interface TrialCatalog extends Pick<Trials, "readyMs" | "setup" | "ignoredTables"> {
   readonly scenario: TrialScenario;
+  /** Only if trials begin after the first start: when that one is over. */
+  readonly firstReadyMs?: number;
   readonly operations: readonly PlanOperation[];
   readonly pairs: readonly CatalogPair[];
   /** What is left out, and why. One line each. */

@@ -9,7 +9,9 @@ export const SLOW_START_MS = 2000;
 /** The start was timed on a steady network, and that of a scenario may be slower. */
 const MARGIN = 2;
 /** One of so many seeds also has faults during the start. */
-const DISTURBED_EVERY = 4;
+export const DISTURBED_EVERY = 4;
+
+export const disturbsStartup = ({ seed }: Pick<Plan, "seed">): boolean => seed % DISTURBED_EVERY === 0;
 
 /**
  * Clients and faults begin when the system is ready, and the time to recover grows by a start, since a restart may take as long.
@@ -20,7 +22,7 @@ const DISTURBED_EVERY = 4;
 export function afterStartup(plan: Plan, startupMs: number): Plan {
   if (startupMs < SLOW_START_MS) return plan;
   const { healMs, settleMs, endMs } = plan.phases;
-  const early = plan.seed % DISTURBED_EVERY === 0 ? duringStartup(plan, startupMs) : [];
+  const early = disturbsStartup(plan) ? duringStartup(plan, startupMs) : [];
   const startMs = Math.ceil((MARGIN * startupMs) / 1000) * 1000;
   const delayMs = Math.ceil(Math.max(0, ...early.map((fault) => fault.endMs)) / 1000) * 1000 + startMs;
   const settled = (ms: number): number => wholeMicros(ms + delayMs + startMs);

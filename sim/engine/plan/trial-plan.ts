@@ -39,9 +39,13 @@ export function pairPlan(subject: TrialSubject, catalog: TrialCatalog, seed: num
 
 /** Tries the pairs of several seeds in one run. */
 export function searchPlan(subject: TrialSubject, catalog: TrialCatalog, first: number, last: number): Plan {
-  const pairs = catalog.pairs.slice(first - 1, last).map(({ pair }) => pair);
+  const all = catalog.pairs.slice(first - 1, last).map(({ pair }) => pair);
+  // The others do not need the first start.
+  const pairs = catalog.firstReadyMs !== undefined && triesFirstStart(all) ? all.slice(0, 1) : all;
   return trialPlan(subject, catalog, first, { setup: catalog.setup, pairs, isSearch: true });
 }
+
+export const triesFirstStart = ([first]: Trials["pairs"]): boolean => first?.fault?.kind === "start";
 
 export function trialPlan(
   { machines: { services, outside = [], clients }, system, policy, invariants }: TrialSubject,
@@ -49,8 +53,9 @@ export function trialPlan(
     scenario,
     operations,
     readyMs,
+    firstReadyMs,
     ignoredTables,
-  }: Pick<TrialCatalog, "scenario" | "operations" | "readyMs" | "ignoredTables">,
+  }: Pick<TrialCatalog, "scenario" | "operations" | "readyMs" | "firstReadyMs" | "ignoredTables">,
   seed: number,
   trials: Pick<Trials, "setup" | "pairs" | "isSearch">,
 ): Plan {
@@ -58,6 +63,7 @@ export function trialPlan(
     ...trials.setup,
     ...trials.pairs.flatMap(({ before, requests, reads }) => [...before, ...requests, ...reads]),
   ]);
+  const isAfter = firstReadyMs !== undefined && !triesFirstStart(trials.pairs);
   return {
     format: PLAN_FORMAT,
     version: PLAN_VERSION,
@@ -75,10 +81,15 @@ export function trialPlan(
     clients: TRIAL_CLIENTS.map((id) => ({ id, machine: services[0] as string })),
     deadlineMs: DEADLINE_MS,
     operations: operations.filter(({ id }) => used.has(id)),
-    trials: { readyMs, ignoredTables, ...trials },
+    trials: { readyMs: isAfter ? readyMs : (firstReadyMs ?? readyMs), ignoredTables, ...trials },
     faults: [],
     phases: { healMs: 0, settleMs: END_MS, endMs: END_MS },
     invariants: checkedIn(scenario, invariants),
-    rules: ["antithesis-output", "seeded-randomness", "strict-syncs"],
+    rules: [
+      ...(isAfter ? ["after-first-start" as const] : []),
+      "antithesis-output",
+      "seeded-randomness",
+      "strict-syncs",
+    ],
   };
 }

@@ -64,7 +64,10 @@ export type StateOf = (machine: string) => Snapshot | null;
  * @throws RunawayError if the system schedules work without end
  */
 export async function run(given: Plan, options: RunOptions): Promise<Outcome> {
-  const plan = hasRule(given, "await-startup") ? await planAsRun(given, options) : given;
+  const plan =
+    hasRule(given, "await-startup") || hasRule(given, "after-first-start")
+      ? await planAsRun(given, options)
+      : given;
   return takeTurn(async () => {
     await options.system.prepare?.(plan);
     const letGo = options.system.host === undefined ? holdGuards() : suspendGuards();
@@ -81,13 +84,21 @@ export async function run(given: Plan, options: RunOptions): Promise<Outcome> {
   });
 }
 
-/** The plan that the outcome will have. It differs from the given one if the system starts slowly. */
+/** The plan that the outcome will have. It differs from the given one if the system starts slowly, or has no first start to leave out. */
 export async function planAsRun(
-  plan: Plan,
+  given: Plan,
   { system, isAborted }: Pick<RunOptions, "system" | "isAborted">,
 ): Promise<Plan> {
-  if (!hasRule(plan, "await-startup") || system.startupMs === undefined) return plan;
-  return afterStartup(plan, await system.startupMs(plan.policy, isAborted && (() => isAborted(0))));
+  if (system.startupMs === undefined) return given;
+  const isStopped = isAborted && (() => isAborted(0));
+  const skips = hasRule(given, "after-first-start");
+  const after = skips ? await system.firstStart?.(given.policy, isStopped) : null;
+  const plan =
+    skips && !after
+      ? { ...given, rules: given.rules?.filter((rule) => rule !== "after-first-start") }
+      : given;
+  if (!hasRule(plan, "await-startup")) return plan;
+  return afterStartup(plan, after?.startupMs ?? (await system.startupMs(plan.policy, isStopped)));
 }
 
 /** The secrets of a run of programs. From now on they are also hidden in all output of this thread. */

@@ -1,4 +1,6 @@
 import { Tinypool, type TinypoolWorker } from "tinypool";
+// oxlint-disable-next-line import/no-unassigned-import -- Threads inherit what it chooses.
+import "../files/disk-cache-settings.ts";
 import { WorkerStartError } from "./worker-start-error.ts";
 
 /** Threads that perform several tasks at once. The tasks may end in any order. */

@@ -4,6 +4,7 @@ import type { BackendContents } from "../../engine/contract/invariant.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import type { Names } from "../../engine/world/sockets/names.ts";
+import type { ServerFiles } from "./installed/data-folder.ts";
 import type { StoreAccess } from "./store-access.ts";
 import type { TroubleSource } from "./trouble.ts";
 
@@ -31,14 +32,22 @@ export interface KeptDatabase {
   readonly kind: string;
   readonly query: (request: never) => unknown;
   readonly close?: () => void;
+  /** For an installed server: shuts it down, and gives its files. @throws BackendError */
+  readonly save?: () => ServerFiles;
 }
 
 /** Prepares a run, and returns what the machine executes in each of its incarnations. */
 export type BackendMachine = ((run: BackendRun) => BackendProgram) & {
   /** What its user should know about how it was loaded. */
   readonly notes?: readonly string[];
+  /** Stands for what it holds at the start of a run, if the machine file does not say all of that. */
+  readonly id?: string;
+  /** Awaited before each run, for what only a thread that runs plans needs. */
+  readonly prepare?: () => Promise<void>;
   /** For an installed server: the folder with the files from which each run starts. */
-  readonly snapshot?: string;
+  readonly snapshot?: () => string;
+  /** For an installed server: the same machine, with other files at the start of each run. */
+  readonly startingFrom?: (files: ServerFiles) => BackendMachine;
   /** See `System.outsideDivergence`. */
   readonly divergence?: () => string | null;
 };

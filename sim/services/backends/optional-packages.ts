@@ -1,5 +1,8 @@
 /** Packages that only some backends need, and that users install themselves. */
 import { createRequire } from "node:module";
+import { dirname } from "node:path";
+import { projectFiles } from "../nodejs/program/resolve/module-files.ts";
+import { packageAround } from "../nodejs/program/resolve/packages.ts";
 import { BackendError } from "./backend-error.ts";
 
 /**
@@ -16,6 +19,8 @@ export function findPackages<const Packages extends readonly string[]>(
 ): { readonly [Index in keyof Packages]: string } {
   const files = packages.map((each) => find(each.replace(/(?<=.)@.*/, ""), from));
   const missing = packages.filter((_, index) => files[index] === null);
+  // Their own files are not read through the simulator, so their versions stand for them.
+  for (const each of files) if (each !== null) packageAround(projectFiles, dirname(each));
   if (missing.length === 0) return files as { [Index in keyof Packages]: string };
   throw new BackendError(`${backend} is not installed: npm install --save-dev ${missing.join(" ")}`);
 }

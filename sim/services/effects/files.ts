@@ -1,5 +1,4 @@
 /** The effects on the disk of a program's machine. It shows the files of the project until they are changed. */
-import { readFileSync } from "node:fs";
 import { dirname, relative } from "node:path";
 import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../engine/world/disks/stored-file.ts";
@@ -10,6 +9,7 @@ import { type ProgramInstance, runningInstance } from "../nodejs/program-instanc
 import { sqliteOn } from "../nodejs/sqlite/gate.ts";
 import { fsOf } from "../nodejs/sqlite/vfs.ts";
 import { contentOf, patternOf, type Rows, Snapshot, type Store, undoSteps } from "./store.ts";
+import { readInput } from "../nodejs/files/inputs.ts";
 
 export interface ProgramDisk {
   readonly tree: FileTree;
@@ -28,7 +28,7 @@ export function runningOn(tree: FileTree): ProgramInstance {
 }
 
 /** Whether it would come back by itself, as a device or as a file of the project. */
-const isGiven = (entry: Entry, path: string, { isOpen }: Folder): boolean =>
+export const isGiven = (entry: Entry, path: string, { isOpen }: Folder): boolean =>
   entry instanceof Device || (isOpen && entry instanceof ProjectFile && entry.copyOf === path);
 
 /** @returns puts it back as it is now. No program may have a file open then */
@@ -91,7 +91,7 @@ export function openFiles({ tree, homes, version }: ProgramDisk): Store {
     if (file === null || (file === undefined && project.find(path)?.isFile() !== true)) return null;
     const name = path.startsWith(`${homes[1]}/`) ? relative(homes[1], path) : path;
     return {
-      stored: [Buffer.from(file?.read(0, Infinity) ?? readFileSync(path)).toString("latin1")],
+      stored: [Buffer.from(file?.read(0, Infinity) ?? readInput(path)).toString("latin1")],
       describe: (stored) => ({
         table: `${patternOf(dirname(name))}/`,
         row: { path: name, content: contentOf(Buffer.from(stored, "latin1")) },

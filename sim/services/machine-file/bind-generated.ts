@@ -4,6 +4,7 @@ import { programTroubles } from "../../engine/check/invariants/program-troubles.
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { System } from "../../engine/contract/system.ts";
+import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
 import type { Program } from "../nodejs/program/program.ts";
 import {
@@ -22,6 +23,8 @@ import { loadSettingsOf, textsOf } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { type Assemble, clientOf, runWithoutFaults } from "./without-faults.ts";
 import { withPairFinder } from "./pair-finder.ts";
+import { cachedRuns } from "./cached-runs.ts";
+import { withFirstStart } from "./first-start.ts";
 
 export interface BindListeners {
   /** Gets the runs without faults of a generated workload, with what they have tested. */
@@ -40,6 +43,7 @@ export async function bindGenerated(
   const { $openapi, $tests, $recorded, ...own } = services.operations;
   let workload: GeneratedWorkload;
   const startups = new Map<string, number>();
+  const keys: EntryKey[] = [];
   try {
     if ($openapi && $tests)
       throw new WorkloadError("expected openapi() or tests(), not both: use two machine files");
@@ -47,6 +51,7 @@ export async function bindGenerated(
       throw new WorkloadError("expected recorded() without openapi() or tests(): use two machine files");
     const context = contextOf(services, deployment, assemble, $openapi ?? $tests ?? $recorded ?? {}, {
       startups,
+      keys,
       onBaseline,
     });
     workload = $tests
@@ -81,11 +86,12 @@ export async function bindGenerated(
   };
   const operations = { ...workload.operations, ...own } as ServiceSystem["operations"];
   const generatedIntent = { idleChecks: workload.idleChecks, ...($tests && { operations: null }) };
-  const system = assemble(
-    { ...services, operations },
-    { ...deployment, generated, generatedIntent, labels: workload.trials?.labels },
-    workload.invariants,
-  );
+  const parts = {
+    services: { ...services, operations },
+    deployment: { ...deployment, generated, generatedIntent, labels: workload.trials?.labels },
+    assemble,
+  };
+  const system = assemble(parts.services, parts.deployment, workload.invariants);
   const bound: System = {
     ...system,
     startupMs: (subject) => Promise.resolve(startups.get(variantOf(subject)) ?? 0),
@@ -106,7 +112,12 @@ export async function bindGenerated(
       },
     }),
   };
-  return withPairFinder({ ...services, operations: own }, bound, workload.trials);
+  return withPairFinder(
+    { ...services, operations: own },
+    deployment,
+    withFirstStart(bound, parts),
+    workload.trials && { ...workload.trials, key: keys },
+  );
 }
 
 const TIMEOUT_MS = 5000;
@@ -114,6 +125,8 @@ const TIMEOUT_MS = 5000;
 interface Learned {
   /** Gets the time at which each variant is ready. */
   readonly startups: Map<string, number>;
+  /** Gets all that the workload depends on, besides the system and its files. */
+  readonly keys: EntryKey[];
   readonly onBaseline: ((record: RunRecord) => void) | undefined;
 }
 
@@ -130,7 +143,7 @@ function contextOf(
   deployment: Deployment,
   assemble: Assemble,
   settings: object,
-  { startups, onBaseline }: Learned,
+  { startups, keys, onBaseline }: Learned,
 ): WorkloadContext {
   const { file, machines } = deployment;
   const [first = "", ...others] = machines
@@ -233,5 +246,16 @@ function contextOf(
     port,
     variants: [variant, ...variants],
     withoutFaults,
+    async once(name, key, work, shared) {
+      keys.push(key);
+      const { result, readyMs } = await cachedRuns(
+        deployment,
+        ["without faults", name, startups.get(name), keys],
+        async () => ({ result: await work(), readyMs: startups.get(name) }),
+        { shared, isRenewed: onBaseline !== undefined },
+      );
+      if (readyMs !== undefined) startups.set(name, readyMs);
+      return result;
+    },
   };
 }

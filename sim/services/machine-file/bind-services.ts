@@ -6,6 +6,7 @@ import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Assertion, Fact } from "../../engine/contract/program-reports.ts";
 import type { System, SystemEvent } from "../../engine/contract/system.ts";
+import { lookAgain } from "../nodejs/files/inputs.ts";
 import { describePacket } from "../nodejs/datagrams/packet.ts";
 import type { Program } from "../nodejs/program/program.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
@@ -32,6 +33,7 @@ import type { Intent } from "./tested/tested.ts";
 import { createStartupTimer } from "./startup.ts";
 import { failingChecks } from "../../engine/contract/built-in-checks.ts";
 import { withPairFinder } from "./pair-finder.ts";
+import { withFirstStart } from "./first-start.ts";
 
 /** Loading programs takes as long as hundreds of runs, and several commands and tests of a process may want the same. */
 const loaded = new Map<string, Promise<System>>();
@@ -76,10 +78,14 @@ export async function bindServices(file: string, listeners: BindListeners = {}):
   };
   noteFileSecrets();
   if (!["$openapi", "$tests", "$recorded"].some((key) => key in services.operations))
-    return withPairFinder(services, {
-      ...assemble(services, deployment),
-      startupMs: createStartupTimer(services, deployment, assemble),
-    });
+    return withPairFinder(
+      services,
+      deployment,
+      withFirstStart(
+        { ...assemble(services, deployment), startupMs: createStartupTimer(services, deployment, assemble) },
+        { services, deployment, assemble },
+      ),
+    );
   return (await import("./bind-generated.ts")).bindGenerated(services, deployment, assemble, listeners);
 }
 
@@ -144,6 +150,9 @@ export function assemble(
     survives: (loss, machine) =>
       loss === "disk-loss" && services.survives?.includes(loss) === true && programMachines.includes(machine),
     tell: describe,
+    async prepare() {
+      for (const { prepare } of backends.values()) await prepare?.();
+    },
     outsideDivergence: () =>
       [...backends.values()].flatMap(({ divergence }) => divergence?.() ?? [])[0] ?? null,
     rulesOf: () => [
@@ -168,6 +177,7 @@ export async function loadBackends(
   definition: Program,
   all: readonly ServiceMachine[],
 ): Promise<ReadonlyMap<string, BackendMachine>> {
+  lookAgain();
   const backends = new Map<string, BackendMachine>();
   for (const [name, machine] of Object.entries(machines)) {
     try {
@@ -177,7 +187,7 @@ export async function loadBackends(
         const setup = setupStepsOf(file, name, machine);
         backends.set(
           name,
-          await loadInstalled(server, { file: resolve(file), service: name, machines: own, setup }),
+          await loadInstalled(server, { settings: machine, service: name, machines: own, setup }),
         );
       } else if ("http" in machine) backends.set(name, await loadHttp(definition, name));
       else if ("s3" in machine) backends.set(name, await loadS3(resolve(file), name, machine.s3));

@@ -14,7 +14,7 @@ import { inTypeScript } from "../nodejs/program/places.ts";
 import { projectFiles } from "../nodejs/program/resolve/module-files.ts";
 import { isInstalled } from "../nodejs/program/resolve/packages.ts";
 import { addCounters, type Instrumented, withoutCounters } from "../nodejs/program/transform/counters.ts";
-import { cached } from "../nodejs/program/transform/disk-cache.ts";
+import { cached } from "../../engine/files/disk-cache.ts";
 import { replaceMethod } from "../nodejs/replacement.ts";
 
 interface Source extends Omit<FileCoverage, "counts"> {

@@ -9,7 +9,7 @@ import { namedSecrets } from "../../engine/plan/secret-references.ts";
 import { isRandom, isSecret, isSetting } from "../../engine/text/secret-names.ts";
 import { findSecrets } from "../../engine/text/secret-patterns.ts";
 import { givenSecrets, mapLeaves } from "../../engine/text/secrets.ts";
-import { noteRead, readFiles } from "../nodejs/files/read-files.ts";
+import { noteRead, readFiles } from "../nodejs/files/inputs.ts";
 import type { ServiceMachine } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
 

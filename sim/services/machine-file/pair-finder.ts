@@ -1,6 +1,7 @@
 /** Lets a system of services find its pairs of requests for the scenarios of trials. */
 import type { System } from "../../engine/contract/system.ts";
 import { RACES, TRIAL_SCENARIOS, type TrialCatalog, type TrialCheck } from "../../engine/contract/trials.ts";
+import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { trialPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
@@ -8,7 +9,8 @@ import { run } from "../../engine/run/run.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
 import type { GeneratedWorkload } from "../workloads/generated-workload.ts";
 import { type RequestSource, type TrialRequest, USUAL_CHOICE } from "../workloads/request-source.ts";
-import type { ServiceExtras } from "./service-host.ts";
+import { cachedRuns } from "./cached-runs.ts";
+import type { Deployment, ServiceExtras } from "./service-host.ts";
 import type { ServiceSystem } from "./service-system.ts";
 
 /** Hand-written inputs that are tried until one is accepted. */
@@ -20,8 +22,9 @@ type Catalogs = readonly TrialCatalog[] | string;
 /** @param services with the hand-written operations only @throws SystemFileError */
 export function withPairFinder(
   services: ServiceSystem,
+  deployment: Deployment,
   system: System,
-  generated?: GeneratedWorkload["trials"],
+  generated?: GeneratedWorkload["trials"] & { readonly key: EntryKey },
 ): System {
   const { operations, races: { setup = [] } = {}, checks, model, isolation } = services;
   const unknown = setup.find((f) => !Object.hasOwn(operations, f));
@@ -31,7 +34,7 @@ export function withPairFinder(
     );
   }
 
-  async function survey(subject: string, listsRaces: boolean): Promise<Catalogs> {
+  async function survey(subject: string, listsRaces: boolean, isAborted?: () => boolean): Promise<Catalogs> {
     if ((model ?? isolation) !== undefined)
       return `its ${model === undefined ? "isolation level" : "model"} judges operations that overlap or fail`;
     const sources = [...(generated ? [await generated.createSource()] : []), handWritten(services)];
@@ -41,7 +44,10 @@ export function withPairFinder(
       import("../trials/catalog.ts"),
       import("../trials/lab.ts"),
     ]);
-    const readyMs = (await system.startupMs?.(subject)) ?? 0;
+    const firstReadyMs = (await system.startupMs?.(subject, isAborted)) ?? 0;
+    const after = await system.firstStart?.(subject, isAborted);
+    const times = after ? { readyMs: after.startupMs, firstReadyMs } : { readyMs: firstReadyMs };
+    const { readyMs } = times;
     const labelOf = (f: string): string => generated?.labels.get(f) ?? f;
     let found: Catalogs = "the system did not start";
     const work: ServiceExtras["survey"] = async (site) => {
@@ -52,24 +58,28 @@ export function withPairFinder(
         },
       );
     };
-    const empty = { scenario: RACES, operations: [], readyMs, ignoredTables: [] as string[] } as const;
-    const options = { system, invariants: [], survey: work };
+    const empty = { scenario: RACES, operations: [], ...times, ignoredTables: [] as string[] } as const;
+    const options = { system, invariants: [], survey: work, isAborted };
     await run(trialPlan(trialSubjectOf(system, subject), empty, 1, { setup: [], pairs: [] }), options);
-    return found;
+    const catalogs = found as Catalogs;
+    return typeof catalogs === "string" ? catalogs : catalogs.map((catalog) => ({ ...catalog, ...times }));
   }
 
-  const known = new Map<string, { readonly listsRaces: boolean; readonly found: Promise<Catalogs> }>();
+  const known = new Map<string, { readonly listsRaces: boolean; readonly found: Catalogs }>();
   return {
     ...system,
-    async findPairs(subject, scenario) {
+    async findPairs(subject, scenario, isAborted) {
       const own: readonly TrialCheck[] = TRIAL_SCENARIOS[scenario].checks;
       if (own.every((name) => checks?.[name] === "off"))
         return `${own.join(" and ")} ${own.length > 1 ? "are" : "is"} off`;
       const listsRaces = scenario === RACES;
       let surveyed = known.get(subject);
-      if (surveyed === undefined || (listsRaces && !surveyed.listsRaces))
-        known.set(subject, (surveyed = { listsRaces, found: survey(subject, listsRaces) }));
-      const found = await surveyed.found;
+      if (surveyed === undefined || (listsRaces && !surveyed.listsRaces)) {
+        const key = ["survey", subject, listsRaces, generated?.key];
+        const catalogs = await cachedRuns(deployment, key, () => survey(subject, listsRaces, isAborted));
+        known.set(subject, (surveyed = { listsRaces, found: catalogs }));
+      }
+      const { found } = surveyed;
       if (typeof found === "string") return found;
       const catalog = found.find((each) => each.scenario === scenario) as TrialCatalog;
       const why = listsRaces

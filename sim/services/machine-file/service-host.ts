@@ -12,6 +12,7 @@ import { type Kernel, WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import type { BuiltWorld } from "../../engine/world/world.ts";
 import { createEventLoopQuiescence } from "../nodejs/event-loop.ts";
 import type { Ending } from "../nodejs/process/end-of-program.ts";
+import { saveCode } from "../nodejs/program/code-cache.ts";
 import { ownPlace } from "../nodejs/program/places.ts";
 import { commandFolder } from "../nodejs/process/process-replacements.ts";
 import type { Program } from "../nodejs/program/program.ts";
@@ -328,6 +329,7 @@ export function createServiceHost(
     close() {
       for (const { close } of kept.values()) close?.();
       kept.clear();
+      saveCode();
     },
   };
 }

@@ -14,6 +14,7 @@ import { adviceOnMissing } from "../nodejs/program/resolve/missing-module.ts";
 import { firstOf, resolveInProject } from "../nodejs/program/resolve/resolve.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { Environment, Machine, ServiceProgram, ServiceSystem } from "./service-system.ts";
+import { noteInput } from "../nodejs/files/inputs.ts";
 
 export interface ServiceMachine {
   readonly name: string;
@@ -80,6 +81,7 @@ export function locateProgram(
       : `${adviceOnMissing(other, resolve(file))}; the path of a file begins with ./`;
     throw new SystemFileError(`${where}: there is no module ${other}: ${advice}`);
   }
+  noteInput(found);
   return { file: found, folder };
 }
 
@@ -90,6 +92,7 @@ export function environmentOf(
   { envFile = [], env }: ServiceProgram,
 ): Environment {
   try {
+    for (const name of [envFile].flat()) noteInput(resolve(dirname(file), name));
     const read = [envFile].flat().map((name) => readEnvFile(resolve(dirname(file), name), name));
     return Object.assign({}, ...read, env) as Environment;
   } catch (error) {

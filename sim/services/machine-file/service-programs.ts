@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
+import { CACHE_VARIABLE } from "../../engine/files/disk-cache-settings.ts";
 import { builtModule } from "../../engine/files/package-files.ts";
 import type { InstalledServer } from "../backends/installed/installed-server.ts";
 import { findProgram } from "../backends/installed/software.ts";
@@ -49,8 +50,9 @@ export function createServicePrograms(
     start({ machine, link }, { policy }) {
       const { file: program = null, settings = {} } = machines.find(({ name }) => name === machine) ?? {};
       const isBackend = program === null && machine !== CLIENTS;
-      const snapshot = backends.get(machine)?.snapshot;
+      const snapshot = backends.get(machine)?.snapshot?.();
       const { args = [], env = {} } = settings;
+      const chosenFolder = process.env[CACHE_VARIABLE];
       const variant = variants[subjectBaseName(policy).slice(file.length + 1)];
       const { NODE_OPTIONS, ...variables }: Environment = {
         HOSTNAME: machine,
@@ -72,6 +74,7 @@ export function createServicePrograms(
             settings: loadSettingsOf(file, settings),
             env: { NODE_OPTIONS },
           }),
+          ...(chosenFolder !== undefined && { [CACHE_VARIABLE]: chosenFolder }),
           CACHE_SIM_LINK: link.address,
           ...(machine === CLIENTS && { CACHE_SIM_CLIENTS: "1" }),
           ...(isBackend && { CACHE_SIM_BACKEND: machine }),

@@ -9,6 +9,7 @@ import { answerOf, answerOfError, unknownOutcome } from "./service-answer.ts";
 import type { Deployment } from "./service-host.ts";
 import type { ServiceOperation, ServiceSystem } from "./service-system.ts";
 import { type Assemble, runWithoutFaults } from "./without-faults.ts";
+import { cachedRuns } from "./cached-runs.ts";
 
 /** Most systems answer this first attempt, which ends the run. */
 const FIRST_ATTEMPT_MS = 500;
@@ -27,17 +28,20 @@ export function createStartupTimer(
   const known = new Map<string, number>();
   return async (subject, isAborted) => {
     const variant = subjectBaseName(subject).slice(deployment.file.length + 1);
-    let readyMs = known.get(variant);
-    if (readyMs !== undefined) return readyMs;
-    readyMs = 0;
+    if (known.has(variant)) return known.get(variant) as number;
+    let latestMs = 0;
     const work = (client: Client) =>
-      callUntilAnswered(client, services, deployment, (atMs) => (readyMs = Math.max(readyMs ?? 0, atMs)));
-    await runWithoutFaults(services, deployment, assemble, variant, work, {
-      isAborted,
-      eventsMax: EVENTS_MAX,
+      callUntilAnswered(client, services, deployment, (atMs) => (latestMs = Math.max(latestMs, atMs)));
+    const readyMs = await cachedRuns(deployment, ["startup", variant], async () => {
+      await runWithoutFaults(services, deployment, assemble, variant, work, {
+        isAborted,
+        eventsMax: EVENTS_MAX,
+      });
+      return latestMs;
     }).catch((error: unknown) => {
       // Any other error is for the plan's own run to report.
       if (error instanceof AbortedError) throw error;
+      return latestMs;
     });
     known.set(variant, readyMs);
     return readyMs;

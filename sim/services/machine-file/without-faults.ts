@@ -26,8 +26,11 @@ export async function runWithoutFaults(
   deployment: Deployment,
   assemble: Assemble,
   variant: string,
-  work: (client: Client) => Promise<void>,
-  options: Pick<RunOptions, "isAborted" | "eventsMax" | "warns"> = {},
+  work: (client: Client, calls: () => readonly LiveCall[]) => Promise<void>,
+  {
+    seed = 1,
+    ...options
+  }: Pick<RunOptions, "isAborted" | "eventsMax" | "warns"> & { readonly seed?: number } = {},
 ): Promise<RunRecord> {
   let startCount = 0;
   const counted = (program: Program): Program => ({
@@ -45,21 +48,27 @@ export async function runWithoutFaults(
       programs: new Map([...deployment.programs].map(([service, program]) => [service, counted(program)])),
       decodesCalls: true,
       generated: (instance, _plan, _memory, calls) => (_call, declared) =>
-        work({
-          ...clientOf(instance, declared),
-          startCount: () => startCount,
-          watchWrites() {
-            const { length } = calls();
-            return () => calls().slice(length).some(storesData);
+        work(
+          {
+            ...clientOf(instance, declared),
+            startCount: () => startCount,
+            watchWrites() {
+              const { length } = calls();
+              return () => calls().slice(length).some(storesData);
+            },
           },
-        }),
+          calls,
+        ),
     },
   );
-  const { record } = await run(baselinePlan(deployment, variant), {
-    ...options,
-    system: { ...system, workload: { ...system.workload, endsWith: FINAL_ID } },
-    invariants: [],
-  });
+  const { record } = await run(
+    { ...baselinePlan(deployment, variant), seed },
+    {
+      ...options,
+      system: { ...system, workload: { ...system.workload, endsWith: FINAL_ID } },
+      invariants: [],
+    },
+  );
   return record;
 }
 

@@ -4,6 +4,7 @@ import type { Data } from "../../engine/contract/history.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { OperationRequest, Workload } from "../../engine/contract/workload.ts";
+import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import type { Draw } from "../../engine/kernel/draw.ts";
 import type { LoadSettings } from "../nodejs/program/modules.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
@@ -57,6 +58,33 @@ export interface WorkloadContext {
    * @throws WorkloadError
    */
   withoutFaults<T>(variant: string, work: (client: Client) => Promise<T>, watch?: Watch): Promise<T>;
+  /**
+   * Keeps what `work` finds out with `withoutFaults` for later commands, if it is plain data. Nothing else of it may matter.
+   *
+   * @param key what it depends on, besides the system and the files that were read through `nodejs/files/inputs.ts`
+   * @param shared objects of the caller that the result may refer to
+   */
+  readonly once?: <T>(
+    variant: string,
+    key: EntryKey,
+    work: () => Promise<T>,
+    shared?: readonly object[],
+  ) => Promise<T>;
+}
+
+/** `withoutFaults`, whose result is kept for later commands: see `WorkloadContext.once`. */
+export function onceWithoutFaults<T>(
+  context: WorkloadContext,
+  variant: string,
+  {
+    key,
+    shared,
+    watch,
+  }: { readonly key: EntryKey; readonly shared?: readonly object[]; readonly watch?: Watch | undefined },
+  work: (client: Client) => Promise<T>,
+): Promise<T> {
+  const compute = (): Promise<T> => context.withoutFaults(variant, work, watch);
+  return context.once?.(variant, key, compute, shared) ?? compute();
 }
 
 /** How an operation has fared without faults. */

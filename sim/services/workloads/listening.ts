@@ -6,7 +6,7 @@ import type { Client } from "./generated-workload.ts";
 export const STARTUP_MS = 300_000;
 export const RESTART_MS = 30_000;
 /** Each start loads all modules again. Programs that end at once have so many starts within a minute. */
-const STARTS_MAX = 40;
+export const STARTS_MAX = 40;
 
 /** Asks less and less often. False if the time is up, or programs keep crashing. */
 export async function waitUntil(

@@ -205,7 +205,7 @@ describe("setup", () => {
 
 test("a missing server or compiler is named, with the command that installs it", async () => {
   const empty = folderOf({ "apt-get": "" });
-  vi.stubEnv("PATH", empty).stubEnv("XDG_CACHE_HOME", empty);
+  vi.stubEnv("PATH", empty).stubEnv("CACHE_SIM_CACHE", empty);
   await expect(load(systemOf("redis", ""))).rejects.toThrow("apt-get install -y redis-server");
   expect(() => installNative(empty)).toThrow("apt-get install -y gcc libc6-dev");
 });

@@ -9,26 +9,32 @@ import { count } from "../text/units.ts";
 import type { TrialCounts } from "../../search/trial-tally.ts";
 
 const NAMES_MAX = 8;
+/** A kind of bug only where some runs leave that start out. */
+const FIRST_START = "bugs in the first start";
 
 /** For each variant, over all scenarios. Nothing for other systems than services. */
 export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
   return [...groupBy(rows, ({ policy }) => policy)].flatMap(([subject, own]) => {
     const tested = own.map(({ tally }) => tally.tested).reduce(mergeTested);
     if (tested === undefined) return [];
-    const { operations, writes, bugKinds, invariants } = tested;
+    const { operations, writes, invariants, firstStarts = [] } = tested;
+    const bugKinds = new Set([...tested.bugKinds, ...(firstStarts.includes("tried") ? [FIRST_START] : [])]);
     const worked = new Set(tested.worked);
     const workedOf = (names: readonly string[]): number => names.filter((name) => worked.has(name)).length;
     const [races] = own.flatMap(({ tally }) => tally.races ?? []);
     const [faults] = own.flatMap(({ tally }) => tally.faults ?? []);
-    const kinds = BUG_KINDS.map(({ name }) => name);
+    const kinds = [
+      ...BUG_KINDS.map(({ name }) => name),
+      ...(firstStarts.includes("skipped") ? [FIRST_START] : []),
+    ];
     return {
       policy: subject,
       operationCount: operations.length,
       workedCount: workedOf(operations),
       writeCount: writes.length,
       workedWriteCount: workedOf(writes),
-      lookedFor: kinds.filter((name) => bugKinds.includes(name)),
-      notLookedFor: kinds.filter((name) => !bugKinds.includes(name)),
+      lookedFor: kinds.filter((name) => bugKinds.has(name)),
+      notLookedFor: kinds.filter((name) => !bugKinds.has(name)),
       invariants,
       ...(races !== undefined && { races: listedCounts(races) }),
       ...(faults !== undefined && { faults: listedCounts(faults) }),

@@ -170,11 +170,15 @@ const tally = z.strictObject({
       "Of the search for races: the pairs of requests and the overlapping orders that it has tried, and how many there are.",
     ),
   tested: z
-    .strictObject(
-      Object.fromEntries(
+    .strictObject({
+      ...Object.fromEntries(
         Object.entries(TESTED_LISTS).map(([list, what]) => [list, z.array(name).describe(what)]),
       ),
-    )
+      firstStarts: z
+        .array(name)
+        .optional()
+        .describe("Whether runs have skipped the first start, or tried it with faults or replicas."),
+    })
     .optional()
     .describe("Of services: what the runs with the built-in checks have tested."),
   routes: z

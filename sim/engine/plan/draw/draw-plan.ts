@@ -67,7 +67,10 @@ export function drawPlan(scenario: Scenario, choice: PlanChoice): Plan {
   const plan = choice.system.workload.complete?.(drawn) ?? drawn;
   const rules = choice.system
     .rulesOf?.(plan)
-    ?.filter((rule) => rule !== "await-startup" || scenario.phases.begin !== "at-boot");
+    ?.filter(
+      (rule) =>
+        !(rule === "await-startup" || rule === "after-first-start") || scenario.phases.begin !== "at-boot",
+    );
   return rules === undefined ? plan : { ...plan, rules };
 }
 

@@ -1,14 +1,17 @@
 /** The files of a server: how they return to a snapshot between runs, and what a power loss does to them. */
+import { randomUUID } from "node:crypto";
 import {
   constants,
   copyFileSync,
   mkdirSync,
   readdirSync,
+  readFileSync,
   realpathSync,
   rmSync,
   statSync,
   truncateSync,
   utimesSync,
+  writeFileSync,
 } from "node:fs";
 import { giveToServer } from "./controller.ts";
 
@@ -37,6 +40,38 @@ export function snapshotOf(path: string): Snapshot {
       ]),
     ),
   };
+}
+
+type Contents = ReadonlyMap<string, Contents | Uint8Array>;
+
+/** Those of a server that has shut down, as plain data. */
+export interface ServerFiles {
+  /** Tells them from all others. A server never writes quite the same twice. */
+  readonly id: string;
+  readonly contents: Contents;
+}
+
+export function readServerFiles(folder: string): ServerFiles {
+  const read = ({ path, listing }: Snapshot): Contents =>
+    new Map(
+      [...listing].map(([name, inner]) => [
+        name,
+        inner === null ? readFileSync(`${path}/${name}`) : read({ path: `${path}/${name}`, listing: inner }),
+      ]),
+    );
+  return { id: randomUUID(), contents: read(snapshotOf(folder)) };
+}
+
+/** @param folder empty, or not there yet */
+export function writeServerFiles({ contents }: Pick<ServerFiles, "contents">, folder: string): void {
+  createFolder(folder);
+  for (const [name, inner] of contents) {
+    const path = `${folder}/${name}`;
+    if (inner instanceof Uint8Array) {
+      writeFileSync(path, inner, { mode: 0o600 });
+      giveToServer(path);
+    } else writeServerFiles({ contents: inner }, path);
+  }
 }
 
 function createFolder(path: string): void {

@@ -1,19 +1,26 @@
 /** An installed server as a machine of the simulation: reset before each run, killed by a crash, and recovered by a restart. */
 import { renameSync } from "node:fs";
-import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
+import { cachedResult } from "../../nodejs/files/cached-result.ts";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
 import { BackendError } from "../backend-error.ts";
 import type { KeptDatabase, BackendMachine } from "../backend-machine.ts";
 import type { ServerAccess } from "../store-access.ts";
-import { type Snapshot, snapshotOf } from "./data-folder.ts";
+import {
+  readServerFiles,
+  type ServerFiles,
+  type Snapshot,
+  snapshotOf,
+  writeServerFiles,
+} from "./data-folder.ts";
 import { type Pair, watchPrimary } from "./failover.ts";
 import { Gateway, type Surroundings } from "./gateway.ts";
 import type { InstalledServer } from "./installed-server.ts";
 import { createOwnConnection, type RunningServer } from "./own-connection.ts";
 import { prepareFiles, type SetupStep } from "./prepare-files.ts";
 import { ServerProcess } from "./server-process.ts";
+import { findProgram, versionOf } from "./software.ts";
 import { serverProgram } from "./surroundings.ts";
 import { Transcript } from "./transcript.ts";
 
@@ -24,8 +31,8 @@ const TEMPLATE_SEED = 1;
 const EXIT_MS = 1;
 
 export interface InstalledService {
-  /** Of the system, absolute. */
-  readonly file: string;
+  /** What the machine file says of it. */
+  readonly settings: object;
   readonly service: string;
   /** With a replica there are two, and the first begins as the primary. */
   readonly machines: readonly string[];
@@ -37,17 +44,65 @@ export async function loadInstalled(
   server: InstalledServer,
   installed: InstalledService,
 ): Promise<BackendMachine> {
-  const { service, machines } = installed;
-  const processes = machines.map(() => new ServerProcess(server));
-  const { snapshot, notes } = await prepareOnce(processes[0] as ServerProcess, installed);
+  const { service, settings, setup } = installed;
+  let preparing: ServerProcess | undefined;
+  const version = versionOf(findProgram(server.software));
+  const { files, notes } = await cachedResult(
+    ["prepared server", version, service, settings, server.readSchema?.(), setup],
+    async () => {
+      preparing = new ServerProcess(server);
+      const remarks = await prepareFiles(preparing, service, setup);
+      return { files: readServerFiles(preparing.data.path), notes: remarks };
+    },
+    { readsFiles: setup.length > 0 },
+  );
   const transcript = new Transcript();
   const divergence = (): string | null =>
     transcript.hasServerDiverged
       ? `${server.software.name} on ${service} answered the same input differently, which is no bug of your services`
       : null;
-  const template = server.isForked === true ? createTemplate(processes[0] as ServerProcess, snapshot) : null;
+  const startingFrom = (own: ServerFiles, idle?: ServerProcess): BackendMachine =>
+    createMachine(server, installed, transcript, createProcesses(server, installed, own, idle));
+  return Object.assign(startingFrom(files, preparing), { id: files.id, notes, divergence, startingFrom });
+}
 
+interface Processes {
+  /** One for each machine. */
+  readonly processes: readonly ServerProcess[];
+  readonly snapshot: Snapshot;
+  readonly template: Snapshot | null;
+}
+
+/** They are made when they are first needed, since the thread that prints a campaign runs nothing. */
+function createProcesses(
+  server: InstalledServer,
+  { machines }: InstalledService,
+  files: ServerFiles,
+  idle?: ServerProcess,
+): () => Processes {
+  let made: Processes | undefined;
+  return () => {
+    if (made !== undefined) return made;
+    const first = idle ?? new ServerProcess(server);
+    const path = `${first.data.path}-snapshot`;
+    writeServerFiles(files, path);
+    const snapshot = snapshotOf(path);
+    return (made = {
+      processes: [first, ...machines.slice(1).map(() => new ServerProcess(server))],
+      snapshot,
+      template: server.isForked === true ? createTemplate(first, snapshot) : null,
+    });
+  };
+}
+
+function createMachine(
+  server: InstalledServer,
+  { service, machines }: InstalledService,
+  transcript: Transcript,
+  processesOf: () => Processes,
+): BackendMachine {
   const backendMachine: BackendMachine = (run) => {
+    const { processes, snapshot, template } = processesOf();
     transcript.beginRun();
     const pair: Pair = { service, machines, primary: machines[0] as string };
     const disks = new Map<string, MachineEnv["disk"]>();
@@ -138,6 +193,11 @@ export async function loadInstalled(
             connection.close();
           }
         },
+        save() {
+          if (!running.has(process)) throw new BackendError(`${service} is down`);
+          process.shutDown();
+          return readServerFiles(process.data.path);
+        },
         close() {
           for (const each of running) each.kill();
         },
@@ -153,36 +213,7 @@ export async function loadInstalled(
     });
     return { ...program, keep, store };
   };
-  return Object.assign(backendMachine, { notes, divergence, snapshot: snapshot.path });
-}
-
-interface Prepared {
-  readonly snapshot: Snapshot;
-  readonly notes: readonly string[];
-}
-
-const preparedKey = (file: string, service: string): string =>
-  JSON.stringify([import.meta.url, file, service]);
-
-/** For `init`, which changes a machine file between its runs. @param file absolute */
-export function forgetPrepared(file: string, service: string): void {
-  setEnvironmentData(preparedKey(file, service), undefined);
-}
-
-/** The workers of a campaign use the snapshot of the thread that has started them. */
-async function prepareOnce(
-  process: ServerProcess,
-  { file, service, setup }: InstalledService,
-): Promise<Prepared> {
-  const key = preparedKey(file, service);
-  const inherited = getEnvironmentData(key) as Prepared | undefined;
-  if (inherited !== undefined) return inherited;
-  const notes = await prepareFiles(process, service, setup);
-  const path = `${process.data.path}-snapshot`;
-  renameSync(process.data.path, path);
-  const prepared = { snapshot: snapshotOf(path), notes };
-  setEnvironmentData(key, prepared);
-  return prepared;
+  return Object.assign(backendMachine, { snapshot: () => processesOf().snapshot.path });
 }
 
 /** Does to the real files what has happened to the machine's disk since its last incarnation. */

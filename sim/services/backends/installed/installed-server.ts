@@ -27,6 +27,8 @@ export interface InstalledServer {
   initialize?(paths: ServerPaths): readonly string[];
   /** It has to stay in the foreground, and listen only on `paths.socket`. */
   args(paths: ServerPaths, role: Role): readonly string[];
+  /** What `prepare` reads from files, as JSON data. @throws BackendError */
+  readonly readSchema?: () => unknown;
   /** Runs once, before `setup`. @returns notes for the user */
   prepare?(connect: () => Connection): Promise<readonly string[]>;
   /** Answers an invariant, on a new connection: see `final-state/`. */

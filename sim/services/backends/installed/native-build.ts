@@ -1,10 +1,9 @@
-/** Compiles `native/` on first use, and keeps the result in `~/.cache`, by the hash of the source. */
+/** Compiles `native/` on first use, and keeps the result on disk, by the hash of the source. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { createHash, randomUUID } from "node:crypto";
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
-import { homedir } from "node:os";
-import { dirname, join } from "node:path";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { cached, hashOf } from "../../../engine/files/disk-cache.ts";
 import { packageFile } from "../../../engine/files/package-files.ts";
 import { BackendError } from "../backend-error.ts";
 import { COMPILER, findProgram, installCommand } from "./software.ts";
@@ -27,39 +26,22 @@ export function installNative(folder: string): void {
   };
   // Computers and containers with different versions of libc may share a home folder.
   const system = existsSync("/etc/os-release") ? readFileSync("/etc/os-release", "utf8") : "";
-  const hash = createHash("sha256").update(JSON.stringify([builds, process.arch, system]));
-  for (const name of files) hash.update(readFileSync(join(source, name)));
-  const root = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
-  const kept = join(root, "cache-sim", hash.digest("hex").slice(0, 16));
+  const texts = files.map((name) => hashOf(readFileSync(join(source, name))));
   for (const [name, args] of Object.entries(builds)) {
-    const [cached, wanted] = [join(kept, name), join(folder, name)];
+    const wanted = join(folder, name);
+    const build = (): Buffer => compile(source, args, wanted);
+    const input = cached(["native", args, process.arch, system, texts], build, { isOfTool: true });
     // If we wrote it ourselves while another thread forks, it could not be executed (ETXTBSY).
-    if (existsSync(cached)) execFileSync("cp", [cached, wanted]);
-    else {
-      compile(source, [...args, "-o", wanted]);
-      keep(wanted, cached);
-    }
+    if (!existsSync(wanted)) execFileSync("/bin/sh", ["-c", 'cat > "$0"', wanted], { input });
   }
 }
 
-function compile(cwd: string, args: readonly string[]): void {
+function compile(cwd: string, args: readonly string[], output: string): Buffer {
   const compiler = findProgram(COMPILER);
-  const { status, stderr, error } = spawnSync(compiler, args, { cwd, encoding: "utf8" });
-  if (status === 0) return;
+  const { status, stderr, error } = spawnSync(compiler, [...args, "-o", output], { cwd, encoding: "utf8" });
+  if (status === 0) return readFileSync(output);
   const reason = error?.message ?? stderr.split("\n").find((line) => line.includes("error")) ?? stderr.trim();
   throw new BackendError(
     `${compiler} cannot compile ${cwd}: ${reason}. If headers are missing: ${installCommand(COMPILER)}`,
   );
-}
-
-function keep(built: string, cached: string): void {
-  const draft = `${cached}.${randomUUID()}`;
-  try {
-    mkdirSync(dirname(cached), { recursive: true });
-    copyFileSync(built, draft);
-    renameSync(draft, cached);
-  } catch {
-    // Then each command compiles.
-    if (existsSync(draft)) rmSync(draft);
-  }
 }

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { stripVTControlCharacters } from "node:util";
 import { suspendGuards } from "../../../engine/kernel/guards.ts";
+import { noteUnknownInput } from "../../nodejs/files/inputs.ts";
 import { createMachines } from "../../nodejs/machines.ts";
 import type { LoadSettings } from "../../nodejs/program/modules.ts";
 import { loadProgram, type Program } from "../../nodejs/program/program.ts";
@@ -54,8 +55,7 @@ export async function prepareFiles(
       if (problem !== null)
         throw new BackendError(`setup: ${step.name} ${stripVTControlCharacters(problem)}`);
     }
-    process.requestStop();
-    process.runUntil("shut down", () => process.exitCode === 0);
+    process.shutDown();
     return notes;
   } finally {
     process.kill();
@@ -120,6 +120,7 @@ async function runReal(
   // Otherwise it would use the database of its own configuration, which may be a real one.
   if (![...args, ...Object.values(env)].some((text) => text.search(address) >= 0))
     return `runs as a real process, so its env or args need a URL with the host ${host}, which is replaced by the server's address`;
+  noteUnknownInput();
   const problems: string[] = [];
   const beganMs = performance.now();
   const surroundings: Surroundings = {

@@ -3,12 +3,13 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
+import { cached } from "../../../engine/files/disk-cache.ts";
 import { BackendError } from "../backend-error.ts";
 import { Controller, type Message, OWNER } from "./controller.ts";
-import { DataFolder } from "./data-folder.ts";
+import { DataFolder, readServerFiles, type ServerFiles, writeServerFiles } from "./data-folder.ts";
 import type { InstalledServer, Role, ServerPaths } from "./installed-server.ts";
 import { LIBRARY } from "./native-build.ts";
-import { findProgram } from "./software.ts";
+import { findProgram, versionOf } from "./software.ts";
 
 /** The other end of one of the server's connections. */
 export interface Peer {
@@ -68,10 +69,26 @@ export class ServerProcess {
   initialize(): void {
     const [command, ...args] = this.server.initialize?.(this.paths) ?? [];
     if (command === undefined) return;
-    const options = { ...OWNER, cwd: this.controller.folder, env: this.environment() };
-    const { status, error, stdout, stderr } = spawnSync(command, args, { ...options, encoding: "utf8" });
-    if (status !== 0)
-      throw new BackendError(`${command} has failed: ${error?.message ?? lastLines(stderr || stdout)}`);
+    const { folder } = this.controller;
+    const { data, program } = this.paths;
+    let isFilled = false;
+    const fill = (): ServerFiles => {
+      const options = { ...OWNER, cwd: folder, env: this.environment() };
+      const { status, error, stdout, stderr } = spawnSync(command, args, { ...options, encoding: "utf8" });
+      if (status !== 0)
+        throw new BackendError(`${command} has failed: ${error?.message ?? lastLines(stderr || stdout)}`);
+      isFilled = true;
+      return readServerFiles(data);
+    };
+    const key = ["empty server", versionOf(program), command, args.map((each) => each.replace(data, ""))];
+    const files = cached(key, fill, { isOfTool: true });
+    if (!isFilled) writeServerFiles(files, data);
+  }
+
+  /** Lets time pass for the server alone, until it has ended cleanly. */
+  shutDown(): void {
+    this.requestStop();
+    this.runUntil("shut down", () => this.exitCode === 0);
   }
 
   /** It begins to run with the next step. */

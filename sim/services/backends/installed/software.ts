@@ -1,6 +1,6 @@
 /** Finds programs on this computer, and says how to install those that are missing. */
-import { existsSync } from "node:fs";
-import { delimiter, resolve } from "node:path";
+import { existsSync, realpathSync, statSync } from "node:fs";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { BackendError } from "../backend-error.ts";
 
 export interface Software {
@@ -43,6 +43,14 @@ export function findProgram(software: Software): string {
   throw new BackendError(
     `it needs ${name}, and there is no ${programs.join(" or ")} in PATH. Install it: ${installCommand(software)}`,
   );
+}
+
+/** Changes when the program is updated, or a library beside it, such as an extension. Asking the program would take too long. */
+export function versionOf(program: string): string {
+  const path = realpathSync(program);
+  const { size, mtimeMs } = statSync(path);
+  const libraries = statSync(join(dirname(path), "../lib"), { throwIfNoEntry: false });
+  return JSON.stringify([path, size, mtimeMs, libraries?.mtimeMs, process.env["LD_LIBRARY_PATH"]]);
 }
 
 /** For the package manager of this computer, or else for the first that has the software. */

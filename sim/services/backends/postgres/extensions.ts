@@ -6,12 +6,12 @@
  * into memory that was set aside before the snapshot, and is put back there for each run as it was just after loading. PostgreSQL's
  * own heap is the same whether a run is the first to load the library or not.
  */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, posix } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { parseTar } from "nanotar";
 import type { EmscriptenModule, Entry } from "./wasm-snapshot.ts";
+import { inputExists, listInput, readInput } from "../../nodejs/files/inputs.ts";
 
 /** Extensions in packages of their own, which are used if they are installed. */
 const PACKAGES = ["@electric-sql/pglite-pgvector"];
@@ -138,14 +138,15 @@ export function offerExtensions({ FS, WASM_PREFIX }: EmscriptenModule, main: str
 function unpack(main: string): { readonly name: string; readonly data: Uint8Array }[] {
   const searched = createRequire(main).resolve.paths(PACKAGES[0] as string) ?? [];
   const others = PACKAGES.flatMap(
-    (name) => searched.map((folder) => join(folder, name, "dist")).find((folder) => existsSync(folder)) ?? [],
+    (name) =>
+      searched.map((folder) => join(folder, name, "dist")).find((folder) => inputExists(folder)) ?? [],
   );
   return [dirname(main), ...others]
     .flatMap((folder) =>
-      readdirSync(folder)
+      listInput(folder)
         .filter((name) => name.endsWith(".tar.gz"))
         .toSorted()
-        .flatMap((name) => parseTar(new Uint8Array(gunzipSync(readFileSync(join(folder, name)))))),
+        .flatMap((name) => parseTar(new Uint8Array(gunzipSync(readInput(join(folder, name)))))),
     )
     .flatMap(({ name, type, data }) => (type === "file" && data !== undefined ? [{ name, data }] : []));
 }

@@ -1,9 +1,9 @@
 /** Loads PGlite, the package, in a way that it asks us for the time and for random numbers. */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { compileFunction } from "node:vm";
-import { threadId } from "node:worker_threads";
+import { readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
 import { createDate } from "../../nodejs/time/date.ts";
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { findPackages } from "../optional-packages.ts";
@@ -40,9 +40,18 @@ export interface LoadedPGlite {
 
 type Body = (module: object, ...names: readonly unknown[]) => void;
 
+/** @param from the file that asks for it @returns where the package begins @throws BackendError */
+export const findPGlite = (from: string): string => findPackages("PostgreSQL", from, [PACKAGE])[0];
+
+/** @param main where the package begins */
+export function versionOf(main: string): string {
+  const manifest = readFileSync(join(dirname(dirname(main)), "package.json"), "utf8");
+  return (JSON.parse(manifest) as { readonly version: string }).version;
+}
+
 /** @param from the file that asks for it */
 export function loadPGlite(from: string, present: () => Surroundings): LoadedPGlite {
-  const [file] = findPackages("PostgreSQL", from, [PACKAGE]);
+  const file = findPGlite(from);
   const realRequire = createRequire(file);
   const fill = <T extends ArrayBufferView>(view: T): T => {
     const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
@@ -75,29 +84,18 @@ export function loadPGlite(from: string, present: () => Surroundings): LoadedPGl
 }
 
 /**
- * The files of a database with nothing in it. Making them takes most of the time, so they are kept beside the package.
+ * The files of a database with nothing in it. Making them takes most of the time, so they are kept on disk.
  *
  * @param main where the package begins
  */
 export async function emptyFiles(main: string, PGlite: PGliteClass): Promise<Uint8Array<ArrayBuffer>> {
-  const packageFolder = dirname(dirname(main));
-  const { version } = JSON.parse(readFileSync(join(packageFolder, "package.json"), "utf8")) as {
-    readonly version: string;
-  };
-  const folder = join(packageFolder, "../../.cache-sim");
-  const file = join(folder, `postgres-${version}.tar`);
-  if (existsSync(file)) return new Uint8Array(readFileSync(file));
-  const database = await PGlite.create({ initDbStartParams: ["--wal-segsize=1"] });
+  const options = { initDbStartParams: ["--wal-segsize=1"] };
+  const key = ["empty PGlite", versionOf(main), options];
+  const found = readEntry(key, { isOfTool: true }) as Uint8Array | undefined;
+  if (found !== undefined) return new Uint8Array(found);
+  const database = await PGlite.create(options);
   const files = new Uint8Array(await (await database.dumpDataDir("none")).arrayBuffer());
   await database.close();
-  try {
-    mkdirSync(folder, { recursive: true });
-    // Others may be doing the same, and must not find half of it.
-    const own = `${file}.${process.pid}-${threadId}`;
-    writeFileSync(own, files);
-    renameSync(own, file);
-  } catch {
-    // Where nothing may be written, it takes longer each time.
-  }
+  writeEntry(key, files, { isOfTool: true });
   return files;
 }

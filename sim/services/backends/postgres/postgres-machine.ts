@@ -3,11 +3,14 @@ import type { Setup } from "../installed/setup.ts";
 import { readSchema } from "../schema/read-schema.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
 import { type ServerAccess, UnavailableError } from "../store-access.ts";
-import { beginning, createDatabase } from "./database.ts";
+import { beginning, createDatabase, type Database } from "./database.ts";
 import type { Borrow, serve } from "./postgres-server.ts";
 import { message, quoted } from "../../wire/postgres.ts";
 import { queryPostgres } from "../final-state/query-postgres.ts";
 import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
+import { findPGlite, versionOf } from "./pglite.ts";
+import { hashOf } from "../../../engine/files/disk-cache.ts";
+import { cachedResult } from "../../nodejs/files/cached-result.ts";
 
 export interface PostgresSettings {
   /** What is there at the beginning of each run: SQL; or the path of a file of SQL, such as a dump; or that of a folder of migrations. */
@@ -41,10 +44,18 @@ export function postgres(settings: PostgresSettings = {}): PostgresMachine {
 export async function loadPostgres(file: string, settings: PostgresSettings): Promise<BackendMachine> {
   const { connectionsMax = 100 } = settings;
   const schema = readSchema(file, settings.schema ?? "");
-  const [server, database] = await Promise.all([
-    loadBackendProgram("postgres-server"),
-    createDatabase(file, schema),
-  ]);
+  const server = await loadBackendProgram("postgres-server");
+  let creating: Promise<Database> | undefined;
+  let database: Database;
+  const prepare = async (): Promise<void> =>
+    void (database = await (creating ??= createDatabase(file, schema)));
+  const main = findPGlite(file);
+  const id = hashOf(JSON.stringify([main, versionOf(main), schema]));
+  // A thread that runs nothing needs only to know that the schema is sound.
+  const notes =
+    schema.scripts.length === 0
+      ? schema.notes
+      : await cachedResult(["PGlite", id], () => prepare().then(() => database.notes), { readsFiles: false });
   const machine: BackendMachine = () => {
     let isRecovering = false;
     let instance: ProgramInstance | null = null;
@@ -97,5 +108,5 @@ export async function loadPostgres(file: string, settings: PostgresSettings): Pr
       },
     };
   };
-  return Object.assign(machine, { notes: database.notes });
+  return Object.assign(machine, { id, notes, prepare });
 }

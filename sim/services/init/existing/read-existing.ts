@@ -1,7 +1,6 @@
 /** A machine file that is there already, as a draft to go on from. It is evaluated, so it may be written in any way. */
 import { dirname, join, resolve } from "node:path";
 import { readEnvFile, readUserText } from "../../../engine/files/env-file.ts";
-import { forgetPrepared } from "../../backends/installed/installed-machine.ts";
 import { readDefinition } from "../../machine-file/service-definition.ts";
 import { environmentOf, foldersOf, locateProgram, textsOf } from "../../machine-file/service-machines.ts";
 import { servicesOf } from "../../machine-file/service-shape.ts";
@@ -75,7 +74,6 @@ export async function readExisting(
     (database.kind !== "postgres" || server !== undefined)
   )
     Object.assign(database, findMigrations(first.folder, database.kind));
-  for (const { name } of backends) forgetPrepared(file, name);
   if (project?.questions !== undefined) draft.questions = project.questions;
   const recorded = fieldsOf(operations)["$recorded"] as Existing["recorded"];
   return {

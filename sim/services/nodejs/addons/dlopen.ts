@@ -8,6 +8,7 @@ import { UnsimulatedError } from "../unsimulated-error.ts";
 import { copyExports } from "./membrane.ts";
 import { callNative } from "./native-call.ts";
 import { isSharp, useMachineFiles } from "./sharp.ts";
+import { noteInput } from "../files/inputs.ts";
 
 /** Databases, network clients, watchers and the like. */
 const INPUT_OUTPUT =
@@ -45,7 +46,9 @@ function crashOf(file: string): string | undefined {
 
 function load(file: string, flags: readonly number[]): Addon {
   const addon: Addon = addons.get(file) ?? { exports: {}, imports: null };
-  if (!addons.has(file)) process.dlopen(addon, file, ...flags);
+  if (addons.has(file)) return addon;
+  noteInput(file);
+  process.dlopen(addon, file, ...flags);
   addons.set(file, addon);
   return addon;
 }

@@ -2,7 +2,7 @@
  * Prisma 5 and 6 query through a native engine, which opens real connections. Their client package also has that engine as
  * WebAssembly, for edge runtimes, where it sends its SQL through a driver adapter. So each `PrismaClient` is given these two.
  */
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import type { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { parse } from "dotenv";
 import { type ProgramInstance, runningInstance } from "../program-instance.ts";
@@ -10,6 +10,7 @@ import { packageFolders } from "../program/resolve/packages.ts";
 import { resolveInProject } from "../program/resolve/resolve.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { simulatedWebAssembly } from "../web/web-assembly.ts";
+import { inputExists, readInput, realInputPath } from "../files/inputs.ts";
 
 /** What `prisma generate` writes into a client. */
 interface Config {
@@ -115,8 +116,8 @@ const isBefore = (version: string, other: string): boolean =>
 /** Whether the package in a folder has this version, but for its patch level. */
 export function isOfVersion(folder: string, version: string): boolean {
   const file = join(folder, "package.json");
-  const own = existsSync(file)
-    ? (JSON.parse(readFileSync(file, "utf8")) as { version?: string }).version
+  const own = inputExists(file)
+    ? (JSON.parse(readInput(file).toString()) as { version?: string }).version
     : "";
   return own?.split(".", 2).join() === version.split(".", 2).join();
 }
@@ -172,9 +173,9 @@ function urlOf({ env }: ProgramInstance, { inlineDatasources = {} }: Config, opt
 const engines = new Map<string, object>();
 
 function compiledEngine(stem: string): object {
-  const file = existsSync(`${stem}.wasm`) ? `${stem}.wasm` : `${stem}.wasm-base64.js`;
+  const file = inputExists(`${stem}.wasm`) ? `${stem}.wasm` : `${stem}.wasm-base64.js`;
   if (!engines.has(file)) {
-    const bytes = readFileSync(file);
+    const bytes = readInput(file);
     const { Module } = simulatedWebAssembly as { Module: new (bytes: Uint8Array) => object };
     engines.set(
       file,
@@ -221,7 +222,7 @@ export function withoutNativeEngine(exports: object, file: string, require: Requ
     });
 
     function withAdapter(options: ClientOptions): ClientOptions {
-      const hasEngine = existsSync(`${stem}.js`);
+      const hasEngine = inputExists(`${stem}.js`);
       if (options.adapter && hasEngine) return options;
       const adapter = ADAPTERS[provider];
       const folder = adapter && hasEngine ? find(adapter.name) : undefined;
@@ -235,7 +236,7 @@ export function withoutNativeEngine(exports: object, file: string, require: Requ
         ...others,
         adapter: adapter.create(
           require,
-          realpathSync(join(folder, "dist/index.js")),
+          realInputPath(join(folder, "dist/index.js")),
           new URL(urlOf(instance, config, options)),
         ),
       };

@@ -8,6 +8,7 @@ import { fileError } from "./file-error.ts";
 import { ProjectFile } from "./project-files.ts";
 import { direntOf, statsOf } from "./stats.ts";
 import { isNothing, type TreeWalk } from "./tree-walk.ts";
+import { inputExists, realInputPath } from "./inputs.ts";
 
 interface StatOptions {
   readonly bigint?: boolean;
@@ -84,7 +85,7 @@ export function createEntryFunctions(instance: ProgramInstance, walk: TreeWalk) 
       const name = resolve(instance.folder, pathOf(path));
       const entry = walk.entryAt(name, "lstat");
       const isProject = entry instanceof ProjectFile || (entry instanceof Folder && entry.isOpen);
-      return isProject && fs.existsSync(name) ? fs.realpathSync(name) : name;
+      return isProject && inputExists(name) ? realInputPath(name) : name;
     },
 
     readlink(path: unknown): string {

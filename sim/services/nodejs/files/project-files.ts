@@ -2,12 +2,12 @@
  * The files that are there before a machine has written any: those of this computer, which are the same in each run. What others have put
  * into its folder for temporary files is not.
  */
-import fs from "node:fs";
+import type fs from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, sep } from "node:path";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
-import { noteRead } from "./read-files.ts";
+import { inputExists, listInput, noteRead, readInput, realInputPath, statInput } from "./inputs.ts";
 
 /** They are as old as each other wherever the project was copied to. */
 export const PROJECT_MS = Date.UTC(2025, 0, 1);
@@ -45,7 +45,7 @@ export class ProjectFile extends StoredFile {
   private load(): void {
     if (this.path === null) return;
     noteRead(this.path);
-    this.bytes = fs.readFileSync(this.path);
+    this.bytes = readInput(this.path);
     this.length = this.bytes.length;
     this.safeLength = this.length;
     this.path = null;
@@ -65,7 +65,7 @@ const packagesOf = (folder: string): readonly string[] =>
   memoized(linkTargets, folder, () => {
     const own = join(folder, "node_modules");
     const above = dirname(folder) === folder ? [] : packagesOf(dirname(folder));
-    return fs.existsSync(own) ? [fs.realpathSync(own), ...above] : above;
+    return inputExists(own) ? [realInputPath(own), ...above] : above;
   });
 
 /** @param homes where the program is, and where it was started */
@@ -79,8 +79,8 @@ export function createProjectFiles(homes: readonly string[]): ProjectFiles {
       return inside.length === 0 || folders.some((folder) => partsBelow(temporary, folder)[0] === inside[0]);
     });
   return {
-    find: (path) => (isSeen(path) ? (fs.statSync(path, { throwIfNoEntry: false }) ?? null) : null),
-    list: (path) => fs.readdirSync(path).filter((name) => isSeen(`${path === "/" ? "" : path}/${name}`)),
+    find: (path) => (isSeen(path) ? (statInput(path) ?? null) : null),
+    list: (path) => listInput(path).filter((name) => isSeen(`${path === "/" ? "" : path}/${name}`)),
   };
 }
 

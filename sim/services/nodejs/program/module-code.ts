@@ -10,7 +10,7 @@ import { isInstalled, packageAround } from "./resolve/packages.ts";
 import { resolveInProject } from "./resolve/resolve.ts";
 import { isTypeScript } from "./resolve/tsconfig.ts";
 import { compileScoped, openingOf, type Scoped } from "./scope.ts";
-import { cached } from "./transform/disk-cache.ts";
+import { cached } from "../../../engine/files/disk-cache.ts";
 import { type Edited, editedColumn } from "./transform/edits.ts";
 import { type ModuleFunction, type ModuleShape, transformModule } from "./transform/es-module.ts";
 import { keepLines } from "./transform/keep-lines.ts";

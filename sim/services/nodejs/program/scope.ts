@@ -4,8 +4,9 @@
  */
 import { compileFunction } from "node:vm";
 import { memoized } from "../../../engine/kernel/collections.ts";
-import { cached } from "./transform/disk-cache.ts";
+import { cached } from "../../../engine/files/disk-cache.ts";
 import { IMPORT, mayImport, transformScript } from "./transform/script.ts";
+import { compileCached } from "./code-cache.ts";
 
 export const SCOPED_NAMES: readonly string[] =
   `globalThis global process console setTimeout setInterval setImmediate
@@ -51,12 +52,16 @@ export function compileScoped<T>(
   tail: string,
   headIs: "above" | "in line 1" = "above",
 ): Scoped<T> {
-  const [gap, lineOffset] = headIs === "above" ? ["\n", -1] : ["", 0];
+  const gap = headIs === "above" ? "\n" : "";
   const assigned = assignedIn(code);
   const refreshed = SCOPED_NAMES.map((name) => (assigned.includes(name) ? "" : name));
   const text = `${openingOf(code, assigned)}${head}${gap}${code}\n${tail}), ($) => { [${refreshed.join()}] = $; }];`;
+  const make =
+    headIs === "above"
+      ? compileCached(text, PARAMETERS, filename)
+      : compileFunction(text, PARAMETERS, { filename });
   return {
-    make: compileFunction(text, PARAMETERS, { filename, lineOffset }) as Scoped<T>["make"],
+    make: make as Scoped<T>["make"],
     makesFunctions: /\bFunction\s*(?:\(|\.(?:apply|call)\()/.test(code),
   };
 }

@@ -1,10 +1,10 @@
-/** Compiles `sqlite-vfs.c` on first use, and keeps the library in the user's cache folder, by the hash of the source. */
+/** Compiles `sqlite-vfs.c` on first use, and keeps the library on disk, by the hash of the source. */
 import { spawnSync } from "node:child_process";
-import { createHash, randomUUID } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
-import { homedir } from "node:os";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { cached, fileWith } from "../../../engine/files/disk-cache.ts";
 import { packageFile } from "../../../engine/files/package-files.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 
@@ -17,24 +17,31 @@ export function buildVfs(): string {
   if (process.platform === "win32") throw new UnsimulatedError("SQLite on Windows", "use WSL 2");
   const { flags, install } = process.platform === "darwin" ? MACOS : LINUX;
   const source = fileURLToPath(packageFile("sim/services/nodejs/sqlite/sqlite-vfs.c"));
-  const system = existsSync("/etc/os-release") ? readFileSync("/etc/os-release") : process.platform;
-  const hash = createHash("sha256").update(readFileSync(source)).update(system).update(process.arch);
-  const folder = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "cache-sim");
-  const file = join(folder, `sqlite-vfs-${hash.digest("hex").slice(0, 16)}.so`);
-  if (existsSync(file)) return file;
+  const system = existsSync("/etc/os-release") ? readFileSync("/etc/os-release", "utf8") : process.platform;
+  const args = ["-std=gnu11", "-O1", "-w", "-shared", "-fPIC", "-pthread", ...flags];
+  const key = ["sqlite-vfs", readFileSync(source, "utf8"), args, system, process.arch];
+  const file = fileWith(
+    key,
+    cached(key, () => compile([...args, source], install), { isOfTool: true }),
+  );
+  if (file !== undefined) return file;
+  throw new UnsimulatedError(
+    "SQLite",
+    "its library cannot be saved; set CACHE_SIM_CACHE to a writable folder",
+  );
+}
+
+/** @param install the command that installs a compiler */
+function compile(args: readonly string[], install: string): Buffer {
+  const folder = mkdtempSync(join(tmpdir(), "cache-sim-vfs-"));
   try {
-    mkdirSync(folder, { recursive: true });
-  } catch {
-    throw new UnsimulatedError("SQLite", `cannot create ${folder}; set XDG_CACHE_HOME to a writable folder`);
-  }
-  const draft = `${file}.${randomUUID()}`;
-  const args = ["-std=gnu11", "-O1", "-w", "-shared", "-fPIC", "-pthread", ...flags, source, "-o", draft];
-  const { status, error, stderr } = spawnSync("cc", args, { encoding: "utf8" });
-  if (status !== 0) {
+    const library = join(folder, "sqlite-vfs.so");
+    const { status, error, stderr } = spawnSync("cc", [...args, "-o", library], { encoding: "utf8" });
+    if (status === 0) return readFileSync(library);
     const reason =
       error === undefined ? `cc has failed (${stderr.split("\n")[0]})` : "there is no cc in PATH";
     throw new UnsimulatedError("SQLite", `${reason}. Install a C compiler: ${install}`);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
   }
-  renameSync(draft, file);
-  return file;
 }

@@ -1,5 +1,4 @@
 /** Gets the schema of a GraphQL API: from files, by introspection, or from the program that serves it. */
-import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { decodeText } from "@phyxius/text";
 import {
@@ -21,22 +20,25 @@ import { WorkloadError } from "../generated-workload.ts";
 import { fieldsOf, jsonOf } from "../openapi/json.ts";
 import type { Ask } from "../openapi/served-description.ts";
 import type { SchemaWatch } from "./watch-schema.ts";
+import { readInput } from "../../nodejs/files/inputs.ts";
 
 const ANSWER_LENGTH_MAX = 150;
 
-function introspected(result: unknown): GraphQLSchema | undefined {
+export const schemaOf = (data: IntrospectionQuery): GraphQLSchema => buildClientSchema(data);
+
+function introspected(result: unknown): IntrospectionQuery | undefined {
   const data = fieldsOf(fieldsOf(result)["data"] ?? result);
-  return data["__schema"] ? buildClientSchema(data as unknown as IntrospectionQuery) : undefined;
+  return data["__schema"] ? (data as unknown as IntrospectionQuery) : undefined;
 }
 
 /** @param files SDL, or the result of an introspection as JSON @throws WorkloadError */
 export function readSchema(files: readonly string[], machineFile: string): GraphQLSchema {
   try {
     const sources = files.map(
-      (file) => new Source(decodeText(readFileSync(resolve(dirname(machineFile), file))), file),
+      (file) => new Source(decodeText(readInput(resolve(dirname(machineFile), file))), file),
     );
     const saved = introspected(jsonOf(sources[0]?.body ?? ""));
-    if (saved !== undefined) return saved;
+    if (saved !== undefined) return schemaOf(saved);
     const { definitions } = concatAST(sources.map((source) => parse(source)));
     // Servers merge the `type Query` of each file, and take an extension without a definition.
     const defined = new Set<string>();
@@ -62,7 +64,11 @@ export function readSchema(files: readonly string[], machineFile: string): Graph
 }
 
 /** @throws WorkloadError */
-export async function askForSchema(ask: Ask, path: string, watch: SchemaWatch): Promise<GraphQLSchema> {
+export const askForSchema = (ask: Ask, path: string, watch: SchemaWatch): Promise<GraphQLSchema> =>
+  introspect(ask, path, watch).then(schemaOf);
+
+/** @throws WorkloadError */
+export async function introspect(ask: Ask, path: string, watch: SchemaWatch): Promise<IntrospectionQuery> {
   const query = getIntrospectionQuery({ descriptions: false });
   const { status, text } = await ask(path, { query });
   const served = introspected(jsonOf(text));

@@ -9,6 +9,7 @@ import {
   type GeneratedWorkload,
   noteOf,
   notesOf,
+  onceWithoutFaults,
   settingsOf,
   wildcardOf,
   withFinalCheck,
@@ -48,7 +49,7 @@ const settingsSchema = z.strictObject({
 });
 
 const CREATION_WEIGHT = 4;
-/** Each thread makes about 12 requests for each operation before its first run, and each run makes one. */
+/** The run without faults makes about 12 requests for each operation, and each other run makes one. */
 const OPERATIONS_MAX = 2000;
 
 /** @throws WorkloadError */
@@ -74,7 +75,12 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
   for (const variant of variants)
     baselines.set(
       variant,
-      await context.withoutFaults(variant, (client) => measureBaseline(createSession(api, client))),
+      await onceWithoutFaults(
+        context,
+        variant,
+        { key: ["openapi", [...byName.keys()]], shared: routes },
+        (client) => measureBaseline(createSession(api, client)),
+      ),
     );
 
   const checkedSchemas = skip.includes("responses-fit-schema") ? [] : routes.flatMap(responseSchemas);

@@ -4,6 +4,7 @@ import {
   type Client,
   FINAL_CHECK,
   noteOf,
+  onceWithoutFaults,
   TIMEOUT_MS_MIN,
   type WorkloadContext,
   WorkloadError,
@@ -30,7 +31,7 @@ export async function loadRoutes(
 ): Promise<{ routes: Route[]; notes: string[] }> {
   const isServed = typeof description === "string" && description.startsWith("GET /");
   const { document, unfollowed, ignored } = readDescription(
-    isServed ? await askService(context, (ask) => servedAt(description, ask)) : description,
+    isServed ? await askService(context, "description", (ask) => servedAt(description, ask)) : description,
     context.file,
   );
   const notes = [
@@ -39,19 +40,19 @@ export async function loadRoutes(
   ];
   const procedures: Procedure[] = [];
   if (graphql !== undefined) {
-    const { askForSchema, readSchema } = await import("../graphql/read-schema.ts");
+    const { introspect, readSchema, schemaOf } = await import("../graphql/read-schema.ts");
     const { graphqlProcedures } = await import("../graphql/graphql-procedures.ts");
     const watch = watchSchema();
     const schema =
       graphql.schema === undefined
-        ? await askService(context, (ask) => askForSchema(ask, graphql.path, watch), watch)
+        ? schemaOf(await askService(context, "graphql", (ask) => introspect(ask, graphql.path, watch), watch))
         : readSchema(graphql.schema, context.file);
     procedures.push(...graphqlProcedures(schema, graphql.path));
   }
   if (trpc !== undefined) {
     const { trpcProcedures } = await import("../trpc/trpc-procedures.ts");
     const watch = watchRouter();
-    const found = await askService(context, (ask) => trpcProcedures(ask, trpc, watch), watch);
+    const found = await askService(context, "trpc", (ask) => trpcProcedures(ask, trpc, watch), watch);
     procedures.push(...found.procedures);
     notes.push(...noteOf("called with {}, since their validators cannot be read", found.unread));
   }
@@ -71,7 +72,12 @@ async function servedAt(request: string, ask: Ask): Promise<Uint8Array> {
 }
 
 /** Logs in first. If that fails, the run without faults will say why. */
-function askService<T>(context: WorkloadContext, work: (ask: Ask) => Promise<T>, watch?: Watch): Promise<T> {
+function askService<T>(
+  context: WorkloadContext,
+  subject: string,
+  work: (ask: Ask) => Promise<T>,
+  watch?: Watch,
+): Promise<T> {
   const url = `http://${context.machines[0]}:${context.port}`;
   async function asUser({ declared, fetch, timeout }: Client): Promise<T> {
     const { login } = (declared as { readonly $openapi: OpenapiSettings }).$openapi;
@@ -88,5 +94,5 @@ function askService<T>(context: WorkloadContext, work: (ask: Ask) => Promise<T>,
       return { status, text: await response.text(), location: headers.get("location") ?? undefined };
     });
   }
-  return context.withoutFaults(context.variants[0], asUser, watch);
+  return onceWithoutFaults(context, context.variants[0], { key: [subject], watch }, asUser);
 }

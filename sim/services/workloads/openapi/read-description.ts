@@ -1,5 +1,4 @@
 /** Reads a description and resolves its references. Only files are read: a reference to a URL stands for any value. */
-import { existsSync, readFileSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
 import { unescape } from "node:querystring";
 import { pathToFileURL } from "node:url";
@@ -9,6 +8,7 @@ import { WorkloadError } from "../generated-workload.ts";
 import { type Fields, fieldsOf } from "./json.ts";
 import { type Description, REMOTE, resolveReferences } from "./references.ts";
 import { fromSwagger, withKeywordsOf3 } from "./swagger.ts";
+import { inputExists, readInput } from "../../nodejs/files/inputs.ts";
 
 /**
  * @param source a path, the description itself, or the bytes that a service has sent
@@ -30,7 +30,9 @@ export function readDescription(source: string | object, machineFile: string): D
   requireVersion(root, name);
   function read(url: string, isOptional: boolean): unknown {
     const file = unescape(new URL(url).pathname);
-    return isServed || (isOptional && !existsSync(file)) ? undefined : readFile(file, relative(folder, file));
+    return isServed || (isOptional && !inputExists(file))
+      ? undefined
+      : readFile(file, relative(folder, file));
   }
   const files = { root: pathToFileURL(path).href, read };
   if (root["openapi"] !== undefined) return resolveReferences(root, files, name);
@@ -48,7 +50,7 @@ function requireVersion({ openapi, swagger }: Fields, name: string): void {
 function readFile(path: string, name: string): unknown {
   let bytes: Uint8Array;
   try {
-    bytes = readFileSync(path);
+    bytes = readInput(path);
   } catch (error) {
     const advice = name.startsWith("/")
       ? `to ask the service, write "GET ${name}"`

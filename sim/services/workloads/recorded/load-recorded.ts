@@ -12,6 +12,7 @@ import {
   listed,
   noteOf,
   notesOf,
+  onceWithoutFaults,
   type Outcome,
   settingsOf,
   wildcardOf,
@@ -103,12 +104,22 @@ export async function loadRecorded(
       if (value !== env[name]) givenSecrets.add(value);
     }
     const service = { machines, port, variable: (name: string) => values.get(name) };
-    baselines.set(
+    const key = ["recorded", steps, [...values]];
+    const { templates, ...found } = await onceWithoutFaults(
+      context,
       variant,
-      await context.withoutFaults(variant, (client) =>
-        measureBaseline(client, steps, service, originsOf(env, machines[0], port)),
-      ),
+      { key, shared: steps },
+      async (client) => {
+        const { service: learned, ...rest } = await measureBaseline(
+          client,
+          steps,
+          service,
+          originsOf(env, machines[0], port),
+        );
+        return { ...rest, templates: learned.templates };
+      },
     );
+    baselines.set(variant, { ...found, service: { ...service, templates } });
   }
 
   const first = baselines.get(variants[0]) as Baseline;

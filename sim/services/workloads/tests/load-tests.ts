@@ -11,6 +11,7 @@ import {
   type GeneratedWorkload,
   listed,
   notesOf,
+  onceWithoutFaults,
   settingsOf,
   withFinalOperation,
   type WorkloadContext,
@@ -75,7 +76,7 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
   for (const variant of variants)
     baselines.set(
       variant,
-      await context.withoutFaults(variant, (client) =>
+      await onceWithoutFaults(context, variant, { key: ["tests", files], shared: files }, (client) =>
         measureBaseline(client, files, targetOf(variant, machines[0])),
       ),
     );

@@ -2,7 +2,6 @@
  * Reads what tests need of the configuration of Vitest or Jest. A configuration is a program, so it runs on the simulated machine
  * of the clients, where it cannot change this computer. Its plugins are not loaded.
  */
-import { readdirSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { readEnvFile } from "../../../engine/files/env-file.ts";
@@ -12,6 +11,7 @@ import { isInstalled } from "../../nodejs/program/resolve/packages.ts";
 import { firstOf, isPath, resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
 import { type Fields, fieldsOf, isObject, mapFields, textOf } from "../openapi/json.ts";
 import type { Runner } from "./suite.ts";
+import { listInput } from "../../nodejs/files/inputs.ts";
 
 export interface RunnerConfig {
   readonly setup: readonly string[];
@@ -67,7 +67,7 @@ export function findConfig(test: string, runner: Runner): string | undefined {
 
 function namesIn(folder: string): string[] {
   try {
-    return readdirSync(folder).sort();
+    return listInput(folder).sort();
   } catch {
     return [];
   }

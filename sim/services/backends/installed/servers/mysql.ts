@@ -78,6 +78,7 @@ export function mysqlServer(
       "--skip-networking",
       "--skip-grant-tables",
     ],
+    readSchema: () => readSql(file, schema),
     prepare(connect) {
       const scripts = [
         createDatabase(database),

@@ -82,6 +82,7 @@ export function postgresServer(
       };
       return ["-D", data, ...Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`])];
     },
+    readSchema: () => readSchema(file, schema),
     async prepare(connect) {
       const connection = connect();
       function exchange(messages: Buffer): Buffer {

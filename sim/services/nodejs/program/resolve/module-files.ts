@@ -1,8 +1,7 @@
 /** The files that modules come from. Reading them takes no virtual time and leaves no trace on the simulated disk. */
-import { readFileSync, realpathSync, statSync } from "node:fs";
 import { type Entry, type FileTree, GONE } from "../../../../engine/world/disks/file-tree.ts";
 import { ProjectFile } from "../../files/project-files.ts";
-import { noteRead } from "../../files/read-files.ts";
+import { noteRead, readInput, realInputPath, statInput } from "../../files/inputs.ts";
 
 export interface ModuleFiles {
   /** Whether the path may differ from the project's, so that nothing known of it holds. */
@@ -17,7 +16,7 @@ export const projectFiles: ModuleFiles = {
   isChanged: () => false,
   kindOf(path) {
     try {
-      const found = statSync(path, { throwIfNoEntry: false });
+      const found = statInput(path);
       return found === undefined ? null : found.isDirectory() ? "folder" : "file";
     } catch {
       return null;
@@ -25,9 +24,11 @@ export const projectFiles: ModuleFiles = {
   },
   read(path) {
     noteRead(path);
-    return readFileSync(path, "utf8").replace(/^\uFEFF/, "");
+    return readInput(path)
+      .toString()
+      .replace(/^\uFEFF/, "");
   },
-  realPath: (path) => realpathSync.native(path),
+  realPath: realInputPath,
 };
 
 /** Those of the project, below what a machine has written, moved or deleted. */

@@ -9,6 +9,7 @@ import {
   type TsConfigResult,
 } from "get-tsconfig";
 import { isInstalled } from "./packages.ts";
+import { noteInput } from "../../files/inputs.ts";
 
 export interface Tsconfig {
   readonly options: TsConfigJson.CompilerOptions;
@@ -25,7 +26,11 @@ const byFile = new Map<string, Tsconfig>();
 
 export function tsconfigOf(file: string): Tsconfig {
   let found = isInstalled(file) ? NONE : byFile.get(file);
-  if (found === undefined) byFile.set(file, (found = readTsconfig(file)));
+  if (found !== undefined) return found;
+  const readCount = reads.size;
+  byFile.set(file, (found = readTsconfig(file)));
+  // The library's keys are such as `readFileSync:PATH:utf8`.
+  for (const key of [...reads.keys()].slice(readCount)) noteInput(key.replace(/^\w+:|:utf-?8$/g, ""));
   return found;
 }
 

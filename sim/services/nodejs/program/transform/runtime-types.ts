@@ -2,14 +2,14 @@
  * For `emitDecoratorMetadata`, tsc looks up what a type is at run time: `String` for an enum of strings, `Object` for an interface.
  * A compiler that sees one file cannot. So these names are looked up in the project's files first, and replaced by plain types.
  */
-import { readFileSync } from "node:fs";
 import type { ESTree } from "rolldown/utils";
 import { memoized } from "../../../../engine/kernel/collections.ts";
 import { resolveInProject } from "../resolve/resolve.ts";
 import { isTypeScript } from "../resolve/tsconfig.ts";
-import { cached } from "./disk-cache.ts";
+import { cached } from "../../../../engine/files/disk-cache.ts";
 import { applyEdits, type Edit } from "./edits.ts";
 import { importedName, nameOf, type Node, parse, walk } from "./syntax.ts";
+import { readInput } from "../../files/inputs.ts";
 
 /** A plain type as it is written, a name to look up, or a union. */
 type Type = string | { readonly name: string; readonly from?: string } | Type[];
@@ -142,7 +142,7 @@ function readDeclarations(file: string, text: string): Declarations {
 const declarations = new Map<string, Declarations>();
 
 function declarationsOf(file: string): Declarations {
-  return memoized(declarations, file, () => readDeclarations(file, readFileSync(file, "utf8")));
+  return memoized(declarations, file, () => readDeclarations(file, readInput(file).toString()));
 }
 
 function plainType(file: string, type: Type | undefined, depth: number): string {

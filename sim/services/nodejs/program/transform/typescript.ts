@@ -2,7 +2,7 @@
 import { stripVTControlCharacters } from "node:util";
 import type { TsconfigCompilerOptions } from "rolldown/utils";
 import { tsconfigOf } from "../resolve/tsconfig.ts";
-import { cached } from "./disk-cache.ts";
+import { cached } from "../../../../engine/files/disk-cache.ts";
 import { withRuntimeTypes } from "./runtime-types.ts";
 import { createLocator, oxc, parse, walk } from "./syntax.ts";
 

@@ -1,5 +1,5 @@
 /** Runs existing tests once in the simulator, and takes what they send to the service as a recording. */
-import type { WorkloadContext } from "../../generated-workload.ts";
+import { onceWithoutFaults, type WorkloadContext } from "../../generated-workload.ts";
 import { firstRun, TIMEOUT_MS } from "../../tests/judge-tests.ts";
 import { testFilesOf } from "../../tests/load-tests.ts";
 import type { RecordedRequest } from "./recorded-request.ts";
@@ -8,7 +8,7 @@ import type { RecordedRequest } from "./recorded-request.ts";
 export function requestsOfTests(settings: unknown, context: WorkloadContext): Promise<RecordedRequest[]> {
   const { files, targetOf } = testFilesOf(settings, context);
   const [variant] = context.variants;
-  return context.withoutFaults(variant, async (client) => {
+  return onceWithoutFaults(context, variant, { key: ["requests of tests", files] }, async (client) => {
     const requests: RecordedRequest[] = [];
     const onExchange = (request: RecordedRequest): void => void requests.push(request);
     for (const file of files)

@@ -1,0 +1,196 @@
+/**
+ * Keeps on disk what is the same each time, by the hash of all that it depends on. An entry is one file with a checksum, which
+ * appears whole or not at all. So any of them may be missing or damaged, and any number of commands may share them.
+ *
+ * Entries hold code and secrets, so only a folder that is the user's alone is used. If there is none, or it is full or switched
+ * off, the threads of a process share a temporary one.
+ */
+import { createHash, randomUUID } from "node:crypto";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
+import { homedir } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { deserialize, serialize } from "node:v8";
+import { CACHE_VARIABLE, TEMPORARY_FOLDER } from "./disk-cache-settings.ts";
+import { packageFile } from "./package-files.ts";
+import { makeFolder } from "./write-file.ts";
+
+const BYTES_MAX = 2 ** 30;
+/** A larger entry would push out too many others. */
+const ENTRY_BYTES_MAX = BYTES_MAX / 4;
+/** Looking at all entries takes time, so it follows only the writing of a large one, and of one in 256 others. */
+const LARGE_BYTES = 2 ** 20;
+const BLOCK_BYTES = 4096;
+const CHECKSUM_BYTES = 32;
+
+/** JSON data: all that an entry depends on, besides the builds of the simulator and of Node.js. */
+export type EntryKey = readonly unknown[];
+
+export interface EntryOptions {
+  /** For what a tool makes, such as a compiler. Its key is complete, so it serves every build. */
+  readonly isOfTool?: boolean;
+  /** No other process gets it. */
+  readonly isTemporary?: boolean;
+}
+
+const START_FOLDER = process.cwd();
+
+export const hashOf = (data: string | Uint8Array): string =>
+  createHash("sha256").update(data).digest("hex").slice(0, 32);
+
+/** Null if it is switched off. */
+export function cacheFolder(): string | null {
+  const { [CACHE_VARIABLE]: chosen = "", XDG_CACHE_HOME } = process.env;
+  if (/^(?:off|no|false|0)$/i.test(chosen)) return null;
+  return resolve(START_FOLDER, chosen || XDG_CACHE_HOME || join(homedir(), ".cache"), "cache-sim", "entries");
+}
+
+const temporaryFolder = (): string => TEMPORARY_FOLDER;
+
+/** False also if it does not exist. Whoever restores a folder, as a CI service does, may have opened it to others. */
+function isPrivate(folder: string): boolean {
+  const found = statSync(folder, { throwIfNoEntry: false });
+  if (found === undefined || process.getuid === undefined) return found !== undefined;
+  if (found.uid !== process.getuid()) return false;
+  if ((found.mode & 0o077) !== 0) chmodSync(folder, 0o700);
+  return true;
+}
+
+let build: string | undefined;
+
+function buildHash(): string {
+  if (build !== undefined) return build;
+  const hash = createHash("sha256").update(
+    JSON.stringify([process.versions, process.platform, process.arch]),
+  );
+  hash.update(readFileSync(packageFile("package.json")));
+  for (const folder of ["dist/bundle", "dist/bundle/chunks"].map((each) => fileURLToPath(packageFile(each))))
+    for (const name of existsSync(folder) ? readdirSync(folder).sort() : [])
+      if (name.endsWith(".js")) hash.update(readFileSync(join(folder, name)));
+  return (build = hash.digest("hex").slice(0, 16));
+}
+
+const nameOf = (key: EntryKey, { isOfTool = false }: EntryOptions): string =>
+  `${isOfTool ? "tools" : buildHash()}/${hashOf(JSON.stringify(key))}`;
+
+/** With the name, so that one entry cannot pass for another. */
+const checksumOf = (name: string, bytes: Uint8Array): Buffer =>
+  createHash("sha256").update(name).update(bytes).digest();
+
+/** Tries the places in their order, and gives the first result. An error of the disk counts as none. */
+function firstIn<T>(places: readonly (() => string | null)[], work: (folder: string) => T): T | undefined {
+  for (const place of places) {
+    try {
+      const folder = place();
+      const result = folder === null ? undefined : work(folder);
+      if (result !== undefined) return result;
+    } catch {
+      // The next may do.
+    }
+  }
+  return undefined;
+}
+
+/** Undefined if it is missing or damaged. */
+export function readEntry(key: EntryKey, options: EntryOptions = {}): unknown {
+  const name = nameOf(key, options);
+  // What this process could not write is newer than what lies in its place.
+  return firstIn([temporaryFolder, cacheFolder], (folder) => {
+    const path = join(folder, name);
+    if (!existsSync(path) || !isPrivate(folder)) return undefined;
+    const whole = readFileSync(path);
+    const bytes = whole.subarray(CHECKSUM_BYTES);
+    if (!checksumOf(name, bytes).equals(whole.subarray(0, CHECKSUM_BYTES))) return undefined;
+    if (bytes.length >= LARGE_BYTES) markAsUsed(path);
+    return deserialize(bytes) as unknown;
+  });
+}
+
+function markAsUsed(path: string): void {
+  try {
+    utimesSync(path, performance.timeOrigin / 1000, performance.timeOrigin / 1000);
+  } catch {
+    // It is still good on a disk that is read-only.
+  }
+}
+
+/** Does nothing if no disk takes it. @param value what `structuredClone` can copy */
+export function writeEntry(key: EntryKey, value: unknown, options: EntryOptions = {}): void {
+  const name = nameOf(key, options);
+  let bytes: Buffer | undefined;
+  firstIn(options.isTemporary === true ? [temporaryFolder] : [cacheFolder, temporaryFolder], (folder) => {
+    bytes ??= serialize(value);
+    if (bytes.length > ENTRY_BYTES_MAX && folder !== temporaryFolder()) return undefined;
+    const path = put(folder, name, Buffer.concat([checksumOf(name, bytes), bytes]));
+    if (path === undefined || folder === temporaryFolder()) return path;
+    rmSync(join(temporaryFolder(), name), { force: true });
+    if (bytes.length >= LARGE_BYTES || name.endsWith("00")) removeOldest(folder, BYTES_MAX);
+    return path;
+  });
+}
+
+/** @returns its path */
+function put(folder: string, name: string, bytes: Uint8Array): string | undefined {
+  makeFolder(dirname(folder));
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  if (!isPrivate(folder)) return undefined;
+  const path = join(folder, name);
+  const draft = `${path}.${randomUUID()}`;
+  makeFolder(dirname(path));
+  try {
+    writeFileSync(draft, bytes, { mode: 0o600 });
+    renameSync(draft, path);
+  } catch (error) {
+    rmSync(draft, { force: true });
+    throw error;
+  }
+  return path;
+}
+
+/** For a function whose key has all that it reads. */
+export function cached<T>(key: EntryKey, compute: () => T, options?: EntryOptions): T {
+  const found = readEntry(key, options) as readonly [T] | undefined;
+  if (found !== undefined) return found[0];
+  const result = compute();
+  writeEntry(key, [result], options);
+  return result;
+}
+
+/** A file with just these bytes, as a library has to be. All threads get the same path. Undefined if no disk takes it. */
+export function fileWith(key: EntryKey, bytes: Uint8Array): string | undefined {
+  const name = `${nameOf(key, { isOfTool: true })}.file`;
+  return firstIn([cacheFolder, temporaryFolder], (folder) => {
+    const path = join(folder, name);
+    const isThere = existsSync(path) && isPrivate(folder) && readFileSync(path).equals(bytes);
+    return isThere ? path : put(folder, name, bytes);
+  });
+}
+
+/** Also the drafts that killed commands have left. @returns the bytes that it has freed */
+export function removeOldest(folder: string, bytesMax: number): number {
+  const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).flatMap((name) => {
+    const path = join(folder, name);
+    const found = statSync(path, { throwIfNoEntry: false });
+    if (found?.isFile() !== true) return [];
+    return { path, usedMs: found.mtimeMs, bytes: Math.ceil(found.size / BLOCK_BYTES || 1) * BLOCK_BYTES };
+  });
+  const totalBytes = files.reduce((sum, { bytes }) => sum + bytes, 0);
+  let freedBytes = 0;
+  for (const { path, bytes } of files.sort((a, b) => a.usedMs - b.usedMs)) {
+    if (totalBytes - freedBytes <= bytesMax) break;
+    rmSync(path, { force: true });
+    freedBytes += bytes;
+  }
+  return freedBytes;
+}

@@ -1,0 +1,71 @@
+/** Lets runs begin from what the first start of a service has stored, if that start is long: see `measure-first-start.ts`. */
+import type { Host } from "../../engine/contract/host.ts";
+import { hasRule, type Plan } from "../../engine/contract/plan.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
+import type { System } from "../../engine/contract/system.ts";
+import { AbortedError } from "../../engine/kernel/kernel.ts";
+import { disturbsStartup } from "../../engine/plan/startup.ts";
+import { triesFirstStart } from "../../engine/plan/trial-plan.ts";
+import { cachedRuns } from "./cached-runs.ts";
+import type { Deployment } from "./service-host.ts";
+import type { ServiceSystem } from "./service-system.ts";
+import type { Assemble } from "./without-faults.ts";
+
+export interface SystemParts {
+  readonly services: ServiceSystem;
+  readonly deployment: Deployment;
+  readonly assemble: Assemble;
+}
+
+/** @param system what `assemble` has made of the other parts, and timed */
+export function withFirstStart(system: System, parts: SystemParts): System {
+  const { services, deployment } = parts;
+  const canMigrate = Object.entries(services.machines).some(
+    ([name, machine]) => !("redis" in machine) && deployment.backends.get(name)?.startingFrom !== undefined,
+  );
+  if (!canMigrate) return system;
+  const known = new Map<string, Awaited<ReturnType<typeof load>>>();
+
+  async function load(subject: string, isAborted: (() => boolean) | undefined) {
+    const { assembleAfter, measureFirstStart } = await import("./measure-first-start.ts");
+    const variant = subjectBaseName(subject).slice(deployment.file.length + 1);
+    const readyMs = (await system.startupMs?.(subject, isAborted)) ?? 0;
+    const found = await cachedRuns(deployment, ["first start", variant, readyMs], () =>
+      measureFirstStart(parts, { variant, readyMs, isAborted }),
+    ).catch((error: unknown) => {
+      if (error instanceof AbortedError) throw error;
+      // Any other is for the plan's own run to report.
+      return null;
+    });
+    return found && { start: found.start, system: assembleAfter(found, parts)(services, deployment) };
+  }
+
+  return {
+    ...system,
+    rulesOf: (plan) => [
+      ...(disturbsStartup(plan) ? [] : ["after-first-start" as const]),
+      ...(system.rulesOf?.(plan) ?? []),
+    ],
+    async firstStart(subject, isAborted) {
+      if (!known.has(subject)) known.set(subject, await load(subject, isAborted));
+      return known.get(subject)?.start ?? null;
+    },
+    host(plan, calls, extras) {
+      const after = hasRule(plan, "after-first-start") ? known.get(plan.policy)?.system : undefined;
+      const host = (after ?? system).host?.(plan, calls, extras) as Host;
+      const firstStarts = after === undefined ? (hasFaults(plan) ? ["tried"] : null) : ["skipped"];
+      return {
+        ...host,
+        tested(record) {
+          const found = host.tested?.(record);
+          return found?.tested && firstStarts
+            ? { ...found, tested: { ...found.tested, firstStarts } }
+            : found;
+        },
+      };
+    },
+  };
+}
+
+const hasFaults = ({ faults, trials }: Plan): boolean =>
+  faults.length > 0 || triesFirstStart(trials?.pairs ?? []);

@@ -1,0 +1,113 @@
+/** Keeps on disk what it took a run of programs to find out. It holds for as long as all that its thread had read is unchanged. */
+import { randomUUID } from "node:crypto";
+import { type EntryKey, readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
+import { knownSecrets } from "../../../engine/text/secrets.ts";
+import {
+  adoptInputs,
+  areUnchanged,
+  hasUnknownInput,
+  type Inputs,
+  inputsSoFar,
+  noteRead,
+  readFiles,
+} from "./inputs.ts";
+
+interface Entry {
+  readonly id: string;
+  readonly inputs: Inputs;
+  /** Reports must hide the same, whether the runs took place or not. */
+  readonly readFiles: ReadonlySet<string>;
+  readonly secrets: ReadonlySet<string>;
+  readonly result: unknown;
+}
+
+export interface ResultOptions {
+  /** Objects that the caller makes anew each time, in the same order. The result may refer to them. */
+  readonly shared?: readonly object[] | undefined;
+  /** False if the key has all that the result depends on. */
+  readonly readsFiles?: boolean;
+  /** Computes it in any case, for a caller that watches the work. */
+  readonly isRenewed?: boolean;
+}
+
+/** The ids of the entries that this thread has written or used. */
+export const usedEntries = new Set<string>();
+
+/** Those that another thread has just checked or written for this one. They count even if a file has been saved meanwhile. */
+export const trustedEntries = new Set<string>();
+
+/** What programs can learn from Node.js itself, such as the default locale. */
+const VARIABLES = ["TZ", "LANG", "LC_ALL", "LC_MESSAGES", "NODE_OPTIONS", "CACHE_SIM_SHOW_SECRETS"];
+
+/** A result with functions or instances of classes is not kept, and neither is an error. */
+export async function cachedResult<T>(
+  key: EntryKey,
+  compute: () => Promise<T>,
+  { shared = [], readsFiles = true, isRenewed = false }: ResultOptions = {},
+): Promise<T> {
+  const fullKey = [...key, VARIABLES.map((name) => process.env[name])];
+  const found = isRenewed ? undefined : (readEntry(fullKey) as Entry | undefined);
+  if (found !== undefined && (trustedEntries.has(found.id) || areUnchanged(found.inputs))) {
+    usedEntries.add(found.id);
+    adoptInputs(found.inputs);
+    for (const path of found.readFiles) noteRead(path);
+    for (const value of found.secrets) knownSecrets.add(value);
+    const { value, standIns } = found.result as { value: T; standIns: object[] };
+    return copyOf(value, new Map(standIns.map((standIn, at) => [standIn, shared[at]]))) as T;
+  }
+  const result = await compute();
+  const standIns = shared.map(() => ({}));
+  let value: unknown;
+  try {
+    value = copyOf(result, new Map(shared.map((each, at) => [each, standIns[at]])));
+  } catch {
+    return result;
+  }
+  const entry: Entry = {
+    id: randomUUID(),
+    inputs: readsFiles ? inputsSoFar() : new Map(),
+    readFiles: readsFiles ? readFiles : new Set(),
+    secrets: readsFiles ? knownSecrets.values : new Set(),
+    result: { value, standIns },
+  };
+  usedEntries.add(entry.id);
+  writeEntry(fullKey, entry, { isTemporary: hasUnknownInput(entry.inputs) });
+  return result;
+}
+
+/**
+ * @param copies what takes the place of some objects; it gets the others too, so that what was one object stays one
+ * @throws TypeError for what would come back from the disk as something else
+ */
+function copyOf(value: unknown, copies: Map<unknown, unknown>): unknown {
+  if (copies.has(value)) return copies.get(value);
+  if (typeof value === "function" || typeof value === "symbol") throw new TypeError("it is no data");
+  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
+  const kind: unknown = Object.getPrototypeOf(value);
+  const copy = (inner: unknown): unknown => copyOf(inner, copies);
+  function begin<Empty>(empty: Empty): Empty {
+    copies.set(value, empty);
+    return empty;
+  }
+  if (kind === Map.prototype) {
+    const map = begin(new Map());
+    for (const [name, inner] of value as Map<unknown, unknown>) map.set(copy(name), copy(inner));
+    return map;
+  }
+  if (kind === Set.prototype) {
+    const set = begin(new Set());
+    for (const inner of value as Set<unknown>) set.add(copy(inner));
+    return set;
+  }
+  if (kind !== Array.prototype && kind !== Object.prototype) throw new TypeError("it is no plain data");
+  const fields = begin(kind === Array.prototype ? [] : {});
+  // An assignment would lose a field that is called `__proto__`.
+  for (const [name, inner] of Object.entries(value))
+    Object.defineProperty(fields, name, {
+      value: copy(inner),
+      writable: true,
+      enumerable: true,
+      configurable: true,
+    });
+  return fields;
+}

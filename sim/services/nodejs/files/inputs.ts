@@ -1,0 +1,117 @@
+/**
+ * Reads the files of this computer, and notes what this thread has found there. Whatever a run or a workload learns from the project
+ * must pass through here, or `cached-result.ts` would not notice that it has changed.
+ *
+ * The notes are for the whole thread, since modules and their paths are looked up only once in it.
+ */
+import { readdirSync, readFileSync, realpathSync, type Stats, statSync } from "node:fs";
+import { sep } from "node:path";
+import { hashOf } from "../../../engine/files/disk-cache.ts";
+import { TEMPORARY_FOLDER } from "../../../engine/files/disk-cache-settings.ts";
+
+/** By the kind of look, a space, and the path: what it has shown. */
+export type Inputs = ReadonlyMap<string, string>;
+
+/** The project's own files that programs have read or loaded in this thread. They may hold secrets. */
+export const readFiles = new Set<string>();
+
+const seen = new Map<string, string>();
+/** What the disk has shown since `lookAgain`. */
+const recent = new Map<string, string>();
+
+/** No look shows this. */
+const CHANGED = "changed meanwhile";
+const UNKNOWN = "process ";
+
+export function noteRead(path: string): void {
+  if (!path.includes(`${sep}node_modules${sep}`)) readFiles.add(path);
+}
+
+function note(input: string, shown: string): void {
+  seen.set(input, (seen.get(input) ?? shown) === shown ? shown : CHANGED);
+}
+
+const codeOf = (error: unknown): string => String((error as NodeJS.ErrnoException).code);
+
+interface Look<T> {
+  readonly at: (path: string) => T;
+  readonly textOf: (found: T) => string;
+}
+
+const FILE: Look<Buffer> = { at: (path) => readFileSync(path), textOf: hashOf };
+/** Programs see no times of the project's files. */
+const STAT: Look<Stats | undefined> = {
+  at: (path) => statSync(path, { throwIfNoEntry: false }),
+  textOf: (found) => (found === undefined ? "" : `${found.mode} ${found.isFile() ? found.size : ""}`),
+};
+const LIST: Look<string[]> = { at: (path) => readdirSync(path), textOf: (names) => hashOf(names.join("/")) };
+const REAL: Look<string> = { at: (path) => realpathSync.native(path), textOf: (path) => path };
+const PROCESS: Look<string> = { at: () => TEMPORARY_FOLDER, textOf: (name) => name };
+const LOOKS = { file: FILE, stat: STAT, list: LIST, real: REAL, process: PROCESS };
+
+function noted<T>(kind: keyof typeof LOOKS, { at, textOf }: Look<T>, path: string): T {
+  try {
+    const found = at(path);
+    note(`${kind} ${path}`, textOf(found));
+    return found;
+  } catch (error) {
+    note(`${kind} ${path}`, codeOf(error));
+    throw error;
+  }
+}
+
+/** These throw as their counterparts of `node:fs` do. */
+export const readInput = (path: string): Buffer => noted("file", FILE, path);
+export const statInput = (path: string): Stats | undefined => noted("stat", STAT, path);
+export const listInput = (path: string): string[] => noted("list", LIST, path);
+export const realInputPath = (path: string): string => noted("real", REAL, path);
+
+export function inputExists(path: string): boolean {
+  try {
+    return statInput(path) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
+/** For a file that a library reads, or looks for. */
+export function noteInput(path: string): void {
+  note(`file ${path}`, shownBy(`file ${path}`));
+}
+
+/** Something has read what nobody knows, as a real process does. So nothing that follows from it holds beyond this process. */
+export function noteUnknownInput(): void {
+  note(UNKNOWN, shownBy(UNKNOWN));
+}
+
+export const hasUnknownInput = (inputs: Inputs): boolean => inputs.has(UNKNOWN);
+
+function shownBy(input: string): string {
+  const gap = input.indexOf(" ");
+  const { at, textOf } = LOOKS[input.slice(0, gap) as keyof typeof LOOKS] as Look<unknown>;
+  try {
+    return textOf(at(input.slice(gap + 1)));
+  } catch (error) {
+    return codeOf(error);
+  }
+}
+
+export const inputsSoFar = (): Inputs => seen;
+
+export function areUnchanged(inputs: Inputs): boolean {
+  for (const [input, shown] of inputs) {
+    if (!recent.has(input)) recent.set(input, shownBy(input));
+    if (recent.get(input) !== shown) return false;
+  }
+  return true;
+}
+
+/** The results of one system have most inputs in common, so they are checked once. Call this before another is loaded. */
+export function lookAgain(): void {
+  recent.clear();
+}
+
+/** This thread uses a result that followed from these. */
+export function adoptInputs(inputs: Inputs): void {
+  for (const [input, shown] of inputs) note(input, shown);
+}

@@ -1,0 +1,69 @@
+import { expect, test } from "vitest";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import { searchPlan, trialSubjectOf } from "../../../sim/engine/plan/trial-plan.ts";
+import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
+import { findSubject, optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
+import { run } from "../../../sim/engine/run/run.ts";
+import { defined } from "../../support/defined.ts";
+import { isFull } from "../../support/depth.ts";
+import { BRIEF_SCENARIO, migratingService } from "../../support/migrating-service.ts";
+import { createServiceFiles } from "../../support/service-files.ts";
+
+const files = createServiceFiles();
+const RULE = "after-first-start";
+
+async function systemOf(name: string, settings: string) {
+  const policy = migratingService(files, name, settings);
+  const registry = await files.load(policy);
+  return {
+    policy,
+    system: defined(findSubject(registry.systems, policy)).system,
+    draw: (seed: number, begin?: string) => {
+      const scenario = scenarioSchema.parse({
+        ...BRIEF_SCENARIO,
+        phases: { ...BRIEF_SCENARIO.phases, begin },
+      });
+      return planOf(registry, { scenario, policy }, seed);
+    },
+    runPlan: async (given: Plan) => {
+      const { plan, record, violations, digest } = await run(given, optionsFor(registry, given));
+      const skips = defined(plan.rules).includes(RULE);
+      return { skips, firstLine: defined(record.logs)[0]?.text, violations, digest };
+    },
+  };
+}
+
+test("runs begin from the database and the disk of a long first start, unless their plan is to test it", async () => {
+  const { draw, runPlan } = await systemOf("long", "env: { STEPS: 150 }");
+  const plan = draw(1);
+  const first = await runPlan(plan);
+  expect(first).toMatchObject({ skips: true, firstLine: "made long ago", violations: [] });
+  const saved = { ...plan, rules: defined(plan.rules).filter((rule) => rule !== RULE) };
+  for (const other of [saved, draw(4), draw(1, "at-boot")])
+    expect(await runPlan(other)).toMatchObject({ skips: false, firstLine: "migrating" });
+  expect(await runPlan(plan)).toEqual(first);
+});
+
+test.runIf(isFull).each([
+  ["is short", "env: { STEPS: 50 }"],
+  ["cannot be followed by another", "env: { STEPS: 150, ONLY_ONCE: 1 }"],
+])("a first start that %s is part of every run", async (_, settings) => {
+  const { draw, runPlan } = await systemOf(`other-${settings.length}`, settings);
+  expect(await runPlan({ ...draw(1), faults: [] })).toMatchObject({ skips: false, firstLine: "migrating" });
+});
+
+test.runIf(isFull)(
+  "the trial of replicas that start together begins with an empty database, and no other",
+  async () => {
+    files.fileOf("idle.mjs", "setInterval(() => {}, 60_000);");
+    const { system, policy } = await systemOf(
+      "replicas",
+      "env: { STEPS: 150 } }), idle: program('./idle.mjs', { count: 2",
+    );
+    const catalog = await system.findPairs?.(policy, "partial-failures");
+    if (typeof catalog !== "object") throw new Error(catalog);
+    const plans = [1, 2].map((first) => searchPlan(trialSubjectOf(system, policy), catalog, first, 99));
+    expect(plans.map(({ rules }) => defined(rules).includes(RULE))).toEqual([false, true]);
+    expect(defined(plans[0]?.trials).pairs.map(({ fault }) => fault)).toEqual([{ kind: "start" }]);
+  },
+);
