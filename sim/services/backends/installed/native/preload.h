@@ -38,6 +38,9 @@ int64_t deadline_at(const struct timespec *time);
 static inline bool is_past(int64_t deadline_us) { return deadline_us <= shared->mono_us; }
 extern THREAD_LOCAL unsigned clock_read_count, unlock_count, spin_tick_count;
 void watch_spins(void);
+/* New threads inherit the trap, and have to call the second. */
+void trap_counter(void);
+void trap_counter_until_thread_ends(void);
 
 /* Returns in each fork of the template. */
 void freeze(Task *self);

@@ -29,6 +29,7 @@ __attribute__((constructor)) static void attach(void) {
   shared = (Shared *)REAL(syscall)(SYS_mmap, NULL, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED, atol(fd), 0l);
   if (shared == MAP_FAILED) return;
   EACH_TASK(task) if (task->tid == REAL(syscall)(SYS_gettid)) self = task;
+  if (self) trap_counter();
 }
 
 Task *current(void) {
@@ -143,6 +144,7 @@ static void *run_thread(void *given) {
   self = start.task;
   await_turn();
   self->tid = REAL(syscall)(SYS_gettid);
+  trap_counter_until_thread_ends();
   free(given);
   pthread_sigmask(SIG_SETMASK, &start.blocked, NULL);
   pthread_cleanup_push(end_thread, NULL);

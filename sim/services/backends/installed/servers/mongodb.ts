@@ -37,8 +37,12 @@ export function mongodbServer(
     stopSignal: "SIGTERM",
     bootMs: 5000,
     isForked: true,
-    // A member finds itself in its set by connecting to each address.
-    env: { CACHE_SIM_SELF: `${host}:${PORT}` },
+    env: {
+      // A member finds itself in its set by connecting to each address.
+      CACHE_SIM_SELF: `${host}:${PORT}`,
+      // See `native/counter.c`.
+      CACHE_SIM_COUNTER: "mongod",
+    },
     args: ({ data, socket }) => [
       `--dbpath=${data}`,
       `--bind_ip=${socket}`,
