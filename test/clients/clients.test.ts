@@ -1,8 +1,9 @@
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createMachines } from "../../sim/services/nodejs/machines.ts";
 import { loadProgram, type Program } from "../../sim/services/nodejs/program/program.ts";
+import { memo } from "../../sim/services/nodejs/work/memo.ts";
 import { isFull } from "../support/depth.ts";
 
 const UNTIL_US = 60_000_000;
@@ -90,6 +91,25 @@ test.each([
   const first = await runOnce(programs);
   expect(first).toMatchObject({ texts: [text], codes: { app: 0 } });
   expect(await runOnce(programs)).toEqual(first);
+});
+
+test("password hashes that are remembered give the same run, in the same order and time", async () => {
+  const programs = { app: await load("password-hashes.mjs") };
+  const computed = vi.spyOn(memo, "set");
+  onTestFinished(() => computed.mockRestore());
+  const first = await runOnce(programs);
+  // The addon vouches for bcryptjs, and a wrong password stays wrong.
+  expect(first.texts[0]).toMatch(
+    /^(?:(?:bcryptjs 2|bcryptjs 3|bcryptjs 3 UMD|bcrypt) true true false true\n){4}argon2 true false\n/,
+  );
+  const sizes = computed.mock.calls.map(([, value]) => (value instanceof Uint8Array ? value.length : null));
+  // Each bcryptjs computes two hashes and one wrong password. Its state has 1,042 words.
+  expect(sizes.filter((size) => size === 1042 * 4)).toHaveLength(3 * 3);
+  expect(sizes.filter((size) => size === 32)).toHaveLength(2);
+  expect(sizes).toContain(null);
+  computed.mockClear();
+  expect(await runOnce(programs)).toEqual(first);
+  expect(computed).not.toHaveBeenCalled();
 });
 
 test("addons compute in order, in no time and repeatably; one that stores is refused when it is called", async () => {

@@ -7,6 +7,7 @@ import { createBetterSqlite, isBetterSqlite } from "../sqlite/bindings.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { copyExports } from "./membrane.ts";
 import { callNative } from "./native-call.ts";
+import { withMemo } from "./password-hashes.ts";
 import { isSharp, useMachineFiles } from "./sharp.ts";
 import { noteInput } from "../files/inputs.ts";
 
@@ -85,7 +86,7 @@ export function createDlopen(instance: ProgramInstance) {
         const hint = `it would reach the real computer (${inputOutput}); substitute its package with the option replace`;
         instance.refuse(new UnsimulatedError(what, hint));
       }
-      return callNative(instance, what, call, args);
+      return callNative(instance, what, withMemo({ name, file }, member, call), args);
     });
     const own = Object(module.exports) as object;
     if (isSharp(own)) useMachineFiles(instance, own);

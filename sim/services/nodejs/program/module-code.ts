@@ -4,6 +4,7 @@ import inspector from "node:inspector";
 import { dirname, isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import { memoized } from "../../../engine/kernel/collections.ts";
+import { withRememberedRounds } from "../work/bcryptjs.ts";
 import { placesByFile } from "./places.ts";
 import type { ModuleFiles } from "./resolve/module-files.ts";
 import { isInstalled, packageAround } from "./resolve/packages.ts";
@@ -122,7 +123,7 @@ export function declaredFormat(files: ModuleFiles, file: string): Format | undef
 }
 
 function compile(file: string, written: string, format: Format | undefined): ModuleCode {
-  const text = written.startsWith("#!") ? `//${written.slice(2)}` : written;
+  const text = withRememberedRounds(file, written.startsWith("#!") ? `//${written.slice(2)}` : written);
   if (isTypeScript(file)) {
     const compiled = compileTypeScript(file, text);
     const { code, mappings, hasModuleSyntax } = isDebugged() ? keepLines(file, compiled) : compiled;

@@ -5,6 +5,7 @@
 import { compileFunction } from "node:vm";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { cached } from "../../../engine/files/disk-cache.ts";
+import { plainRound, rememberedRound } from "../work/bcryptjs.ts";
 import { IMPORT, mayImport, transformScript } from "./transform/script.ts";
 import { compileCached } from "./code-cache.ts";
 
@@ -89,7 +90,7 @@ export interface Scope {
   refresh(): void;
 }
 
-export function createScope(global: GlobalObject): Scope {
+export function createScope(global: GlobalObject, bcryptRound = rememberedRound): Scope {
   const read = (): unknown[] => SCOPED_NAMES.map((name) => global[name]);
   const refreshes: Refresh[] = [];
   let values: readonly unknown[] | undefined;
@@ -98,7 +99,11 @@ export function createScope(global: GlobalObject): Scope {
     enter({ make, makesFunctions }, load) {
       const evaluate = (code: string): unknown => scope.enter(compileExpression(code), load);
       const ownFunction = makesFunctions ? createFunction(global, SCOPED_NAMES, evaluate) : Function;
-      const [value, refresh] = make(Object.assign(load, { script }), ownFunction, ...(values ??= read()));
+      const [value, refresh] = make(
+        Object.assign(load, { script, bcryptRound }),
+        ownFunction,
+        ...(values ??= read()),
+      );
       refreshes.push(refresh);
       return value;
     },
@@ -112,7 +117,7 @@ export function createScope(global: GlobalObject): Scope {
 
 /** For a program that has a real process to itself. */
 export function createRealScope(): Scope {
-  const scope = createScope(globalThis);
+  const scope = createScope(globalThis, plainRound);
   for (const name of SCOPED_NAMES) {
     let value = scope.global[name];
     Object.defineProperty(globalThis, name, {

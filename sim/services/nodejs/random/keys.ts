@@ -1,6 +1,7 @@
 /** Makes keys as `node:crypto` does, from numbers that the plan decides. */
 import crypto, { type KeyObject } from "node:crypto";
 import { UnsimulatedError } from "../unsimulated-error.ts";
+import { remembered } from "../work/memo.ts";
 import { bytesOf, createCurveKey, curveOf, type Draw, inverse, numberOf } from "./curves.ts";
 
 interface PairOptions {
@@ -31,6 +32,10 @@ export interface Keys {
   generatePrimeSync(bits: number, options?: PrimeOptions): bigint | ArrayBuffer;
 }
 
+/** Nearly all the work of a key. The candidates are drawn as before. */
+const isPrime = (candidate: bigint): boolean =>
+  remembered(["isPrime", candidate], () => crypto.checkPrimeSync(candidate));
+
 export function createKeys(draw: Draw): Keys {
   function prime(bits: number, isGood: (candidate: bigint) => boolean = () => true): bigint {
     const size = Math.ceil(bits / 8);
@@ -38,7 +43,7 @@ export function createKeys(draw: Draw): Keys {
       // Its two highest bits are set, so that a product of two is as long as both together, and the lowest.
       const candidate = BigInt.asUintN(bits, numberOf(draw(size))) | (3n << BigInt(bits - 2)) | 1n;
       if (SMALL.some((small) => candidate % small === 0n && candidate !== small)) continue;
-      if (isGood(candidate) && crypto.checkPrimeSync(candidate)) return candidate;
+      if (isGood(candidate) && isPrime(candidate)) return candidate;
     }
   }
 
@@ -100,7 +105,7 @@ export function createKeys(draw: Draw): Keys {
       if (options.add !== undefined || bits < PRIME_BITS_MIN) {
         throw new UnsimulatedError("a prime with a remainder, or a very small one", "choose it yourself");
       }
-      const isSafe = (candidate: bigint): boolean => crypto.checkPrimeSync((candidate - 1n) / 2n);
+      const isSafe = (candidate: bigint): boolean => isPrime((candidate - 1n) / 2n);
       const found = options.safe === true ? prime(bits, isSafe) : prime(bits);
       return options.bigint === true ? found : Uint8Array.from(bytesOf(found, Math.ceil(bits / 8))).buffer;
     },

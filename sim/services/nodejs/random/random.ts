@@ -7,6 +7,7 @@ import { createKeys } from "./keys.ts";
 import { createSignatures } from "./signatures.ts";
 import { createSubtleRandomness } from "./subtle-random.ts";
 import { createSubtle, inTurns } from "../work/crypto-work.ts";
+import { createDerivations, deriveBits } from "../work/key-derivation.ts";
 
 const BYTES_PER_DRAW = 4;
 const TWO_TO_32 = 4_294_967_296;
@@ -102,11 +103,11 @@ export function createRandomness(instance: ProgramInstance, later: (work: () => 
   };
 
   const keys = createKeys(draw);
-  const own = { ...keys, ...createSignatures(draw), ...createExchanges(draw) };
+  const own = { ...keys, ...createSignatures(draw), ...createExchanges(draw), ...createDerivations() };
 
   const getRandomValues = <T extends ArrayBufferView>(view: T): T => randomFillSync(view);
   const webCrypto = Object.create(globalThis.crypto, {
-    subtle: { value: createSubtle(createSubtleRandomness(draw, keys)) },
+    subtle: { value: createSubtle({ ...createSubtleRandomness(draw, keys), deriveBits }) },
     getRandomValues: { value: getRandomValues },
     randomUUID: { value: randomUUID },
   }) as typeof globalThis.crypto;

@@ -14,7 +14,8 @@ const WITH_SYNC = [
   "generateKey",
   "generatePrime",
   "checkPrime",
-] as const;
+  ...("argon2" in crypto ? ["argon2"] : []),
+];
 /** These work in another thread only when they are given a callback. */
 const WITH_CALLBACK = ["sign", "verify"] as const;
 

@@ -1,0 +1,59 @@
+/** Remembers what the addons that hash passwords return. A remembered result comes in the same way as one from the addon's thread. */
+import { isPromise } from "node:util/types";
+import { memo, memoKey, type MemoValue } from "../work/memo.ts";
+import type { Native } from "./native-call.ts";
+
+/** By package: the functions that depend on their arguments alone. Those of `@node-rs` that hash draw their own salt. */
+const PURE: readonly (readonly [file: RegExp, members: readonly string[]])[] = [
+  [/^bcrypt\//, ["encrypt", "encrypt_sync", "compare", "compare_sync"]],
+  [/^argon2\//, ["hash"]],
+  [/^@node-rs\/(?:argon2|bcrypt)[-/]/, ["verify", "verifySync", "compare", "compareSync"]],
+];
+
+const BCRYPT_HASH = /^\$2[ab]\$\d\d\$.{53}$/;
+
+const setImmediateNow = setImmediate;
+
+const isValue = (value: unknown): value is MemoValue =>
+  typeof value === "string" || typeof value === "boolean" || Buffer.isBuffer(value);
+
+/** @param addon its `name` is the path of its file from the name of its package on */
+export function withMemo(
+  addon: { readonly name: string; readonly file: string },
+  member: string,
+  call: Native,
+): Native {
+  if (!PURE.some(([name, members]) => name.test(addon.name) && members.includes(member))) return call;
+  return (...args) => {
+    const callback = typeof args.at(-1) === "function" ? (args.at(-1) as Native) : null;
+    const inputs = callback === null ? args : args.slice(0, -1);
+    const keyOf = (name: string, ...values: unknown[]) =>
+      memoKey([addon.file, name, callback === null, ...values]);
+    const key = keyOf(member, ...inputs);
+    if (key === null) return call(...args);
+    const known = memo.get(key);
+    if (known !== undefined) {
+      if (callback !== null) return void setImmediateNow(() => callback(undefined, known));
+      return /sync$/i.test(member) ? known : new Promise((resolve) => setImmediateNow(resolve, known));
+    }
+
+    function keep(value: unknown): void {
+      if (!isValue(value)) return;
+      memo.set(key as string, value);
+      // A login follows a sign-up, and would hash the same again.
+      const [password] = inputs;
+      if (member.startsWith("encrypt") && typeof password === "string" && BCRYPT_HASH.test(String(value)))
+        memo.set(keyOf(member.replace("encrypt", "compare"), password, value) as string, true);
+    }
+    if (callback !== null) {
+      return call(...inputs, (...results: unknown[]) => {
+        if (results[0] === undefined) keep(results[1]);
+        return callback(...results);
+      });
+    }
+    const result = call(...args);
+    if (isPromise(result)) result.then(keep, () => {});
+    else keep(result);
+    return result;
+  };
+}

@@ -1,0 +1,47 @@
+/**
+ * Remembers the rounds of bcryptjs 2 and 3. Its loop still counts them, reads the clock and yields as before. Only their work, on
+ * arrays that nothing else can see, is put off until the last round, and then taken from the memo if it is there.
+ */
+import { IMPORT } from "../program/transform/script.ts";
+import { remembered } from "./memo.ts";
+
+/** Any other text is left alone. */
+const LOOP =
+  /(?<=for \(; i < rounds; ?\) \{\s+i = i \+ 1;\s+)_key\(b, P, S\);(\s+)_key\(salt, P, S\);(?=\s+if \(Date\.now\(\) - start >)/;
+
+/** No line moves. */
+export function withRememberedRounds(file: string, text: string): string {
+  if (!/\/node_modules\/.*bcrypt/.test(file)) return text;
+  const call = `${IMPORT}.bcryptRound({ expand: _key, password: b, salt, P, S, round: i, rounds });`;
+  return text.replace(LOOP, (_loop, gap: string) => call + gap);
+}
+
+interface Round {
+  readonly expand: (key: readonly number[], P: Int32Array, S: Int32Array) => void;
+  readonly password: readonly number[];
+  readonly salt: readonly number[];
+  /** The state of Blowfish. */
+  readonly P: Int32Array;
+  readonly S: Int32Array;
+  /** From 1. */
+  readonly round: number;
+  readonly rounds: number;
+}
+
+/** As bcryptjs has it. */
+export function plainRound({ expand, password, salt, P, S }: Round): void {
+  expand(password, P, S);
+  expand(salt, P, S);
+}
+
+export function rememberedRound(given: Round): void {
+  const { password, salt, P, S, round, rounds } = given;
+  if (round < rounds) return;
+  const bytes = remembered(["bcryptjs", password.join(), salt.join(), rounds], () => {
+    for (let done = 0; done < rounds; done++) plainRound(given);
+    return new Uint8Array(Int32Array.of(...P, ...S).buffer);
+  });
+  const state = new Int32Array(bytes.buffer);
+  P.set(state.subarray(0, P.length));
+  S.set(state.subarray(P.length));
+}
