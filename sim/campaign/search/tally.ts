@@ -223,11 +223,19 @@ export function countErrors({ errors }: Pick<JobTally, "errors">): number {
   return errors.reduce((sum, { seedCount }) => sum + seedCount, 0);
 }
 
+/** The warning for runs that differ because of an installed server, which the user cannot repair. */
+export const SERVER_NONDETERMINISM = "server-nondeterminism";
+
 /**
  * The result of repeating a seed that has been counted already. `mismatch` is the difference, if there was
  * one.
  */
 export function tallyRerun(seed: number, mismatch: Mismatch | null): JobTally {
+  if (mismatch?.isOutside === true) {
+    const { summary } = mismatch;
+    const warning = { name: SERVER_NONDETERMINISM, shape: [summary], seedCount: 1, seed, example: summary };
+    return { ...emptyTally, rerunCount: 1, warnings: [warning] };
+  }
   const mismatches =
     mismatch === null ? [] : [{ name: "nondeterminism", seedCount: 1, seed, example: mismatch }];
   return { ...emptyTally, rerunCount: 1, mismatches };

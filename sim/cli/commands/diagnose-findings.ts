@@ -7,6 +7,7 @@ import { type CampaignDocument, documentFindings } from "../../campaign/search/d
 import { groupFindings } from "../../campaign/search/finding-groups.ts";
 import type { Finding } from "../../campaign/search/findings.ts";
 import { findingStore, keepPage } from "../../campaign/search/plan-store.ts";
+import { SERVER_NONDETERMINISM } from "../../campaign/search/tally.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { plainStory } from "../../campaign/report/run/shrink-report.ts";
 import type { PlanRegression } from "../../engine/contract/plan.ts";
@@ -27,8 +28,8 @@ const SHARE = 0.25;
 const FAILURES_MAX = 10;
 /** So many warnings get their line although the time is up. */
 const WARNINGS_MIN = 3;
-/** Shrinking begins and ends with two runs each, and a run with its sources takes as long as three. */
-const RUNS = { fixed: 4, story: 3, worthShrinking: 4 };
+/** Shrinking begins with a run of the whole plan, and a run with its sources takes as long as three. */
+const RUNS = { first: 1, story: 3, worthShrinking: 4 };
 /** A smaller plan may loop for ever. */
 const PATIENCE_MS = 60_000;
 
@@ -50,7 +51,9 @@ export async function diagnoseFindings(
   const failures = groupFindings(documentFindings(document).filter(({ isExpected }) => !isExpected))
     .filter(({ finding }) => finding.kind === "violation" && isOfServices(finding))
     .map(({ id, finding }): Subject => ({ ...finding, failure: { id, finding } }));
-  const warnings = shownWarnings(document).map((each): Subject => ({ ...each, failure: null }));
+  const warnings = shownWarnings(document)
+    .filter(({ name }) => name !== SERVER_NONDETERMINISM)
+    .map((each): Subject => ({ ...each, failure: null }));
   const queue = [...failures, ...warnings.filter(isOfServices)];
   if (queue.length === 0 || document.stoppedBy === "signal") return [];
 
@@ -74,8 +77,8 @@ export async function diagnoseFindings(
       .filter(({ scenario }) => !isTrialScenario(scenario));
     if (subject.failure === null || !waiting.includes(subject)) return 0;
     const shareMs = (endMs - performance.now()) / Math.ceil(waiting.length / pool.workerCount);
-    const leftMs = shareMs - (RUNS.fixed / 2 + RUNS.story) * runMsOf(subject);
-    return leftMs >= (RUNS.fixed / 2 + RUNS.worthShrinking) * runMsOf(subject) ? leftMs : 0;
+    const leftMs = shareMs - RUNS.story * runMsOf(subject);
+    return leftMs >= (RUNS.first + RUNS.worthShrinking) * runMsOf(subject) ? leftMs : 0;
   }
 
   async function perform(task: DiagnoseTask, runMs: number, leftMs = Infinity): Promise<Diagnosed | null> {

@@ -40,8 +40,9 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
   const { name, shrinkMs, pageCommand, isStrict } = task;
   const isMeant = ({ invariant }: Violation): boolean => invariant === name;
   const preferred = ({ summary }: Violation): boolean => summary === task.summary;
-  const shrinking =
-    shrinkMs > 0 ? await shrink(task.plan, { registry, isMeant, preferred, timeMsMax: shrinkMs }) : null;
+  // The run for the story shows whether the result fails again.
+  const options = { registry, isMeant, preferred, timeMsMax: shrinkMs, checksDeterminism: false };
+  const shrinking = shrinkMs > 0 ? await shrink(task.plan, options) : null;
   const { plan, violation: meant } = shrinking?.kind === "shrunk" ? shrinking : { ...task, violation: task };
   const replayed = openedOn(
     await replayWithinRoom(plan, { ...optionsFor(registry, plan), warns: true }),

@@ -17,7 +17,7 @@ import { removeOperations, removePairs, simplifyInputs } from "./remove-operatio
 import { simplifyWorld, usualSettings } from "./simplify-world.ts";
 import { matching, runTrial, type TrialRunner } from "./trial.ts";
 import { weakenFaults } from "./weaken-faults.ts";
-import { type Mismatch, runTwice } from "../trace/determinism.ts";
+import { type Mismatch, runToItsEnd, runTwice, type Twice } from "../trace/determinism.ts";
 
 /**
  * Reduces a failing plan to a small one that fails in the same way. It removes parts of the plan (see {@link
@@ -40,6 +40,8 @@ export interface ShrinkOptions {
    * the next time.
    */
   readonly timeMsMax?: number | undefined;
+  /** False to run the first plan only once, and not to repeat the result. Default: true. */
+  readonly checksDeterminism?: boolean | undefined;
   /** Ends the search with the best plan so far. */
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
@@ -139,9 +141,9 @@ export async function shrink(
     ended = error.reason;
   }
 
-  const last = await believe(attempts.plan, { registry });
-  if (last.kind !== "ran") return last;
-  const proof = matching(last.outcome, fingerprint);
+  const last = options.checksDeterminism === false ? null : await believe(attempts.plan, { registry });
+  if (last !== null && last.kind !== "ran") return last;
+  const proof = last === null ? attempts.violation : matching(last.outcome, fingerprint);
   if (proof === null) {
     const summary = `the shrunk plan had failed with "${attempts.violation.summary}", and no longer does`;
     return { kind: "nondeterministic", mismatch: { summary, divergence: null } };
@@ -183,16 +185,20 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
 
 type Believed = { readonly kind: "ran"; readonly outcome: Outcome } | Exclude<Shrinking, Shrunk>;
 
-/** Runs a plan twice. */
+/** Runs a plan twice. A difference that an installed server has caused is no reason to give up. */
 async function believe(
   plan: Plan,
-  { registry, signal }: Pick<ShrinkOptions, "registry" | "signal">,
+  { registry, signal, checksDeterminism }: Pick<ShrinkOptions, "registry" | "signal" | "checksDeterminism">,
 ): Promise<Believed> {
-  const isAborted = (): boolean => signal?.aborted === true;
-  const twice = await runTwice(plan, { ...optionsFor(registry, plan), isAborted }).catch(toNull);
-  if (twice === null) return { kind: "interrupted" };
-  const { first, mismatch } = twice;
-  if (mismatch !== null) return { kind: "nondeterministic", mismatch };
+  const options = { ...optionsFor(registry, plan), isAborted: () => signal?.aborted === true };
+  const runs: Promise<Pick<Twice, "first" | "mismatch">> =
+    checksDeterminism === false
+      ? runToItsEnd(plan, options).then((first) => ({ first, mismatch: null }))
+      : runTwice(plan, options);
+  const ran = await runs.catch(toNull);
+  if (ran === null) return { kind: "interrupted" };
+  const { first, mismatch } = ran;
+  if (mismatch !== null && mismatch.isOutside !== true) return { kind: "nondeterministic", mismatch };
   if (first.outcome === null) return { kind: "unfinished", error: first.error };
   return { kind: "ran", outcome: first.outcome };
 }

@@ -29,6 +29,8 @@ export interface Mismatch {
   readonly summary: string;
   /** Null if no two recorded runs differed. */
   readonly divergence: Divergence | null;
+  /** Set if it began outside the system under test, in an installed server. */
+  readonly isOutside?: true;
 }
 
 export interface Twice {
@@ -92,7 +94,8 @@ export async function recordTwice(plan: Plan, options: RunOptions): Promise<Reco
 /** To be called before any further run. */
 function causedOutside({ system }: RunOptions): Mismatch | null {
   const cause = system.outsideDivergence?.() ?? null;
-  return cause === null ? null : { summary: `two runs of the same plan differ: ${cause}`, divergence: null };
+  if (cause === null) return null;
+  return { summary: `two runs of the same plan differ: ${cause}`, divergence: null, isOutside: true };
 }
 
 function createRecorder() {

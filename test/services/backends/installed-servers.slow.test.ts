@@ -4,6 +4,7 @@ import { chmodSync, existsSync, readdirSync, readFileSync } from "node:fs";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { installNative } from "../../../sim/services/backends/installed/native-build.ts";
 import { setupOf } from "../../../sim/cli/ci/setup.ts";
+import { cli } from "../../support/cli.ts";
 import { folderOf } from "../../support/folder-of.ts";
 import { callTwice, outputOf } from "../../support/long-call.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
@@ -165,6 +166,37 @@ describe("PostgreSQL", () => {
       "PostgreSQL on db answered the same input differently",
     );
     expect(await summaryOf("clientDiffers")).toMatch(/^two runs (?!.*PostgreSQL)/);
+  });
+
+  test("a campaign warns of a server's difference in every report, and passes", async () => {
+    const planted = systemOf("postgres", 'server: "installed"', {
+      f: `return (await connect())("select pg_read_file('/proc/sys/kernel/random/uuid')");`,
+    });
+    const folder = folderOf({
+      "short.yaml": `name: short
+story: A few requests.
+cluster: { machines: 1, replication: 1, transport: connections }
+workload: { clients: 1, operations: 2 }
+phases: { safety: 200ms, settle: 200ms, audit: 2s }
+`,
+    });
+    const kinds = ["json", "junit", "sarif", "markdown"];
+    const { code, stdout, stderr } = await cli([
+      ...["run", `${folder}/short.yaml`, "--system", planted, "--seeds", "1", "--workers", "1"],
+      ...["--reports", folder, ...kinds.flatMap((kind) => ["--output", `${kind}=${folder}/${kind}`])],
+    ]);
+    expect(code, stdout + stderr).toBe(0);
+    const [json = "", junit = "", sarif = "", markdown] = kinds.map((kind) =>
+      readFileSync(`${folder}/${kind}`, "utf8"),
+    );
+    for (const report of [stdout, json, junit, sarif, markdown]) {
+      expect(report).toContain("server-nondeterminism");
+      expect(report).toContain("--twice");
+    }
+    expect(JSON.parse(json).findings).toEqual([]);
+    expect(junit).toMatch(/<testsuites [^>]*failures="0" errors="0"/);
+    expect(junit).toMatch(/runs are the same twice"[^>]*>\s*<skipped message="an installed server/);
+    expect(JSON.parse(sarif).runs[0].results).toMatchObject([{ level: "warning" }]);
   });
 });
 

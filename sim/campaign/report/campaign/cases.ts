@@ -4,6 +4,7 @@ import { type BaselineComparison, groupCompared } from "../../search/document/ba
 import { type CampaignDocument, documentFindings, type DocumentRow } from "../../search/document/document.ts";
 import { type FindingGroup, findingIdentity, groupFindings } from "../../search/finding-groups.ts";
 import { type Finding, untestedReasons } from "../../search/findings.ts";
+import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { releaseFlags, replayCommand, strategyFlag } from "../text/command-line.ts";
 import { type Diagnosis, type FindingStory, ownStoryOf } from "../../search/diagnosis.ts";
 import { counted } from "../text/units.ts";
@@ -16,8 +17,11 @@ export interface Case {
   readonly scenario: string;
   readonly policy: string;
   readonly name: string;
-  /** `partial`: nothing was found until the campaign was stopped. `untested`: no run of the row tested it. */
-  readonly status: "passed" | "failed" | "known" | "partial" | "untested";
+  /**
+   * `partial`: nothing was found until the campaign was stopped. `untested`: no run of the row tested it. `outside`: runs
+   * differed because of an installed server.
+   */
+  readonly status: "passed" | "failed" | "known" | "partial" | "untested" | "outside";
   /** Empty when it was not broken; one for each cause, what is new first. */
   readonly problems: readonly CaseProblem[];
   readonly file: string;
@@ -41,6 +45,7 @@ const TESTS = "the runs test something";
 export const SKIPPED: Partial<Readonly<Record<Case["status"], string>>> = {
   partial: "stopped before the end",
   untested: "no run tested it",
+  outside: "an installed server answered differently",
 };
 
 /** Row by row, in the order of the invariants. */
@@ -76,10 +81,12 @@ export function casesOf(document: CampaignDocument, { known }: BaselineCompariso
     // What was measured only, but counts in a strict campaign.
     const others = new Set(broken("violation").map(({ name }) => name));
     for (const name of row.mustHold) others.delete(name);
+    const same = caseOf(SAME, broken("nondeterminism"));
+    const hasServerDiffered = row.tally.warnings?.some(({ name }) => name === SERVER_NONDETERMINISM) === true;
     return [
       ...(broken("untested").length > 0 ? [caseOf(TESTS, broken("untested"))] : []),
       caseOf(ENDS, broken("error")),
-      caseOf(SAME, broken("nondeterminism")),
+      same.status === "passed" && hasServerDiffered ? { ...same, status: "outside" as const } : same,
       ...[...row.mustHold, ...others].map((name) => caseOf(name, broken("violation", name))),
       ...row.tally.gates
         .filter(({ bound }) => !isPart || expectationOf(bound).measure.isOfRun === true)

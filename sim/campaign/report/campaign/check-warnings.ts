@@ -7,6 +7,7 @@ import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, paragraph } from "../text/wrap.ts";
 import { diagnosisOf } from "../../search/diagnosis.ts";
+import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { causeWithNotes } from "./cause-text.ts";
 
@@ -21,7 +22,8 @@ export function listedWarnings({
     const { scenario, policy, file, strategy, tally } = row;
     for (const { name, shape, seed, seedCount, example: summary } of tally.warnings ?? []) {
       const identity = JSON.stringify([policy, name, shape]);
-      const replay = replayCommand(file, row, seed, strategyFlag(strategy));
+      const twice = name === SERVER_NONDETERMINISM ? ["--twice"] : [];
+      const replay = replayCommand(file, row, seed, [...strategyFlag(strategy), ...twice]);
       const first = listed.get(identity) ?? { name, policy, summary, seedCount: 0, scenario, seed, replay };
       listed.set(identity, { ...first, seedCount: first.seedCount + seedCount });
     }

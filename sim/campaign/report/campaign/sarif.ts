@@ -4,6 +4,7 @@ import { checkSummary } from "../../../engine/contract/built-in-checks.ts";
 import { packageVersion } from "../../../engine/files/package-files.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
+import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { cut } from "../text/visible.ts";
 import { type Checkout, type Place, type PlacedFinding, placedFindings } from "./placed-findings.ts";
 import { verdictText } from "./verdict.ts";
@@ -23,6 +24,7 @@ const PROBLEMS = new Map([
   ["bound", "The measures of a scenario stay within its bounds."],
   ["error", "Every run ends."],
   ["nondeterminism", "A run is the same when it is repeated."],
+  [SERVER_NONDETERMINISM, "An installed server gives the same answers when a run is repeated."],
   ["untested", "The runs test something."],
   ["regressions", "A saved regression has the result that it expects."],
   ["corpus", "The plans of the corpus pass."],
