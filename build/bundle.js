@@ -10,6 +10,7 @@ import { noticesOf } from "./notices.js";
 const modules = {
   cli: "dist/sim/cli/main.js",
   worker: "dist/sim/cli/worker.js",
+  replayer: "dist/sim/cli/commands/replay-thread.js",
   hunter: "dist/sim/cache/bugs/hunter.js",
   "module-hooks": "dist/sim/engine/registry/own-modules/module-hooks.js",
   reaper: "dist/sim/experiments/real/reaper-process.js",

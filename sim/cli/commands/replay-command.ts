@@ -1,221 +1,46 @@
-import { join } from "node:path";
-import { renderTwice } from "../../campaign/report/run/divergence.ts";
-import { AbortedError } from "../../engine/kernel/kernel.ts";
-import { renderCalls } from "../../campaign/report/calls/render-calls.ts";
-import { storyJson } from "../../campaign/report/calls/story-json.ts";
-import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
-import { replayLine } from "../../campaign/report/text/command-line.ts";
-import type { Page } from "../../campaign/report/text/page.ts";
-import { renderFailedReplay, renderReplay } from "../../campaign/report/run/replay-report.ts";
-import {
-  eventProblem,
-  renderAround,
-  renderJournals,
-  renderState,
-  renderUntil,
-  runTitle,
-} from "../../campaign/report/run/replay-views.ts";
-import { renderTraceCheck, renderTraceDifference } from "../../campaign/report/run/trace-difference.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
-import { wrap } from "../../campaign/report/text/wrap.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
-import { planAsRun, run } from "../../engine/run/run.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
-import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
-import { optionsFor } from "../../engine/registry/registry.ts";
-import { pageFileName } from "../../campaign/search/plan-files.ts";
-import { requireEnd } from "../../campaign/search/require-end.ts";
-import { type RecordedTwice, recordTwice } from "../../engine/trace/determinism.ts";
+import { statSync } from "node:fs";
+import { hasOwnCode } from "../../campaign/search/require-end.ts";
+import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
+import { shippedFile } from "../../engine/files/shipped-files.ts";
+import { readPlan } from "../../engine/plan/load/load-file.ts";
 import { looksLikeTrace, readTrace } from "../../engine/trace/load-trace.ts";
-import { type Replay, replay } from "../../engine/trace/replay.ts";
-import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
-import { EXIT, type ExitCode } from "../exit-code.ts";
-import { catchInterrupt } from "../interrupt.ts";
+import { type CliContext, toAction } from "../context.ts";
+import type { ExitCode } from "../exit-code.ts";
 import { knownNames } from "../known.ts";
-import { openInBrowser } from "../open-in-browser.ts";
-import { loadReplayable, type Replayable } from "../load-replayable.ts";
 import type { ReplayFlags } from "../routes/replay.ts";
-import { requireReal } from "./real-flags.ts";
-import { writeOutputs } from "./replay-files.ts";
-import { watchReplay } from "../watch-replay.ts";
-import { filesOf, isInspected } from "./replay-flags.ts";
-import { requireTerminal, stepThrough } from "./step-through.ts";
-import { loadedOrThrow, UsageError } from "../usage-error.ts";
-import { registryOfPlan, withSystem } from "../user-subjects.ts";
-import { withMovedReleases } from "../user-releases.ts";
-import { packageVersion } from "../../engine/files/package-files.ts";
-import { openedOn } from "../../engine/trace/opened-on.ts";
-import { requireInvariant } from "../require-invariant.ts";
+import { isInspected } from "./replay-flags.ts";
+import { replayInThread } from "./replay-watchdog.ts";
 
-/** Runs one plan, records every event, and shows the run. */
-async function replayPlan(context: CliContext, given: ReplayFlags, ...words: string[]): Promise<ExitCode> {
-  const debugging =
-    isInspected(given) && !given.real
-      ? (await import("../debugger/attach.ts")).openInspector(context, given)
-      : null;
-  const flags = await withSystem(given, context.process.cwd());
-  const { stdout, stderr, env, version: nodeVersion } = context.process;
-  if (flags.real) {
-    const { replayReal } = await import("./real-replay.ts");
-    return replayReal(context, flags, words);
+/** The user's own code may loop for ever, so another thread loads, runs and shows it, while this one watches. */
+async function replayCommand(context: CliContext, flags: ReplayFlags, ...words: string[]): Promise<ExitCode> {
+  const needsThisThread = isInspected(flags) || flags.real || flags.diff || flags.step;
+  if (!needsThisThread && namesOwnCode(words[0] ?? "", flags, context.process.cwd()))
+    return replayInThread(context, flags, words);
+  return (await import("./replay-plan.ts")).replayPlan(context, flags, words);
+}
+
+/** Decides without loading that code. */
+function namesOwnCode(source: string, { system, policy, invariant }: ReplayFlags, cwd: string): boolean {
+  if (system !== undefined || isInvariantFile(invariant ?? "")) return true;
+  if (policy !== undefined) return isSubjectFile(policy);
+  const file = shippedFile(source, cwd) ?? source;
+  if (!canBeReadTwice(file)) return false;
+  if (looksLikeTrace(file)) {
+    const trace = readTrace(file, knownNames);
+    return trace.ok && hasOwnCode(trace.value.plan);
   }
-  requireReal(flags);
-  const page = pageFor(stdout, env);
-  const notes = flags.json ? stderr : stdout;
-  const { source, other } = filesOf(words, flags);
-  if (flags.diff) return compareTraces(context, source, other ?? source, page);
-  if (flags.step) requireTerminal(context.process);
-  const written = looksLikeTrace(source) ? loadedOrThrow(readTrace(source, knownNames)) : null;
-  const { plan, registry } =
-    written === null
-      ? await loadReplayable(source, flags, context.process)
-      : await recordedPlan(written.plan, source, flags, context.process.cwd());
-  requireMachine(flags, plan.cluster.machines);
-  const interrupt = catchInterrupt(context.process, context.takeOver);
-  const watch = watchReplay(plan, (line) => printLines(stderr, debugging === null ? [line] : []));
-  const isAborted = (nowUs: number): boolean => watch.isFull(nowUs) || interrupt.signal.aborted;
-  const options = { ...optionsFor(registry, plan), isAborted };
-  let twice: RecordedTwice | null = null;
-  let plainDigest: string;
-  let replayed: Replay;
+  const plan = readPlan(file, knownNames);
+  return plan.ok && hasOwnCode(plan.value);
+}
+
+/** A pipe cannot. */
+function canBeReadTwice(file: string): boolean {
   try {
-    if (debugging === null) {
-      await requireEnd(plan, { limitMs: flags.runLimit, signal: interrupt.signal });
-      // First, since some defects show only in the first run of a process.
-      if (flags.twice) twice = await recordTwice(plan, options);
-      // The run without a trace, as in a campaign, must equal the run with one.
-      plainDigest = (await run(plan, options)).digest;
-      replayed = await replay(plan, options);
-    } else {
-      // A handler of Ctrl-C could not run while the thread is paused.
-      interrupt.release();
-      // Timing the start runs the user's code too, where no breakpoint is meant.
-      const timed = await planAsRun(plan, options);
-      replayed = await replay(timed, { ...options, trace: debugging.begin() });
-      plainDigest = replayed.outcome.digest;
-    }
-  } catch (error) {
-    const noRoom = watch.problem();
-    if (noRoom !== null) throw new UsageError(noRoom);
-    if (error instanceof AbortedError) {
-      printLines(stderr, ["interrupted before the run ended: there is no result"]);
-      return interrupt.exitCode ?? EXIT.sigint;
-    }
-    printLines(notes, renderFailedReplay(plan, error, page));
-    printTwice();
-    return EXIT.violation;
-  } finally {
-    debugging?.end();
-    interrupt.release();
-  }
-  const wanted = requireInvariant(flags.invariant, context.process.cwd(), { plan, registry });
-  replayed = openedOn(replayed, wanted ?? plan.regression?.invariant, plan.regression?.story);
-  const whyExpected = reasonOf(registry, plan, flags.strict);
-  const shown = withoutSecrets(replayed);
-  const views = viewLines(shown, flags, page);
-  if (flags.json) stdout.write(`${storyJson(shown, whyExpected, flags.print === "calls")}\n`);
-  else if (flags.step) await stepThrough(context.process, shown, whyExpected);
-  else if (flags.open && views === null) printLines(stdout, [runTitle(replayed, page)]);
-  else
-    printLines(stdout, views ?? renderReplay(shown, plainDigest, whyExpected, flags.log, page, flags.full));
-  const gaps =
-    plan.regression === undefined || shown.outcome.violations.length > 0
-      ? null
-      : gapsIn(shown.outcome.record);
-  if (gaps !== null && gaps.phrases.length > 0) {
-    const text = gaps.isUntested
-      ? `${source} ${untestedText(gaps)}`
-      : `${source}: ${gaps.phrases.join("; ")}`;
-    printLines(notes, [
-      "",
-      ...wrap(visible(text), page.width).map(page.style[gaps.isUntested ? "bad" : "notable"]),
-    ]);
-  }
-  printTwice();
-  if (written !== null) {
-    const here = { code: packageVersion(), node: nodeVersion };
-    printLines(notes, ["", ...renderTraceCheck({ name: source, trace: written }, shown, here, page)]);
-  }
-
-  const command = replayLine(source, flags);
-  const html = flags.html ?? (flags.open ? join("reports", pageFileName(plan)) : undefined);
-  const problems = await writeOutputs(replayed, {
-    flags: { ...flags, ...(html !== undefined && { html }) },
-    exportFile: other,
-    command,
-    whyExpected,
-    nodeVersion,
-  });
-  if (problems.length > 0) {
-    printLines(stderr, problems);
-    return EXIT.usage;
-  }
-  if (flags.open && html !== undefined) {
-    const isOpen = await openInBrowser(html, context.process);
-    printLines(stdout, [visible(isOpen ? `${html} opens in your browser` : `open ${html} in a browser`)]);
-  }
-  const { violations, digest } = replayed.outcome;
-  const isSame =
-    digest === plainDigest &&
-    (twice?.mismatch ?? null) === null &&
-    (written === null || written.traceHash === replayed.traceHash);
-  return isSame &&
-    gaps?.isUntested !== true &&
-    violations.every((violation) => whyExpected(violation) !== null)
-    ? EXIT.ok
-    : EXIT.violation;
-
-  function printTwice(): void {
-    if (twice !== null) printLines(notes, ["", ...renderTwice(twice, page)]);
+    return statSync(file).isFile();
+  } catch {
+    return false;
   }
 }
 
-/** The plan in a trace file. */
-async function recordedPlan(
-  written: Plan,
-  file: string,
-  { release }: ReplayFlags,
-  cwd: string,
-): Promise<Replayable> {
-  const plan = withMovedReleases(written, release, cwd);
-  return { plan, registry: await registryOfPlan(plan, file) };
-}
-
-function compareTraces({ process }: CliContext, first: string, second: string, page: Page): ExitCode {
-  const [a, b] = [first, second].map((name) => ({
-    name,
-    trace: loadedOrThrow(readTrace(name, knownNames)),
-  }));
-  if (a === undefined || b === undefined) return EXIT.internal;
-  printLines(process.stdout, renderTraceDifference(a, b, page));
-  return a.trace.traceHash === b.trace.traceHash ? EXIT.ok : EXIT.violation;
-}
-
-function requireMachine({ state }: ReplayFlags, machines: readonly string[]): void {
-  if (state === undefined || machines.includes(state.machine)) return;
-  throw new UsageError(
-    `--state ${state.machine}@${state.event}: there is no machine "${state.machine}"; the plan has ${machines.join(", ")}`,
-  );
-}
-
-/** The part of the run that the flags select in place of the report; null without such a flag. */
-function viewLines(replayed: Replay, flags: ReplayFlags, page: Page): string[] | null {
-  const { until, around, state, print, breakAt } = flags;
-  const { length } = replayed.events;
-  const problems = [
-    typeof breakAt === "number" ? eventProblem("--break-at", breakAt, length) : null,
-    until === undefined ? null : eventProblem("--until", until, length),
-    around === undefined ? null : eventProblem("--around", around, length),
-    state === undefined ? null : eventProblem("--state", state.event, length),
-  ].filter((problem) => problem !== null);
-  if (problems.length > 0) throw new UsageError(problems);
-  const views = [
-    ...(until === undefined ? [] : [renderUntil(replayed, until, page)]),
-    ...(around === undefined ? [] : [renderAround(replayed, around, page)]),
-    ...(state === undefined ? [] : [renderState(replayed, state.machine, state.event, page)]),
-    ...(print === undefined ? [] : [(print === "calls" ? renderCalls : renderJournals)(replayed, page)]),
-  ];
-  return views.length === 0 ? null : [runTitle(replayed, page), ...views.flatMap((view) => ["", ...view])];
-}
-
-export default toAction(replayPlan);
+export default toAction(replayCommand);

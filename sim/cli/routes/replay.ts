@@ -17,7 +17,7 @@ import { programs, real, RUN_USAGE, strict, times, whichRun } from "./parameters
 export const replay = {
   brief: "Run one plan again and show what happened",
   usage: [...RUN_USAGE, "FILE.jsonl.gz [FLAGS]", "FILE --export FORMAT OUT", "--diff A.jsonl.gz B.jsonl.gz"],
-  intro: `Runs one plan again and records every event. Prints the first violation with the
+  intro: `Runs one plan once and records every event. Prints the first violation with the
 operations that prove it and counts the others. Then come a summary of the plan,
 the hash of its trace, and the events around the violation. The same plan prints
 the same output on every computer. For Node.js programs it prints the requests
@@ -25,8 +25,8 @@ and queries that match the violation, each with its source line.
 
 --until, --around, --state and --print show one part of the run instead.
 --open writes an HTML report, to --html or into reports/, and opens it.
---twice runs the plan twice more and compares the runs, which finds a system
-that is not deterministic.
+--twice repeats the plan and compares the runs, which finds a system that is not
+deterministic. Without it, a replay does not check that.
 
 --inspect waits for Chrome or an editor, and runs the plan once, without a time
 limit. Virtual time stands still at a breakpoint. --break-at does the same, and

@@ -21,7 +21,16 @@ export function packageVersion(): string {
 
 /** Modules that worker threads load by their file, and so as JavaScript. `bundle.js` uses the same names. */
 export type ThreadModule =
-  "worker" | "hunter" | "module-hooks" | "reaper" | "program" | "cache-node" | "echo" | "systems" | "bugs";
+  | "worker"
+  | "replayer"
+  | "hunter"
+  | "module-hooks"
+  | "reaper"
+  | "program"
+  | "cache-node"
+  | "echo"
+  | "systems"
+  | "bugs";
 
 export function builtModule(name: ThreadModule): URL {
   return packageFile(`dist/bundle/${name}.js`);

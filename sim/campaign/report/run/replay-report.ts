@@ -31,13 +31,13 @@ const VIOLATIONS_SHOWN_MAX = 20;
 /**
  * The full output of a replay. Equal replays give equal text.
  *
- * @param plainDigest the digest of the same plan when it runs without recording
+ * @param plainDigest the digest of the same plan when it runs without recording; null if it has not
  * @param whyExpected says why a violation is no failure; null if it is one
  * @param isFull shows more violations than the first
  */
 export function renderReplay(
   replay: Replay,
-  plainDigest: string,
+  plainDigest: string | null,
   whyExpected: (violation: Violation) => string | null,
   log: LogKind,
   page: Page,
@@ -54,7 +54,9 @@ export function renderReplay(
   return [
     title,
     "",
-    ...(plainDigest === digest ? [] : [style.bad(notTheSame(plainDigest, digest)), ""]),
+    ...(plainDigest === null || plainDigest === digest
+      ? []
+      : [style.bad(notTheSame(plainDigest, digest)), ""]),
     violations.length === 0
       ? style.good("no violation")
       : style.strong(counted(violations.length, "violation")),
@@ -112,20 +114,20 @@ function waitedLines({ outcome, events }: Replay, { style, width }: Page): strin
 }
 
 function notTheSame(plainDigest: string, digest: string): string {
-  return (
-    `NOT DETERMINISTIC: the same plan gave digest ${plainDigest} and then ${digest}; ` +
-    "--twice shows the first event that differs"
-  );
+  return `NOT DETERMINISTIC: the same plan gave digest ${plainDigest} without recording, and then ${digest}`;
 }
 
-/** A run that could not be finished. The stack is only shown if it may lead into the system under test. */
+/** A run that could not be finished. */
 export function renderFailedReplay(plan: Plan, error: unknown, page: Page): string[] {
+  return [...renderPlan(plan, page), "", ...renderUnfinished(error, page)];
+}
+
+/** The stack is only shown if it may lead into the system under test. */
+export function renderUnfinished(error: unknown, page: Page): string[] {
   const { name, message, stack = "" } = error instanceof Error ? error : new Error(String(error));
   const isSelfExplaining = name === "NondeterminismError" || name === "RunawayError";
   const frames = stack.split("\n").filter((line) => /^\s+at /.test(line));
   return [
-    ...renderPlan(plan, page),
-    "",
     ...wrap(`the run could not be finished: ${visible(`${name}: ${message}`)}`, page.width).map(
       page.style.bad,
     ),

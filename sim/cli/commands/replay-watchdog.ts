@@ -1,0 +1,133 @@
+/** Starts `replay-thread.ts`, prints its output, and ends it if its run does not end. */
+import { performance } from "node:perf_hooks";
+import { Worker } from "node:worker_threads";
+import { renderUnfinished } from "../../campaign/report/run/replay-report.ts";
+import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
+import { RunawayError } from "../../engine/kernel/kernel.ts";
+import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
+import { type CliContext, hasColours, pageFor, printLines } from "../context.ts";
+import { EXIT, type ExitCode } from "../exit-code.ts";
+import { catchInterrupt, type Interrupt } from "../interrupt.ts";
+import type { ReplayFlags } from "../routes/replay.ts";
+
+export type StreamName = "stdout" | "stderr";
+
+export interface ReplaySetup {
+  readonly flags: ReplayFlags;
+  readonly words: readonly string[];
+  readonly terminals: Readonly<Record<StreamName, { readonly columns: number; readonly isTTY: boolean }>>;
+  /** Shared: how many runs have begun, and how often the kernel has shown that it is alive. */
+  readonly counts: Readonly<Record<"runs" | "heartbeats", Int32Array>>;
+}
+
+export type ReplayMessage =
+  | { readonly kind: "started" | "ran" }
+  | { readonly kind: "output"; readonly stream: StreamName; readonly chunk: string | Uint8Array }
+  /** `heading` describes the plan, in case that the run does not end. */
+  | { readonly kind: "running"; readonly heading: readonly string[] };
+
+/** The limit is that of a run in a campaign, which records nothing. */
+const RECORDING_FACTOR = 4;
+const LOOK_EVERY_MS = 100;
+
+export async function replayInThread(
+  { process, takeOver }: CliContext,
+  flags: ReplayFlags,
+  words: readonly string[],
+): Promise<ExitCode> {
+  const { stdout, stderr, env } = process;
+  const terminalOf = (stream: NodeJS.WriteStream) => ({
+    columns: stream.columns,
+    isTTY: hasColours(stream, env),
+  });
+  const terminals = { stdout: terminalOf(stdout), stderr: terminalOf(stderr) };
+  const counts = { runs: sharedCount(), heartbeats: sharedCount() };
+  const entry = builtModule("replayer");
+  const thread = new Worker(entry, {
+    env,
+    workerData: { flags, words, terminals, counts } satisfies ReplaySetup,
+  });
+  const state: ThreadState = { hasStarted: false, run: null, overdue: null, death: null };
+
+  function watch(heading: readonly string[]): WatchedRun {
+    const interrupt = catchInterrupt(process, takeOver);
+    interrupt.signal.addEventListener("abort", () => void thread.terminate());
+    const overdue = createDeadline(counts, flags.runLimit ?? RUN_LIMIT_MS);
+    const timer = setInterval(() => {
+      if ((state.overdue ??= overdue()) !== null) void thread.terminate();
+    }, LOOK_EVERY_MS);
+    return { heading, interrupt, timer };
+  }
+
+  function stopWatching(): void {
+    clearInterval(state.run?.timer);
+    state.run?.interrupt.release();
+  }
+
+  thread.on("error", (error: Error) => (state.death = error));
+  thread.on("message", (message: ReplayMessage) => {
+    if (message.kind === "output") process[message.stream].write(message.chunk);
+    else if (message.kind === "running") state.run = watch(message.heading);
+    else if (message.kind === "started") state.hasStarted = true;
+    else if (state.overdue === null && state.run?.interrupt.exitCode === null) {
+      stopWatching();
+      state.run = null;
+    }
+  });
+  const code = await new Promise<number>((resolve) => thread.once("exit", resolve));
+  stopWatching();
+
+  const { hasStarted, run, overdue, death } = state;
+  if (!hasStarted) throw new WorkerStartError(entry, death);
+  if (run === null) {
+    if (death !== null) throw death;
+    return code as ExitCode;
+  }
+  if (run.interrupt.exitCode !== null) {
+    printLines(stderr, ["interrupted before the run ended: there is no result"]);
+    return run.interrupt.exitCode;
+  }
+  const reason =
+    overdue ?? `the thread of the run died: ${death?.message ?? `it ended itself, with code ${code}`}`;
+  const lines = renderUnfinished(new RunawayError(reason), pageFor(stdout, env));
+  printLines(flags.json ? stderr : stdout, [...run.heading, "", ...lines]);
+  return EXIT.violation;
+}
+
+interface WatchedRun {
+  readonly heading: readonly string[];
+  readonly interrupt: Interrupt;
+  readonly timer: NodeJS.Timeout;
+}
+
+interface ThreadState {
+  hasStarted: boolean;
+  /** Null before the run, and after it has ended by itself. */
+  run: WatchedRun | null;
+  overdue: string | null;
+  death: Error | null;
+}
+
+const sharedCount = (): Int32Array => new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+
+/** @returns a function to call regularly, which says why the run must be stopped, or else null */
+function createDeadline({ runs, heartbeats }: ReplaySetup["counts"], limitMs: number): () => string | null {
+  const [runMs, silentMs] = [unchangedMs(runs), unchangedMs(heartbeats)];
+  const stopped = (ms: number): string =>
+    `the run had not ended after ${ms / 1000} s of real time, and was stopped`;
+  return () => {
+    if (silentMs() > limitMs) return `${stopped(limitMs)}: something loops without waiting`;
+    const recordingMs = limitMs * RECORDING_FACTOR;
+    return runMs() > recordingMs ? `${stopped(recordingMs)}: a longer --run-limit allows more` : null;
+  };
+}
+
+function unchangedMs(count: Int32Array): () => number {
+  let last = { value: Atomics.load(count, 0), atMs: performance.now() };
+  return () => {
+    const now = { value: Atomics.load(count, 0), atMs: performance.now() };
+    if (now.value !== last.value) last = now;
+    return now.atMs - last.atMs;
+  };
+}
