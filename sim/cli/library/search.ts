@@ -56,6 +56,7 @@ export async function shrink(plan: Plan | Loaded<Plan>, options?: Usual<ShrinkOp
     isMeant: true,
     preferred: true,
     isThorough: true,
+    checksDeterminism: true,
     candidatesMax: true,
     timeMsMax: true,
     signal: true,

@@ -181,9 +181,14 @@ phases: { safety: 200ms, settle: 200ms, audit: 2s }
 `,
     });
     const kinds = ["json", "junit", "sarif", "markdown"];
+    const outputs = kinds.flatMap((kind) => ["--output", `${kind}=${folder}/${kind}`]);
+    const flags = ["--seeds", "1", "--workers", "1", "--reports", folder, ...outputs];
     const { code, stdout, stderr } = await cli([
-      ...["run", `${folder}/short.yaml`, "--system", planted, "--seeds", "1", "--workers", "1"],
-      ...["--reports", folder, ...kinds.flatMap((kind) => ["--output", `${kind}=${folder}/${kind}`])],
+      "run",
+      `${folder}/short.yaml`,
+      "--system",
+      planted,
+      ...flags,
     ]);
     expect(code, stdout + stderr).toBe(0);
     const [json = "", junit = "", sarif = "", markdown] = kinds.map((kind) =>
