@@ -2,6 +2,8 @@ import { performance } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
 import { counted, span } from "../campaign/report/text/units.ts";
 import type { Plan } from "../engine/contract/plan.ts";
+import { AbortedError } from "../engine/kernel/kernel.ts";
+import type { Step } from "../engine/kernel/trace-sink.ts";
 import { type Replay, replay } from "../engine/trace/replay.ts";
 
 const MIB = 1024 * 1024;
@@ -13,6 +15,8 @@ const RESERVE = { share: 0.05, bytes: 16 * MIB };
 /** The part of the limit that short-lived objects use. */
 const YOUNG_BYTES = 48 * MIB;
 
+const STEPS_PER_CHECK = 1024;
+
 const REPORT_AFTER_MS = 10_000;
 const LONG_MS = 60_000;
 
@@ -20,6 +24,8 @@ const LONG_MS = 60_000;
 export interface ReplayWatch {
   /** Call it regularly with the virtual time; true if there is no memory for more events. */
   readonly isFull: (nowUs: number) => boolean;
+  /** For the recorded run, which it ends with an AbortedError. The kernel asks `isFull` too rarely for a small heap. */
+  readonly step: (step: Step) => void;
   /** Why the run could not go on; null when it could. */
   readonly problem: () => string | null;
 }
@@ -31,6 +37,7 @@ export function watchReplay(plan: Plan, say: (line: string) => void): ReplayWatc
   // Trials end long before the end of their plan.
   let isReported = plan.trials !== undefined;
   let problem: string | null = null;
+  let stepCount = 0;
   return {
     isFull(nowUs) {
       const share = nowUs / 1000 / plan.phases.endMs;
@@ -43,6 +50,11 @@ export function watchReplay(plan: Plan, say: (line: string) => void): ReplayWatc
       }
       problem ??= roomProblem(share, machines);
       return problem !== null;
+    },
+    step({ timeUs }) {
+      if (++stepCount % STEPS_PER_CHECK !== 0) return;
+      problem ??= roomProblem(timeUs / 1000 / plan.phases.endMs, machines);
+      if (problem !== null) throw new AbortedError("the run was stopped");
     },
     problem: () => problem,
   };

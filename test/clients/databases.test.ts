@@ -31,6 +31,12 @@ async function perform(
   return first.outcome.record.history.map(({ output, error }) => output ?? error);
 }
 
+// Two runs rarely show the real counter in anything else.
+test.runIf(process.arch === "x64")("MongoDB does not measure time by the CPU's counter", async () => {
+  const [, times] = await perform("mongodb", ["transfer", "engineTimes"]);
+  expect(Object.keys(times as object).length).toBeGreaterThan(10);
+});
+
 describe.each([
   ["mysql", "ER_LOCK_DEADLOCK"],
   ["mongodb", "WriteConflict"],

@@ -1,6 +1,8 @@
 import { join } from "node:path";
 import { renderTwice } from "../../campaign/report/run/divergence.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
+import type { Chooser } from "../../engine/kernel/choices.ts";
+import type { Step } from "../../engine/kernel/trace-sink.ts";
 import { renderCalls } from "../../campaign/report/calls/render-calls.ts";
 import { storyJson } from "../../campaign/report/calls/story-json.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
@@ -51,7 +53,9 @@ import { requireInvariant } from "../require-invariant.ts";
 /** Another thread, which ends this one if a run does not end. */
 export interface Watchdog {
   begin(heading: readonly string[]): void;
-  heartbeat(nowUs: number): void;
+  /** Each run has its own time limit. */
+  nextRun(): void;
+  heartbeat(): void;
   end(): void;
 }
 
@@ -91,10 +95,19 @@ export async function replayPlan(
   const interrupt = catchInterrupt(context.process, context.takeOver);
   const watch = watchReplay(plan, (line) => printLines(stderr, debugging === null ? [line] : []));
   function isAborted(nowUs: number): boolean {
-    watchdog?.heartbeat(nowUs);
+    watchdog?.heartbeat();
     return watch.isFull(nowUs) || interrupt.signal.aborted;
   }
-  const options = { ...optionsFor(registry, plan), isAborted };
+  function step(next: Step): void {
+    watchdog?.heartbeat();
+    watch.step(next);
+  }
+  /** Each run asks for it once. */
+  function chooser(usual: Chooser): Chooser {
+    watchdog?.nextRun();
+    return usual;
+  }
+  const options = { ...optionsFor(registry, plan), isAborted, chooser };
   let twice: RecordedTwice | null = null;
   let plainDigest: string | null = null;
   let replayed: Replay;
@@ -109,7 +122,7 @@ export async function replayPlan(
         // The run without a trace, as in a campaign, must equal the run with one.
         plainDigest = (await run(plan, options)).digest;
       }
-      replayed = await replay(plan, options);
+      replayed = await replay(plan, { ...options, trace: { event() {}, step } });
     } else {
       // A handler of Ctrl-C could not run while the thread is paused.
       interrupt.release();

@@ -21,14 +21,18 @@ function forward(stream: StreamName): void {
   });
 }
 
-let latestUs = 0;
+/** Only this thread writes. */
+function increment(count: Int32Array): void {
+  count[0] = (count[0] as number) + 1;
+}
+
 const watchdog: Watchdog = {
   begin: (heading) => post({ kind: "running", heading: heading.map(outputText) }),
-  heartbeat(nowUs) {
-    if (nowUs < latestUs) Atomics.add(counts.runs, 0, 1);
-    latestUs = nowUs;
-    Atomics.add(counts.heartbeats, 0, 1);
+  nextRun() {
+    increment(counts.runs);
+    increment(counts.heartbeats);
   },
+  heartbeat: () => increment(counts.heartbeats),
   end: () => post({ kind: "ran" }),
 };
 

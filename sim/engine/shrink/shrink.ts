@@ -2,6 +2,7 @@ import { performance } from "node:perf_hooks";
 import { AbortedError } from "../kernel/kernel.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Outcome } from "../run/outcome.ts";
+import type { RunOptions } from "../run/run.ts";
 import type { Plan } from "../contract/plan.ts";
 import { type Fingerprint, fingerprintOf } from "./signature.ts";
 import { type Registry, optionsFor, systemOf } from "../registry/registry.ts";
@@ -141,7 +142,9 @@ export async function shrink(
     ended = error.reason;
   }
 
-  const last = options.checksDeterminism === false ? null : await believe(attempts.plan, { registry });
+  // Its violation is shown, and some values are known to be secret only from decoded calls.
+  const last =
+    options.checksDeterminism === false ? null : await believe(attempts.plan, { registry }, { warns: true });
   if (last !== null && last.kind !== "ran") return last;
   const proof = last === null ? attempts.violation : matching(last.outcome, fingerprint);
   if (proof === null) {
@@ -189,8 +192,9 @@ type Believed = { readonly kind: "ran"; readonly outcome: Outcome } | Exclude<Sh
 async function believe(
   plan: Plan,
   { registry, signal, checksDeterminism }: Pick<ShrinkOptions, "registry" | "signal" | "checksDeterminism">,
+  extras: Pick<RunOptions, "warns"> = {},
 ): Promise<Believed> {
-  const options = { ...optionsFor(registry, plan), isAborted: () => signal?.aborted === true };
+  const options = { ...optionsFor(registry, plan), ...extras, isAborted: () => signal?.aborted === true };
   const runs: Promise<Pick<Twice, "first" | "mismatch">> =
     checksDeterminism === false
       ? runToItsEnd(plan, options).then((first) => ({ first, mismatch: null }))

@@ -40,6 +40,14 @@ export const system = defineSystem({
         return { total, ids: rows.map(({ name }) => name), rows };
       },
     },
+    engineTimes: {
+      weight: 0,
+      async run() {
+        const { wiredTiger } = await (await connected()).connection.db.admin().serverStatus();
+        const all = Object.values(wiredTiger).flatMap((group) => Object.entries(group));
+        return Object.fromEntries(all.filter(([name]) => name.includes("(usecs)")));
+      },
+    },
     abandon: { weight: 0, run: async () => void (await add(3, -1, await begin())) },
     conflict: {
       weight: 0,
