@@ -15,7 +15,11 @@ const RESERVE = { share: 0.05, bytes: 16 * MIB };
 /** The part of the limit that short-lived objects use. */
 const YOUNG_BYTES = 48 * MIB;
 
+/** The start of a run says little about the rest. */
+const SHARE_MIN = 0.01;
 const STEPS_PER_CHECK = 1024;
+/** Taken before any run, whose guards forbid the function. */
+const heapStatistics = getHeapStatistics;
 
 const REPORT_AFTER_MS = 10_000;
 const LONG_MS = 60_000;
@@ -71,10 +75,10 @@ export function replayWithinRoom(plan: Plan, options: Parameters<typeof replay>[
 }
 
 function roomProblem(share: number, machines: string): string | null {
-  const { used_heap_size: used, heap_size_limit } = getHeapStatistics();
+  const { used_heap_size: used, heap_size_limit } = heapStatistics();
   const limit = heap_size_limit - YOUNG_BYTES;
   if (used < limit * (1 - RESERVE.share) - RESERVE.bytes) return null;
-  const neededMib = Math.ceil(((limit / share) * 1.5) / MIB / 1000) * 1000;
+  const neededMib = Math.ceil(((limit / Math.max(share, SHARE_MIN)) * 1.5) / MIB / 1000) * 1000;
   return (
     `the run is too large to record: ${Math.floor(share * 100)}% of it fill the ${Math.floor(limit / MIB)} MB that ` +
     `Node.js may take; NODE_OPTIONS=--max-old-space-size=${neededMib} allows more, and fewer machines than these ` +
