@@ -10,6 +10,8 @@ const FLAGS = [
   "--no-allocation-site-pretenuring",
   // In MB. A worker would otherwise mark its whole heap several times while it loads its code.
   "--initial-old-space-size=128",
+  // Ten times V8's own. PGlite has thousands of functions that run often enough to be optimized, and too rarely to make up for it.
+  "--wasm-tiering-budget=18000000",
 ];
 
 /** Fits V8 to many short runs. Must be called before the worker threads start; it changes no result. */

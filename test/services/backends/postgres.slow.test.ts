@@ -138,8 +138,27 @@ test("a client keeps the settings that it makes up, however it names them", asyn
   expect(outputs.slice(-2)).toEqual([",,,", "1,2,3,4"]);
 });
 
+test("a change between sessions with the same settings costs one statement", async () => {
+  // PostgreSQL numbers the transactions of its one session.
+  const number = "select split_part(virtualxid, '/', 2) from pg_locks where locktype = 'virtualxid'";
+  const outputs = await talk("default", "", [
+    ["c", "set timezone = 'Europe/Rome'"],
+    ["a", "set timezone = 'Asia/Tokyo'"],
+    ["b", "set timezone = 'Asia/Tokyo'"],
+    ["a", "select 1"],
+    ["b", number],
+    ["b", number],
+    ["a", number],
+    ["a", "show timezone"],
+    ["c", "show timezone"],
+  ]);
+  expect(outputs.slice(4, 7).map((each) => Number(each) - Number(outputs[4]))).toEqual([0, 1, 3]);
+  expect(outputs.slice(7)).toEqual(["Asia/Tokyo", "Europe/Rome"]);
+});
+
 test("a setting that a function changes stays with its session", async () => {
   const outputs = await talk("default", "", [
+    ["a", "select 1"],
     ["b", "create function widen() returns void language plpgsql as $$ begin set work_mem = '9MB'; end $$"],
     ["a", "select widen()"],
     ["b", "show work_mem"],

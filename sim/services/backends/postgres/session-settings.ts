@@ -44,8 +44,8 @@ const NAMED_BY_PARAMETER = /\bset_config\s*\(\s*\$(\d+)/gi;
 /** The command tags of statements that can change a setting. */
 const CHANGING: ReadonlySet<string> = new Set(["SET\0", "RESET\0", "DISCARD ALL\0", "DO\0"]);
 /** So can a function of the user's. Looking for one is much cheaper than reading `pg_settings`. */
-const CHANGING_FUNCTIONS =
-  "select 1 from pg_catalog.pg_proc where oid >= 16384 and (prosrc ilike '%set%' or prosqlbody is not null) limit 1";
+const CHANGING_FUNCTIONS = `select 1 from pg_catalog.pg_proc where oid >= 16384
+  and (replace(lower(prosrc), 'current_setting', '') like '%set%' or prosqlbody is not null) limit 1`;
 
 /** The command tags of statements that define no function. */
 const PLAIN =
