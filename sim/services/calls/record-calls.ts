@@ -3,6 +3,7 @@ import { ClientRequest } from "node:http";
 import type { Http2Stream } from "node:http2";
 import type { CallMessage, CallSink, UncaughtError } from "../../engine/contract/call.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import { hiddenOf } from "../nodejs/internals.ts";
 import { setWiretap } from "../nodejs/net/wiretap.ts";
@@ -57,11 +58,16 @@ function trafficOf({ calls, connections }: Recording): Traffic {
 
 /** Most messages of a run repeat an earlier one, and a text shows the same secrets each time. */
 function noteSecrets(calls: readonly LiveCall[], secrets: Secrets): void {
-  const seen = new Set<string>();
-  const isNew = (text: string): boolean => seen.size < seen.add(text).size;
-  function note({ summary, headers, body }: CallMessage): void {
+  /** By the name of their header. */
+  const seen = new Map<string | null, Set<string>>();
+  function isNew(text: string, header: string | null = null): boolean {
+    const texts = memoized(seen, header, () => new Set());
+    return texts.size < texts.add(text).size;
+  }
+  function note({ summary, headers = {}, body }: CallMessage): void {
     if (isNew(summary)) secrets.note(summary);
-    if (headers !== undefined) secrets.note(headers);
+    for (const [name, value] of Object.entries(headers))
+      if (isNew(value, name)) secrets.note({ [name]: value });
     if (body !== undefined && isNew(body)) secrets.note(body);
   }
   for (const { request, answer } of calls) {

@@ -1,6 +1,7 @@
 /** What a statement says, from its tokens: its kind, its text with the values in place, and its tables. */
 import { Lexer } from "../../backends/schema/lexer.ts";
 import type { CallAccess, CallAnswer } from "../../../engine/contract/call.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { isRandom, isSecret, isSecretName } from "../../../engine/text/secret-names.ts";
 import type { Secrets } from "../../../engine/text/secrets.ts";
 import { type Request, success } from "../decoder.ts";
@@ -14,7 +15,20 @@ interface Token {
   /** In lower case and without quotes. Empty for a value. */
   readonly name: string;
   readonly space: string;
+  /** The number of the parameter that it stands for, or 0. */
+  readonly place: number;
 }
+
+/** All that follows from the text of a statement alone. */
+interface Statement extends Pick<Request, "kind" | "edge"> {
+  readonly tokens: readonly Token[];
+  readonly access: CallAccess;
+  readonly isHousekeeping: boolean;
+}
+
+/** A service sends the same few texts again and again, with other parameters. */
+const statements = new Map<string, Statement>();
+const KEPT = { statementsMax: 500, lengthMax: 4096 };
 
 /** Tokens that the lexer of scripts leaves in pieces. */
 const WHOLE = /\$\d+|\d+\.\d+|`[^`]*`|(?<=[=(,] ?)-\d+(?:\.\d+)?/y;
@@ -27,21 +41,36 @@ export function sqlRequest(
   values: readonly SqlValue[],
   secrets: Secrets,
 ): Request {
-  const tokens = tokensOf(sql, protocol, values);
-  const joined = (show: (token: Token) => string): string =>
-    tokens
-      .map((token) => token.space + show(token))
-      .join("")
-      .trim();
-  const kind = joined(({ text, name }) => (name === "" ? "?" : text))
+  if (statements.size >= KEPT.statementsMax) statements.clear();
+  const read = (): Statement => statementOf(sql, protocol);
+  const statement = sql.length > KEPT.lengthMax ? read() : memoized(statements, `${protocol} ${sql}`, read);
+  const { kind, access, edge, isHousekeeping } = statement;
+  const tokens = statement.tokens.map((token) => {
+    const value = token.place === 0 ? undefined : values[token.place - 1];
+    return value === undefined ? token : { text: literal(value), name: "", space: token.space, place: 0 };
+  });
+  const hidden = secretValues(tokens, access.writes.some(isSecretName));
+  const body = joined(tokens, (token) =>
+    hidden.has(token) ? `'${secrets.add(unquoted(token))}'` : token.text,
+  );
+  return { protocol, kind, summary: body, body, access, edge, isHousekeeping };
+}
+
+const joined = (tokens: readonly Token[], show: (token: Token) => string): string =>
+  tokens
+    .map((token) => token.space + show(token))
+    .join("")
+    .trim();
+
+function statementOf(sql: string, dialect: Dialect): Statement {
+  const tokens = tokensOf(sql, dialect);
+  const kind = joined(tokens, ({ text, name }) => (name === "" ? "?" : text))
     .replaceAll(/\?(?:, ?\?)+/g, "?")
     .replaceAll(/(\([^()]*\))(?:, ?\1)+/g, "$1")
     .replace(/(savepoint) \S+/i, "$1 ?");
   const access = accessOf(tokens);
-  const hidden = secretValues(tokens, access.writes.some(isSecretName));
-  const body = joined((token) => (hidden.has(token) ? `'${secrets.add(unquoted(token))}'` : token.text));
   const isHousekeeping = access.writes.length === 0 && SESSION.test(kind);
-  return { protocol, kind, summary: body, body, access, edge: edgeOf(kind), isHousekeeping };
+  return { tokens, kind, access, edge: edgeOf(kind), isHousekeeping };
 }
 
 function edgeOf(kind: string): Request["edge"] {
@@ -49,7 +78,7 @@ function edgeOf(kind: string): Request["edge"] {
   return /(?:^|; ?)(?:begin|start transaction)\b/i.test(kind) ? "begin" : undefined;
 }
 
-function tokensOf(sql: string, dialect: Dialect, values: readonly SqlValue[]): Token[] {
+function tokensOf(sql: string, dialect: Dialect): Token[] {
   const lexer = new Lexer(sql);
   lexer.hasEscapes = dialect === "mysql";
   const tokens: Token[] = [];
@@ -63,12 +92,7 @@ function tokensOf(sql: string, dialect: Dialect, values: readonly SqlValue[]): T
     const place = dialect === "mysql" && text === "?" ? ++marks : Number(/^\$(\d+)$/.exec(text)?.[1] ?? 0);
     const isString = token.kind === "quoted" && (dialect === "mysql" || !text.startsWith('"'));
     const isValue = place > 0 || isString || /^-?\d/.test(text);
-    const value = values[place - 1];
-    tokens.push({
-      text: value === undefined ? text : literal(value),
-      name: isValue ? "" : text.replaceAll(/["`]/g, "").toLowerCase(),
-      space,
-    });
+    tokens.push({ text, name: isValue ? "" : text.replaceAll(/["`]/g, "").toLowerCase(), space, place });
   }
   return tokens;
 }
