@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { cli, emptyFolder, execute } from "../support/cli.ts";
+import { cli, emptyFolder, execute, root } from "../support/cli.ts";
 
 /** By golden plan and monitors. */
 const PLANS = {
@@ -11,6 +11,23 @@ const PLANS = {
   "everything-quorum basic": { events: 2400, allocatedKb: 28_500 },
   "first-start-paxos basic": { events: 5250, allocatedKb: 78_000 },
 };
+/** One plan, in this order in one process. The first run also loads the code, and waits for the system to start. */
+const SERVICE_PLAN = "determinism/service-plans/aimed-faults-shop";
+const SERVICE_RUNS = {
+  "run first": { compiledModules: 160, boots: 7 },
+  run: {
+    events: 1500,
+    allocatedKb: 68_000,
+    boots: 6,
+    compiledModules: 0,
+    decodedCalls: 150,
+    secretSearches: 1450,
+    stacks: 0,
+  },
+  replay: { compiledModules: 0, stacks: 13_000 },
+};
+/** `run` with one seed that has a finding. */
+const COMMAND = { workerThreads: 1, boots: 14 };
 const LOADED_KB = 3850;
 
 /** Other versions of V8 have objects of other sizes. */
@@ -19,10 +36,10 @@ const hasKnownSizes = process.versions.node.startsWith("20.");
 /** A budget that is far too high would let the next regression pass. */
 function expectWithin(what: string, cost: number, budget: number) {
   expect.soft(cost, `${what} exceeds its budget`).toBeLessThanOrEqual(budget);
-  expect.soft(cost, `${what} has shrunk: lower its budget`).toBeGreaterThan(0.85 * budget);
+  expect.soft(cost, `${what} has shrunk: lower its budget`).toBeGreaterThanOrEqual(0.85 * budget);
 }
 
-test("fixed plans stay within their events and allocated bytes", async () => {
+async function measure(file: string, names: readonly string[]) {
   const flags = [
     "--expose-gc",
     "--no-opt",
@@ -30,25 +47,67 @@ test("fixed plans stay within their events and allocated bytes", async () => {
     "--min-semi-space-size=256",
     "--max-semi-space-size=256",
   ];
-  const script = join(import.meta.dirname, "measure-plans.js");
-  const { code, stdout, stderr } = await execute(process.execPath, [...flags, script, ...Object.keys(PLANS)]);
+  const script = join(import.meta.dirname, file);
+  const { code, stdout, stderr } = await execute(process.execPath, [...flags, script, ...names]);
   expect(code, stderr).toBe(0);
-  const costs = JSON.parse(stdout);
+  return JSON.parse(stdout);
+}
+
+interface Script {
+  readonly url: string;
+  readonly functions: readonly { functionName: string; ranges: readonly { count: number }[] }[];
+}
+
+/** For each thread of a command, the scripts that it has loaded. V8's coverage names them, and counts the calls of their functions. */
+async function scriptsOf(args: readonly string[], exitCode: number): Promise<Script[][]> {
+  const coverage = emptyFolder();
+  const env = { NODE_V8_COVERAGE: coverage, CACHE_SIM_CACHE: "off" };
+  const { code, stderr } = await cli(args, { cwd: emptyFolder(), env });
+  expect(code, stderr).toBe(exitCode);
+  return readdirSync(coverage).map((file) => JSON.parse(readFileSync(join(coverage, file), "utf8")).result);
+}
+
+test("fixed plans stay within their events and allocated bytes", async () => {
+  const costs = await measure("measure-plans.js", Object.keys(PLANS));
   for (const [name, { events, allocatedKb }] of Object.entries(PLANS)) {
     expectWithin(`events of ${name}`, costs[name].events, events);
     if (hasKnownSizes) expectWithin(`allocation of ${name}`, costs[name].allocatedKb, allocatedKb);
   }
 });
 
-test("`run` stays within the code that it may load", async () => {
-  // V8's coverage names every script that was loaded.
-  const coverage = emptyFolder();
-  const args = ["run", "calm", "--policy", "abd", "--seed", "1", "--workers", "1"];
-  const { code, stderr } = await cli(args, { cwd: emptyFolder(), env: { NODE_V8_COVERAGE: coverage } });
-  expect(code, stderr).toBe(0);
-  const scripts: { url: string }[] = readdirSync(coverage).flatMap(
-    (file) => JSON.parse(readFileSync(join(coverage, file), "utf8")).result,
+test("a run of services stays within the work that it may do", async () => {
+  const names = Object.keys(SERVICE_RUNS).map((how) => `${SERVICE_PLAN} ${how}`);
+  const costs = await measure("measure-services.js", names);
+  for (const [how, budgets] of Object.entries(SERVICE_RUNS)) {
+    for (const [work, budget] of Object.entries(budgets)) {
+      // Programs run Node's own code, which allocates and makes promises differently in each version.
+      if (hasKnownSizes || !["allocatedKb", "stacks"].includes(work))
+        expectWithin(`${work} of ${how}`, costs[`${SERVICE_PLAN} ${how}`][work], budget);
+    }
+  }
+});
+
+test("`run` searches services and explains a finding in the same thread, with few boots", async () => {
+  const system = ["--system", join(root, "test/fixtures/calls/api.sim.mjs")];
+  const threads = await scriptsOf(
+    ["run", "calm", ...system, "--seed", "1", "--workers", "1", "--shrink-budget", "1ms"],
+    1,
   );
+  const workers = threads.filter((scripts) => scripts.some(({ url }) => url.endsWith("bundle/worker.js")));
+  expectWithin("worker threads", workers.length, COMMAND.workerThreads);
+  const starts = threads
+    .flat()
+    .flatMap(({ functions }) => functions.filter(({ functionName }) => functionName === "startInstance"));
+  expectWithin(
+    "boots",
+    starts.reduce((sum, { ranges }) => sum + (ranges[0]?.count ?? 0), 0),
+    COMMAND.boots,
+  );
+});
+
+test("`run` stays within the code that it may load", async () => {
+  const args = ["run", "calm", "--policy", "abd", "--seed", "1", "--workers", "1"];
+  const scripts = (await scriptsOf(args, 0)).flat();
   const files = new Set(scripts.map(({ url }) => url).filter((url) => url.startsWith("file:")));
   const bytes = [...files].reduce((sum, url) => sum + statSync(new URL(url)).size, 0);
   expectWithin("loaded code", Math.round(bytes / 1000), LOADED_KB);
