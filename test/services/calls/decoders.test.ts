@@ -6,6 +6,7 @@ import { type CallLog, Connection } from "../../../sim/services/calls/connection
 import type { Side } from "../../../sim/services/calls/decoder.ts";
 import { type Attribution, finishCalls } from "../../../sim/services/calls/live-call.ts";
 import { sqlRequest } from "../../../sim/services/calls/protocols/sql.ts";
+import { StepNames } from "../../../sim/services/calls/steps.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 
 type Write = readonly [Side, string | Uint8Array];
@@ -22,6 +23,7 @@ function decode(writes: readonly Write[], size = Infinity, readBytes = Infinity)
   const log: CallLog = {
     calls: [],
     secrets: new Secrets(),
+    stepNames: new StepNames(new Secrets()),
     hasSenders: false,
     listeners: new Set(),
     refusalBy: () => undefined,
