@@ -25,6 +25,7 @@ import { deserialize, serialize } from "node:v8";
 import { CACHE_VARIABLE, TEMPORARY_FOLDER } from "./disk-cache-settings.ts";
 import { packageFile } from "./package-files.ts";
 import { makeFolder } from "./write-file.ts";
+import { withoutPool } from "./without-pool.ts";
 
 const BYTES_MAX = 2 ** 30;
 /** A larger entry would push out too many others. */
@@ -69,8 +70,9 @@ function isPrivate(folder: string): boolean {
 
 let build: string | undefined;
 
-function buildHash(): string {
-  if (build !== undefined) return build;
+const buildHash = (): string => (build ??= withoutPool(hashBuild));
+
+function hashBuild(): string {
   const hash = createHash("sha256").update(
     JSON.stringify([process.versions, process.platform, process.arch]),
   );
@@ -78,7 +80,7 @@ function buildHash(): string {
   for (const folder of ["dist/bundle", "dist/bundle/chunks"].map((each) => fileURLToPath(packageFile(each))))
     for (const name of existsSync(folder) ? readdirSync(folder).sort() : [])
       if (name.endsWith(".js")) hash.update(readFileSync(join(folder, name)));
-  return (build = hash.digest("hex").slice(0, 16));
+  return hash.digest("hex").slice(0, 16);
 }
 
 const nameOf = (key: EntryKey, { isOfTool = false }: EntryOptions): string =>
@@ -93,7 +95,7 @@ function firstIn<T>(places: readonly (() => string | null)[], work: (folder: str
   for (const place of places) {
     try {
       const folder = place();
-      const result = folder === null ? undefined : work(folder);
+      const result = folder === null ? undefined : withoutPool(() => work(folder));
       if (result !== undefined) return result;
     } catch {
       // The next may do.
@@ -162,7 +164,7 @@ function put(folder: string, name: string, bytes: Uint8Array): string | undefine
 export function cached<T>(key: EntryKey, compute: () => T, options?: EntryOptions): T {
   const found = readEntry(key, options) as readonly [T] | undefined;
   if (found !== undefined) return found[0];
-  const result = compute();
+  const result = withoutPool(compute);
   writeEntry(key, [result], options);
   return result;
 }

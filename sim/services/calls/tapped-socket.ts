@@ -10,6 +10,7 @@ import type { Side } from "./decoder.ts";
 import type { Attribution } from "./live-call.ts";
 import type { Origins } from "./origins.ts";
 import { Sender } from "./steps.ts";
+import { withoutPool } from "../../engine/files/without-pool.ts";
 
 export interface Recording extends CallLog {
   readonly origins: Origins;
@@ -32,17 +33,6 @@ const TLS_WRITES: Readonly<Record<string, (data: never, areBuffers: boolean) => 
   writeLatin1String: (text: string) => Buffer.from(text, "latin1"),
   writeUcs2String: (text: string) => Buffer.from(text, "utf16le"),
 };
-
-/** Small buffers share a pool, and a program can see where in it its own lie. */
-function withoutPool<T>(work: () => T): T {
-  const { poolSize } = Buffer;
-  Buffer.poolSize = 0;
-  try {
-    return work();
-  } finally {
-    Buffer.poolSize = poolSize;
-  }
-}
 
 export class TappedSocket implements SocketTap {
   private readonly recording: Recording;

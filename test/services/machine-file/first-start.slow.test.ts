@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { prepare } from "../../../sim/cli/commands/prepare-task.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { searchPlan, trialSubjectOf } from "../../../sim/engine/plan/trial-plan.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
@@ -67,3 +68,11 @@ test.runIf(isFull)(
     expect(defined(plans[0]?.trials).pairs.map(({ fault }) => fault)).toEqual([{ kind: "start" }]);
   },
 );
+
+test("a survey that the time budget has cut short is not kept", async () => {
+  const subject = migratingService(files, "long", "env: { STEPS: 150 }");
+  const registry = await files.load(subject);
+  const task = { kind: "prepare", step: "survey", subject, scenarios: ["partial-failures"] } as const;
+  expect(await prepare({ ...task, limitMs: -1 }, registry)).toEqual({ entries: [], isCut: true });
+  expect(await prepare({ ...task, limitMs: Infinity }, registry)).toEqual({ entries: [expect.any(String)] });
+});

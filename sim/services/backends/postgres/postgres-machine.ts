@@ -1,4 +1,5 @@
 /** PostgreSQL beside a user's services. */
+import { isMainThread } from "node:worker_threads";
 import type { Setup } from "../installed/setup.ts";
 import { readSchema } from "../schema/read-schema.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
@@ -56,6 +57,8 @@ export async function loadPostgres(file: string, settings: PostgresSettings): Pr
     schema.scripts.length === 0
       ? schema.notes
       : await cachedResult(["PGlite", id], () => prepare().then(() => database.notes), { readsFiles: false });
+  // A worker is there to run plans, and the time limit of its first is not meant for this.
+  if (!isMainThread) await prepare();
   const machine: BackendMachine = () => {
     let isRecovering = false;
     let instance: ProgramInstance | null = null;

@@ -10,7 +10,7 @@ import { packageFolders } from "../program/resolve/packages.ts";
 import { resolveInProject } from "../program/resolve/resolve.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { simulatedWebAssembly } from "../web/web-assembly.ts";
-import { inputExists, readInput, realInputPath } from "../files/inputs.ts";
+import { inputExists, readInput, readInputText, realInputPath } from "../files/inputs.ts";
 
 /** What `prisma generate` writes into a client. */
 interface Config {
@@ -116,9 +116,7 @@ const isBefore = (version: string, other: string): boolean =>
 /** Whether the package in a folder has this version, but for its patch level. */
 export function isOfVersion(folder: string, version: string): boolean {
   const file = join(folder, "package.json");
-  const own = inputExists(file)
-    ? (JSON.parse(readInput(file).toString()) as { version?: string }).version
-    : "";
+  const own = inputExists(file) ? (JSON.parse(readInputText(file)) as { version?: string }).version : "";
   return own?.split(".", 2).join() === version.split(".", 2).join();
 }
 

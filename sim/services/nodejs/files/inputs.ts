@@ -8,6 +8,7 @@ import { readdirSync, readFileSync, realpathSync, type Stats, statSync } from "n
 import { sep } from "node:path";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { TEMPORARY_FOLDER } from "../../../engine/files/disk-cache-settings.ts";
+import { withoutPool } from "../../../engine/files/without-pool.ts";
 
 /** By the kind of look, a space, and the path: what it has shown. */
 export type Inputs = ReadonlyMap<string, string>;
@@ -62,6 +63,7 @@ function noted<T>(kind: keyof typeof LOOKS, { at, textOf }: Look<T>, path: strin
 
 /** These throw as their counterparts of `node:fs` do. */
 export const readInput = (path: string): Buffer => noted("file", FILE, path);
+export const readInputText = (path: string): string => withoutPool(() => readInput(path).toString());
 export const statInput = (path: string): Stats | undefined => noted("stat", STAT, path);
 export const listInput = (path: string): string[] => noted("list", LIST, path);
 export const realInputPath = (path: string): string => noted("real", REAL, path);
@@ -90,7 +92,7 @@ function shownBy(input: string): string {
   const gap = input.indexOf(" ");
   const { at, textOf } = LOOKS[input.slice(0, gap) as keyof typeof LOOKS] as Look<unknown>;
   try {
-    return textOf(at(input.slice(gap + 1)));
+    return withoutPool(() => textOf(at(input.slice(gap + 1))));
   } catch (error) {
     return codeOf(error);
   }

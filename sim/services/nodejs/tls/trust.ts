@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import type { SecureContextOptions } from "node:tls";
 import type { ProgramInstance } from "../program-instance.ts";
 import { publicAuthority, usualAuthorities } from "./public-authority.ts";
-import { readInput } from "../files/inputs.ts";
+import { readInputText } from "../files/inputs.ts";
 
 /** Whom a program trusts. */
 export interface Trust {
@@ -37,7 +37,7 @@ function extraAuthorities(instance: ProgramInstance): readonly string[] {
   const file = instance.env["NODE_EXTRA_CA_CERTS"];
   if (!file) return [];
   try {
-    return certificatesIn(readInput(resolve(instance.folder, file)).toString());
+    return certificatesIn(readInputText(resolve(instance.folder, file)));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (!warned.has(instance)) instance.warn(`Ignoring extra certs from \`${file}\`, load failed: ${code}`);

@@ -1,7 +1,7 @@
 /** The files that modules come from. Reading them takes no virtual time and leaves no trace on the simulated disk. */
 import { type Entry, type FileTree, GONE } from "../../../../engine/world/disks/file-tree.ts";
 import { ProjectFile } from "../../files/project-files.ts";
-import { noteRead, readInput, realInputPath, statInput } from "../../files/inputs.ts";
+import { noteRead, readInputText, realInputPath, statInput } from "../../files/inputs.ts";
 
 export interface ModuleFiles {
   /** Whether the path may differ from the project's, so that nothing known of it holds. */
@@ -24,9 +24,7 @@ export const projectFiles: ModuleFiles = {
   },
   read(path) {
     noteRead(path);
-    return readInput(path)
-      .toString()
-      .replace(/^\uFEFF/, "");
+    return readInputText(path).replace(/^\uFEFF/, "");
   },
   realPath: realInputPath,
 };

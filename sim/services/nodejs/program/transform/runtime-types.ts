@@ -9,7 +9,7 @@ import { isTypeScript } from "../resolve/tsconfig.ts";
 import { cached } from "../../../../engine/files/disk-cache.ts";
 import { applyEdits, type Edit } from "./edits.ts";
 import { importedName, nameOf, type Node, parse, walk } from "./syntax.ts";
-import { readInput } from "../../files/inputs.ts";
+import { readInputText } from "../../files/inputs.ts";
 
 /** A plain type as it is written, a name to look up, or a union. */
 type Type = string | { readonly name: string; readonly from?: string } | Type[];
@@ -142,7 +142,7 @@ function readDeclarations(file: string, text: string): Declarations {
 const declarations = new Map<string, Declarations>();
 
 function declarationsOf(file: string): Declarations {
-  return memoized(declarations, file, () => readDeclarations(file, readInput(file).toString()));
+  return memoized(declarations, file, () => readDeclarations(file, readInputText(file)));
 }
 
 function plainType(file: string, type: Type | undefined, depth: number): string {
