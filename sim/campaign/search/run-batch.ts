@@ -15,6 +15,7 @@ import { type Registry, optionsFor, planOf } from "../../engine/registry/registr
 import { isChecked, isRerun, type Job } from "../../engine/registry/job.ts";
 import { isRandom } from "../../engine/text/secret-names.ts";
 import { emptyTally, mergeTallies, type JobTally, tallyError, tallyOutcome, tallyRerun } from "./tally.ts";
+import { withEarlyAudit } from "../../engine/plan/early-audit.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { withProgramNovelty } from "./guided/program-novelty.ts";
@@ -125,6 +126,8 @@ async function runSeed(context: BatchContext, seed: number): Promise<Done | "sto
   const busyMs = (): number => performance.now() - startedMs;
   try {
     const plan = planOf(registry, job, seed);
+    const early = await passedEarly(context, plan);
+    if (early !== null) return { tally: tallyRun(context, seed, early), busyMs: busyMs() };
     const options = watched(context, plan, 1);
     const outcome = await run(plan, options);
     const done = { tally: tallyRun(context, seed, outcome), busyMs: busyMs() };
@@ -135,6 +138,20 @@ async function runSeed(context: BatchContext, seed: number): Promise<Done | "sto
     if (error instanceof AbortedError) return "stopped";
     return { tally: tallyFailure(seed, error), busyMs: busyMs() };
   }
+}
+
+/**
+ * The outcome of the plan with an early audit, if that finds nothing. Whatever it finds may be work that only needs more time, so
+ * the whole plan decides then. The built-in checks need the whole plan too, and so does coverage.
+ */
+async function passedEarly(context: BatchContext, plan: Plan): Promise<Outcome | null> {
+  const { earlyAuditMs } = context.job.scenario.phases;
+  if (earlyAuditMs === undefined || context.warns) return null;
+  const options = watched(context, plan, 1);
+  const short = options.covers === true ? null : withEarlyAudit(plan, earlyAuditMs, options.system);
+  if (short === null) return null;
+  const outcome = await run(short, { ...options, warns: false });
+  return outcome.violations.length === 0 ? outcome : null;
 }
 
 /** Runs a seed twice and compares the runs. The measured time is that of the run without recording. */

@@ -6,7 +6,7 @@ import { withoutOwn } from "../../engine/plan/load/load-names.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import { isServiceFile } from "../../services/machine-file/service-file.ts";
 import type { FileJob } from "../commands/campaign-jobs.ts";
-import { type JobFlags, usualSet } from "../commands/prepare-campaign.ts";
+import { type JobFlags, usualSets } from "../commands/prepare-campaign.ts";
 import { knownNames } from "../known.ts";
 import { problemLines, UsageError } from "../usage-error.ts";
 import { ownScenarioFiles } from "../scenario-files.ts";
@@ -108,7 +108,7 @@ export async function targetsOf(
     const subjects = flags.system === undefined ? [] : await systemSubjects(flags.system, [], cwd);
     selections.push(
       usual.length === 0 && usualCount > 0
-        ? { name, flags: { ...flags, tag: [await usualSet(subjects)] }, words: ["*"] }
+        ? { name, flags: { ...flags, tag: await usualSets(subjects) }, words: ["*"] }
         : { name, flags, words: wordsOf(usual) },
     );
     if (others.length > 0) selections.push({ name: `${name}-scenarios`, flags, words: others });

@@ -48,7 +48,11 @@ async function list({ process }: CliContext, flags: ListFlags): Promise<ExitCode
 function rankOf({ tags, isShipped }: Scenario): number {
   if (tags.includes(SCENARIO_SETS.core)) return 0;
   if (isShipped !== true) return 1;
-  return tags.includes(SCENARIO_SETS.general) || tags.includes(SCENARIO_SETS.dense) ? 2 : 3;
+  return [SCENARIO_SETS.general, SCENARIO_SETS.dense, SCENARIO_SETS.replicas].some((set) =>
+    tags.includes(set),
+  )
+    ? 2
+    : 3;
 }
 
 export default toAction(list);

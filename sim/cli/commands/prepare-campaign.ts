@@ -79,7 +79,7 @@ export async function prepareCampaign(
   const { strategy, release } = flags;
   const { tag: tags = [] } = flags;
   const isUsual = system !== undefined && words.length === 0 && tags.length === 0;
-  const sets = isUsual && usual.scenarios === undefined ? [await usualSet(subjects)] : tags;
+  const sets = isUsual && usual.scenarios === undefined ? await usualSets(subjects) : tags;
   const isTrials = (word: string): word is TrialScenario =>
     usual.hasTrials === true && trialScenarioCalled(word, cwd) !== undefined;
   const others = words.filter((word) => !isTrials(word));
@@ -177,10 +177,11 @@ async function preparerOf(
 }
 
 /** A run of programs is expensive, so each has to try much. */
-export async function usualSet(subjects: readonly string[]): Promise<string> {
+export async function usualSets(subjects: readonly string[]): Promise<string[]> {
   const { systems } = await registryFor(subjects);
-  const runsPrograms = findSubject(systems, subjects[0] ?? "")?.system.machines !== undefined;
-  return runsPrograms ? SCENARIO_SETS.dense : SCENARIO_SETS.general;
+  const machines = findSubject(systems, subjects[0] ?? "")?.system.machines;
+  if (machines === undefined) return [SCENARIO_SETS.general];
+  return [SCENARIO_SETS.dense, ...(machines.replicas?.[0] === undefined ? [] : [SCENARIO_SETS.replicas])];
 }
 
 /** Whether a user's system runs a scenario that nobody has named. */

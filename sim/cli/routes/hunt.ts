@@ -20,7 +20,7 @@ export const hunt = {
 Scenarios and policies whose coverage still grows get most of the time. The
 default policies are all that give guarantees, as cache-sim list shows them.
 With --system it runs your own scenarios, or else those tagged general
-(dense, for Node.js programs).
+(dense and replicas, for Node.js programs).
 
 The results are in --folder:
   index.html          the HTML report, updated at least once a minute

@@ -35,7 +35,8 @@ export const run = {
                          two idle cores
   cache-sim run '*'      runs both
   --system FILE          tests your system: in your scenarios, or if there are
-                         none in those tagged general (dense, for programs)
+                         none in those tagged general (for programs: dense,
+                         and replicas if several machines run one)
   cache-sim run NAME...  runs these scenarios
 
 For a Node.js service, these defaults start with two scenarios that need no

@@ -99,6 +99,12 @@ const ruleSchema = z.enum([
   "antithesis-output",
   // If the system starts slowly, clients and faults begin when it is ready: see `afterStartup`.
   "await-startup",
+  // The run ends as soon as the final reads have ended.
+  "ends-after-audit",
+  // Aimed faults also hit writes, renames and removals of files, which no sync has covered yet.
+  "file-steps",
+  // During the faults, a client whose `audit` operation has failed asks again after 400 ms, not 50.
+  "patient-clients",
   // The random numbers of machines come from the seed even if other choices are the mildest. Otherwise all UUIDs would be equal.
   "seeded-randomness",
   // A sync covers only its own file or folder. A blocking one takes time, and meets the faults of the disk.

@@ -186,6 +186,15 @@ export interface SystemMachines {
   readonly outside?: readonly string[];
   /** The machine of the clients. Faults do not crash it either. */
   readonly clients: string;
+  /** For each of the user's programs that runs on several machines: those machines. */
+  readonly replicas?: readonly (readonly string[])[];
+  /** By how many millionths the shipped scenarios let a clock run fast or slow. Default: what each of them says. */
+  readonly clockDriftPpm?: number | undefined;
+}
+
+/** From three replicas on, they probably vote. */
+export function hasQuorums({ replicas = [] }: Pick<SystemMachines, "replicas"> = {}): boolean {
+  return replicas.some(({ length }) => length >= 3);
 }
 
 /** The ways in which a fault destroys synced data: a machine restarts with an empty disk, or with a flipped bit on it. */

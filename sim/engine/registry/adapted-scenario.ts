@@ -1,9 +1,9 @@
 /** The shipped scenarios are written for the built-in system. For a user's they leave out what it does not have. */
 import { isInvariantFile } from "../contract/invariant-file.ts";
 import { isSubjectFile } from "../contract/subject-file.ts";
-import type { System } from "../contract/system.ts";
+import { hasQuorums, type System } from "../contract/system.ts";
 import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
-import type { Scenario } from "../plan/scenario/scenario.ts";
+import { type Scenario, SCENARIO_SETS } from "../plan/scenario/scenario.ts";
 import { faultKind } from "../world/faults/index.ts";
 
 /** The weight of a scenario that has no fault for the system. One with faults has 1. */
@@ -28,8 +28,9 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
   const { cluster, faults, workload } = scenario;
   const { discovery: _discovery, ...staticCluster } = cluster;
   const possible = faults.filter((fault) => isPossible(fault, system));
+  const isOfQuorum = scenario.tags.includes(SCENARIO_SETS.replicas) && hasQuorums(system.machines);
   const clientsMax = scenario.worlds === "small" ? SMALL_WORLD_CLIENTS_MAX : Infinity;
-  return {
+  const adapted: Scenario = {
     ...scenario,
     cluster: { ...staticCluster, spares: [] },
     changes: [],
@@ -39,8 +40,28 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
     // Most systems rely on the checksums of UDP and TCP, which drop what is damaged.
     faults: possible.map((fault) => (fault.kind === "corrupt" ? { ...fault, kind: "loss" } : fault)),
     invariants: adaptedInvariants(scenario, invariantNames(system)),
-    // The weights in the files say where bugs of the built-in system are found.
-    weight: possible.length > 0 ? 1 : CALM_WEIGHT,
+    // The weights in the files say where bugs of the built-in system are found. Those of the set `replicas` are for programs that vote.
+    weight: isOfQuorum ? scenario.weight : possible.length > 0 ? 1 : CALM_WEIGHT,
+  };
+  return withDrift(adapted, system.machines?.clockDriftPpm);
+}
+
+/** One clock at a time drifts, by up to what the system says it survives. Wall clocks may get as far apart as that makes them. */
+function withDrift(scenario: Scenario, ppm: number | undefined): Scenario {
+  const { faults, budget, phases } = scenario;
+  if (ppm === undefined || !faults.some(({ kind }) => kind === "clock-drift")) return scenario;
+  const count = { min: Math.min(1, ppm), max: Math.min(1, ppm) };
+  const drift = { count, ppm: { min: ppm / 2, max: ppm } };
+  const first = faults.find(({ kind }) => kind === "clock-drift");
+  return {
+    ...scenario,
+    faults: faults.flatMap((fault) =>
+      fault === first ? { ...fault, ...drift } : fault.kind === "clock-drift" ? [] : fault,
+    ),
+    budget: {
+      ...budget,
+      clockSkewMs: Math.max(budget.clockSkewMs, Math.ceil((ppm * phases.safetyMs) / 1e6)),
+    },
   };
 }
 

@@ -54,7 +54,7 @@ export function atSteps(plan: Plan, index: number, steps: readonly StepKind[]): 
     .sort((a, b) => a.round - b.round || distanceOf(a.atUs) - distanceOf(b.atUs));
   return moments.flatMap(({ step, atUs }) => {
     if (fault.kind !== "aimed") return replaced(plan, index, timed(fault, (atUs + 1) / 1000));
-    const { pick: _, ...rest } = fault;
+    const { pick: _, share: __, ...rest } = fault;
     // Half way from the step before, as shrinking does.
     const startMs = Math.ceil(((step.timesUs.findLast((each) => each < atUs) ?? 0) + atUs) / 2) / 1000;
     const endMs = wholeMicros(Math.max(fault.endMs, atUs / 1000 + fault.lastsMs + 1));

@@ -2,6 +2,7 @@
 import { MachineStopped } from "../world/machines/hooks.ts";
 import type { SettledMachine } from "../contract/invariant.ts";
 import { movesMachines } from "../contract/members.ts";
+import { hasRule } from "../contract/plan.ts";
 import { needsSteps } from "../contract/program-steps.ts";
 import { aimFaults } from "./aim/aim-faults.ts";
 import { carryOut } from "./aim/inject.ts";
@@ -79,15 +80,19 @@ function runTrials(
   });
 }
 
-const STEP_MS = 2000;
+/** How often a run looks whether it may end: after the last operation of a generated workload, and after an early audit. */
+const STEP_MS = { last: 2000, audit: 50 };
 
 async function runToEnd({ plan, system, kernel, clients }: Simulation): Promise<void> {
   const { settleMs, endMs } = plan.phases;
-  const last = plan.operations.findLast(({ id }) => id === system.workload.endsWith);
-  if (last === undefined) return kernel.run(Math.round(endMs * 1000));
-  for (let ms = settleMs + STEP_MS; ms < endMs; ms += STEP_MS) {
+  const isEarly = hasRule(plan, "ends-after-audit");
+  const awaited = plan.operations.filter(({ id, atMs }) =>
+    isEarly ? atMs >= settleMs : id === system.workload.endsWith,
+  );
+  const stepMs = isEarly ? STEP_MS.audit : STEP_MS.last;
+  for (let ms = settleMs + stepMs; awaited.length > 0 && ms < endMs; ms += stepMs) {
     await kernel.run(Math.round(ms * 1000));
-    if (clients.hasEnded(last.id)) return;
+    if (awaited.every(({ id }) => clients.hasEnded(id))) return;
   }
   await kernel.run(Math.round(endMs * 1000));
 }

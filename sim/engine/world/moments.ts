@@ -23,6 +23,8 @@ export type BackendError = "cancel" | "deadlock";
 
 /** A message that a program is about to write to a connection. */
 export interface Outgoing {
+  /** The machine at the other end of the connection. */
+  readonly receiver?: (() => string | null) | undefined;
   /** The connection breaks instead. */
   lose(): void;
   holdUntil(untilUs: number): void;

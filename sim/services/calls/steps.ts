@@ -47,12 +47,16 @@ export class Sender {
     this.socket = socket;
   }
 
+  private readonly receiver = (): string | null =>
+    this.instance.machine.sockets.nameOf?.(this.socket.remote.address) ?? null;
+
   /** A message begins. */
   begin(canRepeat: boolean, substitutes?: Pick<Outgoing, "fail" | "prolong">): Outgoing {
     this.copy = null;
     return {
       fail: substitutes?.fail,
       prolong: substitutes?.prolong,
+      receiver: this.receiver,
       lose: () => this.socket.hinder?.("lost"),
       holdUntil: (untilUs) => this.socket.hinder?.(untilUs),
       repeat: canRepeat ? () => this.resend.bind(this, (this.copy ??= [])) : undefined,

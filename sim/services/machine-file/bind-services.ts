@@ -5,8 +5,8 @@ import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Assertion, Fact } from "../../engine/contract/program-reports.ts";
-import type { System, SystemEvent } from "../../engine/contract/system.ts";
 import { lookAgain } from "../nodejs/files/inputs.ts";
+import { hasQuorums, type System, type SystemEvent } from "../../engine/contract/system.ts";
 import { describePacket } from "../nodejs/datagrams/packet.ts";
 import type { Program } from "../nodejs/program/program.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
@@ -133,12 +133,17 @@ export function assemble(
     ...deployment.generatedIntent,
   };
   const programMachines = namesOf(machines.filter((machine) => machine.file !== null));
+  const replicas = [...new Set(machines.map((machine) => machine.file))]
+    .map((program) => namesOf(machines.filter((machine) => program !== null && machine.file === program)))
+    .filter(({ length }) => length > 1);
   return {
     ...bound,
     machines: {
       services: namesOf(machines.filter((machine) => !isOutside(machine))),
       outside: namesOf(machines.filter(isOutside)),
       clients: CLIENTS,
+      replicas,
+      clockDriftPpm: services.clockDriftPpm,
     },
     workload: {
       ...bound.workload,
@@ -158,6 +163,9 @@ export function assemble(
     rulesOf: () => [
       "antithesis-output",
       "await-startup",
+      "file-steps",
+      // They refuse requests during each election.
+      ...(hasQuorums({ replicas }) ? ["patient-clients" as const] : []),
       "seeded-randomness",
       "strict-syncs",
       ...(services.clientsWait === false ? [] : ["waiting-clients" as const]),

@@ -1,4 +1,5 @@
 /** The machine of the clients: it runs the system's own file, and each operation calls a function of that. */
+import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
 import { answerOf, answerOfError, unknownOutcome } from "./service-answer.ts";
@@ -20,12 +21,24 @@ export type Generated = (
 /** The client has given up just before the harness would miss an answer. */
 const EARLIER_MS = 1;
 /** How soon a client asks again that only looks. */
-const AGAIN_MS = 50;
+const AGAIN_MS = { usual: 50, patient: 400 };
+
+/**
+ * Whether clients take their time before they ask again, since requests cost more CPU time than waiting. They do not in the final
+ * reads of a whole plan, which must get every chance to succeed.
+ */
+export function areClientsPatient(plan: Plan, nowMs: number): boolean {
+  const { healMs, settleMs } = plan.phases;
+  return nowMs < healMs
+    ? hasRule(plan, "patient-clients")
+    : nowMs >= settleMs && hasRule(plan, "ends-after-audit");
+}
 
 export function createClientMachine(
   instance: StartedInstance,
   audit: string | undefined,
   generated?: Generated,
+  isPatient = (): boolean => false,
 ): ClientMachine {
   const open = new Set<(answer: OperationAnswer) => void>();
   const { timers } = instance.machine;
@@ -68,7 +81,7 @@ export function createClientMachine(
               if (!isToRepeat) settle(answer);
               else if (!isOver) {
                 lastError = `; last error: ${answer.error}`;
-                after(AGAIN_MS, attempt);
+                after(isPatient() ? AGAIN_MS.patient : AGAIN_MS.usual, attempt);
               }
             });
         };

@@ -25,7 +25,12 @@ import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import type { SystemEffects } from "../effects/effect.ts";
 import type { EffectWatcher } from "../effects/watch-effects.ts";
-import { type ClientMachine, createClientMachine, type Generated } from "./client-machine.ts";
+import {
+  areClientsPatient,
+  type ClientMachine,
+  createClientMachine,
+  type Generated,
+} from "./client-machine.ts";
 import { type ServiceMachine, textsOf } from "./service-machines.ts";
 import type { KeptDatabase, BackendMachine, BackendRun } from "../backends/backend-machine.ts";
 import type { ServiceSystem } from "./service-system.ts";
@@ -262,6 +267,7 @@ export function createServiceHost(
           instance,
           audit,
           deployment.generated?.(instance, plan, clientMemory, () => watch?.tap.all ?? []),
+          () => areClientsPatient(plan, nowUs() / 1000),
         );
       return SILENT;
     },

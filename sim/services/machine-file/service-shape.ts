@@ -235,6 +235,7 @@ const systemSchema = z.looseObject({
   recordsCalls: z.boolean().optional(),
   recordsEffects: z.boolean().optional(),
   clientsWait: z.boolean().optional(),
+  clockDriftPpm: z.int().min(0).max(200_000).optional(),
   isReadOnly: z.boolean().optional(),
   survives: z.array(z.literal("disk-loss")).optional(),
   variants: z.record(z.string(), z.looseObject({ env: environment.optional() })).optional(),
@@ -253,7 +254,7 @@ export function servicesOf(file: string, module: object): ServiceSystem {
   const checked = systemSchema.safeParse(module.system);
   if (checked.success) {
     // Other fields are the user's own. But a slip in one of these would check less, without a word.
-    const missing = ["checks", "invariants", "partialFailures", "races", "variants"].filter(
+    const missing = ["checks", "clockDriftPpm", "invariants", "partialFailures", "races", "variants"].filter(
       (name) => !(name in checked.data),
     );
     const slip = Object.keys(checked.data).find(

@@ -154,6 +154,11 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
    * every crash keeps what was synced.
    */
   readonly survives?: readonly "disk-loss"[];
+  /**
+   * By how many millionths one clock may run faster or slower than the others, in the shipped scenarios. 0 for no drift. Default:
+   * 50,000, which is 5 %.
+   */
+  readonly clockDriftPpm?: number;
   /** Whether clients wait while no machine of the first service is up. Otherwise their operations are refused. Default: true. */
   readonly clientsWait?: boolean;
   /** True if no write is meant to succeed. Otherwise a campaign in which clients write, and always in vain, fails. */

@@ -91,7 +91,13 @@ test("a quick start, an earlier plan and a scenario that begins at boot keep the
   expect((await quick.run(quick.draw(4))).plan).toEqual(quick.draw(4));
   const late = await systemOf("late", BY_HAND, "at-boot");
   const plan = late.draw(4);
-  expect(plan.rules).toEqual(["antithesis-output", "seeded-randomness", "strict-syncs", "waiting-clients"]);
+  expect(plan.rules).toEqual([
+    "antithesis-output",
+    "file-steps",
+    "seeded-randomness",
+    "strict-syncs",
+    "waiting-clients",
+  ]);
   expect((await late.run(plan)).plan).toEqual(plan);
 });
 

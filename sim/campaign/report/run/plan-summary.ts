@@ -4,7 +4,14 @@ import { CALLS, isQuiet, type Plan } from "../../../engine/contract/plan.ts";
 import { runsPrograms } from "../../../engine/contract/program-steps.ts";
 import { runName } from "../../../engine/contract/subject.ts";
 import type { Fault } from "../../../engine/world/faults/index.ts";
-import { type AimedFault, isNamed, RARE } from "../../../engine/world/faults/aimed.ts";
+import {
+  type AimedFault,
+  BUSIEST,
+  isNamed,
+  RARE,
+  REQUEST,
+  UNUSUAL,
+} from "../../../engine/world/faults/aimed.ts";
 import { type Awaited, stepOf } from "../../../engine/world/faults/when.ts";
 import { bytesText } from "../../../engine/world/quantities/byte-quantity.ts";
 import type { LatencyModel } from "../../../engine/world/network/latency.ts";
@@ -183,6 +190,7 @@ function aimedText({
   target,
   number,
   persists,
+  on = "self",
   lastsMs,
   machine,
 }: AimedFault & { readonly machine?: string }): string {
@@ -192,10 +200,21 @@ function aimedText({
     overlap: "late message and early operation",
     stall: "pause before the message leaves",
     repeat: "repeated request",
+    "clog-in": "clog of incoming messages",
+    "clog-out": "clog of outgoing messages",
+    cut: "cut of the link",
   }[effect as string];
-  const whose = machine === undefined || target.startsWith(`${machine} `) ? "" : ` (${machine})`;
+  const own = machine === undefined || target.startsWith(`${machine} `) ? "" : ` (${machine})`;
+  const whose = { self: own, receiver: ` of the receiver${own}`, replicas: " of all replicas" }[on];
   const length = effect === "lose" ? "" : `, up to ${exactSpan(lastsMs)},`;
-  const step = isNamed(target) ? `when ${target}` : target === RARE ? "at a rare step" : "at any step";
+  const unnamed =
+    {
+      [RARE]: "at a rare step",
+      [BUSIEST]: "at the busiest machine",
+      [UNUSUAL]: "at unusual steps",
+      [REQUEST]: "at unusual requests",
+    }[target] ?? "at any step";
+  const step = isNamed(target) ? `when ${target}` : unnamed;
   return `${name ?? effect}${whose}${length} ${step}${number === 1 || machine !== undefined ? "" : ` (occurrence ${number})`}${persists === true ? ", every time" : ""}`;
 }
 

@@ -170,6 +170,10 @@ function checkPhases({ phases, workload, cluster }: Scenario): ContentProblem[] 
   const { safetyMs, settleMs, auditMs } = phases;
   const found: ContentProblem[] = [];
   if (safetyMs === 0) found.push(problem(["phases", "safety"], "expected more than 0ms"));
+  if (phases.earlyAuditMs !== undefined && phases.earlyAuditMs >= settleMs) {
+    const message = `expected less than the settle phase of ${durationText(settleMs)}, got ${durationText(phases.earlyAuditMs)}`;
+    found.push(problem(["phases", "earlyAudit"], message));
+  }
   // The reads must be at least a microsecond apart.
   const needMs = workload.deadlineMs + AUDIT_SLACK_MS + (cluster.machines.length * keysMax(workload)) / 1000;
   if (auditMs < needMs) {

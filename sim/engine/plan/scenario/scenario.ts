@@ -77,6 +77,12 @@ const phases = z
       ),
     safety: duration.prefault("10s").describe("Faults happen here; at its end everything heals."),
     settle: duration.prefault("5s").describe("Time to recover, while clients still act."),
+    earlyAudit: duration
+      .optional()
+      .describe(
+        "For Node.js programs. A long campaign tries the audit this long after the safety phase, and ends the run when it has succeeded. " +
+          "If anything fails, the run is repeated with the whole settle phase, which every eighth seed has anyway.",
+      ),
     audit: duration.prefault("3s").describe("Every key is read once through every machine."),
     quiet: duration
       .optional()
@@ -209,6 +215,7 @@ export const scenarioSchema = z
       ...(input.phases.begin !== undefined && { begin: input.phases.begin }),
       safetyMs: input.phases.safety,
       settleMs: input.phases.settle,
+      ...(input.phases.earlyAudit !== undefined && { earlyAuditMs: input.phases.earlyAudit }),
       auditMs: input.phases.audit,
       ...(input.phases.quiet !== undefined && { quietMs: input.phases.quiet }),
     },
@@ -221,7 +228,13 @@ export type Scenario = z.infer<typeof scenarioSchema> & {
 };
 
 /** The tags of the sets of shipped scenarios. */
-export const SCENARIO_SETS = { core: "core", general: "general", dense: "dense", fuzz: "fuzz" } as const;
+export const SCENARIO_SETS = {
+  core: "core",
+  general: "general",
+  dense: "dense",
+  replicas: "replicas",
+  fuzz: "fuzz",
+} as const;
 
 /** A scenario as a file contains it. */
 export type ScenarioInput = z.input<typeof scenarioSchema>;

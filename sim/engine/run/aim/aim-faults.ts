@@ -1,9 +1,12 @@
 /** Follows the steps of programs, and carries out the faults that aim at them. */
 import { ANSWER, type Hit, HIT_FEATURE, type StepKind, watchFeature } from "../../contract/program-steps.ts";
-import { isNamed } from "../../world/faults/aimed.ts";
+import { hasRule } from "../../contract/plan.ts";
+import { isNamed, SAMPLED } from "../../world/faults/aimed.ts";
 import { stepOf } from "../../world/faults/when.ts";
+import { GONE } from "../../world/disks/file-tree.ts";
 import type { Simulation } from "../simulation.ts";
-import { carryOut, possibleEffects } from "./inject.ts";
+import { carryOut, possibleEffects, victimsOf } from "./inject.ts";
+import { createRoutine } from "./routine.ts";
 import { createTargetMatcher } from "./target-matcher.ts";
 
 /** A name may contain a value that nobody has recognized, and a program may print anything. Neither may displace all other steps. */
@@ -21,6 +24,9 @@ export function aimFaults(simulation: Simulation): void {
   // No list of names can tell a misspelt one, so the campaign reports those that never came.
   for (const name of [...named, ...awaited.flatMap(({ names }) => names)])
     behaviour.happened(watchFeature("step", name, false));
+
+  const routine = aims.some(({ fault }) => SAMPLED.includes(fault.target)) ? createRoutine() : null;
+  if (hasRule(plan, "file-steps")) noteFileSteps(simulation);
 
   world.moments.listener = (machine, verb, what, message) => {
     const { nowUs } = kernel;
@@ -42,9 +48,13 @@ export function aimFaults(simulation: Simulation): void {
       behaviour.happened(`${HIT_FEATURE}/${name}`);
     }
     kind.timesUs.push(nowUs);
+    const isUnusual = routine?.(`${machine} ${name}`, nowUs);
     for (const { fault, index, sees } of aims) {
       const [startUs, endUs] = [Math.round(fault.startMs * 1000), Math.round(fault.endMs * 1000)];
-      if (nowUs < startUs || nowUs >= endUs || !sees(kind, nowUs)) continue;
+      if (nowUs < startUs || nowUs >= endUs) continue;
+      if (fault.on === "receiver" && victimsOf(simulation, fault, { machine, message }).length === 0)
+        continue;
+      if (!sees(kind, nowUs, isUnusual, machine)) continue;
       hits.push(hitOf(index, kind, startUs));
       behaviour.happened(`${HIT_FEATURE}${fault.effect}/${name}`);
       if (named.has(name)) behaviour.happened(watchFeature("step", name, true));
@@ -52,6 +62,21 @@ export function aimFaults(simulation: Simulation): void {
       carryOut(simulation, { ...fault, target: name }, { machine, message, untilUs });
     }
   };
+}
+
+/** A power cut right after one of these may undo it. A program reports its syncs itself. */
+function noteFileSteps({ system, world }: Simulation): void {
+  for (const machine of system.machines?.services ?? []) {
+    const note = (step: string): void => world.moments.note(machine, "reaches", step);
+    world.disk(machine).files.observe({
+      modified() {},
+      written: () => note("file write"),
+      renaming(names) {
+        if (names.length > 1) note("rename");
+        else if (names.every(({ entry }) => entry === null || entry === GONE)) note("file removal");
+      },
+    });
+  }
 }
 
 /** Half way from the step before, so that it is still hit when shrinking has moved it a little. */

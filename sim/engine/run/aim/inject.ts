@@ -1,20 +1,21 @@
 /** What a fault does to the step that it hits. Aimed faults and trials differ only in how they choose the step. */
 import { backgroundCause } from "../../kernel/cause.ts";
 import { WORLD_LANE } from "../../kernel/kernel.ts";
-import type { AimedFault, Effect } from "../../world/faults/aimed.ts";
+import { type AimedFault, type Effect, ON_MESSAGE } from "../../world/faults/aimed.ts";
 import type { Injection, Outgoing } from "../../world/moments.ts";
 import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 
 export function carryOut(simulation: Simulation, fault: AimedFault, injection: Injection): void {
   const { kernel, observed } = simulation;
-  const { start, stop } = inject(simulation, fault.effect, injection);
+  const victims = victimsOf(simulation, fault, injection);
+  const actions = victims.map((machine) => inject(simulation, fault.effect, { ...injection, machine }));
   const cause = backgroundCause(`fault/aimed/${fault.effect}/${fault.target}`);
-  const traced = { ...fault, machine: injection.machine };
+  const traced = { ...fault, machine: fault.on === "receiver" ? victims[0] : injection.machine };
   kernel.schedule(kernel.nowUs, NEXT, WORLD_LANE, cause, () => {
     kernel.trace("fault.start", null, traced);
     observed.behaviour.faultStarted(fault.kind);
-    start?.();
+    for (const { start } of actions) start?.();
   });
   kernel.schedule(
     ["lose", "fail", "deadlock"].includes(fault.effect) ? kernel.nowUs : injection.untilUs,
@@ -24,9 +25,22 @@ export function carryOut(simulation: Simulation, fault: AimedFault, injection: I
     () => {
       kernel.trace("fault.stop", null, traced);
       observed.behaviour.faultStopped(fault.kind);
-      stop?.();
+      for (const { stop } of actions) stop?.();
     },
   );
+}
+
+/** The machines that the fault would hit at this step. None if its receiver is one of those that never fail. */
+export function victimsOf(
+  { system }: Simulation,
+  { effect, on = "self" }: AimedFault,
+  { machine, message }: Pick<Injection, "machine" | "message">,
+): readonly string[] {
+  if (on === "self" || ON_MESSAGE.includes(effect)) return [machine];
+  const { services = [], replicas = [] } = system.machines ?? {};
+  if (on === "replicas") return replicas.find((group) => group.includes(machine)) ?? [machine];
+  const receiver = message?.receiver?.();
+  return services.filter((each) => each === receiver);
 }
 
 /** What follows right after the event of the step, and at the end of the effect. */
@@ -45,7 +59,8 @@ export function possibleEffects(isService: boolean, message: Outgoing | undefine
     ...(message?.repeat === undefined ? [] : (["repeat"] as const)),
     ...(message?.fail === undefined ? [] : (["fail", "deadlock"] as const)),
     ...(isService ? (["crash", "power-cut", "pause", "isolate", "terminate"] as const) : []),
-    ...(isService && message !== undefined ? (["stall"] as const) : []),
+    ...(isService && message !== undefined ? (["stall", "cut"] as const) : []),
+    ...(isService ? (["clog", "clog-in", "clog-out"] as const) : []),
   ];
 }
 
@@ -92,11 +107,20 @@ function inject({ world, clients, system }: Simulation, effect: Effect, injectio
         stop: () => processor.lift(injection),
       };
     }
-    case "isolate": {
-      const matches = (...ends: string[]): boolean =>
-        ends.includes(machine) && !ends.includes(system.machines?.clients ?? "");
+    case "isolate":
+    case "cut":
+    case "clog":
+    case "clog-in":
+    case "clog-out": {
+      const receiver = effect === "cut" ? message?.receiver?.() : undefined;
+      const matches = (from: string, to: string): boolean => {
+        if (effect === "cut") return from === machine ? to === receiver : to === machine && from === receiver;
+        if (from === system.machines?.clients || to === system.machines?.clients) return false;
+        return (from === machine && effect !== "clog-in") || (to === machine && effect !== "clog-out");
+      };
+      const isBlocked = effect === "isolate" || effect === "cut";
       return {
-        start: () => world.network.impose(injection, { matches, isBlocked: true }),
+        start: () => world.network.impose(injection, { matches, isBlocked, isClogged: !isBlocked }),
         stop: () => world.network.lift(injection),
       };
     }

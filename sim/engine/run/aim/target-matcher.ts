@@ -4,10 +4,24 @@
  *
  * `any` is one of the kinds of steps so far, each equally likely: a vote gets as many faults as all heartbeats together. `rare` is
  * whichever step comes next that has hardly happened yet. `each` goes through the kinds from seed to seed. `internal` is
- * `any` without the messages of clients and the answers to them.
+ * `any` without the messages of clients and the answers to them. `unusual` is a share of the steps that break the
+ * routine of their machine: see `routine.ts`. `request` is a share of those that are requests of programs, one at a time.
+ * `busiest` is a request of the machine that sends the most, which finds a leader without knowing what that is.
  */
-import type { StepKind } from "../../contract/program-steps.ts";
-import { type AimedFault, EACH, type Effect, INTERNAL, isNamed, RARE } from "../../world/faults/aimed.ts";
+import { ANSWER, type StepKind } from "../../contract/program-steps.ts";
+import { createDraw } from "../../kernel/draw.ts";
+import {
+  type AimedFault,
+  BUSIEST,
+  EACH,
+  type Effect,
+  INTERNAL,
+  isNamed,
+  ON_MESSAGE,
+  RARE,
+  REQUEST,
+  UNUSUAL,
+} from "../../world/faults/aimed.ts";
 
 const RARE_COUNT_MAX = 3;
 /**
@@ -28,11 +42,65 @@ function inTurn(kinds: StepKind[], turn: number): StepKind | undefined {
   ];
 }
 
-/** @returns says for each step in the fault's time whether it is the one */
-export function createTargetMatcher(
-  { target, effect, pick = 0, number, persists = false, startMs, endMs }: AimedFault,
-  kinds: ReadonlyMap<string, StepKind>,
-): (kind: StepKind, nowUs: number) => boolean {
+/** Says for each step in the fault's time whether it is the one. */
+type Matcher = (kind: StepKind, nowUs: number, isUnusual?: boolean, machine?: string) => boolean;
+
+const isRequest = ({ name, effects, isOfClients = false }: StepKind): boolean =>
+  effects.includes("delay") && !isOfClients && !name.includes(ANSWER);
+
+/** How long requests are counted before the busiest machine is chosen. */
+const COUNTED_US = 300_000;
+
+function createBusiestMatcher({ effect, startMs }: AimedFault): Matcher {
+  const counts = new Map<string, number>();
+  let hasHit = false;
+  return (kind, nowUs, _isUnusual, machine = "") => {
+    if (hasHit || !isRequest(kind) || !kind.effects.includes(effect)) return false;
+    const count = (counts.get(machine) ?? 0) + 1;
+    counts.set(machine, count);
+    hasHit = nowUs >= startMs * 1000 + COUNTED_US && count === Math.max(...counts.values());
+    return hasHit;
+  };
+}
+
+/** One turn of a program often has several steps on its disk and in its log, and it makes no difference which of them is hit. */
+const WITHOUT_MESSAGE = 0.25;
+
+function createUnusualMatcher({ effect, pick = 0, share = 1 }: AimedFault): Matcher {
+  const draw = createDraw(pick);
+  let [count, hitsLeft] = [0, hitsMax(effect)];
+  return ({ effects, isOfClients = false }, _nowUs, isUnusual = false) => {
+    if (!isUnusual || !effects.includes(effect)) return false;
+    if (isOfClients && ON_MESSAGE.includes(effect)) return false;
+    const chance = effects.includes("delay") ? share : share * WITHOUT_MESSAGE;
+    return draw.at(count++).uniform("hit") < chance && hitsLeft-- > 0;
+  };
+}
+
+/** What a machine does first after a hit is what the hit was for, so it is left alone. */
+const AFTERMATH_US = 400_000;
+
+/** It waits until its last hit is over, since the other machines must go on meanwhile. Frequent kinds leave it to the rare ones. */
+function createRequestMatcher({ effect, pick = 0, share = 1, lastsMs }: AimedFault): Matcher {
+  const draw = createDraw(pick);
+  const hit = new Set<StepKind>();
+  let [count, freeUs] = [0, 0];
+  return (kind, nowUs, isUnusual = false) => {
+    if (!isUnusual || nowUs < freeUs || hit.has(kind)) return false;
+    if (!isRequest(kind) || !kind.effects.includes(effect)) return false;
+    if (draw.at(count++).uniform("hit") >= share * Math.min(1, RARE_COUNT_MAX / kind.timesUs.length))
+      return false;
+    hit.add(kind);
+    freeUs = nowUs + lastsMs * 1000 + AFTERMATH_US;
+    return true;
+  };
+}
+
+export function createTargetMatcher(fault: AimedFault, kinds: ReadonlyMap<string, StepKind>): Matcher {
+  const { target, effect, pick = 0, number, persists = false, startMs, endMs } = fault;
+  if (target === BUSIEST) return createBusiestMatcher(fault);
+  if (target === UNUSUAL) return createUnusualMatcher(fault);
+  if (target === REQUEST) return createRequestMatcher(fault);
   let left = number;
   let chosen: StepKind | undefined;
   let chosenUs = 0;

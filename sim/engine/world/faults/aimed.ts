@@ -1,6 +1,8 @@
 import { z } from "zod";
-import { wholeMicros } from "../quantities/quantity-text.ts";
-import { type FaultKind, faultWindow, millis } from "./fault-kind.ts";
+import type { Draw } from "../../kernel/draw.ts";
+import { durationRange, shareRange } from "../quantities/quantity.ts";
+import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
+import { type FaultKind, faultWindow, type FieldProblem, millis } from "./fault-kind.ts";
 
 export const EFFECTS = [
   "lose",
@@ -15,32 +17,64 @@ export const EFFECTS = [
   "fail",
   "deadlock",
   "terminate",
+  "clog",
+  "clog-in",
+  "clog-out",
+  "cut",
 ] as const;
 export type Effect = (typeof EFFECTS)[number];
 
-/** Only a proxy that retries repeats a request. The last three are tried at every call by the scenario `partial-failures`. */
-const USUAL = EFFECTS.filter((effect) => !["repeat", "fail", "deadlock", "terminate"].includes(effect));
+/** A scenario has to name the others. */
+const USUAL: Effect[] = ["lose", "delay", "overlap", "crash", "power-cut", "pause", "isolate", "stall"];
+
+/** Whom an effect on a machine hits: the machine of the step, the receiver of its message, or all that run its program. */
+const VICTIMS = ["self", "receiver", "replicas"] as const;
+export type Victim = (typeof VICTIMS)[number];
+
+/** The effects that act on the message of the step, and so have no victim to choose. */
+export const ON_MESSAGE: readonly Effect[] = [
+  "lose",
+  "delay",
+  "overlap",
+  "repeat",
+  "stall",
+  "fail",
+  "deadlock",
+  "cut",
+];
 
 /** The targets that the run resolves: see `sim/engine/run/aim/target-matcher.ts`. */
 export const ANY = "any";
 export const EACH = "each";
 export const INTERNAL = "internal";
 export const RARE = "rare";
+export const BUSIEST = "busiest";
+export const UNUSUAL = "unusual";
+export const REQUEST = "request";
 
-export const isNamed = (target: string): boolean => ![ANY, EACH, INTERNAL, RARE].includes(target);
+/** The targets of which a fault hits a share. */
+export const SAMPLED: readonly unknown[] = [UNUSUAL, REQUEST];
+
+export const isNamed = (target: string): boolean =>
+  ![ANY, EACH, INTERNAL, RARE, BUSIEST, ...SAMPLED].includes(target);
 
 const RARE_SHARE = 0.25;
 
 const effect = z.enum(EFFECTS);
+const victim = z.enum(VICTIMS);
 const target = z.string().min(1).max(1000);
 
 const faultSchema = z.strictObject({
   kind: z.literal("aimed"),
   ...faultWindow,
   effect,
-  /** A kind of step as reports name it, `any`, `each`, `internal` or `rare`. */
+  /** A kind of step as reports name it, `any`, `each`, `internal`, `rare`, `busiest`, `unusual` or `request`. */
   target,
-  /** Chooses the kind for `any`, `each` and `internal`. */
+  /** Whom the effect hits. Default: `self`. */
+  on: victim.optional(),
+  /** For `unusual` and `request`: how likely it hits each such step, until `endMs`. Default: 1. */
+  share: z.number().min(0).max(1).optional(),
+  /** Chooses the kind for `any`, `each` and `internal`, and the steps of a share. */
   pick: z.int().min(0).optional(),
   /** Which occurrence of the target it hits, counted from `startMs`. */
   number: z.int().min(1),
@@ -56,10 +90,25 @@ interface AimedSpec {
   readonly effect: readonly Effect[];
   readonly target?: string | undefined;
   readonly persists?: boolean | undefined;
+  readonly on?: readonly Victim[] | undefined;
+  readonly share?: Range | undefined;
+  readonly each?: Range | undefined;
 }
 
-const refuseWhen = ({ when }: { readonly when?: unknown }) =>
-  when === undefined ? [] : [{ field: "when", message: "an aimed fault has its own trigger: use `target`" }];
+/** Every order of magnitude in the range is equally likely. */
+function logBetween(draw: Draw, label: string, { min, max }: Range): number {
+  return (min + 1) * Math.exp(Math.log((max + 1) / (min + 1)) * draw.uniform(label)) - 1;
+}
+
+function misplacedFields(given: {
+  readonly [Field in "when" | "share" | "target"]?: unknown;
+}): FieldProblem[] {
+  if (given.when !== undefined)
+    return [{ field: "when", message: "an aimed fault has its own trigger: use `target`" }];
+  if (given.share !== undefined && !SAMPLED.includes(given.target))
+    return [{ field: "share", message: "only the targets unusual and request have a share: use `persists`" }];
+  return [];
+}
 
 export const aimed = {
   kind: "aimed",
@@ -74,39 +123,60 @@ export const aimed = {
     target: target
       .optional()
       .describe(
-        "A step as `run --full` lists it; `each` for all steps and effects in turn, `any`, `internal` or `rare`. Default: the seed chooses.",
+        "A step as `run --full` lists it; `each` for all steps and effects in turn, `any`, `internal`, `rare`, `busiest`, `unusual` or `request`. Default: the seed chooses.",
       ),
     persists: z
       .boolean()
       .optional()
       .describe("Hit the step every time while the fault lasts, retries included."),
+    on: z
+      .union([victim, z.array(victim).min(1)])
+      .transform((given) => (Array.isArray(given) ? given : [given]))
+      .optional()
+      .describe(
+        "Which machine an effect on a machine hits: that of the step (the default), the receiver of its message, or all that run its program.",
+      ),
+    share: shareRange
+      .optional()
+      .describe("For the targets `unusual` and `request`: how many of these steps it hits. Default: all."),
+    each: durationRange
+      .optional()
+      .describe(
+        "How long the effect of each hit lasts; short times are drawn more often. Default: a part of `lasts`.",
+      ),
   },
   faultSchema,
   machinesMin: 1,
   impairsNetwork: true,
   needsPrograms: true,
-  checkSpec: refuseWhen,
-  checkFault: refuseWhen,
+  checkSpec: misplacedFields,
+  checkFault: misplacedFields,
   draw(spec, { draw, startMs, endMs, turn = 0 }) {
     const { target = draw.uniform("rare") < RARE_SHARE ? RARE : ANY } = spec;
-    const share = draw.uniform("length");
+    const length = draw.uniform("length");
+    const effect =
+      target === EACH ? (spec.effect[turn % spec.effect.length] as Effect) : draw.pick("effect", spec.effect);
+    const on = spec.on === undefined || ON_MESSAGE.includes(effect) ? "self" : draw.pick("on", spec.on);
     return {
       kind: "aimed",
       startMs,
       endMs,
-      effect:
-        target === EACH
-          ? (spec.effect[turn % spec.effect.length] as Effect)
-          : draw.pick("effect", spec.effect),
+      effect,
       target,
-      ...((target === ANY || target === INTERNAL) && { pick: draw.int("pick", 0, 9999) }),
+      ...(on !== "self" && { on }),
+      ...(spec.share && {
+        share: Math.round(draw.between("share", spec.share.min, spec.share.max) * 1000) / 1000,
+      }),
+      ...([ANY, INTERNAL, ...SAMPLED].includes(target) && { pick: draw.int("pick", 0, 9999) }),
       // Each effect is at another step, so that the faults of one run do not all hit the same message.
       ...(target === EACH && { pick: Math.floor(turn / spec.effect.length) + (turn % spec.effect.length) }),
       number: target === RARE ? draw.int("number", 1, 4) : 1,
       ...(spec.persists === true && { persists: true }),
       // Races need short effects, and timeouts long ones: three in ten last to the end, unless they are to happen again.
       lastsMs: wholeMicros(
-        (endMs - startMs) * Math.min(1, (spec.persists === true ? 0.3 : 2) * share * share),
+        spec.each === undefined
+          ? (endMs - startMs) * Math.min(1, (spec.persists === true ? 0.3 : 2) * length * length)
+          : logBetween(draw, "length", spec.each),
       ),
     };
   },
