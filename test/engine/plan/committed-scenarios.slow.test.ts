@@ -77,7 +77,12 @@ describe.each(files)("%s", (file) => {
     expect(`${scenario.name}.yaml`).toBe(file);
     expect(text.split("\n")[0]).toBe("# yaml-language-server: $schema=./scenario.schema.json");
     const { tags } = scenario;
-    const subject = tags.includes("dense") ? "service" : tags.includes("general") ? "system" : "cache";
+    const subject =
+      tags.includes("dense") || tags.includes("replicas")
+        ? "service"
+        : tags.includes("general")
+          ? "system"
+          : "cache";
     expect(text).toContain(`# What a ${subject} gets wrong: `);
     expect(text).toMatch(/# What to look at: /);
   });
@@ -111,7 +116,8 @@ describe.each(files)("%s", (file) => {
   test("is small enough to run thousands of times", () => {
     const plan = drawPlan(scenario, { seed: 1, system: plainCache, policy: "abd", invariants: [] });
     const steps = plan.operations.reduce((sum, { f }) => sum + (f === "model" ? MODEL_STEPS : 1), 0);
-    expect(steps).toBeGreaterThan(60);
+    // In the set `replicas`, programs keep each other busy, and operations would take most of the CPU time.
+    expect(steps).toBeGreaterThan(scenario.tags.includes("replicas") ? 20 : 60);
     expect(steps).toBeLessThan(150);
     // Where all background work is rarer, a longer run costs no more.
     const periods = ["healthMs", "expiryMs", "repairMs"].map((name) => plan.timing?.[name] ?? 1000);
