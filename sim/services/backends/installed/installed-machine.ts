@@ -61,9 +61,19 @@ export async function loadInstalled(
     transcript.hasServerDiverged
       ? `${server.software.name} on ${service} answered the same input differently, which is no bug of your services`
       : null;
-  const startingFrom = (own: ServerFiles, idle?: ServerProcess): BackendMachine =>
-    createMachine(server, installed, transcript, createProcesses(server, installed, own, idle));
-  return Object.assign(startingFrom(files, preparing), { id: files.id, notes, divergence, startingFrom });
+  const machineOf = (start: Start): BackendMachine =>
+    createMachine(server, installed, transcript, createProcesses(server, installed, start));
+  const startingFrom = (own: ServerFiles): BackendMachine => machineOf({ files: own, templateCount: 1 });
+  const machine = machineOf({ files, templateCount: 0, idle: preparing });
+  return Object.assign(machine, { id: files.id, notes, divergence, startingFrom });
+}
+
+interface Start {
+  readonly files: ServerFiles;
+  /** How many templates have worked on them before. */
+  readonly templateCount: number;
+  /** One that is there already. */
+  readonly idle?: ServerProcess | undefined;
 }
 
 interface Processes {
@@ -77,8 +87,7 @@ interface Processes {
 function createProcesses(
   server: InstalledServer,
   { machines }: InstalledService,
-  files: ServerFiles,
-  idle?: ServerProcess,
+  { files, templateCount, idle }: Start,
 ): () => Processes {
   let made: Processes | undefined;
   return () => {
@@ -90,7 +99,7 @@ function createProcesses(
     return (made = {
       processes: [first, ...machines.slice(1).map(() => new ServerProcess(server))],
       snapshot,
-      template: server.isForked === true ? createTemplate(first, snapshot) : null,
+      template: server.isForked === true ? createTemplate(first, snapshot, templateCount) : null,
     });
   };
 }
@@ -234,11 +243,13 @@ function updateFiles(
  *
  * @returns the files that a fork needs; null if this server cannot be forked, and has to start for each run
  */
-function createTemplate(process: ServerProcess, snapshot: Snapshot): Snapshot | null {
+function createTemplate(process: ServerProcess, snapshot: Snapshot, templateCount: number): Snapshot | null {
   const { data, server } = process;
   const { bootMs = 0 } = server;
   data.restore(snapshot);
-  process.start({}, { seed: TEMPLATE_SEED, wallMs: WALL_START_MS - bootMs });
+  // MongoDB dies if it starts twice in the same millisecond, or draws the same name for two collections.
+  const wallMs = WALL_START_MS - bootMs * (1 + templateCount / 2);
+  process.start({}, { seed: TEMPLATE_SEED + templateCount, wallMs });
   const untilUs = process.monoUs + bootMs * 1000;
   process.runUntil("start", () => process.isReady && process.deadlineUs > untilUs);
   if (!process.freeze()) return null;
