@@ -8,6 +8,8 @@ import { faultKind } from "../world/faults/index.ts";
 
 /** The weight of a scenario that has no fault for the system. One with faults has 1. */
 const CALM_WEIGHT = 0.1;
+/** Two replicas mostly share a database, and the set `dense` finds more of their bugs. */
+const PAIR_WEIGHT = 0.5;
 
 /**
  * A small world may have one key, and clients that give up early. With more of them, so many operations stay open that
@@ -28,7 +30,6 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
   const { cluster, faults, workload } = scenario;
   const { discovery: _discovery, ...staticCluster } = cluster;
   const possible = faults.filter((fault) => isPossible(fault, system));
-  const isOfQuorum = scenario.tags.includes(SCENARIO_SETS.replicas) && hasQuorums(system.machines);
   const clientsMax = scenario.worlds === "small" ? SMALL_WORLD_CLIENTS_MAX : Infinity;
   const adapted: Scenario = {
     ...scenario,
@@ -40,10 +41,15 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
     // Most systems rely on the checksums of UDP and TCP, which drop what is damaged.
     faults: possible.map((fault) => (fault.kind === "corrupt" ? { ...fault, kind: "loss" } : fault)),
     invariants: adaptedInvariants(scenario, invariantNames(system)),
-    // The weights in the files say where bugs of the built-in system are found. Those of the set `replicas` are for programs that vote.
-    weight: isOfQuorum ? scenario.weight : possible.length > 0 ? 1 : CALM_WEIGHT,
+    weight: possible.length > 0 ? weightOf(scenario, system) : CALM_WEIGHT,
   };
   return withDrift(adapted, system.machines?.clockDriftPpm);
+}
+
+/** The weights in the files say where bugs of the built-in system are found. Those of the set `replicas` are for programs that vote. */
+function weightOf({ tags, weight }: Scenario, { machines }: System): number {
+  if (!tags.includes(SCENARIO_SETS.replicas)) return 1;
+  return hasQuorums(machines) ? weight : PAIR_WEIGHT;
 }
 
 /** One clock at a time drifts, by up to what the system says it survives. Wall clocks may get as far apart as that makes them. */
