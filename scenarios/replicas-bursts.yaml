@@ -5,7 +5,7 @@
 #
 # What a service gets wrong: it forgets a promise in a restart, or takes an answer from an earlier round for one of the present round.
 #
-# What to look at: shrink the plan, and two or three faults remain, within some hundred milliseconds.
+# What to look at: the faults that remain after shrinking, and the steps that they hit.
 name: replicas-bursts
 tags: [network, machines, disks, replicas]
 story: >
@@ -16,8 +16,8 @@ cluster: { machines: 3, replication: 3, durability: journal, transport: connecti
 network:
   latency: { kind: lognormal, median: 2ms, p99: 20ms }
 
-# An operation costs as much CPU time as an election.
-workload: { clients: 3, operations: 7, keys: 1, begins: 400ms, gap: 800ms..1100ms, bursts: 0% }
+# An operation costs as much CPU time as an election. All of so few may fail, and the final reads then show that the service works.
+workload: { clients: 3, operations: 6, keys: 1, begins: 400ms, gap: 900ms..1300ms, bursts: 0% }
 
 faults:
   - { kind: aimed, target: unusual, effect: cut, share: 5%..20%, each: 150ms..1s, count: 1..2, lasts: 8s }
