@@ -21,7 +21,7 @@ const SERVICE_RUNS = {
     boots: 6,
     compiledModules: 0,
     decodedCalls: 150,
-    secretSearches: 1450,
+    secretSearches: 820,
     stacks: 0,
   },
   replay: { compiledModules: 0, stacks: 13_000 },

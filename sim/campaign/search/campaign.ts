@@ -282,6 +282,7 @@ async function runOne(slot: number, batch: Batch, context: CampaignContext): Pro
       seeds: batch.seeds,
       generations,
       campaign,
+      isLaterJob: job !== jobs.find(({ policy, trials }) => policy === job.policy && trials === undefined),
       slot,
       isStrict,
       known,

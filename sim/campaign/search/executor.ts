@@ -13,6 +13,8 @@ export interface BatchTask {
   readonly generations?: readonly Generation[] | undefined;
   /** All seeds of the campaign. */
   readonly campaign: SeedRange;
+  /** Whether an earlier job of the campaign has the same subject. */
+  readonly isLaterJob?: boolean | undefined;
   /** The number of the slot in which the batch runs, from 0. */
   readonly slot: number;
   /** Any violation is a failure, whatever the subject promises. */

@@ -11,8 +11,8 @@ import type { BatchTask } from "./executor.ts";
 import { isKnownIn } from "./finding-groups.ts";
 import { expectedViolations, type IsExpected, rowFindings } from "./findings.ts";
 import { guidedSeed } from "./guided/guide.ts";
-import { type Registry, optionsFor, planOf } from "../../engine/registry/registry.ts";
-import { isChecked, isRerun, type Job } from "../../engine/registry/job.ts";
+import { type Registry, findSubject, optionsFor, planOf } from "../../engine/registry/registry.ts";
+import { isChecked, isCheckedIfAimed, isRerun, type Job } from "../../engine/registry/job.ts";
 import { isRandom } from "../../engine/text/secret-names.ts";
 import { emptyTally, mergeTallies, type JobTally, tallyError, tallyOutcome, tallyRerun } from "./tally.ts";
 import { withEarlyAudit } from "../../engine/plan/early-audit.ts";
@@ -49,6 +49,9 @@ async function runSeeds(task: BatchTask, registry: Registry, control: Control): 
   const { replication } = job.scenario.cluster;
   const isFailure = ({ invariant, endedBy }: Violation): boolean =>
     !isExpected(job.policy, invariant, replication, endedBy !== undefined);
+  // A run of services takes seconds, and one second run shows whether they use the real computer.
+  const rerunsFirst =
+    task.isLaterJob !== true || findSubject(registry.systems, job.policy)?.system.machines === undefined;
   const failedSeeds: number[] = [];
   let tally = emptyTally;
   let busyMs = 0;
@@ -60,9 +63,10 @@ async function runSeeds(task: BatchTask, registry: Registry, control: Control): 
   for (let seed = seeds.first; seed <= seeds.last; seed++) {
     if (control.isStopRequested()) return result(false);
     control.show(slot, { seed, doneCount: tally.seedCount, violatingCount: tally.violatingSeedCount });
-    const context = { registry, job, control, slot, isFailure, warns: isChecked(seed, campaign) };
+    const [warns, warnsIfAimed] = [isChecked(seed, campaign), isCheckedIfAimed(seed, campaign)];
+    const context = { registry, job, control, slot, isFailure, warns, warnsIfAimed };
     const planSeed = generations === undefined ? seed : guidedSeed(seed, generations);
-    const done = await (isRerun(seed, campaign) ? runSeedTwice : runSeed)(context, planSeed);
+    const done = await (isRerun(seed, campaign, rerunsFirst) ? runSeedTwice : runSeed)(context, planSeed);
     if (done === "stopped") return result(false);
     if (hasFailed(task, done.tally, isExpected)) failedSeeds.push(seed);
     tally = mergeTallies(tally, planSeed === seed ? done.tally : learnedAt(seed, done.tally));
@@ -109,6 +113,7 @@ interface BatchContext {
   readonly control: Control;
   readonly slot: number;
   readonly warns: boolean;
+  readonly warnsIfAimed: boolean;
   readonly isFailure: (violation: Violation) => boolean;
 }
 
@@ -171,7 +176,7 @@ async function runSeedTwice(context: BatchContext, seed: number): Promise<Done |
 
 /** Run options with which several runs of a plan can be stopped, and report their progress. */
 function watched(
-  { registry, job, control, slot, warns }: BatchContext,
+  { registry, job, control, slot, warns, warnsIfAimed }: BatchContext,
   plan: Plan,
   runCount: number,
 ): RunOptions {
@@ -181,7 +186,7 @@ function watched(
   let latestUs = 0;
   return {
     ...optionsFor(registry, plan),
-    warns: warns || covers || needsSteps(plan),
+    warns: warns || covers || (warnsIfAimed && needsSteps(plan)),
     covers,
     isAborted(nowUs) {
       if (nowUs < latestUs) doneCount++;

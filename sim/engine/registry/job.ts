@@ -53,10 +53,12 @@ const RERUN_EVERY = 50;
 
 /**
  * Whether a seed belongs to the sample that runs twice. This depends on the seed alone, so the sample is the
- * same however the seeds are distributed over workers. The first seed always belongs to it.
+ * same however the seeds are distributed over workers.
+ *
+ * @param withFirst whether the first seed belongs to it
  */
-export function isRerun(seed: number, seeds: SeedRange): boolean {
-  return seed === seeds.first || seed % RERUN_EVERY === 0;
+export function isRerun(seed: number, seeds: SeedRange, withFirst: boolean): boolean {
+  return (withFirst && seed === seeds.first) || seed % RERUN_EVERY === 0;
 }
 
 const CHECKED = { allUpTo: 20, every: 8 };
@@ -65,6 +67,10 @@ const CHECKED = { allUpTo: 20, every: 8 };
 export function isChecked(seed: number, seeds: SeedRange): boolean {
   return countSeeds(seeds) <= CHECKED.allUpTo || (seed - seeds.first) % CHECKED.every === 0;
 }
+
+/** A run with aimed faults decodes the kinds of its calls anyway. The rest adds a tenth, which the first seeds can afford. */
+export const isCheckedIfAimed = (seed: number, seeds: SeedRange): boolean =>
+  seed - seeds.first < CHECKED.allUpTo;
 
 /** One of several parts of a campaign, each of which runs on another machine. `index` counts from 1. */
 export interface Shard {

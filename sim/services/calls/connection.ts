@@ -28,6 +28,8 @@ export type CallListener = (call: LiveCall, isAnswer: boolean, message: Outgoing
 export interface CallLog {
   readonly calls: LiveCall[];
   readonly secrets: Secrets;
+  /** See `Conversation`. */
+  readonly needsContent: boolean;
   readonly stepNames: StepNames;
   readonly step?: StepListener | undefined;
   /** Whether messages can be held or lost: see `Sender`. */
@@ -54,6 +56,7 @@ export class Connection implements Conversation {
   readonly client = new Input();
   readonly server = new Input();
   readonly secrets: Secrets;
+  readonly needsContent: boolean;
   substituter?: Substituter;
   isEncrypted = false;
   /** False while the client only logs in. */
@@ -98,6 +101,7 @@ export class Connection implements Conversation {
   ) {
     this.log = log;
     this.secrets = log.secrets;
+    this.needsContent = log.needsContent;
     this.number = number;
     this.machines = machines;
     this.attribute = attribute;

@@ -43,6 +43,11 @@ export type Substituter = (bytes: Buffer, error: BackendError, request: Request)
 
 export interface Conversation extends Readonly<Record<Side, Input>> {
   readonly secrets: Secrets;
+  /**
+   * False if only aimed faults listen. They need the kind of a call, so bodies, headers and rows are left out. A decoder must learn the
+   * same secrets either way, since the names of steps are without them.
+   */
+  readonly needsContent: boolean;
   /** The decoder of a database sets it. */
   substituter?: Substituter;
   /** The client has written a request, or its head. */

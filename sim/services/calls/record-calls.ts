@@ -80,6 +80,7 @@ function noteSecrets(calls: readonly LiveCall[], secrets: Secrets): void {
  * @param sink without it, calls are only decoded: finding their source lines costs most of the time
  * @param step hears of each message as it is written and read
  * @param withoutUserCode machines whose stacks need not be read
+ * @param needsContent see `Conversation`; without it, calls have no origins either
  */
 export function recordCalls(
   withoutUserCode: ReadonlySet<string>,
@@ -89,6 +90,7 @@ export function recordCalls(
   sink: CallSink | undefined,
   step: StepListener | undefined,
   refusalBy: CallLog["refusalBy"],
+  needsContent: boolean,
 ): CallTap {
   const operations = new Set(plan.operations.map(({ id }) => id));
   const clients = new Set(plan.trials === undefined ? [] : plan.clients.map(({ id }) => id));
@@ -105,6 +107,7 @@ export function recordCalls(
   const recording: Recording = {
     calls: [],
     secrets,
+    needsContent,
     stepNames: new StepNames(secrets),
     origins,
     step,
@@ -152,7 +155,7 @@ export function recordCalls(
   const traceSources = (isOn: boolean): void =>
     isOn || sink !== undefined ? origins.start() : origins.stop();
   traceSources(false);
-  onRequest.install();
+  if (needsContent) onRequest.install();
   setWiretap({
     socket: (instance, handle) => new TappedSocket(recording, instance, handle),
     stream,
@@ -162,7 +165,7 @@ export function recordCalls(
     setWiretap(null);
     onRequest.remove();
     origins.stop();
-    noteSecrets(recording.calls, secrets);
+    if (needsContent) noteSecrets(recording.calls, secrets);
     if (sink === undefined) return trafficOf(recording);
     const hideSecrets = <T>(data: T): T => secrets.hideIn(data);
     // A secret that is written in the source may also be in a log.

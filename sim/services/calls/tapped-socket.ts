@@ -151,7 +151,8 @@ export class TappedSocket implements SocketTap {
   }
 
   private readonly attribute: Attribute = (stream) => {
-    const { requests, streams, origins } = this.recording;
+    const { requests, streams, origins, needsContent } = this.recording;
+    if (!needsContent) return this.opener;
     const { owner } = this.handle;
     const request =
       stream === undefined
@@ -165,6 +166,7 @@ export class TappedSocket implements SocketTap {
     if (connection === undefined) return;
     recording.lastRead = connection;
     const calls = connection.read(side, this.plainBytes + this.decryptedBytes);
+    if (!recording.needsContent) return;
     const answered = side === "client" ? calls.filter(({ answer }) => answer !== null) : [];
     if (answered.length > 0) recording.origins.answer(answered);
     else if (calls[0] !== undefined) recording.origins.serve(calls[0]);

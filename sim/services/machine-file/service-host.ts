@@ -221,12 +221,14 @@ export function createServiceHost(
       if (deployment.recordsEffects === true) (await loadEffects()).record();
       if (extras.covers === true)
         endCounting = (await import("./code-counter.ts")).countCode(clientProgram.file);
-      const isAsked =
+      const needsContent =
+        calls !== undefined ||
+        checks.length > 0 ||
         extras.warns === true ||
         extras.covers === true ||
         plan.trials !== undefined ||
         deployment.decodesCalls === true;
-      if (calls === undefined && !needsSteps(plan) && checks.length === 0 && !isAsked) return;
+      if (!needsContent && !needsSteps(plan)) return;
       const step = needsSteps(plan) ? world.moments.note.bind(world.moments) : undefined;
       watch = (await import("./call-watch.ts")).watchCalls(
         deployment,
@@ -238,6 +240,7 @@ export function createServiceHost(
         calls,
         step,
         (name) => (roleOf(name) === "provider" ? () => refusing.add(name) : undefined),
+        needsContent,
       );
     },
     async runTrials(driver) {

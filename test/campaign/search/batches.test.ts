@@ -48,9 +48,10 @@ describe("the sample that is run twice", () => {
   test("is two percent of the seeds and the first one, whatever the batches are", () => {
     const seeds = { first: 17, last: 1016 };
     const all = Array.from({ length: countSeeds(seeds) }, (_, index) => seeds.first + index);
-    const sample = all.filter((seed) => isRerun(seed, seeds));
+    const sample = all.filter((seed) => isRerun(seed, seeds, true));
     expect(sample).toHaveLength(21);
     expect(sample[0]).toBe(17);
-    expect(isRerun(1, { first: 1, last: 1 })).toBe(true);
+    expect(isRerun(1, { first: 1, last: 1 }, true)).toBe(true);
+    expect(all.filter((seed) => isRerun(seed, seeds, false))).toEqual(sample.slice(1));
   });
 });

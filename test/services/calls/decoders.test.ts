@@ -24,6 +24,7 @@ function decode(writes: readonly Write[], size = Infinity, readBytes = Infinity)
     calls: [],
     secrets: new Secrets(),
     stepNames: new StepNames(new Secrets()),
+    needsContent: true,
     hasSenders: false,
     listeners: new Set(),
     refusalBy: () => undefined,

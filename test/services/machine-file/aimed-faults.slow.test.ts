@@ -179,14 +179,14 @@ test("`each` has tried every effect at every step after twice as many seeds as t
   expect(new Set(tried).size).toBe(8 * kinds.size);
 });
 
-test("programs run the dense scenarios by default", async () => {
+test("programs run the dense scenarios by default, and only the first one twice", async () => {
   const cwd = emptyFolder();
   await cli(
     ["run", "--system", resolve(policy), "--seed", "1", "--workers", "1", "--output", "json=report.json"],
     { cwd },
   );
   const { rows } = JSON.parse(readFileSync(join(cwd, "report.json"), "utf8")) as {
-    rows: { scenario: string }[];
+    rows: { scenario: string; tally: { rerunCount: number } }[];
   };
   expect(rows.map(({ scenario }) => scenario)).toEqual([
     "aimed-faults",
@@ -195,6 +195,7 @@ test("programs run the dense scenarios by default", async () => {
     "dense-races",
     "dense-retries",
   ]);
+  expect(rows.map(({ tally }) => tally.rerunCount)).toEqual([1, 0, 0, 0, 0]);
 });
 
 test.each([

@@ -33,15 +33,21 @@ export class HttpMessage {
   }
 }
 
-export function httpRequest(protocol: "http" | "http2", message: HttpMessage): Request {
-  const [method, target, body] = [message.get(":method"), message.get(":path"), bodyText(message)];
-  const host = target.startsWith("/") ? message.get(":authority") || message.get("host") : "";
+export function httpRequest(
+  protocol: "http" | "http2",
+  message: HttpMessage,
+  needsContent: boolean,
+): Request {
+  const [method, target] = [message.get(":method"), message.get(":path")];
   const [path = ""] = target.split("?");
-  const route = path.replaceAll(/[^/]+/g, (part) => (isWord(part) ? part : ":id"));
+  const kind = `${method} ${path.replaceAll(/[^/]+/g, (part) => (isWord(part) ? part : ":id"))}`;
+  if (!needsContent) return { protocol, kind, summary: kind };
+  const body = bodyText(message);
+  const host = target.startsWith("/") ? message.get(":authority") || message.get("host") : "";
   const isRead = SAFE_METHODS.has(method) || graphqlAccess(body) === "read";
   return {
     protocol,
-    kind: `${method} ${route}`,
+    kind,
     summary: `${method} ${host}${target} ${body}`,
     headers: message.headers,
     body,
@@ -49,11 +55,14 @@ export function httpRequest(protocol: "http" | "http2", message: HttpMessage): R
   };
 }
 
-export function httpAnswer(message: HttpMessage): CallAnswer {
-  const [status, body] = [message.get(":status"), bodyText(message)];
+export function httpAnswer(message: HttpMessage, needsContent: boolean): CallAnswer {
+  const status = message.get(":status");
+  const isError = Number(status) >= 400;
+  if (!needsContent) return { status, isError, summary: status };
+  const body = bodyText(message);
   return {
     status,
-    isError: Number(status) >= 400,
+    isError,
     summary: `${status} ${body}`,
     headers: message.headers,
     body,

@@ -8,7 +8,7 @@ import { readWebSocket } from "./websocket.ts";
 const { HTTPParser } = parsers;
 
 export const decodeHttp1: Decoder = (conversation) => {
-  const { client, server } = conversation;
+  const { client, server, needsContent } = conversation;
   const waiting: { readonly exchange: Exchange; readonly method: string }[] = [];
   let upgrade: string | null = null;
 
@@ -23,7 +23,7 @@ export const decodeHttp1: Decoder = (conversation) => {
       if (upgrade !== null) return yield* upgraded("client");
       let exchange: Exchange | undefined;
       yield* readMessage(client, "request", (message) => {
-        const request = httpRequest("http", message);
+        const request = httpRequest("http", message, needsContent);
         if (exchange !== undefined) return exchange.extend(request);
         exchange = conversation.ask(request);
         waiting.push({ exchange, method: message.get(":method") });
@@ -43,7 +43,7 @@ export const decodeHttp1: Decoder = (conversation) => {
           if (status === 101 || (method === "CONNECT" && status === 200))
             upgrade = message.get("upgrade").toLowerCase();
           else if (status < 200) return;
-          exchange?.answer(httpAnswer(message), !isComplete);
+          exchange?.answer(httpAnswer(message, needsContent), !isComplete);
           if (isComplete) waiting.shift();
         },
       );

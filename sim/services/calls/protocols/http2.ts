@@ -28,11 +28,17 @@ export const decodeHttp2: Decoder = (conversation) => {
     const { client, server, exchange } = stream;
     if (side === "server") {
       const isOver = (flags & FLAG.endStream) !== 0;
-      exchange?.answer(isGrpc(server) ? grpcAnswer(server) : httpAnswer(server), !isOver);
+      exchange?.answer(
+        isGrpc(server) ? grpcAnswer(server) : httpAnswer(server, conversation.needsContent),
+        !isOver,
+      );
       if (isOver) streams.delete(id);
       return;
     }
-    const request = { ...(isGrpc(client) ? grpcRequest(client) : httpRequest("http2", client)), stream: id };
+    const request = {
+      ...(isGrpc(client) ? grpcRequest(client) : httpRequest("http2", client, conversation.needsContent)),
+      stream: id,
+    };
     if (exchange !== undefined) exchange.extend(request);
     else exchanges.set(id, (stream.exchange = conversation.ask(request)));
   }

@@ -234,7 +234,7 @@ class Session {
         last.readUInt8() < EOF || last.length >= PAYLOAD_BYTES_MAX;
         last = yield* this.next()
       ) {
-        rows.add(names, rowOf(new Fields(last), statement.columns));
+        if (this.conversation.needsContent) rows.add(names, rowOf(new Fields(last), statement.columns));
       }
     }
     if (last[0] === ERROR) return errorOf(last);

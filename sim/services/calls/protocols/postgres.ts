@@ -152,6 +152,7 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
       statement.columns = name === "noData" ? [] : columnsOf(body);
       if (type === "describe") answerFirst(success("OK"));
     } else if (name === "dataRow") {
+      if (!conversation.needsContent) return;
       const { columns } = statement;
       rows.add(
         columns.map((column) => column.name),
