@@ -1,17 +1,16 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, realpathSync } from "node:fs";
-import { dirname, join, relative, sep } from "node:path";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
 
 /**
  * Which of these files git ignores. Where git cannot tell, as in a copy without `.git`, the `.gitignore` files are read. So they
  * are for a project that lies in an ignored folder of another repository.
- *
- * @param files that exist
+ * What does not exist, or cannot be reached, is judged by its path.
  */
 export function ignoredAmong(files: readonly string[]): Set<string> {
   const byProject = new Map<string, string[]>();
   for (const file of files) {
-    const folders = foldersAbove(realpathSync(file));
+    const folders = foldersAbove(realPath(file));
     const project = folders.find((folder) =>
       ["package.json", ".git"].some((name) => existsSync(join(folder, name))),
     );
@@ -22,7 +21,7 @@ export function ignoredAmong(files: readonly string[]): Set<string> {
 }
 
 function ignoredIn(project: string, files: readonly string[]): string[] {
-  const paths = files.map((file) => realpathSync(file));
+  const paths = files.map((file) => realPath(file));
   const isInRepository = [project, ...foldersAbove(project)].some((folder) =>
     existsSync(join(folder, ".git")),
   );
@@ -45,6 +44,11 @@ function ignoredIn(project: string, files: readonly string[]): string[] {
       foldersAbove(path).filter((folder) => !isInIgnored || folder.startsWith(project)),
     );
   });
+}
+
+function realPath(file: string): string {
+  const path = resolve(file);
+  return existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), basename(path));
 }
 
 /** The nearest first. */

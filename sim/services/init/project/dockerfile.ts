@@ -136,7 +136,7 @@ function jsonWords(text: string): string[] | undefined {
 
 function filesLike(path: string): string[] {
   if (!/[*?]/.test(basename(path))) return [path];
-  const names = existsSync(dirname(path)) ? readdirSync(dirname(path)) : [];
+  const names = existsSync(`${dirname(path)}/`) ? readdirSync(dirname(path)) : [];
   return names.filter((name) => matches(basename(path), name)).map((name) => join(dirname(path), name));
 }
 
