@@ -38,6 +38,9 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/services/nodejs/sqlite/gate.ts loaded":
     "a library, whose open files belong to instances and close with them",
   "sim/services/nodejs/sqlite/gate.ts opened": "weak, and by the disk of a machine",
+  "sim/services/nodejs/sqlite/sqlite3.ts classes":
+    "one for each addon, with only the addresses of its functions",
+  "sim/services/nodejs/sqlite/sqlite3.ts schedules": "weak, and by a database of an instance",
   "sim/services/nodejs/dns/dns.ts modules": "weak, and by the instance",
   "sim/services/nodejs/isolation/isolation.ts active": "null again after each run",
   "sim/services/nodejs/isolation/isolation.ts reported": "only keeps a warning from being printed twice",

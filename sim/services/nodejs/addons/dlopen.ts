@@ -4,6 +4,7 @@ import { readFileSync, writeSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ProgramInstance } from "../program-instance.ts";
 import { createBetterSqlite, isBetterSqlite } from "../sqlite/bindings.ts";
+import { createSqlite3, isSqlite3 } from "../sqlite/sqlite3.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { copyExports } from "./membrane.ts";
 import { callNative } from "./native-call.ts";
@@ -79,6 +80,7 @@ export function createDlopen(instance: ProgramInstance) {
     const addon = load(file, flags);
     if (isBetterSqlite(addon.exports))
       return void (module.exports = createBetterSqlite(instance, addon.exports));
+    if (isSqlite3(addon.exports)) return void (module.exports = createSqlite3(instance, file, addon.exports));
     module.exports = copyExports(addon.exports, (member, call, args) => {
       const what = `${member} of the native addon ${name}`;
       const { inputOutput } = (addon.imports ??= inspect(file, name));

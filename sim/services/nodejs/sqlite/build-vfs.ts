@@ -9,7 +9,10 @@ import { packageFile } from "../../../engine/files/package-files.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 
 /** SQLite keeps pointers into the library after the thread that loaded it has ended. */
-const LINUX = { flags: ["-Wl,-z,nodelete"], install: "apt-get install gcc libc6-dev" };
+const LINUX = {
+  flags: ["-Wl,-z,nodelete", "-Wl,--no-as-needed", "-ldl"],
+  install: "apt-get install gcc libc6-dev",
+};
 const MACOS = { flags: ["-undefined", "dynamic_lookup"], install: "xcode-select --install" };
 
 /** @returns the path of the library @throws UnsimulatedError */

@@ -10,6 +10,7 @@ import type { Gate } from "../addons/membrane.ts";
 import type { Native } from "../addons/native-call.ts";
 import { type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { buildVfs } from "./build-vfs.ts";
+import type { NativeCalls } from "./library.ts";
 import { createVfs, type Vfs } from "./vfs.ts";
 
 export interface Connection {
@@ -48,7 +49,7 @@ function pathOf(name: unknown, folder: string): string {
 }
 
 /** `sqlite-vfs.c` */
-interface Addon {
+interface Addon extends NativeCalls {
   setHandler(handler: (name: string, id: number, a: number, b: number, bytes: Buffer) => unknown): void;
   /** The connections that `open` opens use the simulated file system. */
   opening(open: () => unknown): unknown;
@@ -89,6 +90,9 @@ function loadBridge(instance: ProgramInstance): Bridge {
   bridge.addon.setHandler((...call) => bridge.vfs.perform(bridge.ending ?? runningInstance(), ...call));
   return bridge;
 }
+
+export const nativeCallsFor = (instance: ProgramInstance): NativeCalls =>
+  (loaded ??= loadBridge(instance)).addon;
 
 /**
  * @param argumentsFor a connection that may load extensions, and waits for no lock

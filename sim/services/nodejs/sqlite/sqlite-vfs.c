@@ -4,6 +4,7 @@
  * The library is loaded twice: as a Node.js addon, and as an extension of each copy of SQLite in the process. Both interfaces have a
  * stable ABI, and the few parts in use are declared here, so that building it needs no headers of theirs.
  */
+#include <dlfcn.h>
 #include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -20,6 +21,8 @@ int napi_create_string_latin1(Env, const char *, size_t, Value *), napi_set_name
 int napi_create_function(Env, const char *, size_t, Value (*)(Env, void *), void *, Value *);
 int napi_call_function(Env, Value, Value, size_t, const Value *, Value *);
 int napi_get_cb_info(Env, void *, size_t *, Value *, Value *, void **), napi_add_env_cleanup_hook(Env, void (*)(void *), void *);
+int napi_create_bigint_int64(Env, int64_t, Value *), napi_get_value_bigint_int64(Env, Value, int64_t *, _Bool *);
+int napi_get_value_double(Env, Value, double *);
 
 /* SQLite */
 
@@ -248,6 +251,73 @@ static Value opening(Env caller, void *info) {
   return result;
 }
 
+/* Calls of the C interface of a binding's own SQLite: see library.ts. */
+
+enum { WORDS_MAX = 5 };
+typedef struct { Value values[WORDS_MAX + 1]; intptr_t words[WORDS_MAX + 1]; } Arguments;
+
+/* A bigint, a number, or the address of a buffer. */
+static Arguments arguments_of(Env caller, void *info) {
+  Arguments all = {0};
+  size_t count = WORDS_MAX + 1;
+  napi_get_cb_info(caller, info, &count, all.values, NULL, NULL);
+  for (size_t i = 0; i < count && i <= WORDS_MAX; i++) {
+    int64_t number = 0;
+    void *address = NULL;
+    if (napi_get_value_bigint_int64(caller, all.values[i], &number, &(_Bool){0}) && napi_get_value_int64(caller, all.values[i], &number))
+      napi_get_buffer_info(caller, all.values[i], &address, NULL);
+    all.words[i] = address ? (intptr_t)address : number;
+  }
+  return all;
+}
+
+static Value bigint(Env caller, int64_t number) {
+  Value result = NULL;
+  napi_create_bigint_int64(caller, number, &result);
+  return result;
+}
+
+static Value find_function(Env caller, void *info) {
+  Arguments all = arguments_of(caller, info);
+  void *library = dlopen((char *)all.words[0], RTLD_LAZY | RTLD_NOLOAD);
+  return bigint(caller, library ? (intptr_t)dlsym(library, (char *)all.words[1]) : 0);
+}
+
+/* On 64-bit systems, integers and pointers are passed in the same registers, and a function ignores those it has no use for. */
+static Value call_function(Env caller, void *info) {
+  Arguments all = arguments_of(caller, info);
+  intptr_t *w = all.words;
+  return bigint(caller, ((int64_t (*)(intptr_t, intptr_t, intptr_t, intptr_t, intptr_t))w[0])(w[1], w[2], w[3], w[4], w[5]));
+}
+
+static Value bind_double(Env caller, void *info) {
+  Arguments all = arguments_of(caller, info);
+  double number = 0;
+  napi_get_value_double(caller, all.values[3], &number);
+  return bigint(caller, ((int (*)(intptr_t, int, double))all.words[0])(all.words[1], all.words[2], number));
+}
+
+static Value column_double(Env caller, void *info) {
+  Arguments all = arguments_of(caller, info);
+  Value result = NULL;
+  napi_create_double(caller, ((double (*)(intptr_t, int))all.words[0])(all.words[1], all.words[2]), &result);
+  return result;
+}
+
+static Value read_bytes(Env caller, void *info) {
+  Arguments all = arguments_of(caller, info);
+  const char *from = all.words[0] ? (char *)all.words[0] : "";
+  Value result = NULL;
+  napi_create_buffer_copy(caller, all.words[1] < 0 ? strlen(from) : all.words[1], from, NULL, &result);
+  return result;
+}
+
+/* SQLite calls it only where waiting can help. The caller waits in virtual time, and tries again. */
+static _Thread_local int has_asked_to_wait;
+static int note_busy(void *unused, int count) { return has_asked_to_wait = 1, 0; }
+static Value busy_handler(Env caller, void *info) { return has_asked_to_wait = 0, bigint(caller, (intptr_t)note_busy); }
+static Value was_busy(Env caller, void *info) { return bigint(caller, has_asked_to_wait); }
+
 static void export(Env caller, Value exports, const char *name, Value (*callback)(Env, void *)) {
   Value function;
   napi_create_function(caller, name, strlen(name), callback, NULL, &function);
@@ -257,5 +327,12 @@ static void export(Env caller, Value exports, const char *name, Value (*callback
 Value napi_register_module_v1(Env caller, Value exports) {
   export(caller, exports, "setHandler", set_handler);
   export(caller, exports, "opening", opening);
+  export(caller, exports, "find", find_function);
+  export(caller, exports, "call", call_function);
+  export(caller, exports, "bindDouble", bind_double);
+  export(caller, exports, "columnDouble", column_double);
+  export(caller, exports, "read", read_bytes);
+  export(caller, exports, "busyHandler", busy_handler);
+  export(caller, exports, "wasBusy", was_busy);
   return exports;
 }

@@ -1,0 +1,198 @@
+/** Synchronous connections of the SQLite that is compiled into an addon, through its C interface: https://sqlite.org/c3ref/intro.html. */
+import type { Connection } from "./gate.ts";
+
+/** An integer, or a pointer. */
+type Word = bigint | number | Buffer;
+
+/** `sqlite-vfs.c` */
+export interface NativeCalls {
+  /** @returns 0 if the loaded library does not export the function */
+  find(file: Buffer, name: Buffer): bigint;
+  call(address: bigint, ...args: Word[]): bigint;
+  bindDouble(address: bigint, statement: bigint, index: number, value: number): bigint;
+  columnDouble(address: bigint, statement: bigint, index: number): number;
+  /** @param length -1 for a C string */
+  read(address: bigint, length: number): Buffer;
+  /** The address of one that does not wait. `wasBusy` says whether it has been called since. */
+  busyHandler(): bigint;
+  wasBusy(): bigint;
+}
+
+export const STATUS = { ok: 0, busy: 5, misuse: 21, row: 100, done: 101 };
+export const OPEN_DEFAULT = 0x1_0006;
+const TYPE = { integer: 1, float: 2, text: 3, blob: 4 };
+/** `SQLITE_TRANSIENT`: SQLite makes its own copy. */
+const COPY = -1;
+
+/** A number is a float, and a bigint an integer. */
+export type Value = null | bigint | number | string | Buffer;
+export type Parameters = readonly (readonly [place: number | string, value: Value | undefined])[];
+
+export class SqliteFailure extends Error {
+  readonly status: number;
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+const cString = (text: string): Buffer => Buffer.from(`${text}\0`);
+
+export const exportsSqlite = (native: NativeCalls, file: string): boolean =>
+  native.find(cString(file), cString("sqlite3_open_v2")) !== 0n;
+
+/** @param file of an addon that is loaded. The methods throw `SqliteFailure` */
+export function connectionClassOf(native: NativeCalls, file: string) {
+  const addresses = new Map<string, bigint>();
+  function addressOf(name: string): bigint {
+    const address = addresses.get(name) ?? native.find(cString(file), cString(`sqlite3_${name}`));
+    if (address === 0n) throw new Error(`${file} has no function sqlite3_${name}`);
+    addresses.set(name, address);
+    return address;
+  }
+  const word = (name: string, ...args: Word[]): bigint => native.call(addressOf(name), ...args);
+  const int = (name: string, ...args: Word[]): number => Number(BigInt.asIntN(32, word(name, ...args)));
+  const text = (name: string, ...args: Word[]): string => native.read(word(name, ...args), -1).toString();
+
+  function columnOf(statement: bigint, at: number): unknown {
+    const type = int("column_type", statement, at);
+    if (type === TYPE.integer) return Number(word("column_int64", statement, at));
+    if (type === TYPE.float) return native.columnDouble(addressOf("column_double"), statement, at);
+    if (type !== TYPE.text && type !== TYPE.blob) return null;
+    const address = word(type === TYPE.text ? "column_text" : "column_blob", statement, at);
+    const bytes = native.read(address, int("column_bytes", statement, at));
+    return type === TYPE.text ? bytes.toString() : bytes;
+  }
+
+  function bindOne(statement: bigint, at: number, value: Value): number {
+    if (value === null) return int("bind_null", statement, at);
+    if (typeof value === "bigint") return int("bind_int64", statement, at, value);
+    if (typeof value === "number")
+      return Number(native.bindDouble(addressOf("bind_double"), statement, at, value));
+    // An empty buffer has no address, which would bind null.
+    const bytes = typeof value === "string" ? cString(value) : Buffer.concat([value, Buffer.of(0)]);
+    return int(
+      typeof value === "string" ? "bind_text" : "bind_blob",
+      statement,
+      at,
+      bytes,
+      bytes.length - 1,
+      COPY,
+    );
+  }
+
+  return class SqliteConnection implements Connection {
+    /** 0 once it is closed. */
+    handle = 0n;
+    readonly statements = new Set<bigint>();
+
+    constructor(path: unknown, mode: unknown = OPEN_DEFAULT) {
+      const out = Buffer.alloc(8);
+      const status = int("open_v2", cString(String(path)), out, Number(mode), 0);
+      this.handle = out.readBigInt64LE();
+      if (status === STATUS.ok) return;
+      const failure = new SqliteFailure(status, text("errmsg", this.handle));
+      this.close();
+      throw failure;
+    }
+
+    check(status: number): number {
+      if (status === STATUS.ok || status === STATUS.row || status === STATUS.done) return status;
+      throw new SqliteFailure(status, text("errmsg", this.handle));
+    }
+
+    /** Calls a function whose first argument is the connection. */
+    call(name: string, ...args: Word[]): number {
+      return int(name, this.opened(), ...args);
+    }
+
+    opened(): bigint {
+      if (this.handle === 0n) throw new SqliteFailure(STATUS.misuse, "Database handle is closed");
+      return this.handle;
+    }
+
+    /** @returns the first statement, 0 for a comment, and the text after it */
+    compile(sql: string): [statement: bigint, rest: string] {
+      const [out, tail, bytes] = [Buffer.alloc(8), Buffer.alloc(8), cString(sql)];
+      this.check(this.call("prepare_v2", bytes, bytes.length, out, tail));
+      const statement = out.readBigInt64LE();
+      if (statement !== 0n) this.statements.add(statement);
+      return [statement, native.read(tail.readBigInt64LE(), -1).toString()];
+    }
+
+    reset(statement: bigint): void {
+      word("reset", statement);
+    }
+
+    bind(statement: bigint, parameters: Parameters): void {
+      if (parameters.length === 0) return;
+      this.reset(statement);
+      if (statement !== 0n) word("clear_bindings", statement);
+      for (const [place, value] of parameters) {
+        const at = typeof place === "number" ? place : int("bind_parameter_index", statement, cString(place));
+        if (value !== undefined) this.check(bindOne(statement, at, value));
+      }
+    }
+
+    /** @returns undefined after the last row */
+    step(statement: bigint): object | undefined {
+      this.opened();
+      if (this.check(int("step", statement)) !== STATUS.row) return undefined;
+      const row: Record<string, unknown> = {};
+      for (let at = 0, count = int("column_count", statement); at < count; at++)
+        row[text("column_name", statement, at)] = columnOf(statement, at);
+      return row;
+    }
+
+    finalize(statement: bigint): void {
+      if (this.statements.delete(statement)) word("finalize", statement);
+    }
+
+    lastChange(): { lastID: number; changes: number } {
+      return { lastID: Number(word("last_insert_rowid", this.opened())), changes: this.call("changes") };
+    }
+
+    /** Runs the first statement. */
+    runFirst(sql: string): { rows: object[]; rest: string } {
+      const [statement, rest] = this.compile(sql);
+      const rows: object[] = [];
+      try {
+        if (statement !== 0n) for (let row; (row = this.step(statement));) rows.push(row);
+      } finally {
+        this.finalize(statement);
+      }
+      return { rows, rest };
+    }
+
+    exec(sql: string): void {
+      this.check(this.call("exec", cString(sql), 0, 0, 0));
+    }
+
+    prepare(sql: string): { all(): object[] } {
+      return { all: () => this.runFirst(sql).rows };
+    }
+
+    loadExtension(path: string): void {
+      const out = Buffer.alloc(8);
+      this.call("enable_load_extension", 1);
+      const status = this.call("load_extension", cString(path), 0, out);
+      this.call("enable_load_extension", 0);
+      const message = native.read(out.readBigInt64LE(), -1).toString();
+      word("free", out.readBigInt64LE());
+      if (status !== STATUS.ok) throw new SqliteFailure(status, message);
+    }
+
+    /** Fails while it has statements. */
+    closeIfUnused(): void {
+      this.check(int("close", this.handle));
+      this.handle = 0n;
+    }
+
+    close(): void {
+      for (const statement of this.statements) this.finalize(statement);
+      this.closeIfUnused();
+    }
+  };
+}
+
+export type ConnectionClass = ReturnType<typeof connectionClassOf>;
