@@ -53,7 +53,13 @@ test("init asks for an account, keeps its name and password out of the file, and
     isWritten: true,
     writes: { count: 1, workedCount: 0 },
   });
-  expect(first.question?.ways.map(({ flag }) => flag)).toEqual(["--account", "--header", "--curl", "--from"]);
+  expect(first.question?.ways.map(({ flag }) => flag)).toEqual([
+    "--account",
+    "--header",
+    "--curl",
+    "--from",
+    "--setup",
+  ]);
   expect(first.writes.causes).toMatchObject([{ cause: "login", operations: [{ label: "POST /notes" }] }]);
   expect(await init("--account", "ann@shop.example:wrong-9Secret")).toMatchObject({
     code: 1,

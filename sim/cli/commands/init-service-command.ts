@@ -100,7 +100,7 @@ async function initService(
 
 /** An account and a header may work only together, so earlier answers stay, unless the machine file has all that they give. */
 function withAnswer(earlier: Answers, given: Answers, hasFile: boolean): Answers {
-  const used = hasFile ? { build: undefined, curl: undefined, from: undefined } : {};
+  const used = hasFile ? { build: undefined, curl: undefined, from: undefined, setup: undefined } : {};
   return { ...earlier, ...used, ...given, env: { ...earlier.env, ...given.env } };
 }
 

@@ -23,6 +23,7 @@ export function answersOf({
   curl,
   from,
   build,
+  setup,
   port,
   package: chosen,
 }: Partial<InitServiceFlags>): Answers {
@@ -39,6 +40,7 @@ export function answersOf({
     curl,
     from,
     build,
+    setup,
     port: port === undefined ? undefined : Number(port),
     package: chosen,
   };
@@ -85,7 +87,7 @@ export function terminalOf({ stdin, stdout, env }: CliProcess): Terminal | undef
     const given = await read(`${INIT_WAYS[way].placeholder}${choices.length === 0 ? "" : ", or a number"}: `);
     if (!given) return undefined;
     const value = choices[Number(given) - 1] ?? given;
-    return answersOf({ [way]: way === "env" || way === "header" ? [value] : value });
+    return answersOf({ [way]: ["env", "header", "setup"].includes(way) ? [value] : value });
   }
 
   return {

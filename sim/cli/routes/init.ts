@@ -77,6 +77,7 @@ export const INIT_WAYS = {
   from: text("FILE", "A recording: HAR, curl or Postman"),
   env: repeatable(text("NAME=VALUE", "A variable for the program")),
   build: text("COMMAND", "A build command, which init runs"),
+  setup: repeatable(text("COMMAND", "A setup command or SQL file, simulated")),
   port: text("PORT", "The port of the API, among several"),
   package: text("NAME", "The package of the workspace"),
 };
@@ -96,6 +97,10 @@ terminal it asks. Run again, it goes on from the file, keeps your edits, and
 shows what it would add. --write or an answer writes that. Passwords and keys
 among the answers go into .cache-sim/, which git ignores.
 
+--setup takes the steps of your README, such as migrations or a command that
+creates the first account. They run once, in the simulator. $CACHE_SIM_USER and
+$CACHE_SIM_PASSWORD in them are the account of --account or of the recording.
+
 It exits with 1 if the file does not work yet, unless FILE is given and the
 file is new.`,
   outro: `EXAMPLES
@@ -104,6 +109,7 @@ file is new.`,
   cache-sim init --account ann@example.com:example
   cache-sim init --header 'x-api-key: example' --env DB_CLIENT=pg
   cache-sim init --from ./session.har
+  cache-sim init --setup 'npm run migrate' --setup 'node cli.js add-admin'
   cache-sim init --write --json
   cache-sim run --system ./orders.sim.ts`,
   flags: {

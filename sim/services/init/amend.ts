@@ -6,7 +6,7 @@ import { isLoopback } from "../nodejs/net/addressing.ts";
 import { connectTarget, connectVariables, publicValues } from "./addresses.ts";
 import { type App, type Backend, type Draft, isFile, isFixed, variablesOf } from "./draft.ts";
 import { fillFirstAccount } from "./first-account.ts";
-import { kindBy, SQLITE3 } from "./kinds.ts";
+import { kindBy, UNLOADED_SQLITE3 } from "./kinds.ts";
 import { publicVariables } from "./known-accounts.ts";
 import { type Boot, troubleOf } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
@@ -83,16 +83,14 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     },
   },
   {
-    name: "another database is chosen if the program uses sqlite3, which cannot be simulated",
+    name: "another database is chosen if the program cannot load sqlite3",
     apply({ draft, boot, app, seen }) {
-      const kind = SQLITE3.test(troubleOf(boot, app)) ? likelyDatabase(app) : undefined;
+      const kind = UNLOADED_SQLITE3.test(troubleOf(boot, app)) ? likelyDatabase(app) : undefined;
       if (kind === undefined) return;
       const names = [...Object.keys(variablesOf(app)), ...seen.unset.keys(), ...variablesInProducts(app)];
       for (const name of names.filter((each) => CHOICE_VARIABLE.test(each) && !isFixed(app, each))) {
         app.env[name] = placeholder(name, kind);
-        draft.notes.add(
-          `${name} chooses ${kind} for ${app.name}, since the package sqlite3 cannot be simulated`,
-        );
+        draft.notes.add(`${name} chooses ${kind} for ${app.name}, since the package sqlite3 does not load`);
       }
     },
   },
@@ -261,6 +259,15 @@ const BACKEND_RULES: readonly Rule<{ backend: Backend; calls: readonly Call[] }>
         const [, value] = ANSWER_FIELDS.find(([pattern]) => pattern.test(field)) ?? [];
         if (value !== undefined) backend.answer = { ...backend.answer, [field]: value };
       }
+    },
+  },
+  {
+    name: "MySQL has its schema in the database that the program logs in to",
+    apply({ draft, backend: { kind, settings }, calls }) {
+      const names = calls.flatMap(({ request }) => /^log in to ([\w$-]+)$/.exec(request.summary)?.[1] ?? []);
+      const name = names.find((each) => !/^(?:mysql|information_schema)$/.test(each));
+      if (kind !== "mysql" || name === undefined || names.includes(settings.database ?? "app")) return;
+      if (!draft.apps.some(({ secrets }) => Object.values(secrets).includes(name))) settings.database = name;
     },
   },
   {

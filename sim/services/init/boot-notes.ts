@@ -4,6 +4,7 @@ import { programTroubles } from "../../engine/check/invariants/program-troubles.
 import { shortened } from "../../engine/text/shortened.ts";
 import { lastWordsOf } from "../machine-file/last-words.ts";
 import { variablesOf } from "./draft.ts";
+import { MISSING_TABLE } from "./kinds.ts";
 import { backendCall } from "./machines.ts";
 import type { Boot } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
@@ -16,6 +17,15 @@ const ERROR_LENGTH_MAX = 250;
 export function otherPortsIn({ seen, result }: Boot<Api>): number[] {
   const [first] = seen.values();
   return [...(first?.listening.keys() ?? [])].filter((port) => port !== result?.port);
+}
+
+/** Without operations, a program may only have looked whether it has to create them. */
+export function missingTablesIn({ record }: Boot<Api>): string | undefined {
+  const call = record.calls?.find(
+    ({ answer, operation }) =>
+      operation !== null && answer?.isError === true && MISSING_TABLE.test(answer.summary),
+  );
+  return call && `${call.to} lacks tables (${call.answer?.summary})`;
 }
 
 export function whyDown(name: string, { record, logs }: Boot<Api>): string {
@@ -41,7 +51,7 @@ export function* endingsIn({ working, record, result, seen }: Boot<Api>): Genera
 }
 
 export function* notesOn(booted: Boot<Api>): Generator<string> {
-  const { working, record, logs, result } = booted;
+  const { working, logs, result } = booted;
   for (const backend of working.backends) {
     const { name, standsFor, leftOut } = backend;
     if (leftOut !== undefined)
@@ -50,16 +60,9 @@ export function* notesOn(booted: Boot<Api>): Generator<string> {
       yield `${name} is a stand-in for ${standsFor}: write the answers that your program needs`;
     if (backend.isGiven !== true && backendCall(working, backend).maker === "cache")
       yield `${name} is cache(), which has no lists or streams: for a job queue, install Redis and use redis()`;
-    const missing = record.calls?.find(
-      ({ to, answer, operation }) =>
-        to === name &&
-        operation !== null &&
-        answer?.isError === true &&
-        /(?:relation|Table) .* (?:does not|doesn't) exist/.test(answer.summary),
-    );
-    if (missing !== undefined)
-      yield `${name} lacks tables (${missing.answer?.summary}): give it a schema or a setup, as in docs/simulator/backends.md`;
   }
+  const missing = missingTablesIn(booted);
+  if (missing !== undefined) yield `${missing}: give it a schema or a setup, with --setup`;
   yield* endingsIn(booted);
   const keys = Object.entries(working.apps[0].env).filter(
     ([name, value]) => KEY_PAIR_VARIABLE.test(name) && value === placeholder(name),

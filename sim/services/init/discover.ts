@@ -12,16 +12,25 @@ import type { LoginLeads } from "./observe/find-login.ts";
 import type { ExampleRequest } from "./example-request.ts";
 import { loaderOf, type Recording, replayRecording, userOf } from "./observe/replay-recording.ts";
 import { amend } from "./amend.ts";
-import { endingsIn, notesOn, otherPortsIn, whyDown } from "./boot-notes.ts";
-import { type App, type Draft, isFixed, pathFrom, startVariables, variablesOf } from "./draft.ts";
+import { endingsIn, missingTablesIn, notesOn, otherPortsIn, whyDown } from "./boot-notes.ts";
+import {
+  type App,
+  type Draft,
+  isFixed,
+  pathFrom,
+  startVariables,
+  type Variables,
+  variablesOf,
+} from "./draft.ts";
 import { clearFirstAccount, fillFirstAccount } from "./first-account.ts";
 import { createHome } from "./home.ts";
+import { firstDatabase } from "./machines.ts";
 import { kindOfVariable, SECRET_VARIABLE, URL_VARIABLE } from "./placeholders.ts";
 import { SET_UP } from "./observe/account-routes.ts";
 import { choosePort } from "./observe/choose-port.ts";
 import { createExploringBudget } from "./observe/exploring-budget.ts";
 import { withBodyReads } from "./observe/body-reads.ts";
-import { type Boot, boot, type Setting } from "./observe/boot.ts";
+import { type Boot, boot, type Setting, troubleOf } from "./observe/boot.ts";
 import { createCaller } from "./observe/caller.ts";
 import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
 import { type Api, exploreApi, type Leads, waitUntilReady } from "./observe/explore-api.ts";
@@ -33,6 +42,8 @@ export interface Discovery {
   /** Undefined if the program did not start. */
   readonly api: Api | undefined;
   readonly otherPorts?: readonly number[];
+  /** Which database has refused a query for want of a table. */
+  readonly missingTables?: string | undefined;
   /** Why it did not. */
   readonly problem: string | undefined;
   /** Whether a program could not even be loaded. */
@@ -65,7 +76,9 @@ export async function discover(
 export interface Answered extends Pick<LoginLeads, "account" | "headers" | "likelyHeaders" | "signIn"> {
   readonly example: ExampleRequest | undefined;
   /** The path is absolute. */
-  readonly recording: { readonly path: string; readonly hasSignIn: boolean } | undefined;
+  readonly recording:
+    | { readonly path: string; readonly hasSignIn: boolean; readonly variables: Readonly<Variables> }
+    | undefined;
 }
 
 async function bootUntilSettled(
@@ -183,7 +196,8 @@ async function bootUntilSettled(
         const all = new Set([...working.notes, ...notes, ...notesOn(booted)]);
         const apps = result === undefined ? working.apps : home.withoutUnread(working.apps);
         return {
-          draft: { ...working, apps, notes: all },
+          draft: { ...working, apps, notes: all, ...failedSetupIn(booted) },
+          missingTables: missingTablesIn(booted),
           api: result,
           otherPorts: otherPortsIn(booted),
           problem: undefined,
@@ -249,6 +263,17 @@ const behaviourOf = (draft: Draft): Draft => ({
   ...draft,
   backends: draft.backends.map((each) => (each.isGiven === true ? each : { ...each, routes: new Set() })),
 });
+
+/** A step that fails would stay in the machine file, and the corrected one would come after it. */
+function failedSetupIn(booted: Boot<Api>): Pick<Draft, "setup" | "setupProblem"> {
+  const { working, logs, result } = booted;
+  if (working.setup?.schema !== undefined && firstDatabase(working) === undefined)
+    return { setup: undefined, setupProblem: "no database server is known for its SQL" };
+  const hasFailed = result === undefined && logs.some(({ text }) => text.includes('of "setup" ended'));
+  return working.setup !== undefined && hasFailed
+    ? { setup: undefined, setupProblem: troubleOf(booted, working.apps[0]) }
+    : {};
+}
 
 function unsetIn({ seen }: Boot<Api>): string[] {
   const [first] = seen.values();

@@ -17,6 +17,8 @@ export interface Launch {
   readonly program: string;
   readonly args: readonly string[];
   readonly env: Readonly<Variables>;
+  /** The lines that are piped into it. */
+  readonly stdin?: readonly string[];
   /** Where it starts, absolute. By default the folder of its app. */
   readonly cwd?: string;
 }
@@ -76,6 +78,8 @@ export interface Backend {
   };
   /** Whether the user's machine file has it, and the settings that it gives. */
   readonly isGiven?: boolean;
+  /** Set if that file has it as PGlite. */
+  readonly isPglite?: true;
   readonly fixed?: Readonly<Backend["settings"]>;
   /** Ways to create its tables: a path of SQL, or programs. The first is used, and dropped if it fails. */
   migrations: (string | readonly Launch[])[];
@@ -94,6 +98,15 @@ export interface Backend {
   leftOut?: string | undefined;
 }
 
+/** What the user has answered with `--setup`. */
+export interface Setup {
+  /** A file or folder of SQL, absolute. It comes before the steps. */
+  readonly schema?: string | undefined;
+  readonly steps: readonly Launch[];
+  /** Whether it creates the tables, so that no other way to do that is tried. */
+  readonly migrates: boolean;
+}
+
 export interface Draft {
   /** The folder of the machine file. */
   readonly root: string;
@@ -104,6 +117,10 @@ export interface Draft {
   readonly notes: Set<string>;
   /** What may keep the program from starting. The first is asked if it does not start. */
   questions?: Question[];
+  /** It goes to the first database server, or else to the machine of the first program. */
+  setup?: Setup | undefined;
+  /** Why the setup is left out. */
+  setupProblem?: string;
 }
 
 export const variablesOf = ({ fromFiles, env }: App): Variables => ({ ...fromFiles, ...env });

@@ -66,5 +66,8 @@ export const isDatabase = (kind: Kind | undefined): boolean =>
   kind === "postgres" || kind === "mysql" || kind === "mongodb";
 /** Not a provider: it has a fixed port, and no TLS. */
 export const isServer = (kind: Kind | undefined): boolean => isDatabase(kind) || kind === "redis";
-/** In an error: the package of that name, which is neither better-sqlite3 nor the ending of a file. */
-export const SQLITE3 = /(?<!better[-_]|\.)sqlite3\b/;
+/** In an error: the package of that name is missing or not built. */
+export const UNLOADED_SQLITE3 =
+  /^(?=.*(?<!better[-_]|\.)sqlite3\b).*(?:\binstall|Cannot find|bindings file|NODE_MODULE_VERSION)/is;
+/** In an error of PostgreSQL, MySQL or SQLite. */
+export const MISSING_TABLE = /(?:relation|Table) .* (?:does not|doesn't) exist|no such table/;

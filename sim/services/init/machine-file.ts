@@ -98,11 +98,14 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
   ];
   const isShared = mayShare && Object.keys(shared).length > 0 && others.some(hasShared);
 
-  function programText({ program, before, ...given }: ServiceProgram, isSetup = false): string {
-    const steps = before?.map(
-      ({ program: step, ...its }) => new Code(call("program", quoted(step), literal(its))),
-    );
-    const own = { ...given, ...(steps && { before: steps }) };
+  function programText({ program, setup, before, ...given }: ServiceProgram, isSetup = false): string {
+    const codeOf = ({ program: step, ...its }: ServiceProgram): Code =>
+      new Code(call("program", quoted(step), literal(its)));
+    const own = {
+      ...given,
+      ...(setup && { setup: setup.map(codeOf) }),
+      ...(before && { before: before.map(codeOf) }),
+    };
     if (!isShared || !hasShared(own)) return call("program", quoted(program), literal(own));
     const unlike = (fields: object, common: object = {}): object =>
       Object.fromEntries(

@@ -13,6 +13,7 @@ import {
   pathFrom,
   variablesOf,
 } from "./draft.ts";
+import { isDatabase } from "./kinds.ts";
 
 /** What all programs of an app have in common. */
 export function settingsOf(
@@ -35,7 +36,7 @@ export function settingsOf(
 
 /** What a launch has besides the settings of its app. Addresses and the mode stay those of the app. */
 function stepOf({ root }: Draft, app: App, launch: Launch): ServiceProgram {
-  const { program, args, env, cwd = app.folder } = launch;
+  const { program, args, env, stdin, cwd = app.folder } = launch;
   const isOwn = (name: string): boolean =>
     launch === app.launch || name === "NODE_ENV" || /HOST|PORT|UR[LI]$/.test(name)
       ? !(name in variablesOf(app))
@@ -46,6 +47,7 @@ function stepOf({ root }: Draft, app: App, launch: Launch): ServiceProgram {
     ...(cwd !== (app.launch.cwd ?? app.folder) && { cwd: pathFrom(root, cwd) }),
     ...(own.length > 0 && { env: Object.fromEntries(own) }),
     ...(args.length > 0 && { args }),
+    ...(stdin !== undefined && { stdin }),
   };
 }
 
@@ -62,9 +64,11 @@ export function programOf(draft: Draft, app: App, launch: Launch = app.launch): 
   };
   if (launch !== app.launch) return own;
   const { count = 1, before = [], folders = [], commands, restart } = app;
+  const setup = app === draft.apps[0] && !isSetUpInServer(draft) ? (draft.setup?.steps ?? []) : [];
   return {
     ...own,
     ...(count > 1 && { count }),
+    ...(setup.length > 0 && { setup: setup.map((each) => stepOf(draft, app, each)) }),
     ...(before.length > 0 && { before: before.map((each) => stepOf(draft, app, each)) }),
     ...(folders.length > 0 && {
       folders: folders.map((each) => (each.startsWith(`${root}/`) ? pathFrom(root, each) : each)),
@@ -82,6 +86,19 @@ function isInstalled(software: Software): boolean {
   }
 }
 
+/** The one that gets the setup which the user has answered. */
+export const firstDatabase = ({ backends }: Draft): Backend | undefined =>
+  backends.find(({ kind, leftOut }) => isDatabase(kind) && leftOut === undefined);
+
+const isPgliteIn = ({ root }: Draft, { kind, isPglite }: Backend): boolean =>
+  isPglite ?? (kind === "postgres" && !isInstalled(postgresServer(root, {}).software));
+
+/** PGlite has no `setup`. */
+function isSetUpInServer(draft: Draft): boolean {
+  const database = draft.setup && firstDatabase(draft);
+  return database !== undefined && !isPgliteIn(draft, database);
+}
+
 /** The machine file gets its code from `fields`. */
 const standInRoute = (fields: Backend["answer"] = {}) =>
   Object.assign(() => ({ id: crypto.randomUUID(), ...fields }), { fields });
@@ -93,10 +110,8 @@ export interface BackendCall {
 }
 
 /** PostgreSQL and Redis are the installed servers, if this computer has them. */
-export function backendCall(
-  draft: Draft,
-  { kind, settings, migrations, seeds, routes, answer }: Backend,
-): BackendCall {
+export function backendCall(draft: Draft, backend: Backend): BackendCall {
+  const { name, kind, settings, routes, answer } = backend;
   if (kind === "http")
     return {
       maker: kind,
@@ -110,10 +125,14 @@ export function backendCall(
       maker: "cache",
       settings: settings.password === undefined ? {} : { password: settings.password },
     };
-  const isPglite = kind === "postgres" && !isInstalled(postgresServer(draft.root, {}).software);
+  const isPglite = isPgliteIn(draft, backend);
+  const given = firstDatabase(draft)?.name === name ? draft.setup : undefined;
+  const { migrations, seeds } = given?.migrates === true ? { migrations: [], seeds: [] } : backend;
   const { config, ...plain } = settings;
-  const migration = migrations.find((each) => !isPglite || typeof each === "string") ?? [];
-  const setup = isPglite ? [] : [...(typeof migration === "string" ? [] : migration), ...seeds];
+  const migration = given?.schema ?? migrations.find((each) => !isPglite || typeof each === "string") ?? [];
+  const setup = isPglite
+    ? []
+    : [...(typeof migration === "string" ? [] : migration), ...seeds, ...(given?.steps ?? [])];
   return {
     maker: kind,
     settings: {

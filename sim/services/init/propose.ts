@@ -16,7 +16,8 @@ import type { CacheMaker } from "./observe/boot.ts";
 import { requireInstalled } from "./project/manifest.ts";
 import { readProject } from "./project/read-project.ts";
 import { type Answers, BlockedError } from "./questions.ts";
-import { secretVariables, withoutSecrets } from "./secret-answers.ts";
+import { keptSecrets, secretVariables, withoutSecrets } from "./secret-answers.ts";
+import { accountVariables, setupOf } from "./setup-answer.ts";
 
 export interface Request {
   /** The folder of the machine file. */
@@ -75,9 +76,16 @@ export async function propose(request: Request): Promise<Proposal> {
   app.fixed = { ...app.fixed, ...answers.env };
   Object.assign(app.env, answers.env);
 
+  const account = accountVariables(answers, answered.recording?.variables, existing);
+  if (answers.setup !== undefined) draft.setup = setupOf(draft, answers, account, existing);
+
   const found = await discover(draft, { file: path, cache, existing, port: answers.port }, answered, onBoot);
   const { discovery, requests, variables } = await withRecording(found, answers.from, file, existing);
-  const { discovery: plain, secrets } = withoutSecrets(discovery, answers, variables);
+  const { discovery: plain, secrets } = withoutSecrets(discovery, answers, {
+    ofRecording: variables,
+    account,
+    kept: keptSecrets(root, file),
+  });
   const written =
     existing === undefined
       ? { text: machineFile(file, plain), changes: [] }
@@ -146,6 +154,7 @@ async function answeredIn({ account, header, curl, from }: Answers): Promise<Ans
     example,
     recording: script && {
       path: resolve(from ?? ""),
+      variables: Object.fromEntries(script.variables),
       hasSignIn: script.steps.some(({ isSignIn }) => isSignIn),
     },
   };

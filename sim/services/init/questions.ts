@@ -11,6 +11,8 @@ export interface Answers {
   readonly package?: string | undefined;
   /** `--build`: a shell command that builds the program or generates its code. */
   readonly build?: string | undefined;
+  /** `--setup`: shell commands or SQL files that prepare the simulated stores, in order. */
+  readonly setup?: readonly string[] | undefined;
   /** `--env`: variables of the program. */
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** `--account` */

@@ -15,6 +15,7 @@ import { secretReference, secretsFileOf } from "./machine-file.ts";
 import { IDENTITY } from "./observe/account-routes.ts";
 import type { Login } from "./observe/find-login.ts";
 import type { Answers } from "./questions.ts";
+import { isSecretArgument } from "./setup-answer.ts";
 
 /** Such as `admin`, which is nobody's own name. */
 const isGeneric = (user: string): boolean => GENERIC.test(user.replace(/@example\.com$/, ""));
@@ -26,14 +27,20 @@ export const secretVariables = ({ env = {}, account }: Answers): Variables =>
     ),
   );
 
-/**
- * @param ofRecording the accounts and keys that a recording needs
- * @returns the discovery with references in place of the secrets, and those by their names
- */
+interface Known {
+  /** The accounts and keys that a recording needs. */
+  readonly ofRecording: Readonly<Variables> | undefined;
+  /** The variables for the account in the commands of `--setup`. */
+  readonly account: Readonly<Variables>;
+  /** The secrets of earlier answers. */
+  readonly kept: Readonly<Variables>;
+}
+
+/** @returns the discovery with references in place of the secrets, and those by their names */
 export function withoutSecrets(
   discovery: Discovery,
   answers: Answers,
-  ofRecording: Readonly<Variables> = {},
+  { ofRecording = {}, account, kept }: Known,
 ): { discovery: Discovery; secrets: Variables } {
   const secrets: Variables = {};
   function refer(name: string, value: string): string {
@@ -51,6 +58,27 @@ export function withoutSecrets(
   for (const { settings } of draft.backends)
     for (const [name, value] of Object.entries(variables))
       if (settings.password === value) settings.password = refer(name, value);
+
+  /** A step of an earlier answer may still need its value. */
+  const stepName = (name: string, value: string): string =>
+    (secrets[name] ?? kept[name] ?? value) === value ? name : stepName(`${name}_2`, value);
+  function inStep(text: string, isSecret: boolean): string {
+    const known = Object.entries({ ...variables, ...account }).filter(
+      ([name, value]) => value !== "" && (name !== "CACHE_SIM_USER" || !isGeneric(value)),
+    );
+    if (!isSecret && !known.some(([, value]) => text.includes(value))) return text;
+    const [name = "SETUP_SECRET"] = known.find(([, value]) => value === text) ?? [];
+    return refer(stepName(name, text), text);
+  }
+  draft.setup &&= {
+    ...draft.setup,
+    steps: draft.setup.steps.map(({ args, env, stdin, ...step }) => ({
+      ...step,
+      args: args.map((each, at) => inStep(each, isSecretArgument(args, at))),
+      env: mapFields(env, (value, name) => inStep(String(value), !isSetting(name, String(value)))),
+      ...(stdin && { stdin: stdin.map((line) => inStep(line, !/^(?:y|yes|n|no|)$/i.test(line))) }),
+    })),
+  };
 
   function hidden({ settings, headers, isPrivate = false, ...rest }: Login): Login {
     const inHeaders = (all: object, areAll: boolean): Variables =>
@@ -108,11 +136,17 @@ export function keepRecordedValues(path: string, values: string): void {
   writeSourceWhole(valuesFileOf(path), values, 0o600);
 }
 
+/** @param file the machine file, from `root` */
+export function keptSecrets(root: string, file: string): Variables {
+  const path = join(root, secretsFileOf(file));
+  return isFile(path) ? (parseEnv(readUserText(path, path)) as Variables) : {};
+}
+
 /** Adds them to those that are there. @param file the machine file, from `root` @throws InitError */
 export function keepSecrets(root: string, file: string, secrets: Variables): void {
   if (Object.keys(secrets).length === 0) return;
   const path = join(root, secretsFileOf(file));
-  const all = { ...(isFile(path) && parseEnv(readUserText(path, path))), ...secrets };
+  const all = { ...keptSecrets(root, file), ...secrets };
   const lines = Object.entries(all).map(([name, value]) => {
     const line = ["'", "`", '"', ""]
       .map((quote) => `${name}=${quote}${value}${quote}\n`)

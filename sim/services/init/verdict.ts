@@ -13,28 +13,43 @@ export interface Verdict {
   readonly question: Question | undefined;
 }
 
-const FOR_LOGIN = ["account", "header", "curl", "from"] as const;
+const FOR_LOGIN = ["account", "header", "curl", "from", "setup"] as const;
 const WAYS: Readonly<Partial<Record<Cause, Question["ways"]>>> = {
   login: FOR_LOGIN,
   rights: FOR_LOGIN,
   redirect: ["from", "account", "curl"],
-  "server-error": ["env", "curl", "from"],
+  "server-error": ["env", "curl", "from", "setup"],
   "no-answer": ["env", "from"],
   "rate-limit": ["env"],
 };
 /** A recording is there already, so the system has to change. */
-const FOR_RECORDED_LOGIN = ["env", "account", "from", "header"] as const;
+const FOR_RECORDED_LOGIN = ["setup", "env", "account", "from", "header"] as const;
 const ANSWER_LENGTH_MAX = 200;
 /** With fewer of its writes working, a search would test next to nothing of a service. */
 const WORKING_SHARE_MIN = 1 / 3;
 
 export function verdictOf(
-  { draft, api, problem, unset = [], otherPorts = [] }: Discovery,
+  { draft, api, problem, unset = [], otherPorts = [], missingTables }: Discovery,
   proof: Proof,
   writes: Writes,
 ): Verdict {
   const blocked = (question: Question): Verdict => ({ status: "blocked", question });
+  if (draft.setupProblem !== undefined)
+    return blocked({
+      problem: `The setup fails, and is left out: ${draft.setupProblem}`,
+      ways: ["setup", "env"],
+    });
   if (problem !== undefined) return blocked(whyNotStarted(draft, problem, unset));
+  // No account helps then.
+  const tables =
+    missingTables && ({ problem: `The machine ${missingTables}`, ways: ["setup", "env"] } as const);
+  if (
+    tables &&
+    (proof.problem !== undefined ||
+      api?.login?.problem !== undefined ||
+      writes.workedCount < WORKING_SHARE_MIN * writes.count)
+  )
+    return blocked(tables);
   if (proof.problem !== undefined)
     return blocked({
       problem: proof.problem,

@@ -1,12 +1,12 @@
 /** The question for a program that does not start. Each names the command or the variable that lifts it, as far as it is known. */
-import { readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
 import { type Draft, isFile } from "./draft.ts";
-import { SQLITE3 } from "./kinds.ts";
+import { MISSING_TABLE, UNLOADED_SQLITE3 } from "./kinds.ts";
+import { installedFolder } from "./project/manifest.ts";
 import { findNamed } from "./project/own-files.ts";
 import { buildCommands } from "./project/preparations.ts";
-import { likelyDatabase, nodeMajorMin } from "./project/products.ts";
+import { nodeMajorMin } from "./project/products.ts";
 import { commandIn } from "./project/workspace.ts";
 import type { Question } from "./questions.ts";
 
@@ -16,30 +16,19 @@ type Cause = (draft: Draft, problem: string) => Question | undefined;
 const EXAMPLE =
   /(?:\.(?:example|sample|template|dist)|(?<=config|settings)[_-](?:example|sample|template))(?=\.\w+$|$)|^(?:example|sample)[._-](?=config|settings)/;
 const SETTINGS = /\.(?:json5?|ya?ml|toml|ini)$/;
-const SETTINGS_BYTES_MAX = 100_000;
-const NAMED_MAX = 3;
 const START = "The program does not start";
 
 /** It needs no quotes in a command. */
 const isPlain = (path: string): boolean => /^[\w./@-]+$/.test(path);
 
+/** Sequelize and Knex hide why it does not load. */
 const sqlite3: Cause = ({ root, apps: [app] }, problem) => {
-  if (!SQLITE3.test(problem)) return undefined;
-  const kind = likelyDatabase(app);
-  const files = findNamed(app.folder, SETTINGS)
-    .filter((file) => !/package|lock|compose/.test(basename(file)))
-    .filter((file) => isFile(file) && statSync(file).size <= SETTINGS_BYTES_MAX)
-    .filter((file) => /sqlite/i.test(readFileSync(file, "utf8")))
-    .slice(0, NAMED_MAX)
-    .map((file) => relative(root, file));
-  const where = files.length === 0 ? "" : ` (see ${files.join(", ")})`;
-  const way =
-    kind === undefined
-      ? "Choose better-sqlite3 or a database server in its settings"
-      : `It has a client for ${kind} too: choose that, with the host localhost and any user, in its variables or its settings`;
+  if (!UNLOADED_SQLITE3.test(problem)) return undefined;
+  const isInstalled = installedFolder(app.folder, "sqlite3") !== undefined;
   return {
-    problem: `${START}: it uses the package sqlite3, which cannot be simulated even if it is built. ${way}${where}`,
-    ways: ["env", "build"],
+    problem: `${START}: the package sqlite3 is not ${isInstalled ? "built for this Node.js" : "installed"}`,
+    ways: ["build", "env"],
+    choices: [commandIn(root, app.folder, `npm ${isInstalled ? "rebuild" : "install"} sqlite3`)],
   };
 };
 
@@ -99,13 +88,16 @@ const missingFile: Cause = ({ root, apps: [app] }, problem) => {
   const empty = /\.(?:html|ejs|css)$/.test(path) && isPlain(path) && !path.startsWith("..");
   return {
     problem: `${START}, and lacks ${path}`,
-    ways: ["build", "env"],
+    ways: ["build", "env", "setup"],
     choices: [
       ...(empty ? [`mkdir -p ${dirname(path)} && touch ${path}`] : []),
       ...buildCommands(root, app.folder),
     ],
   };
 };
+
+const missingTables: Cause = (_, problem) =>
+  MISSING_TABLE.test(problem) ? { problem: `${START}, and lacks tables`, ways: ["setup", "env"] } : undefined;
 
 const unbuilt: Cause = ({ root, apps: [app] }, problem) =>
   /Cannot find (?:module|package)|Could not resolve|there is no (?:module|file)|generate|production build/.test(
@@ -119,6 +111,7 @@ const CAUSES: readonly Cause[] = [
   sqlite3,
   ({ questions = [] }) => questions[0],
   missingAddon,
+  missingTables,
   uncopiedExamples,
   missingFile,
   unbuilt,
@@ -132,7 +125,7 @@ export function whyNotStarted(draft: Draft, problem: string, unset: readonly str
     undefined,
   ) ?? {
     problem: `${START}${isAboutVariables ? `. It has found these variables unset: ${unset.join(", ")}` : ""}`,
-    ways: ["env", "build"],
+    ways: ["env", "build", "setup"],
   };
   const wanted = nodeMajorMin(draft.apps[0]);
   if (wanted <= Number.parseInt(process.versions.node)) return question;

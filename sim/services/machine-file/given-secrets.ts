@@ -55,7 +55,9 @@ export function noteSystemSecrets(
     ...machines.flatMap(({ name, file: program }) => [name, program ?? ""]),
   ]);
   for (const { file: program, folder, settings } of machines) {
-    for (const name of [settings, ...(settings.before ?? [])].flatMap(({ envFile = [] }) => envFile))
+    for (const name of [settings, ...(settings.setup ?? []), ...(settings.before ?? [])].flatMap(
+      ({ envFile = [] }) => envFile,
+    ))
       noteRead(resolve(root, name));
     // Most programs load it by themselves, also as real processes.
     if (program !== null) noteRead(join(folder ?? dirname(program), ".env"));
@@ -69,7 +71,11 @@ export function noteSystemSecrets(
       ([name, own]) =>
         [
           name,
-          "program" in own ? (own.before === undefined ? own.args : [own.args, own.before]) : own,
+          "program" in own
+            ? (own.before ?? own.setup) === undefined
+              ? own.args
+              : [own.args, own.before, own.setup]
+            : own,
         ] as const,
     ),
   ];

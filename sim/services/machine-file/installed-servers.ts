@@ -38,6 +38,7 @@ export function setupStepsOf(file: string, service: string, machine: Machine): r
       file: found.file,
       folder: found.folder as string,
       args,
+      ...(settings.stdin && { stdin: settings.stdin }),
       env: textsOf(environmentOf(file, `${service}.setup`, settings)),
       addressing: addressingOf(settings),
       loadSettings: loadSettingsOf(file, settings),

@@ -9,7 +9,7 @@ import { packageFile } from "../../engine/files/package-files.ts";
 import { commandsOf } from "../nodejs/process/commands.ts";
 import type { LoadSettings } from "../nodejs/program/modules.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
-import { type Step, withSteps } from "../nodejs/workers/steps.ts";
+import { type Step, withInput, withSteps } from "../nodejs/workers/steps.ts";
 import { adviceOnMissing } from "../nodejs/program/resolve/missing-module.ts";
 import { firstOf, resolveInProject } from "../nodejs/program/resolve/resolve.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
@@ -108,15 +108,24 @@ export async function loadMachineProgram(
 ): Promise<Program> {
   const loading = loadSettingsOf(file, settings);
   const steps: Step[] = [];
-  for (const step of settings.before ?? []) {
-    const where = `${service}.before`;
+  const given = (["setup", "before"] as const).flatMap((option) =>
+    (settings[option] ?? []).map((step) => ({ option, step })),
+  );
+  for (const { option, step } of given) {
+    const where = `${service}.${option}`;
     const found = locateProgram(file, where, {
       ...(settings.cwd !== undefined && { cwd: settings.cwd }),
       ...step,
     });
     const env = textsOf(environmentOf(file, where, step));
     const program = await loadProgram(found.file, loading, { ...settings.env, ...env });
-    steps.push({ program, args: step.args ?? [], env, folder: found.folder });
+    steps.push({
+      option,
+      program: withInput(program, step.stdin),
+      args: step.args ?? [],
+      env,
+      folder: found.folder,
+    });
   }
   return {
     ...withSteps(await loadProgram(main, loading, settings.env), steps),

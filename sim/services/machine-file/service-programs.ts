@@ -35,6 +35,8 @@ export function createServicePrograms(
         return `${file}: forward and expose work only in simulated runs: set the addresses in env`;
       if (machines.some(({ settings }) => (settings.before ?? []).length > 0))
         return `${file}: before works only in simulated runs: run these programs yourself, or in the setup of the database`;
+      if (machines.some(({ settings }) => (settings.setup ?? []).length > 0))
+        return `${file}: the setup of a program works only in simulated runs: run these programs yourself`;
       const folder = machines
         .flatMap(({ settings }) => foldersOf(file, settings))
         .find((each) => !existsSync(each));

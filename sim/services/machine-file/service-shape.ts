@@ -38,6 +38,7 @@ const stepSchema = z.strictObject(
   {
     program: path,
     args: z.array(z.string()).optional(),
+    stdin: z.array(z.string()).optional(),
     env: environment.optional(),
     envFile: z.union([z.string(), z.array(z.string())], "expected a path, or a list of paths").optional(),
     cwd: path.optional(),
@@ -47,11 +48,12 @@ const stepSchema = z.strictObject(
 
 const programSchema = z.strictObject(
   {
-    ...stepSchema.shape,
+    ...stepSchema.omit({ stdin: true }).shape,
     count,
     forward: z.record(hostPort, hostPort).optional(),
     expose: z.boolean().optional(),
     before: z.array(stepSchema).optional(),
+    setup: z.array(stepSchema).optional(),
     folders: z.array(path).optional(),
     commands: z.record(z.string().min(1), z.string()).optional(),
     replace: z.record(z.string().min(1), z.string().min(1)).optional(),
@@ -61,8 +63,8 @@ const programSchema = z.strictObject(
 );
 
 const setupProgram = programSchema
-  .omit({ count: true, restart: true, before: true, folders: true, commands: true })
-  .extend({ real: z.boolean().optional() })
+  .omit({ count: true, restart: true, before: true, setup: true, folders: true, commands: true })
+  .extend({ real: z.boolean().optional(), stdin: stepSchema.shape.stdin })
   .refine(
     ({ real, forward }) => real !== true || forward === undefined,
     "forward does not apply to a real process",

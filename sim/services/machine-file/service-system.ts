@@ -65,6 +65,13 @@ export interface ServiceProgram {
    * `env`, `cwd`, `forward` and `replace`, and may have `args`, `env`, `envFile` and `cwd` of their own. If one fails, the start fails.
    */
   readonly before?: readonly ServiceProgram[];
+  /**
+   * Like `before`, but once for each disk, as an installation that writes files. What they write survives a crash. Tables and rows
+   * of a database server belong into the `setup` of that.
+   */
+  readonly setup?: readonly ServiceProgram[];
+  /** Only in `before` or a `setup`: the lines that it reads from `process.stdin`, such as a password. */
+  readonly stdin?: readonly string[];
   /** Folders that exist on the machine from the start, such as the mount point of a volume. From the system's own file. */
   readonly folders?: readonly string[];
   /**

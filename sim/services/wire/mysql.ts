@@ -44,3 +44,15 @@ export function columnOf(payload: Buffer, hasExtendedTypes = false): Column {
   fields.take(7);
   return { name: String(names[4]), type: fields.byte(), isUnsigned: (fields.byte() & 32) !== 0 };
 }
+
+/** Where the user's name begins in a login. */
+export const USER_AT = 32;
+const CONNECT_WITH_DATABASE = 0x8;
+
+/** Empty if the login names none. */
+export function databaseOfLogin(login: Buffer): string {
+  if (login.length <= USER_AT || (login.readUInt32LE(0) & CONNECT_WITH_DATABASE) === 0) return "";
+  const passwordAt = login.indexOf(0, USER_AT) + 1;
+  const at = passwordAt + 1 + (login[passwordAt] ?? 0);
+  return login.toString("utf8", at, login.indexOf(0, at));
+}

@@ -133,6 +133,12 @@ export class FileTree {
     this.unsafe = [];
   }
 
+  /** As the command `sync`, in no time. */
+  syncAll(): void {
+    for (const file of filesIn(this.root)) this.beginSync(file)(true);
+    this.makeSafe();
+  }
+
   clear(): void {
     this.root = createRoot();
     this.unsafe = [];

@@ -8,6 +8,7 @@ import { noteUnknownInput } from "../../nodejs/files/inputs.ts";
 import { createMachines } from "../../nodejs/machines.ts";
 import type { LoadSettings } from "../../nodejs/program/modules.ts";
 import { loadProgram, type Program } from "../../nodejs/program/program.ts";
+import { inputText, withInput } from "../../nodejs/workers/steps.ts";
 import { takeTurn } from "../../../engine/run/turn.ts";
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { BackendError } from "../backend-error.ts";
@@ -21,6 +22,7 @@ export interface SetupStep {
   readonly name: string;
   readonly file: string;
   readonly args: readonly string[];
+  readonly stdin?: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly folder: string;
   readonly loadSettings: LoadSettings;
@@ -70,7 +72,10 @@ async function runSimulated(
   seed: number,
 ): Promise<string | null> {
   const { file, loadSettings, env, args, folder } = step;
-  const program = { ...(await loadProgram(file, loadSettings, env)), addressing: step.addressing };
+  const program = {
+    ...withInput(await loadProgram(file, loadSettings, env), step.stdin),
+    addressing: step.addressing,
+  };
   const problems: string[] = [];
   const server = serverProgram((surroundings, instance) => {
     const gateway = new Gateway(
@@ -111,7 +116,7 @@ async function runSimulated(
 async function runReal(
   server: ServerProcess,
   host: string,
-  { file, args, env, folder }: SetupStep,
+  { file, args, env, folder, stdin = [] }: SetupStep,
 ): Promise<string | null> {
   const address = new RegExp(
     `(?<=://(?:[^/\\s]*@)?)${host.replaceAll(".", "\\.")}(?::\\d+)?(?=[/?;]|$)`,
@@ -147,10 +152,11 @@ async function runReal(
         HOME,
         ...Object.fromEntries(Object.entries(env).map(([name, value]) => [name, local(value)])),
       },
-      stdio: ["ignore", "pipe", "pipe"],
       timeout: SETUP_S_MAX * 1000,
       killSignal: "SIGKILL",
     });
+    // It need not read its input.
+    child.stdin.on("error", () => {}).end(inputText(stdin));
     let output = "";
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding("utf8").on("data", (text: string) => (output += text));

@@ -4,6 +4,8 @@
 export interface SetupProgram {
   readonly program: string;
   readonly args?: readonly string[];
+  /** The lines that it reads from `process.stdin`, such as a password. */
+  readonly stdin?: readonly string[];
   readonly env?: Readonly<Record<string, string | number | boolean>>;
   readonly envFile?: string | readonly string[];
   readonly forward?: Readonly<Record<string, string>>;

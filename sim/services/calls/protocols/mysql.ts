@@ -15,6 +15,7 @@ import {
   type Column,
   columnOf,
   countOf,
+  databaseOfLogin,
   EOF,
   ERROR,
   OK,
@@ -103,7 +104,11 @@ class Session {
     if (login.length === TLS_REQUEST_BYTES) login = yield* readPayload(client);
     this.flags &= login.readInt32LE();
     this.mariadbFlags &= login.readInt32LE(28);
-    this.ask(COMMAND.logIn, housekeeping("mysql", "log in"));
+    const database = databaseOfLogin(login);
+    this.ask(
+      COMMAND.logIn,
+      housekeeping("mysql", "log in", database === "" ? "log in" : `log in to ${database}`),
+    );
     for (;;) {
       // Later packets of a sequence belong to a login or to a file.
       const isFirst = (yield* client.peek(4))[3] === 0;

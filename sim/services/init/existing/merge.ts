@@ -75,6 +75,8 @@ export function merge(file: string, versions: Versions): { text: string; changes
         replace(found, property, inner, !/^routes\(\{\s*"GET \/": null,?\s*\}/.test(own.codeOf(found.value)));
       } else if (isSame(old, property.value)) continue;
       else if (found === undefined) add(mine, property, inner, old);
+      else if (key === "setup" && property.value.type === "ArrayExpression")
+        append(found, property.value, inner);
       else if (isOperations) mergeOperations(found.value, old, property.value);
       else if (
         (path[0] === "operations" && key !== "routes" && key !== "variables") ||
@@ -88,6 +90,25 @@ export function merge(file: string, versions: Versions): { text: string; changes
         else note("by-hand", inner, property.value);
       } else mergeValue(found.value, old, property.value, inner);
     }
+  }
+
+  /** The steps of a `setup` come after those that are there. */
+  function append(
+    { value, shorthand }: PropertyNode,
+    now: Extract<Node, { type: "ArrayExpression" }>,
+    path: Path,
+  ): void {
+    const mine = own.resolve(value);
+    const codes = now.elements.flatMap((each) => (each === null ? [] : unindented(each)));
+    const last = mine.type === "ArrayExpression" ? mine.elements.at(-1) : undefined;
+    if (last) put(last.end, last.end, codes.map((code) => `,\n${code}`).join(""));
+    else if (shorthand) return note("by-hand", path, now);
+    else if (mine.type === "ArrayExpression") put(value.start, value.end, unindented(now));
+    else {
+      const first = `${calleeOf(mine) === "program" ? "" : "..."}${own.codeOf(value)}`;
+      put(value.start, value.end, `[${[first, ...codes].join(", ")}]`);
+    }
+    note("add", path, now);
   }
 
   function add(mine: ObjectNode, property: PropertyNode, path: Path, old: Node | undefined): void {

@@ -38,7 +38,8 @@ export interface Existing {
   /** Undefined for what `init` writes if it finds no route. */
   readonly operations: GivenOperations | undefined;
   /** The arguments of its `recorded()`. */
-  readonly recorded?: { readonly source: unknown; readonly host?: string } | undefined;
+  readonly recorded?:
+    { readonly source: unknown; readonly host?: string; readonly variables?: object } | undefined;
 }
 
 /**
@@ -145,6 +146,7 @@ function backendOf(name: string, machine: Machine, project: Draft | undefined): 
     settings,
     fixed: structuredClone(settings),
     isGiven: true,
+    ...(kind === "postgres" && fieldsOf(given)["server"] !== "installed" && { isPglite: true }),
     migrations: [],
     seeds: [],
     routes: new Set(Object.keys(fieldsOf(routes))),

@@ -1,5 +1,5 @@
 /** Starts the machines of a draft in the simulator, without faults, and calls the first program. */
-import { join } from "node:path";
+import { isAbsolute, join, relative } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import type { BackendMachine } from "../../backends/backend-machine.ts";
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
@@ -16,10 +16,10 @@ import { machinesOf } from "../../machine-file/service-machines.ts";
 import type { Machine, ServiceProgram, ServiceSystem } from "../../machine-file/service-system.ts";
 import type { Client } from "../../workloads/generated-workload.ts";
 import { STARTUP_MS } from "../../workloads/listening.ts";
-import { type App, type Backend, type Draft, InitError, variablesOf } from "../draft.ts";
+import { type App, type Backend, type Draft, InitError, type Setup, variablesOf } from "../draft.ts";
 import { overlay } from "../existing/overlay.ts";
 import type { Existing } from "../existing/read-existing.ts";
-import { backendCall, programOf } from "../machines.ts";
+import { backendCall, firstDatabase, programOf } from "../machines.ts";
 import { isPartOf, productsOf } from "../project/products.ts";
 import { STAND_IN_FIELD, withStandInReads } from "./stand-in-reads.ts";
 import { type Seen, watchProgram } from "./watch-program.ts";
@@ -112,7 +112,11 @@ function withNewVariables(machine: Machine, base: App, app: App): Machine {
   return { [kind]: { ...settings, setup } } as unknown as Machine;
 }
 
-/** Gives up seeds, then one way to migrate after another, then the backend itself. */
+const isOfSetup = ({ root }: Draft, { schema, steps }: Setup, problem: string): boolean =>
+  (schema !== undefined && /^schema|\.sql\b|has a command/.test(problem)) ||
+  steps.some(({ program }) => problem.includes(isAbsolute(program) ? relative(root, program) : program));
+
+/** Gives up an answered setup that fails, seeds, then one way to migrate after another, then the backend itself. */
 async function prepare(
   draft: Draft,
   backend: Backend,
@@ -146,6 +150,14 @@ async function prepare(
     const problem = error.message
       .replace(/^.*?system\.machines\.\S+ /, "")
       .replace(/\. If it cannot run.*/, "");
+    if (
+      draft.setup !== undefined &&
+      backend === firstDatabase(draft) &&
+      isOfSetup(draft, draft.setup, problem)
+    ) {
+      Object.assign(draft, { setup: undefined, setupProblem: problem.replace(/^setup: /, "") });
+      return prepare(draft, backend, setting);
+    }
     const { seeds, migrations } = backend;
     if (backend.isGiven === true && seeds.length + migrations.length === 0)
       throw new SystemFileError(`${name}: ${problem}`);

@@ -6,6 +6,7 @@ import { parseNodeOptions } from "../../nodejs/program/node-options.ts";
 import { fieldsOf, textOf } from "../../workloads/openapi/json.ts";
 import { isFile, type Launch, type Variables } from "../draft.ts";
 import { locate, type Located, packageOf, pathInBuild } from "./locate.ts";
+import { readMakefile } from "./makefile.ts";
 import { readJson, readManifest } from "./manifest.ts";
 import { isPm2File, readPm2 } from "./pm2.ts";
 import { type Commands, matches, runScript, setVariable, type Shell, UNKNOWN, wordsOf } from "./shell.ts";
@@ -32,6 +33,8 @@ export interface Place {
   /** Where a path of the image is on this computer. */
   readonly hostPath?: (path: string) => string | undefined;
   readonly prefersBuild?: boolean;
+  /** Whether the user has given it as a step of the setup. */
+  readonly isSetup?: boolean;
 }
 
 export interface Started {
@@ -110,6 +113,7 @@ function isAccepted(option: string): boolean {
 class Follower implements Commands {
   readonly found: Started = { launches: [], others: [], leftOut: [], unbuilt: [], folders: [] };
   private readonly place: Place;
+  readonly takesInput: boolean;
   private depth = 0;
   private count = 0;
 
@@ -139,6 +143,7 @@ class Follower implements Commands {
         runScript(optionsOf(rest, /^--on/, true).all(/^--on(?:First)?Success$/)[0] ?? "", shell, this),
     ],
     [/^nest$/, (rest, shell) => this.nest(rest, shell)],
+    [/^make$/, (rest, shell) => this.make(rest, shell)],
     [/^mkdir$/, (rest, shell) => this.mkdir(rest, shell)],
     [TOOLS, (rest, shell, name) => this.tool(name, rest, shell)],
     [RUNNERS, (rest, shell) => this.runner(rest, shell)],
@@ -147,6 +152,7 @@ class Follower implements Commands {
 
   constructor(place: Place) {
     this.place = place;
+    this.takesInput = place.isSetup === true;
   }
 
   run(words: readonly string[], outer: Shell): void {
@@ -181,7 +187,9 @@ class Follower implements Commands {
   }
 
   /** An absolute path is one in the image. If it is not known how that was built, `/app/src/a.js` may be `src/a.js` or `a.js`. */
-  private pathsOf(path: string, { folder }: Shell): string[] {
+  private pathsOf(given: string, { folder }: Shell): string[] {
+    // As in `node "$(dirname "$0")/cli.js"`, where the folder is not known either.
+    const path = given.startsWith(`${UNKNOWN}/`) ? given.slice(UNKNOWN.length) : given;
     if (!isAbsolute(path)) return [join(folder, path)];
     const parts = path.split("/").slice(1);
     const mapped = this.place.hostPath?.(path);
@@ -213,6 +221,7 @@ class Follower implements Commands {
       ),
       cwd: isInBuild ? (packageOf(shell.folder) ?? this.place.folder) : shell.folder,
       envFiles: shell.envFiles,
+      ...(shell.stdin?.every(isKnown) === true && { stdin: shell.stdin }),
     };
   }
 
@@ -233,6 +242,17 @@ class Follower implements Commands {
     const paths = this.pathsOf(path, shell);
     shell.folder =
       paths.find(existsSync) ?? (isAbsolute(path) ? this.place.hostPath?.(path) : paths[0]) ?? shell.folder;
+  }
+
+  /** Prerequisites mostly install, check or build, so only the target's own recipe is followed. */
+  private make(rest: readonly string[], shell: Shell): void {
+    const targets = readMakefile(shell.folder);
+    if (rest.length === 0 || !rest.every((name) => targets.has(name)))
+      return this.leaveOut(["make", ...rest]);
+    for (const { prerequisites, recipe } of rest.flatMap((name) => targets.get(name) ?? [])) {
+      for (const name of prerequisites) this.leaveOut(["make", name]);
+      for (const line of recipe) runScript(line, structuredClone(shell), this);
+    }
   }
 
   private mkdir(rest: readonly string[], shell: Shell): void {

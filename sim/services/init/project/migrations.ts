@@ -6,6 +6,7 @@ import { readSchema } from "../../backends/schema/read-schema.ts";
 import { BackendError } from "../../backends/backend-error.ts";
 import { type Backend, isFile, type Kind, type Launch } from "../draft.ts";
 import { follow, launchesOf } from "./commands.ts";
+import { readMakefile } from "./makefile.ts";
 import { readManifest } from "./manifest.ts";
 import { findNamed } from "./own-files.ts";
 import { siblingsOf } from "./workspace.ts";
@@ -34,9 +35,12 @@ const USUAL = [
 /** The project's own tool comes first, since it also records what it has applied. */
 export function findMigrations(folder: string, kind: Kind): Pick<Backend, "migrations" | "seeds"> {
   const scripts = (wanted: RegExp): Launch[][] =>
-    [...readManifest(folder).scripts.keys()]
-      .filter((name) => wanted.test(name) && !NOT_FORWARD.test(name))
-      .map((name) => follow(["npm", "run", name], { folder }))
+    [
+      ...[...readManifest(folder).scripts.keys()].map((name) => ({ name, runner: ["npm", "run"] })),
+      ...[...readMakefile(folder).keys()].map((name) => ({ name, runner: ["make"] })),
+    ]
+      .filter(({ name }) => wanted.test(name) && !NOT_FORWARD.test(name))
+      .map(({ name, runner }) => follow([...runner, name], { folder }))
       // The command of any package may be meant, as in `payload migrate`.
       .map(({ launches, others }) => (launches.length > 0 ? launches : others.slice(-1)))
       .filter((launches) => launches.length > 0);

@@ -29,6 +29,8 @@ export interface Shell {
   readonly envFiles: string[];
   /** `$1` and so on. */
   args: readonly string[];
+  /** The lines that are piped into its commands. */
+  readonly stdin?: readonly string[];
 }
 
 export interface Commands {
@@ -37,6 +39,8 @@ export interface Commands {
   /** Calls `work`, whose commands run beside those that follow. */
   inBackground(work: () => void): void;
   exists(path: string, shell: Shell): boolean;
+  /** Whether the command after `echo TEXT |` counts. In a start, it mostly tests that text. */
+  readonly takesInput?: boolean;
 }
 
 type Compound =
@@ -121,6 +125,25 @@ function fieldsOf(word: CommandArgument, shell: Shell): readonly string[] {
   return word.parts?.length === 1 && word.text.startsWith("$") && !word.text.startsWith("$'")
     ? text.split(/\s+/).filter(Boolean)
     : [text];
+}
+
+/** The lines that `echo` or `printf` prints. Undefined for other commands. */
+function printedBy(
+  { name, args }: Extract<PipelineNode, { type: "Command" }>,
+  shell: Shell,
+): string[] | undefined {
+  const words = args.flatMap((each) => fieldsOf(each, shell));
+  const unescaped = (text: string): string => text.replaceAll("\\n", "\n");
+  const [first = "", ...rest] = words;
+  if (name?.value === "echo") {
+    const text = (/^-[ne]+$/.test(first) ? rest : words).join(" ");
+    return (/^-n?e/.test(first) ? unescaped(text) : text).split("\n");
+  }
+  if (name?.value !== "printf") return undefined;
+  let text = "";
+  do text += unescaped(first).replaceAll("%s", () => rest.shift() ?? "");
+  while (rest.length > 0 && first.includes("%s"));
+  return text.replace(/\n$/, "").split("\n");
 }
 
 export function setVariable(shell: Shell, name: string, value: string): void {
@@ -253,6 +276,10 @@ export function runScript(
           true,
         );
       case "Pipeline": {
+        const [first, second] = node.commands;
+        const stdin =
+          commands.takesInput === true && first?.type === "Command" ? printedBy(first, shell) : undefined;
+        if (stdin !== undefined && second !== undefined) return run(second, { ...shell, stdin });
         // What follows the first command only formats its output.
         const status = node.commands.slice(0, 1).every((each) => run(each, shell));
         return status === (node.prefixes.filter(({ type }) => type === "Negation").length % 2 === 0);

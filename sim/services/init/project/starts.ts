@@ -10,6 +10,7 @@ import { type Command, follow, type FoundLaunch, type Place, type Started } from
 import type { ComposeService } from "./compose.ts";
 import { commandOf, type Container, containerOf, kindOf, shortName, startedIn } from "./container.ts";
 import { packageOf } from "./locate.ts";
+import { readMakefile } from "./makefile.ts";
 import { readManifest } from "./manifest.ts";
 import { buildQuestion } from "./preparations.ts";
 import { packagesBelow, selectPackages } from "./workspace.ts";
@@ -40,6 +41,15 @@ export interface Search {
 }
 
 const START_SCRIPTS = ["start", "start:prod", "serve", "dev", "start:dev"];
+const START_TARGETS = ["start", "run", "serve", "dev"];
+const PM2_FILES = [
+  "ecosystem.config.js",
+  "ecosystem.config.cjs",
+  "ecosystem.json",
+  "pm2.config.js",
+  "pm2.config.cjs",
+  "pm2.json",
+];
 const USUAL_FILES = ["server", "src/server", "src/main", ".", "src/index", "app", "src/app"];
 const FRONT_ENDS = /^(?:react-dom|react-native|vue|svelte|astro|@angular\/core|@docusaurus\/core)$/;
 const SERVERS =
@@ -147,6 +157,8 @@ function startsIn(search: Search, container: Container, unbuilt: string[], takes
   const others = [
     ...procfileCommand(folder),
     ...START_SCRIPTS.filter((name) => scripts.has(name)).map((name) => `npm run ${name}`),
+    ...START_TARGETS.filter((name) => readMakefile(folder).has(name)).map((name) => `make ${name}`),
+    ...PM2_FILES.filter((name) => isFile(join(folder, name))).map((name) => `pm2 start ${name}`),
   ];
   const ways = [
     ...(own === undefined || commandOf(container).length === 0

@@ -4,17 +4,18 @@ import {
   cellOf,
   type Column,
   columnOf,
+  databaseOfLogin,
   EOF,
   ERROR,
   HEADER_BYTES,
   OK,
   PAYLOAD_BYTES_MAX,
   readPayload,
+  USER_AT,
 } from "../../../wire/mysql.ts";
 import type { Connection } from "../server-process.ts";
 
 const CAPABILITY = {
-  database: 0x8,
   compression: 0x400_0020,
   protocol41: 0x200,
   secureConnection: 0x8000,
@@ -22,8 +23,6 @@ const CAPABILITY = {
   plugin: 0x8_0000,
 };
 const UTF8MB4 = 45;
-/** Where the user's name begins in a login. */
-const USER_AT = 32;
 const QUERY = "\x03";
 /** Selected after a script, to tell where its results end. */
 const END = "cache-sim: end of script";
@@ -71,7 +70,7 @@ export function readLogin(login: Buffer): Login {
   const passwordAt = login.indexOf(0, USER_AT) + 1;
   const at = passwordAt + 1 + (login[passwordAt] ?? 0);
   return {
-    database: has(CAPABILITY.database) ? login.toString("utf8", at, login.indexOf(0, at)) : "",
+    database: databaseOfLogin(login),
     withoutPassword: Buffer.concat([login.subarray(0, passwordAt), Buffer.of(0), login.subarray(at)]),
     isPlain: !has(CAPABILITY.compression),
   };

@@ -1,0 +1,36 @@
+/** The plain rules of a Makefile. Of its variables, only those with a literal value are expanded. */
+import { join } from "node:path";
+import { readUserText } from "../../../engine/files/env-file.ts";
+import { isFile } from "../draft.ts";
+
+interface Rule {
+  readonly prerequisites: readonly string[];
+  /** Each line is for a shell of its own. */
+  readonly recipe: readonly string[];
+}
+
+const RULE = /^([\w.-]+) *:(?![:=])([^\n=#]*)(?:#.*)?((?:\n\t.*)*)$/gm;
+const VARIABLE = /^(?:export +)?(\w+) *[:?]?= *([^$#\n]*)$/gm;
+
+/** By target. Empty if the folder has no Makefile. */
+export function readMakefile(folder: string): Map<string, Rule> {
+  const file = join(folder, "Makefile");
+  const text = isFile(file) ? readUserText(file, file).replaceAll("\r", "").replaceAll("\\\n", " ") : "";
+  const values = new Map([...text.matchAll(VARIABLE)].map(([, name, value]) => [name, value]));
+  values.set("MAKE", "make");
+  const forShell = (line: string): string =>
+    line
+      .replace(/^\t[@+-]*/, "")
+      .replaceAll(/\$\$|\$[({](\w+)[)}]/g, (_, name?: string) =>
+        name === undefined ? "$" : (values.get(name) ?? `\${${name}}`),
+      );
+  return new Map(
+    [...text.matchAll(RULE)].map(([, target = "", prerequisites = "", recipe = ""]) => [
+      target,
+      {
+        prerequisites: prerequisites.split(/\s+/).filter(Boolean),
+        recipe: recipe.split("\n").slice(1).map(forShell),
+      },
+    ]),
+  );
+}
