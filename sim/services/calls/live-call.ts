@@ -71,6 +71,9 @@ export const canFail = (call: LiveCall): boolean =>
   !isEdge(call) &&
   (call.request.protocol !== "redis" || call.transaction === null);
 
+/** The answer of a database to a write that has found nothing to do. */
+export const NO_CHANGE = /^(?:nil|no rows|(?:INSERT|UPDATE) 0|OK, 0 affected)$|"n(?:Modified)?":0\b/;
+
 const SUMMARY_LENGTH_MAX = 240;
 const BODY_LENGTH_MAX = 4096;
 

@@ -83,7 +83,7 @@ export function verdictOf(
     };
   const more = others.length === 0 ? "" : ` and ${others.length} more`;
   const answer = shortened(first.answer ?? "", ANSWER_LENGTH_MAX);
-  const refused = `${first.label}${more}: ${summary} (${answer})`;
+  const refused = `${first.label}${more}: ${summary}${answer && ` (${answer})`}`;
   if (otherPorts.length > 0 && writes.causes[0]?.cause === "not-found")
     return {
       status,

@@ -12,6 +12,7 @@ const CAUSES = [
   ["server-error", "the service fails", (status) => status >= 500],
   ["redirect", "redirected, as to a login page", (status) => status >= 300 && status < 400],
   ["body", "the request is refused as it is", () => true],
+  ["no-effect", "accepted, but no effect was seen", () => false],
   ["excluded", "left out by exclude", () => false],
 ] as const satisfies readonly (readonly [string, string, (status: number) => boolean])[];
 
@@ -31,8 +32,11 @@ export interface Writes {
 
 export function writesOf(outcomes: readonly Outcome[]): Writes {
   const writes = outcomes.filter(({ label, isWrite }) => isWrite ?? isWriteKind(label));
-  const causeOf = ({ refusal, isExcluded }: Outcome): Cause | undefined =>
-    isExcluded === true ? "excluded" : refusal && CAUSES.find(([, , fits]) => fits(refusal.status))?.[0];
+  const causeOf = ({ refusal, isExcluded, isWithoutEffect }: Outcome): Cause | undefined => {
+    if (isExcluded === true) return "excluded";
+    if (isWithoutEffect === true) return "no-effect";
+    return refusal && CAUSES.find(([, , fits]) => fits(refusal.status))?.[0];
+  };
   const causes = CAUSES.map(([cause, summary]) => ({
     cause,
     summary,

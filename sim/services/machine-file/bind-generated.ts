@@ -44,6 +44,7 @@ export async function bindGenerated(
   let workload: GeneratedWorkload;
   const startups = new Map<string, number>();
   const keys: EntryKey[] = [];
+  const crashes = new Map<string, readonly string[]>();
   try {
     if ($openapi && $tests)
       throw new WorkloadError("expected openapi() or tests(), not both: use two machine files");
@@ -52,6 +53,7 @@ export async function bindGenerated(
     const context = contextOf(services, deployment, assemble, $openapi ?? $tests ?? $recorded ?? {}, {
       startups,
       keys,
+      crashes,
       onBaseline,
     });
     workload = $tests
@@ -95,7 +97,10 @@ export async function bindGenerated(
   const bound: System = {
     ...system,
     startupMs: (subject) => Promise.resolve(startups.get(variantOf(subject)) ?? 0),
-    notes: [...(system.notes ?? []), ...workload.notes.map((note) => `${file}: ${note}`)],
+    notes: [
+      ...(system.notes ?? []),
+      ...[...workload.notes, ...new Set([...crashes.values()].flat())].map((note) => `${file}: ${note}`),
+    ],
     workload: {
       ...system.workload,
       ...workload.planning,
@@ -127,8 +132,17 @@ interface Learned {
   readonly startups: Map<string, number>;
   /** Gets all that the workload depends on, besides the system and its files. */
   readonly keys: EntryKey[];
+  /** Gets a note for each program that ended during the requests without faults, by the variant. */
+  readonly crashes: Map<string, readonly string[]>;
   readonly onBaseline: ((record: RunRecord) => void) | undefined;
 }
+
+/** The search may never send the request again that has done it. */
+const crashesIn = ({ endings = [] }: RunRecord, called: string, readyMs: number): string[] =>
+  endings
+    .filter(({ machine, atUs }) => machine === called && atUs > readyMs * 1000)
+    .slice(0, 1)
+    .map(({ how, lastWords }) => `without any fault, ${called} ended ${how}: ${lastWords}`);
 
 function watched(deployment: Deployment, watch: Watch): Deployment {
   const service = deployment.machines[0]?.service ?? "";
@@ -143,7 +157,7 @@ function contextOf(
   deployment: Deployment,
   assemble: Assemble,
   settings: object,
-  { startups, keys, onBaseline }: Learned,
+  { startups, keys, crashes, onBaseline }: Learned,
 ): WorkloadContext {
   const { file, machines } = deployment;
   const [first = "", ...others] = machines
@@ -184,6 +198,7 @@ function contextOf(
       { warns: onRecord !== undefined },
     );
     onRecord?.(record);
+    crashes.set(name, [...(crashes.get(name) ?? []), ...crashesIn(record, first, startups.get(name) ?? 0)]);
     if (result !== undefined) return result.value;
     throw new WorkloadError(problem + programTroubles(record, { callUs: 0, returnUs: Infinity }));
   }
@@ -248,13 +263,14 @@ function contextOf(
     withoutFaults,
     async once(name, key, work, shared) {
       keys.push(key);
-      const { result, readyMs } = await cachedRuns(
+      const { result, readyMs, crashed } = await cachedRuns(
         deployment,
         ["without faults", name, startups.get(name), keys],
-        async () => ({ result: await work(), readyMs: startups.get(name) }),
+        async () => ({ result: await work(), readyMs: startups.get(name), crashed: crashes.get(name) ?? [] }),
         { shared, isRenewed: onBaseline !== undefined },
       );
       if (readyMs !== undefined) startups.set(name, readyMs);
+      crashes.set(name, crashed);
       return result;
     },
   };

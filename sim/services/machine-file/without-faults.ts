@@ -7,8 +7,10 @@ import { run, type RunOptions } from "../../engine/run/run.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { globalObjectOf } from "../nodejs/global-object.ts";
 import type { Program } from "../nodejs/program/program.ts";
+import { type ProgramInstance, runningInstance } from "../nodejs/program-instance.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
 import { type Client, FINAL_ID } from "../workloads/generated-workload.ts";
+import { createChangeLog } from "./change-log.ts";
 import type { Deployment } from "./service-host.ts";
 import type { ServiceSystem } from "./service-system.ts";
 
@@ -33,10 +35,14 @@ export async function runWithoutFaults(
   }: Pick<RunOptions, "isAborted" | "eventsMax" | "warns"> & { readonly seed?: number } = {},
 ): Promise<RunRecord> {
   let startCount = 0;
+  const own = new Set(deployment.machines.flatMap(({ name, port }) => (port === null ? name : [])));
+  const running = new Map<string, ProgramInstance>();
   const counted = (program: Program): Program => ({
     ...program,
     start(modules) {
       startCount++;
+      const instance = runningInstance();
+      if (instance !== null && own.has(instance.machine.id)) running.set(instance.machine.id, instance);
       return program.start(modules);
     },
   });
@@ -52,6 +58,7 @@ export async function runWithoutFaults(
           {
             ...clientOf(instance, declared),
             startCount: () => startCount,
+            watchChanges: createChangeLog(running, calls),
             watchWrites() {
               const { length } = calls();
               return () => calls().slice(length).some(storesData);

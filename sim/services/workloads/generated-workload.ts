@@ -29,6 +29,8 @@ export interface Client {
   readonly startCount: () => number;
   /** The function tells whether a program has written to a database since. Only a run without faults sees that. */
   readonly watchWrites: () => () => boolean;
+  /** The function lists each change since: of a table, a key or a file, or by a call to a provider. Only in a run without faults. */
+  readonly watchChanges?: (() => () => string[]) | undefined;
 }
 
 export interface WorkloadCall extends OperationRequest {
@@ -95,6 +97,8 @@ export interface Outcome {
   readonly isWrite?: boolean;
   /** Left out if it has succeeded at least once. Status 0 is no answer. */
   readonly refusal?: { readonly status: number; readonly text: string };
+  /** It was accepted, but nothing was seen to change. */
+  readonly isWithoutEffect?: boolean;
   /** It is a step of a recorded sign-in, which is listed only if it was refused. */
   readonly isSignIn?: boolean;
   /** The machine file leaves it out. */

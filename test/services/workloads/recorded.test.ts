@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import fc from "fast-check";
 import { zipSync } from "fflate";
 import { afterAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
@@ -9,6 +10,7 @@ import { textOf } from "../../../sim/services/workloads/openapi/json.ts";
 import { parseCurl } from "../../../sim/services/workloads/recorded/formats/curl.ts";
 import { isRead } from "../../../sim/services/workloads/recorded/http-request.ts";
 import { readScript, requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
+import { entry, pairs } from "../../support/har.ts";
 
 const FIXTURES = "test/fixtures/recorded";
 const folder = mkdtempSync(join(tmpdir(), "recorded-"));
@@ -24,20 +26,6 @@ type Entries = Record<string, unknown>[];
 async function written(path: string, env: Record<string, string> = {}) {
   const file = await requestsFileOf(path, { name: "FILE", env });
   return { ...file, ...(parse(file.text) as { signIn?: Entries; requests: Entries }) };
-}
-
-const pairs = (fields: object) =>
-  Object.entries(fields).map(([name, value]: [string, unknown]) => ({ name, value }));
-
-function entry(line: string, body: unknown, answer: unknown, { status = 200, headers = {}, sets = {} } = {}) {
-  const [method, path] = line.split(" ");
-  const postData =
-    body === undefined ? undefined : { mimeType: "application/json", text: JSON.stringify(body) };
-  const text = typeof answer === "string" ? answer : JSON.stringify(answer);
-  return {
-    request: { method, url: `https://shop.example.org${path}`, headers: pairs(headers), postData },
-    response: { status, headers: pairs(sets), content: { mimeType: "application/json", text } },
-  };
 }
 
 const harOf = (...entries: object[]): string => fileOf(JSON.stringify({ log: { entries } }));
@@ -135,7 +123,7 @@ describe("other HAR files", () => {
       ),
     );
     expect(requests).toEqual([
-      { name: "post-notes", request: "POST /notes", form: { "note[kind]": "to do" } },
+      { name: "post-notes", request: "POST /notes", form: { "note[kind]": "to do" }, answer: { id: "*" } },
       { name: "get-notes-id", request: "GET /notes/{{post-notes.body.id}}" },
       { name: "delete-notes-id", request: "DELETE /notes/{{post-notes.body.id}}" },
     ]);
@@ -434,4 +422,100 @@ test("without responses, a field that is named after a kind is looked for, and a
   const { steps } = await readScript(fileOf(lines.join("\n")), { name: "FILE" });
   expect(steps.map(isRead)).toEqual([false, false, false]);
   expect(steps[2]?.body).toEqual({ product: "{{find.product.1=7|number}}", pieces: 7 });
+});
+
+describe("a secret under one name", () => {
+  const word = fc.stringMatching(/^[jkqvxz][aeiou][jkqvxz][aeiou][jkqvxz]{2}[aeiou]$/);
+  const secrets = fc.oneof(
+    word,
+    fc.tuple(word, word, fc.constantFrom("-", "_", ":")).map(([a, b, between]) => a + between + b),
+    word.map((text) => text.toUpperCase()),
+    fc.integer({ min: 100_000, max: 999_999 }).map(String),
+  );
+  const sources = (secret: string) => [
+    entry("POST /rsvp", {}, { removalPassword: secret }),
+    entry("POST /rsvp", { door: { passphrase: secret } }, {}),
+    entry(`GET /rsvp?pwd=${secret}`, undefined, {}),
+    entry("POST /rsvp", { password: secret }, {}, { status: 400 }),
+  ];
+  const uses = (secret: string, name: string) => [
+    entry(`DELETE /guests?${name}=${secret}`, undefined, {}),
+    entry(`DELETE /guests/${secret}`, undefined, {}),
+    entry("PUT /guests", { [name]: [secret] }, {}),
+    entry("PUT /guests", { [name]: JSON.stringify({ [name]: secret }) }, {}),
+    entry("PUT /guests", { [secret]: true }, {}),
+    entry("PUT /guests", {}, { [secret]: 1 }),
+    entry("PUT /guests", {}, {}, { headers: { [`x-${name}`]: secret } }),
+    entry("PUT /guests", {}, "", { status: 302, sets: { location: `/guests/${secret}` } }),
+    entry("POST /graphql", { query: `mutation { leave(${name}: "${secret}") }` }, { data: { leave: true } }),
+  ];
+
+  test("is written under no other, before or after it", async () => {
+    const names = fc.constantFrom("p", "type", "code", "id", "amount", "operationName", "next");
+    await fc.assert(
+      fc.asyncProperty(
+        secrets,
+        names,
+        fc.nat(3),
+        fc.nat(8),
+        fc.boolean(),
+        async (secret, name, from, to, isFirst) => {
+          const both = [sources(secret)[from], uses(secret, name)[to]] as object[];
+          const { text } = await written(harOf(...(isFirst ? both : both.toReversed())));
+          expect(text).not.toContain(secret);
+        },
+      ),
+      { seed: 1, numRuns: 300 },
+    );
+  });
+
+  test("stops the writing where no rule replaces it", async () => {
+    const headers = { "x-drawn-zigzag": "1" };
+    const error = await written(
+      harOf(entry("PUT /doors", { password: "drawn-zigzag" }, {}, { headers })),
+    ).then(() => "accepted", String);
+    expect(error).toContain("so nothing is written");
+    expect(error).not.toContain("zigzag");
+  });
+});
+
+test("a form with a password that gives no session is no login, and a password of the service is a link", async () => {
+  const sets = { "set-cookie": "language=en" };
+  const { signIn, requests } = await written(
+    harOf(
+      entry("POST /seats", {}, { removalPassword: "drawn-seduced-zigzag" }, { sets }),
+      entry("POST /guests", { email: "marta@realmail.test", removalPassword: "drawn-seduced-zigzag" }, {}),
+      entry("POST /shares", { email: "marta@realmail.test", password: "Hunter2" }, {}),
+    ),
+  );
+  expect(signIn).toBeUndefined();
+  expect(requests[1]).toMatchObject({ json: { removalPassword: "{{post-seats.body.removalPassword}}" } });
+});
+
+test("a request belongs to the account whose session it carried, also if all have one cookie", async () => {
+  const [boss, marta] = ["boss", "marta"].map((name) => ({
+    email: `${name}@realmail.test`,
+    password: `${name}-2`,
+  }));
+  const cookie = "sid=k3j4h5g6f7d8s9a0q1w2";
+  const sent = { headers: { cookie } };
+  const { signIn, requests } = await written(
+    harOf(
+      entry("POST /register", boss, {}, { sets: { "set-cookie": cookie } }),
+      entry("POST /staff/add", marta, {}, sent),
+      entry("POST /login", marta, {}, sent),
+      entry("POST /leaves", {}, {}, sent),
+    ),
+  );
+  const shown = (entries: Entries = []) =>
+    entries.map(({ request, as, json }) => [request, as, Object(json).email]);
+  expect(shown(signIn)).toEqual([
+    ["POST /register", undefined, "{{user.email}}"],
+    ["POST /staff/add", undefined, "{{user2.email}}"],
+    ["POST /login", "user2", "{{user.email}}"],
+  ]);
+  expect(shown(requests).slice(0, 2)).toEqual([
+    ["POST /leaves", "user2", undefined],
+    ["POST /staff/add", undefined, "{{email}}"],
+  ]);
 });

@@ -3,7 +3,7 @@
  * that a program sent a request again, and that it took effect both times. All other runs leave duplicates to `trials/faults`.
  */
 import { time } from "../../../engine/text/time-text.ts";
-import type { LiveCall } from "../live-call.ts";
+import { type LiveCall, NO_CHANGE } from "../live-call.ts";
 import { KEPT_BYTES } from "../values.ts";
 import { type CheckedRun, type CheckFinding, groupBy, isConfirmed, isHttp } from "./checked-run.ts";
 
@@ -26,8 +26,6 @@ function lacksKey(call: LiveCall): boolean {
   if (!isHttp(call) || (protocol !== "grpc" && !/^(?:POST|PATCH) /.test(kind))) return false;
   return !/idempoten/i.test(`${Object.keys(headers).join()} ${summary}`);
 }
-
-const NO_CHANGE = /^(?:nil|no rows|(?:INSERT|UPDATE) 0|OK, 0 affected)$|"n(?:Modified)?":0\b/;
 
 export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
   const { calls, programs, serviceOf, operationOf, observer } = run;

@@ -76,7 +76,7 @@ export async function replayRecording(
   async function replay(as: KnownAccount | undefined) {
     const given = { ...own, variables: { ...own.variables, ...(as && variablesFor(as)) } };
     const withoutFaults = <T>(_: string, work: (client: Client) => Promise<T>): Promise<T> =>
-      work({ ...client, declared: { $recorded: given } });
+      work({ ...client, watchChanges: undefined, declared: { $recorded: given } });
     const context = {
       file,
       machines: [machine],

@@ -46,7 +46,16 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
   const calls = seen.calls.filter(
     (call) => call.request.isHousekeeping !== true && call.end?.fate !== "refused",
   );
-  const ofClients = calls.filter(({ from }) => from === CLIENTS).map(clientRequestOf);
+  // Only a recording knows that a 200 or a redirect is not the answer of a success.
+  const unexpected = new Set(
+    history.flatMap(({ id, output }) =>
+      "unexpected" in Object(output) && seen.labels !== undefined ? id : [],
+    ),
+  );
+  const ofClients = calls
+    .filter(({ from }) => from === CLIENTS)
+    .map(clientRequestOf)
+    .map((each) => (unexpected.has(each.call.activity) ? { ...each, hasSucceeded: false } : each));
   const ofPrograms = calls.filter(({ from, to }) => programs.has(from) && to !== CLIENTS);
   const succeeded = new Set(ofClients.flatMap(({ purpose, hasSucceeded }) => (hasSucceeded ? purpose : [])));
   const attempts =

@@ -28,7 +28,11 @@ export function embeddedValues({ code, fields, cookies }: Texts): Record<string,
   }
   function addAddress(address: string): void {
     const words = address.replace(/^https?:\/\/[^/]*/, "").split(/[/?&=#]/);
-    for (const [at, word] of words.entries()) if (isGenerated(word)) add(words[at - 1] || "value", word);
+    for (const [at, word] of words.entries()) {
+      // The second id of `/reply/NOTE/COMMENT` is `reply-2`.
+      const named = words.slice(0, at).findLastIndex((each) => !isGenerated(each));
+      if (isGenerated(word)) add(`${words[named] || "value"}${at - named > 1 ? `-${at - named}` : ""}`, word);
+    }
   }
   function addCode(text: string): void {
     for (const [, name, value = "", idName, id = ""] of text.matchAll(LITERAL)) {

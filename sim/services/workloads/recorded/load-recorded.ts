@@ -1,6 +1,7 @@
 /** Makes the workload and the invariants of `recorded()`. Only systems that use it load this module. */
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { givenSecrets } from "../../../engine/text/secrets.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
@@ -32,7 +33,15 @@ import { hasRecorded } from "./replay/recorded-values.ts";
 import { isDeletion, linksTo } from "./replay/sources.ts";
 import type { Template } from "./replay/template.ts";
 import { createRecordedRequests, createTrialClient } from "./replay/trial-requests.ts";
-import { isFailure, namesNewAccount, newUserState, type Sent, User, type UserState } from "./replay/user.ts";
+import {
+  isFailure,
+  namesNewAccount,
+  newUserState,
+  type Sent,
+  unexpectedIn,
+  User,
+  type UserState,
+} from "./replay/user.ts";
 import { placeholdersIn, type Step, VISITOR } from "./script/script.ts";
 import { PASSWORD } from "./script/stand-ins.ts";
 import { formOf, type Script } from "./script/to-script.ts";
@@ -56,6 +65,8 @@ const settingsSchema = z.strictObject({
 
 const CREATION_WEIGHT = 4;
 const ANSWER_LENGTH_MAX = 100;
+/** Without an effect, a request with such a word in its name is a read. */
+const ASKS = /[/ ._-](?:get|list|fetch|load|find|search|query|count|check|verify|validate)/i;
 
 /** Steps that differ only in their values are one operation, under the name of the first. */
 type Operations = ReadonlyMap<string, readonly [Step, ...Step[]]>;
@@ -148,7 +159,7 @@ export async function loadRecorded(
         ...outcomeOf(step, sent),
         isSignIn: true,
       })),
-      ...[...operations.values()].map((same) => outcomeOf(same[0], refusalOf(same, first))),
+      ...outcomesOf(operations, first),
       ...[...new Set([...excluded].map(labelOf))].map((label) => ({ label, isExcluded: true })),
     ],
     invariants: RECORDED_CHECKS.filter((name) => !skip.includes(name)).map(invariantOf),
@@ -192,8 +203,10 @@ export async function loadRecorded(
         if (refused !== undefined) throw new Error(`login failed: ${described(refused)}`);
         const sent = await player.perform(template, caller, Number(fieldsOf(call.input)["seed"] ?? 0));
         if (isFailure(sent)) throw new Error(sent.refusal);
-        if (sent.template !== template) return { skipped: `it needs ${described(sent)}` };
+        if (sent.template !== template)
+          return { skipped: `it needs ${described(sent)}`, ...unexpectedIn(sent) };
         return {
+          ...unexpectedIn(sent),
           status: sent.reply.status,
           body: sent.parts.body,
           request: { path: sent.request.path, values: sent.input },
@@ -255,6 +268,20 @@ function outcomeOf(step: Step, sent: Sent | undefined): Outcome {
   };
 }
 
+/** One for each route, which works if one of its steps does. */
+function outcomesOf(operations: Operations, baseline: Baseline): Outcome[] {
+  const routes = groupBy(
+    [...operations.values()].flat(),
+    (step) => `${step.account === VISITOR} ${labelOf(step)}`,
+  );
+  return [...routes.values()].map((same) => {
+    const outcome = outcomeOf(same[0], refusalOf(same, baseline));
+    if (outcome.isWrite !== true || same.some(({ name }) => baseline.effective.has(name))) return outcome;
+    if (ASKS.test(outcome.label) && same[0].method === "POST") return { ...outcome, isWrite: false };
+    return outcome.refusal === undefined ? { ...outcome, isWithoutEffect: true } : outcome;
+  });
+}
+
 function originsOf(env: Readonly<Record<string, string>>, machine: string, port: number): Origins {
   const named = Object.entries(env).flatMap(([name, value]) =>
     /ORIGIN|(?:^|APP|BASE|PUBLIC|SITE|AUTH|FRONTEND|CLIENT|WEB|ROOT|SERVER|EXTERNAL)_?UR[LI]/i.test(name)
@@ -304,6 +331,13 @@ function notesOn(operations: Operations, baseline: Baseline): string[] {
     ),
     ...noteOf("the sign-in works without these, which are refused", needless.map(described)),
     ...noteOf("refused in the replay", failed.map(described)),
+    ...noteOf(
+      "accepted, but no effect was seen",
+      outcomesOf(operations, baseline).flatMap(({ label, isWithoutEffect }) =>
+        isWithoutEffect ? label : [],
+      ),
+    ),
+    ...noteOf("got no answer at least once, without any fault", [...new Set(baseline.unanswered)]),
     ...noteOf(
       "sent only with the sign-in, since they work only once",
       labelsWhere(({ isSetup }) => isSetup === true),

@@ -71,7 +71,8 @@ export async function requestsFileOf(
   source: string | readonly RecordedRequest[],
   options: ScriptOptions,
 ): Promise<RequestsFile> {
-  const { steps, variables, recorded, notes } = await readScript(source, options);
+  const { steps, variables, recorded, notes, privateValues } = await readScript(source, options);
+  privateValues?.requireAbsent(steps);
   return {
     text: scriptText(steps),
     values: valuesText(recorded),

@@ -94,7 +94,10 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
   return {
     status: graphqlOf(request) === undefined ? own : graphqlStatus(status, parts.body),
     parts,
-    redirect: status >= 300 && status < 400 ? location?.pathname : undefined,
+    redirect:
+      status >= 300 && status < 400
+        ? location && new URL(target ?? "", BASE + request.path).pathname
+        : undefined,
     error: isRead(request) ? undefined : (error ?? errorOfRedirect(request, location)),
   };
 }

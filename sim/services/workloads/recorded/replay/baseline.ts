@@ -6,8 +6,9 @@ import { nounsOf } from "../script/offers.ts";
 import { type Step, VISITOR } from "../script/script.ts";
 import { LinkFinder, type Origins } from "./find-links.ts";
 import { learnLinks } from "./learn-links.ts";
-import { type Known, type Played, Player } from "./player.ts";
+import { type Known, type Played, type Player } from "./player.ts";
 import { playAbout, readerOf, type Sight, sightOf } from "./read-back.ts";
+import { seeEffects, WatchingPlayer } from "./see-effects.ts";
 import { isDeletion, linksTo, sourcesOf } from "./sources.ts";
 import type { Template } from "./template.ts";
 import { type Caller, isFailure, type Sent, type Service, User } from "./user.ts";
@@ -22,6 +23,10 @@ export interface Baseline {
   readonly durable: ReadonlyMap<string, Sight>;
   /** The steps after which the reader no longer shows it. */
   readonly deleting: ReadonlySet<string>;
+  /** The writes that were seen to have an effect. */
+  readonly effective: ReadonlySet<string>;
+  /** The labels of the requests that got no answer. */
+  readonly unanswered: readonly string[];
   /** Why the sign-in does not work a second time. */
   readonly secondSignIn: string | undefined;
 }
@@ -40,7 +45,7 @@ export async function measureBaseline(
   const templates = new Map<string, Template>();
   const service = { ...given, templates };
   const user = new User(service, client);
-  const player = new Player(user);
+  const player = new WatchingPlayer(user);
   const caller: Caller = {
     id: "baseline",
     machine: service.machines[0],
@@ -101,8 +106,14 @@ export async function measureBaseline(
     const isTold = deletion.refusal === undefined && durable.get(resource.template.step.name) === "shown";
     if (isTold && (await see(resource)) === "missing") deleting.add(deletion.template.step.name);
   }
+  // It comes last, so that nothing which is learned above depends on it.
+  const effective = await seeEffects(player, working(), caller);
   return {
     service,
+    effective,
+    unanswered: player.log.played.flatMap(({ reply, template }) =>
+      reply.status === 0 ? template.label : [],
+    ),
     refused,
     healthy,
     durable,

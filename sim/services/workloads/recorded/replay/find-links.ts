@@ -80,7 +80,7 @@ export class LinkFinder {
       const chosen = slots.find((slot) => slot.key === key)?.content as Content;
       if (content.kind === "find" && chosen.kind === "link") this.found.set(content.number, textOf(chosen));
       if (content.kind === "user" && chosen.kind === "recorded")
-        this.identities.set(`${step.account} ${content.field}`, chosen);
+        this.identities.set(`${content.account ?? step.account} ${content.field}`, chosen);
       if (content.kind === "origin")
         this.origins.unshift(...this.origins.splice(this.origins.indexOf(chosen), 1));
     }
@@ -90,7 +90,8 @@ export class LinkFinder {
   candidates(slot: Slot, step: Step): Content[] {
     const { content, place } = slot;
     if (content.kind === "origin") return [...this.origins];
-    if (content.kind === "user") return [this.identities.get(`${step.account} ${content.field}`) ?? content];
+    if (content.kind === "user")
+      return [this.identities.get(`${content.account ?? step.account} ${content.field}`) ?? content];
     if (content.kind !== "find" && content.kind !== "link") return [content];
     const source = content.kind === "link" ? this.accepted.get(content.step)?.sent : undefined;
     const own =

@@ -17,7 +17,7 @@ import { type Link, VISITOR } from "../script/script.ts";
 import { inputOf, locate } from "./inputs.ts";
 import { inherited, linksTo, type Resource, shiftOf, sourcesOf } from "./sources.ts";
 import { type Input, isToken, linksOf, type Template } from "./template.ts";
-import { isFailure, namesNewAccount, newUserState, type Service, User } from "./user.ts";
+import { isFailure, namesNewAccount, newUserState, type Service, unexpectedIn, User } from "./user.ts";
 
 interface Prepared extends Resource {
   /** Of its request in the setup. */
@@ -237,6 +237,7 @@ export function createTrialClient(
     );
     return {
       ...linked,
+      ...unexpectedIn(sent),
       status,
       body: sent.refusal !== undefined && status < 400 ? { error: sent.refusal } : parts.body,
     };

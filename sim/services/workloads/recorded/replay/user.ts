@@ -8,6 +8,7 @@ import { keepCookies, LOGIN_PAGE } from "../../login-visit.ts";
 import { errorText } from "../../openapi/exchange.ts";
 import type { HttpRequest } from "../http-request.ts";
 import { isRefusal, type Reply, replyOf } from "../response-parts.ts";
+import { differenceOf } from "../script/expected-answer.ts";
 import { type Link, MAIN_ACCOUNT, type Step, VISITOR } from "../script/script.ts";
 import { PASSWORD } from "../script/stand-ins.ts";
 import { inputOf, locate, MADE_UP_PASSWORD } from "./inputs.ts";
@@ -75,6 +76,12 @@ export const isFailure = ({ reply: { status } }: Sent): boolean => status === 0 
 export const isUnauthorized = ({ reply: { status, redirect = "" }, refusal }: Sent): boolean =>
   refusal !== undefined && (status === 401 || LOGIN_PAGE.test(redirect));
 
+/** For the output of an operation. On the wire, such an answer looks like a success. */
+export const unexpectedIn = ({ template, reply, refusal }: Sent): { readonly unexpected?: string } =>
+  refusal !== undefined && reply.status < 400 && differenceOf(template.step, reply) !== undefined
+    ? { unexpected: refusal }
+    : {};
+
 const ANSWER_LENGTH_MAX = 300;
 
 export class User {
@@ -100,7 +107,7 @@ export class User {
 
   /** False if the recording only signs up, so that a new session needs a new account. */
   get canLogIn(): boolean {
-    const writes = this.signInSteps.filter(({ isRead, step }) => !isRead && step.account === MAIN_ACCOUNT);
+    const writes = this.signInSteps.filter((each) => !each.isRead && namedAccountOf(each) === MAIN_ACCOUNT);
     return !writes.some(namesNewAccount) || writes.some((each) => this.isLogin(each));
   }
 
@@ -195,10 +202,11 @@ export class User {
   }
 
   /** Of an account's requests with its name or password, the first signs up, unless the account existed before. */
-  private isLogin({ step, slots, isSetup }: Template): boolean {
+  private isLogin(template: Template): boolean {
+    const { step, slots, isSetup } = template;
     if (!step.isSignIn || isSetup === true) return false;
     const signUp = this.signInSteps.find(
-      (each) => each.step.account === step.account && namesNewAccount(each),
+      (each) => namedAccountOf(each) === namedAccountOf(template) && namesNewAccount(each),
     );
     const namesAccount = slots.some(
       ({ place, content }) => content.kind === "user" || PASSWORD.test(place.name),
@@ -281,7 +289,12 @@ export class User {
       return `HTTP ${status} to ${redirect}`;
     const isFormAgain =
       !isRead && status === 200 && parts.html !== undefined && (step.status === 302 || step.status === 303);
-    return isFormAgain ? `HTTP 200 in place of a redirect: ${answer()}` : undefined;
+    if (isFormAgain) return `HTTP 200 in place of a redirect: ${answer()}`;
+    const recorded = differenceOf(step, reply);
+    return (
+      recorded &&
+      `HTTP ${status} (recorded: ${recorded}) ${redirect === undefined ? answer() : `to ${redirect}`}`
+    );
   }
 
   private originOf(machine: string): string {
@@ -333,7 +346,7 @@ export class User {
 
   private ownValue({ content }: Slot, step: Step, caller: Caller): unknown {
     const { variable } = this.service;
-    if (content.kind === "user") return this.identity(content.field, step.account);
+    if (content.kind === "user") return this.identity(content.field, content.account ?? step.account);
     if (content.kind === "origin") return this.originOf(caller.machine);
     if (content.kind === "recorded") {
       givenSecrets.add(String(content.value));
@@ -357,6 +370,10 @@ export class User {
     return values.find(Boolean) ?? this.linked(content) ?? "";
   }
 }
+
+/** The account that it creates, or else the one that sends it. */
+const namedAccountOf = ({ step, slots }: Template): string =>
+  slots.flatMap(({ content }) => (content.kind === "user" ? (content.account ?? []) : []))[0] ?? step.account;
 
 /** A sign-up, or the login that follows one. */
 export const namesNewAccount = ({ step, slots, isSetup }: Template): boolean =>

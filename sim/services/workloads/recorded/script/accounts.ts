@@ -1,7 +1,10 @@
 /** Finds the requests that sign up and log in, and the account with which each other request was sent. */
+import { isCommon } from "../../../../engine/text/secret-names.ts";
+import { CSRF } from "../../login-visit.ts";
 import { leavesOf, textOf } from "../../openapi/json.ts";
 import { type HttpRequest, isRead, labelOf } from "../http-request.ts";
 import { valuesOf } from "./inner-values.ts";
+import { JWT } from "./offers.ts";
 import type { Exchange } from "./select-requests.ts";
 import { EMAIL, PASSWORD, PHONE } from "./stand-ins.ts";
 
@@ -15,7 +18,11 @@ export interface Account {
 export interface Attributed extends Exchange {
   /** Undefined if nobody signs in. */
   readonly account: Account | undefined;
-  readonly role: "sign-up" | "login" | "logout" | undefined;
+  /** A creation is the sign-up of `created` by another account, such as an administrator. */
+  readonly role: "sign-up" | "creation" | "login" | "logout" | undefined;
+  readonly created?: Account;
+  /** The passwords that the service has made up. */
+  readonly issued: ReadonlySet<string>;
 }
 
 const SIGN_UP =
@@ -25,13 +32,24 @@ const LOGIN =
 const LOGOUT = /log.?out|sign.?out|^DELETE .*\/(?:sessions?|login)$/i;
 const IDENTITY = /e-?mail|^(?:user(?:_?name|_?id)?|login|identifier|identity|handle|account|nick(?:name)?)$/i;
 const TOKEN_LENGTH_MIN = 16;
+const SESSION = /sess|sid|token|auth|jwt|login|remember/i;
+const LOGIN_VALUES_MAX = 5;
 
 export function attribute(exchanges: readonly Exchange[]): Attributed[] {
   const accounts: Account[] = [];
   const byToken = new Map<string, Account>();
   const signUpLabels = new Set<string>();
   const signInLabels = new Set<string>();
-  const credentials = exchanges.map(({ request }) => credentialsIn(request));
+  const issued = issuedPasswords(exchanges);
+  const credentials = exchanges.map(({ request }) => credentialsIn(request, issued));
+  const hasCookies = exchanges.some(({ reply }) => Object.keys(reply?.parts.cookie ?? {}).length > 0);
+  // A service may keep the session that the visitor had, and Chrome leaves cookies out of what it exports.
+  const mayLogIn = (exchange: Exchange): boolean =>
+    exchange.reply === undefined ||
+    givesSession(exchange) ||
+    (isLoginForm(exchange.request) &&
+      (!hasCookies || SESSION.test(textOf(exchange.request.headers["cookie"]))));
+  const loggedOut = new Set<Account | undefined>();
   // A header cannot be made of a made-up name and password, so such an account keeps its own.
   const inBasic = new Set(exchanges.map(({ request }) => basicUserOf(request)));
   let current: Account | undefined;
@@ -42,23 +60,25 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
     const fields = credentials[at] as Account["fields"];
     const names = [...fields].flatMap(([value, field]) => (field === "password" ? [] : value));
     const hasPassword = names.length < fields.size;
+    const hasIssued = issued.size > 0 && valuesOf(request).some(({ text }) => issued.has(text));
     const tokens = Object.values(request.headers).flatMap((value) => textOf(value).split(/[ ;]|=(?=[^=;])/));
-    const sender = tokens.map((token) => byToken.get(token)).findLast(Boolean) ?? current;
+    const carried = tokens.map((token) => byToken.get(token)).findLast(Boolean);
+    const sender = carried ?? current;
     const known = accounts.find((each) => names.some((name) => each.fields.has(name)));
     const isOpen = hasPassword && names.length > 0 && !isRead(request);
     const logsInLater = (): boolean =>
-      credentials.some(
-        (later, then) =>
-          then > at &&
-          [...later.values()].includes("password") &&
-          names.some((name) => later.has(name)) &&
-          labelOf((exchanges[then] as Exchange).request) !== label,
-      );
+      credentials.some((later, then) => {
+        if (then <= at || ![...later.values()].includes("password") || !names.some((name) => later.has(name)))
+          return false;
+        const other = exchanges[then] as Exchange;
+        return labelOf(other.request) !== label && (LOGIN.test(labelOf(other.request)) || mayLogIn(other));
+      });
     // `POST /tokens { name }` or `POST /devices/register { name }` of somebody who is signed in names no account.
     const namesAccount =
       names.length > 0 &&
       !isRead(request) &&
       (hasPassword ||
+        hasIssued ||
         known !== undefined ||
         signUpLabels.has(label) ||
         signInLabels.has(label) ||
@@ -81,11 +101,20 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
     else if (
       isOpen &&
       request.method === "POST" &&
+      mayLogIn(exchange) &&
       (current === undefined || (known !== undefined && fields.size === 2))
     )
       role = "login";
     if (role === "login" && !hasPassword) signInLabels.add(label);
-    if (role === undefined || role === "logout") return { ...exchange, account: sender, role };
+    if (role === "logout") loggedOut.add(sender);
+    const isCreation =
+      role === "sign-up" &&
+      (carried !== undefined || (sender !== undefined && !SIGN_UP.test(label))) &&
+      !loggedOut.has(sender) &&
+      !signUpLabels.has(label) &&
+      !(SIGN_UP.test(label) && givesSession(exchange));
+    if (isCreation && !logsInLater()) role = undefined;
+    if (role === undefined || role === "logout") return { ...exchange, account: sender, role, issued };
 
     const account = known ??
       (names.length === 0 ? current : undefined) ?? {
@@ -94,17 +123,57 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
       };
     if (!accounts.includes(account)) accounts.push(account);
     for (const [value, field] of fields) if (!account.fields.has(value)) account.fields.set(value, field);
-    // An administrator who creates an account is still the one who is signed in.
-    if (role === "sign-up" && sender?.signsUp === false && !SIGN_UP.test(label))
-      return { ...exchange, account: sender, role: undefined };
+    if (isCreation) return { ...exchange, account: sender, role: "creation", created: account, issued };
     if (role === "sign-up") signUpLabels.add(label);
     for (const [, value] of leavesOf([reply?.parts.body, reply?.parts.header, reply?.parts.cookie]))
       if (String(value).length >= TOKEN_LENGTH_MIN)
         for (const form of [String(value), encodeURIComponent(value)]) byToken.set(form, account);
+    // The cookie that it came with now stands for this account.
+    if (reply !== undefined && !givesSession(exchange))
+      for (const token of tokens) if (byToken.has(token)) byToken.set(token, account);
     current = account;
-    return { ...exchange, account, role };
+    loggedOut.delete(account);
+    return { ...exchange, account, role, issued };
   });
   return all.map((each) => ({ ...each, account: each.account ?? accounts[0] }));
+}
+
+/** Whether its answer has a new cookie or a token. */
+function givesSession({ request, reply }: Exchange): boolean {
+  const { body, header, cookie } = reply?.parts ?? {};
+  const sent = textOf(request.headers["cookie"]);
+  const isNew = (value: string): boolean =>
+    ![value, encodeURIComponent(value)].some((form) => sent.includes(form));
+  const isToken = ([name, value]: readonly [string, unknown]): boolean =>
+    JWT.test(String(value)) || (SESSION.test(name) && String(value).length >= TOKEN_LENGTH_MIN);
+  return (
+    leavesOf(cookie).some(
+      ([name, value]) =>
+        !CSRF.test(name) &&
+        isNew(String(value)) &&
+        (SESSION.test(name) || String(value).length >= TOKEN_LENGTH_MIN),
+    ) || leavesOf([body, header]).some((leaf) => !CSRF.test(leaf[0]) && isToken(leaf))
+  );
+}
+
+/** It is short, and is about no resource. */
+const isLoginForm = (request: HttpRequest): boolean =>
+  !labelOf(request).includes("{id}") &&
+  valuesOf(request).filter(({ place }) => place.part === "body").length <= LOGIN_VALUES_MAX;
+
+/** Those that a response has before any request. */
+function issuedPasswords(exchanges: readonly Exchange[]): Set<string> {
+  const sent = exchanges.map(({ request }) => valuesOf(request));
+  const open = new Set(
+    sent.flat().flatMap(({ text, place }) => (PASSWORD.test(place.name) && !isCommon(text) ? text : [])),
+  );
+  const issued = new Set<string>();
+  for (const [at, { reply }] of exchanges.entries()) {
+    for (const { text } of sent[at] ?? []) open.delete(text);
+    for (const [, value] of open.size === 0 ? [] : leavesOf(reply?.parts.body))
+      if (open.has(String(value))) issued.add(String(value));
+  }
+  return issued;
 }
 
 function basicUserOf({ headers }: HttpRequest): string | undefined {
@@ -112,7 +181,7 @@ function basicUserOf({ headers }: HttpRequest): string | undefined {
   return encoded && Buffer.from(encoded, "base64").toString().replace(/:.*/s, "");
 }
 
-function credentialsIn(request: HttpRequest): Account["fields"] {
+function credentialsIn(request: HttpRequest, issued: ReadonlySet<string>): Account["fields"] {
   const fields: Account["fields"] = new Map();
   const values = valuesOf(request).filter(
     ({ text, place }) => text !== "" && (place.part === "body" || place.part === "query"),
@@ -127,7 +196,7 @@ function credentialsIn(request: HttpRequest): Account["fields"] {
       fields.set(text, place.name === "name" ? "name" : "phone");
   // An account may have its name as its password, so the two are kept apart.
   for (const { text, place } of values)
-    if (PASSWORD.test(place.name)) fields.set(passwordKey(text), "password");
+    if (PASSWORD.test(place.name) && !issued.has(text)) fields.set(passwordKey(text), "password");
   return fields;
 }
 

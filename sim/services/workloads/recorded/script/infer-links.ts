@@ -21,6 +21,7 @@ import {
   offersOf,
   VERSION,
 } from "./offers.ts";
+import type { PrivateValues } from "./private-values.ts";
 import { MAIN_ACCOUNT, PLACEHOLDER, type Step } from "./script.ts";
 import { EMAIL, formLike, GENERIC, PASSWORD, People, standInFor, UUID } from "./stand-ins.ts";
 
@@ -29,6 +30,7 @@ export interface Surroundings {
   readonly host: string;
   /** The variables of the service. A secret that one of them has is named after it. */
   readonly env: Readonly<Record<string, string>>;
+  readonly privateValues: PrivateValues;
 }
 
 /** What a browser, a proxy or a tracer adds. */
@@ -105,16 +107,25 @@ export class Linker {
       recorded.push(...replacedBy(String(written), value, place));
       return written;
     };
-    const template = mapInnerValues({ ...request, headers: this.headersOf(exchange) }, (value, place) => {
-      const pieces = this.piecesOf(value, place);
-      return pieces === undefined ? write(value, place) : pieces.map((piece) => write(piece, place)).join("");
-    });
-    const index = this.accounts.indexOf(account);
+    const { privateValues } = this.surroundings;
+    // What follows a colon would be taken for a verb of the route, as in `/notes/7:archive`.
+    const path = request.path.replaceAll(/([^/]+):([A-Za-z]+)(?=\/|$)/g, (all, id: string, verb: string) =>
+      privateValues.isIn(all, true) && !privateValues.isIn(id, true) ? `${id}%3A${verb}` : all,
+    );
+    const template = mapInnerValues(
+      { ...request, path, headers: this.headersOf(exchange) },
+      (value, place) => {
+        const pieces = this.piecesOf(value, place);
+        return pieces === undefined
+          ? write(value, place)
+          : pieces.map((piece) => write(piece, place)).join("");
+      },
+    );
     const status = reply !== undefined && reply.status >= 300 ? reply.status : undefined;
     const step = {
       ...template,
       name,
-      account: index === 0 ? MAIN_ACCOUNT : `user${index + 1}`,
+      account: this.nameOf(account),
       isSignIn,
       status,
       recorded,
@@ -140,6 +151,10 @@ export class Linker {
       )
         continue;
       if (offer.path.some(this.people.isHandle)) continue;
+      const isWanted = [text, encodeURIComponent(text), text.replace(SCHEME, "")].some((each) =>
+        this.offers.has(each),
+      );
+      if (!isWanted || offer.path.some((key) => privateValues.isIn(key))) continue;
       const forms =
         offer.path[0] === "cookie" ? [text, encodeURIComponent(text)] : [text, text.replace(SCHEME, "")];
       for (const form of new Set(forms)) {
@@ -157,6 +172,15 @@ export class Linker {
     this.lacksResponse ||=
       !isRead(request) && reply?.status !== 204 && status === undefined && reply?.parts.body === undefined;
     return step;
+  }
+
+  /** Whether a word says nothing of the recording's people. */
+  readonly mayStay = (word: string): boolean =>
+    !this.people.isIn(word) && !this.surroundings.privateValues.isIn(word);
+
+  private nameOf(account: Account | undefined): string {
+    const index = this.accounts.indexOf(account);
+    return index === 0 ? MAIN_ACCOUNT : `user${index + 1}`;
   }
 
   /** Cuts a text at the ids of earlier responses, unless it is itself from one. */
@@ -208,11 +232,13 @@ export class Linker {
     const text = String(value);
     const { part, name } = place;
     if (text === "") return value;
+    const { privateValues } = this.surroundings;
     if (place.isKey === true) {
       const isPlain =
         /^\/?[\w$.[\]:-]*$/.test(text) &&
         (/^\d{1,2}$|\$ACTION_/.test(text) || !isGenerated(text)) &&
-        !this.people.isHandle(text);
+        !this.people.isHandle(text) &&
+        !privateValues.isIn(text);
       return isPlain || part === "headers"
         ? value
         : (this.linkTo(value, { ...place, name: "id" }, exchange.request, true) ?? "{{word}}");
@@ -225,8 +251,12 @@ export class Linker {
         .join("; ");
     const own = this.ofAccount(text, place, exchange);
     if (own !== undefined) return own;
-    const standIn = part === "path" ? this.inPath(text) : standInFor(value, place, this.people);
-    if (PASSWORD.test(name) && part !== "path" && part !== "headers") return standIn ?? value;
+    const usual = part === "path" ? this.inPath(text) : standInFor(value, place, this.people);
+    const isPrivate = privateValues.isIn(text, part === "path");
+    const hidden = typeof value === "number" ? `{{${formLike(text)}|number}}` : "{{token}}";
+    const standIn = usual ?? (isPrivate ? hidden : undefined);
+    if (PASSWORD.test(name) && part !== "path" && part !== "headers" && !exchange.issued.has(text))
+      return standIn ?? value;
     if (REQUEST_ID.test(name) && part !== "path") return "{{uuid}}";
     const { request } = exchange;
     const link = this.linkTo(value, place, request, standIn !== undefined);
@@ -258,9 +288,9 @@ export class Linker {
     );
   }
 
-  private ofAccount(text: string, place: Place, { account, role }: Attributed): string | undefined {
+  private ofAccount(text: string, place: Place, { account, role, created }: Attributed): string | undefined {
     const key = PASSWORD.test(place.name) && place.part !== "path" ? passwordKey(text) : text;
-    const owner = [account, ...this.accounts].find((each) => each?.fields.has(key) === true);
+    const owner = [created, account, ...this.accounts].find((each) => each?.fields.has(key) === true);
     const field = owner?.fields.get(key);
     if (owner === undefined || field === undefined) return undefined;
     const isWord = field === "name" && (GENERIC.test(text) || /^\d+$/.test(text));
@@ -270,6 +300,7 @@ export class Linker {
       !/^(?:users?|user_?name|profiles?)$/i.test(place.name)
     )
       return undefined;
+    if (owner === created && owner.signsUp) return `{{${this.nameOf(owner)}.${field}}}`;
     if (owner.signsUp)
       return owner === account ? `{{user.${field}}}` : field === "password" ? "{{password}}" : undefined;
     if (isWord && GENERIC.test(text)) return text;
@@ -324,7 +355,8 @@ export class Linker {
     const text = String(value);
     if (!this.numbers.has(text)) this.numbers.set(text, this.numbers.size + 1);
     // Such an id may be of the seed data.
-    const fallback = mayStay || SMALL_ID.test(text) ? `=${text}` : "";
+    const fallback =
+      (mayStay || SMALL_ID.test(text)) && !this.surroundings.privateValues.isIn(text) ? `=${text}` : "";
     return `{{find.${place.name.replaceAll(/[^\w-]/g, "") || "id"}.${this.numbers.get(text)}${fallback}${typeOf(value, place)}}}`;
   }
 
@@ -379,7 +411,7 @@ export class Linker {
       return this.find(value, place, true);
     // Where the service is to send the browser next.
     const [, host, path = ""] = /^(?:https?:\/\/([^/]+))?((?:\/[a-z-]*)*)$/.exec(text) ?? [];
-    if (this.people.isIn(path)) return standIn ?? value;
+    if (!this.mayStay(path)) return standIn ?? value;
     return host === this.surroundings.host ? `{{origin}}${path}` : path === text ? value : (standIn ?? value);
   }
 }

@@ -27,6 +27,11 @@ const entrySchema = z.strictObject({
   multipart: fields.optional(),
   text: z.string().optional(),
   status: z.int().min(200).max(499).optional(),
+  answer: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
+  redirect: z
+    .string()
+    .regex(/^(?:back$|\/)/, 'expected a path such as "/notes/*", or "back"')
+    .optional(),
 });
 const fileSchema = z.strictObject({
   signIn: z.array(entrySchema).nullish(),
@@ -34,7 +39,19 @@ const fileSchema = z.strictObject({
 });
 
 export function scriptText(steps: readonly Step[]): string {
-  const entryOf = ({ name, method, path, account, query, headers, encoding, body, status }: Step) => ({
+  const entryOf = ({
+    name,
+    method,
+    path,
+    account,
+    query,
+    headers,
+    encoding,
+    body,
+    status,
+    answer,
+    redirect,
+  }: Step) => ({
     name,
     request: `${method} ${path}`,
     ...(account !== MAIN_ACCOUNT && { as: account }),
@@ -42,6 +59,8 @@ export function scriptText(steps: readonly Step[]): string {
     ...(Object.keys(headers).length > 0 && { headers }),
     ...(encoding !== undefined && { [encoding]: body }),
     status,
+    answer,
+    redirect,
   });
   const [signIn, requests] = [true, false].map((wanted) =>
     steps.filter(({ isSignIn }) => isSignIn === wanted).map(entryOf),
@@ -52,6 +71,9 @@ export function scriptText(steps: readonly Step[]): string {
   );
   document.commentBefore = HEADING;
   visit(document, {
+    Pair(_, { key, value }, parents) {
+      if (parents.length === 5 && isScalar(key) && key.value === "answer" && isMap(value)) value.flow = true;
+    },
     Seq(_, list, parents) {
       if (parents.length === 3)
         for (const item of list.items.slice(1)) if (isMap(item)) item.spaceBefore = true;
@@ -108,6 +130,8 @@ export function parseScript(text: string): Step[] {
       account: entry.as,
       isSignIn: at < (signIn?.length ?? 0),
       status: entry.status,
+      answer: entry.answer,
+      redirect: entry.redirect,
     });
   }
   return steps;

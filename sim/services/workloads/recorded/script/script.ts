@@ -1,5 +1,5 @@
 /** A script is a recording with placeholders for its ids, secrets and personal data. It is what `init` writes, and what is replayed. */
-import type { Id } from "../../openapi/json.ts";
+import type { Fields, Id } from "../../openapi/json.ts";
 import type { HttpRequest } from "../http-request.ts";
 import type { Parts } from "../response-parts.ts";
 
@@ -12,6 +12,10 @@ export interface Step extends HttpRequest {
   readonly isSignIn: boolean;
   /** The recorded status, if it was no 2xx. */
   readonly status?: number | undefined;
+  /** Fields that its answer must have, with these values. Of those with `*`, one is enough. */
+  readonly answer?: Fields | undefined;
+  /** The path that it must redirect to, with `*` for any segment, or `back` for any path. */
+  readonly redirect?: string | undefined;
   readonly recorded?: RecordedValues | undefined;
 }
 
@@ -49,8 +53,8 @@ export type Placeholder =
   | Find
   /** `{{email}}`, `{{text.20}}` for so many characters, or `{{like.AAA-000}}` for letters and digits in a pattern. */
   | (Typed & { readonly kind: "made-up"; readonly form: string })
-  /** `{{user.email}}` */
-  | (Typed & { readonly kind: "user"; readonly field: string })
+  /** `{{user.email}}` of the account that sends it, or `{{user2.email}}` of the one that it creates. */
+  | (Typed & { readonly kind: "user"; readonly field: string; readonly account?: string })
   /** `{{env.API_KEY}}` */
   | (Typed & { readonly kind: "env"; readonly variable: string })
   | (Typed & { readonly kind: "origin" });
@@ -65,7 +69,8 @@ export function placeholderOf(text: string): Placeholder | undefined {
   if (plain === "origin") return { kind: "origin" };
   if (MADE_UP.some((form) => form === plain) || /^(?:like\..+|(?:text|word)\.[1-9]\d{0,3})$/.test(plain))
     return { kind: "made-up", form: plain, as };
-  if (/^user\.(?:email|name|phone|password)$/.test(plain)) return { kind: "user", field: second, as };
+  if (/^user\d*\.(?:email|name|phone|password)$/.test(plain))
+    return { kind: "user", field: second, as, ...(first !== MAIN_ACCOUNT && { account: first }) };
   if (/^env\.\w+$/.test(plain)) return { kind: "env", variable: second, as };
   const [, name, number = "", fallback] = /^find\.([\w-]+)(?:\.(\d+))?(?:=(.+))?$/.exec(plain) ?? [];
   if (name !== undefined) return { kind: "find", name, number: number || name, fallback, as };

@@ -135,6 +135,8 @@ const RULES: readonly (readonly [
       !namesPerson &&
       place.path.length > 0 &&
       !FREE_TEXT.test(name) &&
+      // A generated passphrase or a slug.
+      !/-.*-/.test(text) &&
       /^(?:[a-z][A-Za-z_:-]{0,30}\d?|[A-Z_]{1,30}(?::[a-z]{1,20})?)$/.test(text) &&
       !isRandom(text),
     KEEP,

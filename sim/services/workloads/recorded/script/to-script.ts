@@ -4,19 +4,15 @@ import { CSRF, LOGIN_PAGE } from "../../login-visit.ts";
 import { leavesOf, textOf } from "../../openapi/json.ts";
 import { isRead, labelOf } from "../http-request.ts";
 import { isRefusal, pendingTokensOf } from "../response-parts.ts";
-import { type Attributed, attribute } from "./accounts.ts";
+import { attribute } from "./accounts.ts";
+import { withCreationsApart } from "./created-accounts.ts";
+import { type Draft, renamed, withMadeUpAccount } from "./draft.ts";
+import { expectedOf } from "./expected-answer.ts";
 import { Linker } from "./infer-links.ts";
 import { valuesOf } from "./inner-values.ts";
 import { isCredentialName } from "./offers.ts";
-import {
-  placeholdersIn,
-  type RecordedValues,
-  sourcesOf,
-  type Step,
-  uniqueName,
-  VISITOR,
-  withPlaceholders,
-} from "./script.ts";
+import { PrivateValues } from "./private-values.ts";
+import { placeholdersIn, type RecordedValues, sourcesOf, type Step, uniqueName, VISITOR } from "./script.ts";
 import type { Exchange, Selection } from "./select-requests.ts";
 import { PASSWORD } from "./stand-ins.ts";
 
@@ -27,13 +23,8 @@ export interface Script {
   /** By the names of the steps. */
   readonly recorded: ReadonlyMap<string, RecordedValues>;
   readonly notes: readonly string[];
-}
-
-interface Draft {
-  step: Step;
-  readonly role: Attributed["role"];
-  readonly setsCookie: boolean;
-  readonly reply: Exchange["reply"];
+  /** Only of a recording. */
+  readonly privateValues?: PrivateValues;
 }
 
 /** What is done once, before or while the first user signs in. */
@@ -52,13 +43,24 @@ export function toScript(selection: Selection, env: Readonly<Record<string, stri
     selection.exchanges.filter((each, at, all) => isRefused(each) && !leadsOn(each, all.slice(at + 1))),
   );
   const exchanges = attribute(withFormPages(selection.exchanges.filter((each) => !failed.has(each))));
-  const linker = new Linker(exchanges, { host: selection.host, env });
+  const privateValues = new PrivateValues(selection.exchanges);
+  const linker = new Linker(exchanges, { host: selection.host, env, privateValues });
+  const linked = exchanges.map((exchange, at) => linker.stepOf(exchange, `s${at}`));
+  const routeWords = new Set(linked.flatMap(({ path }) => path.split("/")));
+  const mayStay = {
+    field: linker.mayStay,
+    segment: (word: string) => routeWords.has(word) && !/\d/.test(word),
+  };
   let drafts = exchanges.map((exchange, at): Draft => ({
-    step: linker.stepOf(exchange, `s${at}`),
+    step: {
+      ...(linked[at] as Step),
+      ...expectedOf(exchange, exchange.role === "login" || exchange.role === "sign-up", mayStay),
+    },
     role: exchange.role,
     reply: exchange.reply,
     setsCookie: exchange.reply === undefined || Object.keys(exchange.reply.parts.cookie ?? {}).length > 0,
   }));
+  drafts = withCreationsApart(drafts);
   markSignIn(drafts);
   mergeAccounts(drafts);
   drafts = withoutRepeatedSignIn(drafts);
@@ -80,7 +82,7 @@ export function toScript(selection: Selection, env: Readonly<Record<string, stri
     [...new Set(all)].filter((label) => !labels.has(label));
   // Their labels must be without personal data too.
   const refused = [...failed].map((each) =>
-    linker.stepOf({ ...each, account: undefined, role: undefined }, "refused"),
+    linker.stepOf({ ...each, account: undefined, role: undefined, issued: new Set() }, "refused"),
   );
   const damaged = drafts.filter(
     ({ step }) => step.encoding === "text" && String(step.recorded).includes("\uFFFD"),
@@ -88,6 +90,7 @@ export function toScript(selection: Selection, env: Readonly<Record<string, stri
   return {
     steps: steps.map((step) => ({ ...step, recorded: undefined })),
     recorded: new Map(steps.map(({ name, recorded = [] }) => [name, recorded])),
+    privateValues,
     variables: new Map([...linker.variables].filter(([name]) => used.has(`env.${name}`))),
     notes: [
       ...selection.notes,
@@ -193,7 +196,7 @@ function markSignIn(drafts: readonly Draft[]): void {
     // The session may begin only where the login redirects to.
     const isFollowed = previous?.step.isSignIn === true && previous.reply?.redirect !== undefined;
     if (isFollowed && isRead(step) && draft.reply?.redirect !== undefined && draft.setsCookie) mark(draft);
-    if (role === "sign-up" || role === "login" || setup.has(draft)) {
+    if ((role !== undefined && role !== "logout") || setup.has(draft)) {
       const since = before.slice(before.findLastIndex((each) => !isRead(each.step)) + 1);
       const findsCsrf = placeholdersIn(step).some((text) => text.startsWith("find.") && CSRF.test(text));
       const isAlone = (each: Draft): boolean =>
@@ -258,9 +261,6 @@ function mergeAccounts(drafts: readonly Draft[]): void {
   }
 }
 
-const renamed = (step: Step, names: ReadonlyMap<string, string>): Step =>
-  withPlaceholders(step, (text) => text.replace(/^[\w-]+(?=\.)/, (name) => names.get(name) ?? name));
-
 /** An account signs up and logs in once. Links to a later time lead to the first. */
 function withoutRepeatedSignIn(drafts: readonly Draft[]): Draft[] {
   const first = new Map<string, string>();
@@ -268,7 +268,7 @@ function withoutRepeatedSignIn(drafts: readonly Draft[]): Draft[] {
   return drafts.flatMap((draft) => {
     const { name, account, isSignIn } = draft.step;
     const key = `${account} ${labelOf(draft.step)}`;
-    if (!isSignIn || isRead(draft.step) || draft.role === undefined)
+    if (!isSignIn || isRead(draft.step) || draft.role === undefined || draft.role === "creation")
       return { ...draft, step: renamed(draft.step, aliases) };
     if (first.has(key)) aliases.set(name, first.get(key) as string);
     else first.set(key, name);
@@ -349,9 +349,8 @@ function asVisitor(signUp: Step, signIn: readonly Step[]): Step[] {
   );
   if (!before.every(isRead)) return [];
   const names = new Map([...before, signUp].map(({ name }) => [name, `${name}v`]));
-  const madeUp = (text: string): string => text.replace(/^user\.name/, "word").replace(/^user\./, "");
   return [...before, signUp].map((step) => ({
-    ...withPlaceholders(renamed(step, names), madeUp),
+    ...withMadeUpAccount(renamed(step, names)),
     name: `${step.name}v`,
     account: VISITOR,
     isSignIn: false,

@@ -1,0 +1,77 @@
+/** Where the programs of a run without faults store or send something. It only listens, so the run is the same with and without it. */
+import { relative } from "node:path";
+import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
+import { type LiveCall, NO_CHANGE } from "../calls/live-call.ts";
+import type { ProgramInstance } from "../nodejs/program-instance.ts";
+import type { Client } from "../workloads/generated-workload.ts";
+
+/** @param programs the user's, by their machines */
+export function createChangeLog(
+  programs: ReadonlyMap<string, ProgramInstance>,
+  calls: () => readonly LiveCall[],
+): Client["watchChanges"] {
+  const files: string[] = [];
+  const watched = new Set<string>();
+
+  function isChange(call: LiveCall, all: readonly LiveCall[]): boolean {
+    const { from, to, request, answer, transaction } = call;
+    if (!programs.has(from) || programs.has(to) || request.isHousekeeping === true) return false;
+    // Mail is not decoded.
+    if (request.protocol === "tcp") return true;
+    const isUndone = (other: LiveCall): boolean =>
+      other.transaction === transaction &&
+      (/^(?:rollback$|abort|discard)/i.test(other.request.kind) || other.answer?.status === "ROLLBACK");
+    return (
+      (request.access?.writes.length ?? 0) > 0 &&
+      answer?.isError === false &&
+      (request.protocol.startsWith("http") || !isEmptyWrite(answer.summary)) &&
+      (transaction === null || !all.some(isUndone))
+    );
+  }
+
+  return () => {
+    for (const [name, { machine, folder }] of programs) {
+      if (!watched.has(name))
+        watchFiles(machine.disk.files, (path) => files.push(placeOf(relative(folder, path))));
+      watched.add(name);
+    }
+    const [callCount, fileCount] = [calls().length, files.length];
+    return () => [
+      ...calls()
+        .slice(callCount)
+        .flatMap((call, _, all) => (isChange(call, all) ? `${call.to} ${call.request.kind}` : [])),
+      ...files.slice(fileCount),
+    ];
+  };
+}
+
+const isEmptyWrite = (summary: string): boolean =>
+  summary === "DELETE 0" || (NO_CHANGE.test(summary) && !summary.includes('"upserted"'));
+
+/** Without the names that a program makes up. */
+const placeOf = (path: string): string => path.replaceAll(/[^/.]*\d[^/.]*/g, "*");
+
+function watchFiles(tree: FileTree, changed: (path: string) => void): void {
+  const paths = new WeakMap<Entry, string>();
+  function index(entry: Entry, path: string): void {
+    paths.set(entry, path);
+    for (const [name, inner] of entry instanceof Folder ? entry.entries : [])
+      if (inner !== GONE) index(inner, `${path}/${name}`);
+  }
+  function pathOf(entry: Entry): string {
+    if (!paths.has(entry)) index(tree.root, "");
+    // A file that is open may have no name.
+    if (!paths.has(entry)) paths.set(entry, "/");
+    return paths.get(entry) as string;
+  }
+  tree.observe({
+    modified: (entry) => changed(pathOf(entry)),
+    renaming(renamings) {
+      for (const { folder, name, entry } of renamings) {
+        const path = `${pathOf(folder)}/${name}`;
+        if (entry !== null && entry !== GONE) paths.set(entry, path);
+        if (!(entry instanceof Folder)) changed(path);
+      }
+    },
+  });
+}

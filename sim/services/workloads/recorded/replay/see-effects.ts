@@ -1,0 +1,136 @@
+/** Finds out which writes have an effect. An accepted one may only read, or may hide its failure behind a redirect. */
+import { groupBy } from "../../../../engine/kernel/collections.ts";
+import { waitUntilListening } from "../../listening.ts";
+import { onlyAsks } from "../http-request.ts";
+import { type Known, type Played, Player } from "./player.ts";
+import { isDeletion, sourcesOf } from "./sources.ts";
+import type { Template } from "./template.ts";
+import type { Caller } from "./user.ts";
+
+/** A refusal changes these too, as for its flash message. */
+const BOOKKEEPING = /sess|limit|attempt|audit|cache|(?<![a-z])log(?=s?(?![a-z]))/i;
+/** For work that goes on after the answer. */
+const LATE_MS = 1000;
+const IDLE_MS = 10_000;
+const READS_MAX = 4;
+
+/** For requests that are sent one after the other. */
+export class WatchingPlayer extends Player {
+  /** What changed while each request waited for its answer. */
+  readonly changes = new Map<Played, readonly string[]>();
+
+  override async play(...args: Parameters<Player["play"]>): Promise<Played> {
+    const changes = this.user.client.watchChanges?.();
+    const played = await super.play(...args);
+    this.changes.set(played, changes?.() ?? []);
+    return played;
+  }
+}
+
+const countOf = (places: readonly string[], place: string): number =>
+  places.filter((each) => each === place).length;
+
+/**
+ * Replays the steps once more, with a pause after each write.
+ *
+ * @param working in their order
+ * @returns the names of the steps with an effect
+ */
+export async function seeEffects(
+  player: WatchingPlayer,
+  working: readonly Template[],
+  caller: Caller,
+): Promise<Set<string>> {
+  const { client, service } = player.user;
+  const { watchChanges } = client;
+  if (watchChanges === undefined) return new Set();
+  const accepted = (): Played[] => [...player.changes.keys()].filter(({ refusal }) => refusal === undefined);
+  const ofReads = accepted().flatMap((each) =>
+    each.template.isRead ? [player.changes.get(each) ?? []] : [],
+  );
+  /** What most reads do too, such as noting when the user was last seen, is no effect. */
+  const usualCount = (place: string): number =>
+    ofReads.map((places) => countOf(places, place)).toSorted((a, b) => a - b)[(ofReads.length - 1) >> 1] ?? 0;
+  const hasEffect = ({ label }: Template, places: readonly string[]): boolean =>
+    [...new Set(places)].some(
+      (place) =>
+        // Sessions or logs may be what the service is about.
+        label.toLowerCase().includes(BOOKKEEPING.exec(place)?.[0].toLowerCase() ?? "") &&
+        countOf(places, place) > usualCount(place),
+    );
+  const changesWithin = async (ms: number): Promise<string[]> => {
+    const changes = watchChanges();
+    await client.sleep(ms);
+    return changes();
+  };
+  const earlier = groupBy(accepted(), ({ template }) => template.step.name);
+  await client.sleep(LATE_MS);
+  const periodic = new Set(await changesWithin(IDLE_MS));
+
+  const known: Known = new Map();
+  const isReady = (template: Template): boolean =>
+    sourcesOf(template, service).every(({ step }) => known.has(step.name));
+  async function viewOf(read: Template): Promise<string> {
+    const { reply } = await player.play(read, known, caller, "view");
+    return JSON.stringify([reply.status, reply.parts.body, reply.parts.href]);
+  }
+  const linked = new Set(working.flatMap((each) => sourcesOf(each, service).map(({ step }) => step.name)));
+  const seen = new Set<string>();
+  const late = new Set(periodic);
+  const hadEffect = (template: Template): boolean =>
+    (earlier.get(template.step.name) ?? []).some((each) =>
+      hasEffect(
+        template,
+        (player.changes.get(each) ?? []).filter((place) => !late.has(place)),
+      ),
+    );
+  for (const [at, template] of working.entries()) {
+    const { name } = template.step;
+    if (!isReady(template) || (template.isRead && !linked.has(name))) continue;
+    // A service may keep its state in memory.
+    const reads =
+      template.isRead || hadEffect(template)
+        ? []
+        : [...working.slice(at + 1), ...working.slice(0, at).toReversed()]
+            .filter((each) => (each.isRead || onlyAsks(each.step)) && isReady(each))
+            .slice(0, READS_MAX);
+    const views = new Map<Template, string>();
+    for (const read of reads) views.set(read, await viewOf(read));
+    if (reads.length > 0) await client.sleep(LATE_MS);
+    for (const [read, view] of views) if (view !== (await viewOf(read))) views.delete(read);
+    const sent = await player.play(template, known, caller);
+    if (sent.reply.status === 0) await waitUntilListening(client, caller.machine, service.port);
+    if (sent.refusal === undefined) known.set(name, sent);
+    if (template.isRead) continue;
+    const after = (await changesWithin(LATE_MS)).filter((place) => !periodic.has(place));
+    for (const place of after) late.add(place);
+    if (sent.refusal !== undefined) continue;
+    if (hasEffect(template, [...(player.changes.get(sent) ?? []), ...after])) seen.add(name);
+    for (const [read, view] of views) {
+      if (seen.has(name) || (await viewOf(read)) === view) continue;
+      // A flash message is shown only once.
+      if ((await viewOf(read)) !== view) seen.add(name);
+    }
+  }
+  // An update may change something only the first time. But what comes late may have been of the request before it.
+  for (const template of working)
+    if (!template.isRead && (hadEffect(template) || isReadBack(template, accepted())))
+      seen.add(template.step.name);
+  return seen;
+}
+
+/** Whether a read has found something by a new id that each of these requests has given. */
+function isReadBack(template: Template, accepted: readonly Played[]): boolean {
+  const reads = accepted.filter(
+    (each) => each.template.isRead && [...each.sources.keys()].at(-1) === template.step.name,
+  );
+  const targetOf = ({ request }: Played): string =>
+    JSON.stringify([request.path, request.query, request.body]);
+  return (
+    !isDeletion(template) &&
+    !onlyAsks(template.step) &&
+    [...groupBy(reads, (read) => read.template.step.name).values()].some(
+      (same) => new Set(same.map(targetOf)).size > 1,
+    )
+  );
+}

@@ -1,0 +1,45 @@
+/** An account that another one creates, and that logs in later, is needed by the sign-in. Its creation is an operation too. */
+import { type Draft, renamed, withMadeUpAccount } from "./draft.ts";
+import { placeholdersIn, sourcesOf } from "./script.ts";
+
+/**
+ * The sign-in gets copies of the requests that a creation links to, so that they stay operations. The creation is repeated after the
+ * last request of its account, and what follows, such as a deletion, is about that second account.
+ */
+export function withCreationsApart(given: readonly Draft[]): Draft[] {
+  let drafts = [...given];
+  for (const { name } of given.flatMap(({ role, step }) => (role === "creation" ? step : []))) {
+    const at = drafts.findIndex(({ step }) => step.name === name);
+    const creation = drafts[at] as Draft;
+    const needed = new Set(sourcesOf(creation.step));
+    const sources: Draft[] = [];
+    for (const draft of drafts.slice(0, at).toReversed()) {
+      if (!needed.has(draft.step.name) || draft.role !== undefined || draft.step.isSignIn) continue;
+      sources.unshift(draft);
+      for (const source of sourcesOf(draft.step)) needed.add(source);
+    }
+    const names = new Map(sources.map(({ step }) => [step.name, `${step.name}for${name}`]));
+    const copies = [...sources, creation].map((draft) => ({
+      ...draft,
+      step: { ...renamed(draft.step, names), name: names.get(draft.step.name) ?? name, isSignIn: true },
+    }));
+    const [account] = placeholdersIn(creation.step).flatMap((text) => /^user\d+(?=\.)/.exec(text) ?? []);
+    const end =
+      Math.max(
+        at,
+        drafts.findLastIndex(({ step }) => step.account === account),
+      ) + 1;
+    const again = { ...withMadeUpAccount(creation.step), name: `${name}again`, isSignIn: false };
+    drafts = [
+      ...drafts.slice(0, at),
+      ...copies,
+      ...drafts.slice(at + 1, end),
+      { ...creation, role: undefined, step: again },
+      ...drafts.slice(end).map((draft) => ({
+        ...draft,
+        step: draft.role === undefined ? renamed(draft.step, new Map([[name, again.name]])) : draft.step,
+      })),
+    ];
+  }
+  return drafts;
+}
