@@ -199,7 +199,7 @@ const withAdministrator = (): string =>
       express().use(express.json())
         .use((q, r, next) => (process.env.BASE_URL === "http://" + q.get("host") ? next() : r.status(400).send("Invalid host")))
         .post("/login", ({ body }, r) => (admin.email && body.email === admin.email && body.password === admin.secret ? r.json({ token: "t-0123456789abcdef" }) : r.sendStatus(401)))
-        .post("/notes", (q, r) => r.sendStatus(q.get("authorization") === "Bearer t-0123456789abcdef" ? 201 : 401))
+        .post("/notes", (q, r) => r.sendStatus(q.get("authorization") === "Bearer t-0123456789abcdef" ? (require("fs").appendFileSync("notes.txt", "a note"), 201) : 401))
         .listen(80);`,
       "session.sh": `curl http://localhost:3000/login --json '{"email":"ann@shop.example","password":"real-9Secret"}'
 curl http://localhost:3000/notes -H 'authorization: Bearer t-fedcba9876543210' --json '{"title":"first"}'`,

@@ -147,7 +147,7 @@ test("a build command and two curl lines give the program, its login and a body"
 test.runIf(isFull)("a recording that does not sign in keeps the login of the file", async () => {
   const { init, text } = project({
     "server.js": serverOf(BEARER),
-    "session.sh": `curl https://shop.invalid/notes --json '{"title":"Call Ann"}'`,
+    "session.sh": `curl https://shop.invalid/notes --json '{"title":"Call Ann"}'\ncurl https://shop.invalid/notes`,
     "shop.sim.ts": `import { defineSystem, program, routes } from "cache-sim/node";
       const login = () => ({ authorization: "Bearer t-1" });
       export const system = defineSystem({ machines: { api: program("./server.js") }, operations: routes({ "GET /notes": null }, { login }) });`,
@@ -159,7 +159,8 @@ test.runIf(isFull)("a recording that does not sign in keeps the login of the fil
 test("a recording becomes the operations, without its password", async () => {
   const { cwd, init, text } = project({
     "server.js": serverOf(BEARER, SEEDED),
-    "session.sh": `${SIGN_IN}\ncurl https://shop.invalid/notes -H "authorization: Bearer $TOKEN" --json '{"title":"Call Ann"}'`,
+    "session.sh": `${SIGN_IN}\ncurl https://shop.invalid/notes -H "authorization: Bearer $TOKEN" --json '{"title":"Call Ann"}'
+      curl https://shop.invalid/notes -H "authorization: Bearer $TOKEN"`,
   });
   const { stdout, ...result } = await init("--from", "session.sh");
   expect(result).toMatchObject({ code: 0, writes: { count: 1, workedCount: 1 } });

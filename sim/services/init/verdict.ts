@@ -91,6 +91,10 @@ export function verdictOf(
     };
   const ways = WAYS[cause] ?? ["from", "curl"];
   const before = (way: Way): Question["ways"] => [way, ...ways.filter((each) => each !== way)];
+  if (cause === "no-effect") {
+    const problem = `${refused}. If the service keeps its state in memory, record a read that shows it`;
+    return { status, question: { problem, ways: ["from", "env"] } };
+  }
   if (recorded !== undefined) return { status, question: { problem: refused, ways: before("env") } };
   // One more answer would hardly make the rest work.
   if (isFew && writes.workedCount > 0)

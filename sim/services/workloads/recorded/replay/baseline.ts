@@ -25,7 +25,7 @@ export interface Baseline {
   readonly deleting: ReadonlySet<string>;
   /** The writes that were seen to have an effect. */
   readonly effective: ReadonlySet<string>;
-  /** The labels of the requests that got no answer. */
+  /** The labels of the requests that got no answer, without those that followed during a restart. */
   readonly unanswered: readonly string[];
   /** Why the sign-in does not work a second time. */
   readonly secondSignIn: string | undefined;
@@ -111,8 +111,8 @@ export async function measureBaseline(
   return {
     service,
     effective,
-    unanswered: player.log.played.flatMap(({ reply, template }) =>
-      reply.status === 0 ? template.label : [],
+    unanswered: player.log.played.flatMap(({ reply, template }, at, all) =>
+      reply.status === 0 && all[at - 1]?.reply.status !== 0 ? template.label : [],
     ),
     refused,
     healthy,

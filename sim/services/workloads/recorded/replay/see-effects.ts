@@ -8,7 +8,7 @@ import type { Template } from "./template.ts";
 import type { Caller } from "./user.ts";
 
 /** A refusal changes these too, as for its flash message. */
-const BOOKKEEPING = /sess|limit|attempt|audit|cache|(?<![a-z])log(?=s?(?![a-z]))/i;
+const BOOKKEEPING = /sess|limit|attempt|audit|(?<![a-z])log(?=s?(?![a-z]))/i;
 /** For work that goes on after the answer. */
 const LATE_MS = 1000;
 const IDLE_MS = 10_000;
