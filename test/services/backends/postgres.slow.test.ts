@@ -142,17 +142,17 @@ test("a change between sessions with the same settings costs one statement", asy
   // PostgreSQL numbers the transactions of its one session.
   const number = "select split_part(virtualxid, '/', 2) from pg_locks where locktype = 'virtualxid'";
   const outputs = await talk("default", "", [
-    ["c", "set timezone = 'Europe/Rome'"],
     ["a", "set timezone = 'Asia/Tokyo'"],
     ["b", "set timezone = 'Asia/Tokyo'"],
     ["a", "select 1"],
     ["b", number],
     ["b", number],
     ["a", number],
+    ["b", "set timezone = 'Europe/Rome'"],
     ["a", "show timezone"],
-    ["c", "show timezone"],
+    ["b", "show timezone"],
   ]);
-  expect(outputs.slice(4, 7).map((each) => Number(each) - Number(outputs[4]))).toEqual([0, 1, 3]);
+  expect(outputs.slice(3, 6).map((each) => Number(each) - Number(outputs[3]))).toEqual([0, 1, 3]);
   expect(outputs.slice(7)).toEqual(["Asia/Tokyo", "Europe/Rome"]);
 });
 
