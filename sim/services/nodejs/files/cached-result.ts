@@ -1,7 +1,7 @@
 /** Keeps on disk what it took a run of programs to find out. It holds for as long as all that its thread had read is unchanged. */
 import { randomUUID } from "node:crypto";
 import { type EntryKey, readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
-import { knownSecrets } from "../../../engine/text/secrets.ts";
+import { givenSecrets, knownSecrets } from "../../../engine/text/secrets.ts";
 import {
   adoptInputs,
   areUnchanged,
@@ -17,6 +17,7 @@ interface Entry {
   readonly inputs: Inputs;
   /** Reports must hide the same, whether the runs took place or not. */
   readonly readFiles: ReadonlySet<string>;
+  readonly givenSecrets: ReadonlySet<string>;
   readonly secrets: ReadonlySet<string>;
   readonly result: unknown;
 }
@@ -51,6 +52,7 @@ export async function cachedResult<T>(
     usedEntries.add(found.id);
     adoptInputs(found.inputs);
     for (const path of found.readFiles) noteRead(path);
+    for (const value of found.givenSecrets) givenSecrets.add(value);
     for (const value of found.secrets) knownSecrets.add(value);
     const { value, standIns } = found.result as { value: T; standIns: object[] };
     return copyOf(value, new Map(standIns.map((standIn, at) => [standIn, shared[at]]))) as T;
@@ -67,6 +69,7 @@ export async function cachedResult<T>(
     id: randomUUID(),
     inputs: readsFiles ? inputsSoFar() : new Map(),
     readFiles: readsFiles ? readFiles : new Set(),
+    givenSecrets: readsFiles ? givenSecrets.values : new Set(),
     secrets: readsFiles ? knownSecrets.values : new Set(),
     result: { value, standIns },
   };
