@@ -1,8 +1,8 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
-import { cli, emptyFolder, linesOf } from "../support/cli.ts";
+import { cli, emptyFolder, execute, linesOf, root } from "../support/cli.ts";
 
 const SERVER = `import { createServer } from "node:http";
 import { connect } from "node:net";
@@ -107,6 +107,15 @@ test("a hunt without an end gives up", async () => {
   const { code, stdout } = await cli(["hunt", ...WORDS], { cwd });
   expect(code).toBe(1);
   expect(stdout).toMatch(/nothing was tested.*\n.*never listened/);
+});
+
+test("a copy of the tool without its scenarios does not pass", async () => {
+  const copy = emptyFolder();
+  for (const name of ["bin", "dist/bundle", "package.json"])
+    cpSync(join(root, name), join(copy, name), { recursive: true });
+  symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
+  const { code, stderr } = await execute(process.execPath, ["bin/cache-sim.js", "run"], { cwd: copy });
+  expect([code, stderr]).toEqual([2, expect.stringContaining("there is no scenario to run")]);
 });
 
 test("a time budget leaves room for one run", async () => {

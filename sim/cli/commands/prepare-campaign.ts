@@ -159,6 +159,10 @@ export async function prepareCampaign(
       trialJobs.push({ ...job, file: name, ...(reportsCode && { reportsCode }) });
     }
   }
+  if (trialJobs.length + jobs.length === 0)
+    throw new UsageError(
+      "there is no scenario to run: name one, or install cache-sim again if its folder scenarios/ is missing",
+    );
   return { jobs: [...trialJobs, ...jobs], registry, invariantFiles };
 }
 

@@ -16,6 +16,7 @@ import {
 import { type CliContext, pageFor, printLines, withoutStdout } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { RANDOM_SEEDS } from "../parse/parse-seeds.ts";
+import { UsageError } from "../usage-error.ts";
 import { documentIn } from "./document-file.ts";
 import { prepareCampaign, requireFolder } from "./prepare-campaign.ts";
 import { printedCampaign, type Ran } from "./printed-campaign.ts";
@@ -89,6 +90,12 @@ export async function runScenarios(
     const seeds = { first: Math.max(first, all.first), last: Math.min(last, all.last) };
     return seeds.first > seeds.last ? [] : { ...job, seeds };
   });
+  if (choosesPairs && ofShard.length === 0 && flags.shard === undefined) {
+    const last = Math.max(...jobs.map(({ trials }) => trials?.pairs.length ?? 0));
+    throw new UsageError(
+      `--seeds: in this search they number the pairs of requests, and the last is ${last}`,
+    );
+  }
   const ran = await printedCampaign(context, flags, {
     jobs: ofShard,
     slice: ofShard.length === 0 ? null : (slice ?? flags.seeds),

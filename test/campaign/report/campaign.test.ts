@@ -166,6 +166,12 @@ describe("the summary of a campaign", () => {
     );
   });
 
+  test("is no good one for a shard that has got no seed", () => {
+    expect(
+      campaignSummary({ ...report, rows: [] }, { news: [], known: [], keptPlans: [] }, page(80)),
+    ).toMatch(/^NOTHING RUN; 0 runs/);
+  });
+
   test("says when it is not the whole truth", () => {
     expect(
       campaignSummary(

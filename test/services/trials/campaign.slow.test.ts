@@ -49,6 +49,11 @@ test("a finding replays twice alike, and shows the lines that silence it", async
   expect([ignored.code, ignored.stdout.includes(LOST)]).toEqual([0, false]);
 });
 
+test("seeds beyond the last pair are no pass", async () => {
+  const { code, stderr } = await search(machineFile("visits", VISITS, FAILS), "--seeds", "5..9");
+  expect([code, stderr]).toEqual([2, expect.stringContaining("pairs of requests, and the last is 1")]);
+});
+
 test("a machine file that does not ask for more gets a warning", async () => {
   const { code, stdout } = await search(machineFile("old", VISITS));
   expect(stdout).toContain(LOST);

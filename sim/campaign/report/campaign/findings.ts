@@ -173,11 +173,13 @@ export function campaignSummary(
     ...(newCount > 0 ? [counted(newCount, "unexpected problem")] : []),
     ...(keptPlans.length > 0 ? [`${counted(keptPlans.length, "kept plan")} failed`] : []),
   ];
-  const verdict =
-    failed.length > 0
-      ? style.bad(`FAILED: ${failed.join(", ")}${old}`)
-      : style.good(`OK: no unexpected violation${old}`);
   const why = missing ?? (report.stoppedBy === null ? null : STOPPED[report.stoppedBy]);
+  // There may be more shards than seeds.
+  const passed =
+    rows.length === 0 && why === null
+      ? style.notable("NOTHING RUN")
+      : style.good(`OK: no unexpected violation${old}`);
+  const verdict = failed.length > 0 ? style.bad(`FAILED: ${failed.join(", ")}${old}`) : passed;
   const partial = why === null ? "" : style.notable(`PARTIAL, ${why}; `);
   const tested = testedLines(rows).flatMap((line) => wrap(visible(line), page.width));
   return [...tested, `${partial}${verdict}; ${figures}`].join("\n");
