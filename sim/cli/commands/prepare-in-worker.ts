@@ -68,7 +68,14 @@ export function createPreparer(
     },
     async start(subject) {
       const signal = AbortSignal.timeout(Math.min(2 ** 30, Math.ceil(STARTS_PER_LIMIT * runLimit)));
-      const found = (await required({ kind: "prepare", step: "start", subject }, signal))?.firstStart;
+      const prepared = await required({ kind: "prepare", step: "start", subject }, signal);
+      const { firstStart: found, firstStartError: error } = prepared ?? {};
+      if (error !== undefined)
+        printLines(stderr, [
+          visible(
+            `${subject}: every run begins with empty databases, since measuring its first start failed: ${error.split("\n")[0]}`,
+          ),
+        ]);
       if (!found) return;
       printLines(stderr, [
         visible(

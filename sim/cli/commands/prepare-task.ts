@@ -28,6 +28,7 @@ export interface Prepared {
   /** Why the file cannot be used. */
   readonly problem?: string;
   readonly firstStart?: FirstStart | null;
+  readonly firstStartError?: string | undefined;
   /** The time was over first. */
   readonly isCut?: boolean;
 }
@@ -42,11 +43,17 @@ export async function prepare(task: PrepareTask, registry: Registry): Promise<Pr
   return { entries: [...usedEntries], ...found };
 }
 
-async function perform(task: PrepareTask, registry: Registry): Promise<Pick<Prepared, "firstStart">> {
+async function perform(
+  task: PrepareTask,
+  registry: Registry,
+): Promise<Pick<Prepared, "firstStart" | "firstStartError">> {
   if (task.step === "load") return systemSubjectsOf(registry, task.file).then(() => ({}));
   const { subject } = task;
   const system = findSubject((await withSubjectFiles(registry, [subject])).systems, subject)?.system;
-  if (task.step === "start") return { firstStart: (await system?.firstStart?.(subject)) ?? null };
+  if (task.step === "start") {
+    const firstStart = (await system?.firstStart?.(subject)) ?? null;
+    return { firstStart, firstStartError: system?.firstStartError?.(subject) };
+  }
   const endMs = performance.now() + task.limitMs;
   for (const scenario of task.scenarios)
     await system?.findPairs?.(subject, scenario, () => performance.now() > endMs);

@@ -259,6 +259,8 @@ export interface System {
   readonly startupMs?: ((subject: string, isAborted?: () => boolean) => Promise<number>) | undefined;
   /** For plans with the rule `after-first-start`. Null if they begin with the first start, as others do. It may run plans of its own. */
   readonly firstStart?: (subject: string, isAborted?: () => boolean) => Promise<FirstStart | null>;
+  /** Why `firstStart` has given null, if that was an error. */
+  readonly firstStartError?: (subject: string) => string | undefined;
   /** Starts one incarnation of a machine. Called at the start of the run and after each restart. */
   boot(machine: MachineEnv, plan: Plan, options?: BootOptions): SystemNode;
   /**

@@ -6,6 +6,7 @@ import type { System } from "../../engine/contract/system.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { disturbsStartup } from "../../engine/plan/startup.ts";
 import { triesFirstStart } from "../../engine/plan/trial-plan.ts";
+import { noteUnknownInput } from "../nodejs/files/inputs.ts";
 import { cachedRuns } from "./cached-runs.ts";
 import type { Deployment } from "./service-host.ts";
 import type { ServiceSystem } from "./service-system.ts";
@@ -25,6 +26,7 @@ export function withFirstStart(system: System, parts: SystemParts): System {
   );
   if (!canMigrate) return system;
   const known = new Map<string, Awaited<ReturnType<typeof load>>>();
+  const errors = new Map<string, string>();
 
   async function load(subject: string, isAborted: (() => boolean) | undefined) {
     const { assembleAfter, measureFirstStart } = await import("./measure-first-start.ts");
@@ -34,7 +36,9 @@ export function withFirstStart(system: System, parts: SystemParts): System {
       measureFirstStart(parts, { variant, readyMs, isAborted }),
     ).catch((error: unknown) => {
       if (error instanceof AbortedError) throw error;
-      // Any other is for the plan's own run to report.
+      errors.set(subject, error instanceof Error ? error.message : String(error));
+      // It may pass, as a full disk does, so later commands must not reuse what follows from it.
+      noteUnknownInput();
       return null;
     });
     return found && { start: found.start, system: assembleAfter(found, parts)(services, deployment) };
@@ -50,6 +54,7 @@ export function withFirstStart(system: System, parts: SystemParts): System {
       if (!known.has(subject)) known.set(subject, await load(subject, isAborted));
       return known.get(subject)?.start ?? null;
     },
+    firstStartError: (subject) => errors.get(subject),
     host(plan, calls, extras) {
       const after = hasRule(plan, "after-first-start") ? known.get(plan.policy)?.system : undefined;
       const host = (after ?? system).host?.(plan, calls, extras) as Host;
