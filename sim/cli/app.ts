@@ -22,12 +22,14 @@ import { calibrate } from "./routes/calibrate.ts";
 import { check } from "./routes/check.ts";
 import { clean } from "./routes/clean.ts";
 import { compare } from "./routes/compare.ts";
+import { doctor } from "./routes/doctor.ts";
 import { explain } from "./routes/explain.ts";
 import { explore } from "./routes/explore.ts";
 import { hunt } from "./routes/hunt.ts";
 import {
   init,
   initCi,
+  initDevcontainer,
   initInvariant,
   initPolicy,
   initService,
@@ -67,6 +69,8 @@ violation is a measurement, shown as "expected".`,
       Your folder scenarios/, or if there is none all scenarios of cache-sim.
   cache-sim run --system ./orders.sim.ts
       Your own system: in your scenarios, or else in shipped ones.
+  cache-sim run --system ./orders.sim.ts --container
+      The same in a Linux container with its servers. Any command takes this.
   cache-sim run scenarios/partition-heal.yaml --policy abd --seeds 1..2000
       One scenario and policy, with many seeds.
   cache-sim replay scenarios/partition-heal.yaml --policy naive --seed 17
@@ -81,7 +85,8 @@ ENVIRONMENT
   NO_COLOR, FORCE_COLOR   no colours, or colours even without a terminal
   COLUMNS                 width of the output without a terminal
   CACHE_SIM_CACHE         where the disk cache lies (default: ~/.cache), or off;
-                          --no-cache switches it off for any one command`,
+                          --no-cache switches it off for any one command
+  CACHE_SIM_ENGINE        docker or podman, for --container`,
 };
 
 /** Every page of help ends with examples, and with the exit codes where there are several. */
@@ -115,6 +120,7 @@ const initCommands = buildRouteMap({
     system: command(initSystem, skeleton("system")),
     service: command(initService, () => import("./commands/init-service-command.ts")),
     ci: command(initCi, () => import("./commands/init-ci-command.ts")),
+    devcontainer: command(initDevcontainer, () => import("./commands/init-devcontainer-command.ts")),
   },
   docs: { brief: init.brief, fullDescription: init.intro },
 });
@@ -130,6 +136,7 @@ const GROUPS = {
     shrink: command(shrink, () => import("./commands/shrink-command.ts")),
     check: command(check, () => import("./commands/check-command.ts")),
     list: command(list, () => import("./commands/list-command.ts")),
+    doctor: command(doctor, () => import("./commands/doctor-command.ts")),
     clean: command(clean, () => import("./commands/clean-command.ts")),
   },
   "SEARCH AND EXPLAIN": {

@@ -1,5 +1,6 @@
 import { inspect } from "node:util";
 import { ExitCode as ParserExitCode, run } from "@stricli/core";
+import { ARGUMENTS_VARIABLE } from "../engine/files/container.ts";
 import { CACHE_VARIABLE } from "../engine/files/disk-cache-settings.ts";
 import { app } from "./app.ts";
 import { tuneV8 } from "./tune-v8.ts";
@@ -19,25 +20,34 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
     process.exit(1);
   });
   tuneV8();
-  const args = withoutCacheFlag(process);
-  // A default command of the parser would take a mistyped command for a file.
-  const isBareInit = args[0] === "init" && /^(?:--(?!help).*)?$/s.test(args[1] ?? "");
-  await run(app, isBareInit ? ["init", "service", ...args.slice(1)] : args, {
-    process: process as CliProcess,
-    takeOver,
-  });
+  const context = { process: process as CliProcess, takeOver };
+  const [others, isUncached] = takeFlag(argumentsOf(process), "--no-cache");
+  // Threads and processes find it in their environment.
+  if (isUncached) process.env[CACHE_VARIABLE] = "off";
+  const [args, wantsContainer] = takeFlag(others, "--container");
+  if (wantsContainer && args.length > 0 && !args.includes("--help")) {
+    await (await import("./container/run-in-container.ts")).default.call(context, args);
+  } else {
+    // A default command of the parser would take a mistyped command for a file.
+    const isBareInit = args[0] === "init" && /^(?:--(?!help).*)?$/s.test(args[1] ?? "");
+    await run(app, isBareInit ? ["init", "service", ...args.slice(1)] : args, context);
+  }
   const code = documentedExitCode(process.exitCode);
   await Promise.all([process.stdout, process.stderr].map(written));
   process.exit(code);
 }
 
-/** Every command takes `--no-cache`. Threads and processes find it in their environment. */
-function withoutCacheFlag({ argv, env }: NodeJS.Process): string[] {
-  const args = argv.slice(2);
+function argumentsOf({ argv, env }: NodeJS.Process): string[] {
+  const fromHost = env[ARGUMENTS_VARIABLE];
+  delete env[ARGUMENTS_VARIABLE];
+  return fromHost === undefined ? argv.slice(2) : (JSON.parse(fromHost) as string[]);
+}
+
+/** For a flag that every command takes. */
+function takeFlag(args: readonly string[], flag: string): [others: string[], isGiven: boolean] {
   const endOfFlags = args.includes("--") ? args.indexOf("--") : args.length;
-  const others = args.filter((word, at) => word !== "--no-cache" || at > endOfFlags);
-  if (others.length < args.length) env[CACHE_VARIABLE] = "off";
-  return others;
+  const others = args.filter((word, at) => word !== flag || at > endOfFlags);
+  return [others, others.length < args.length];
 }
 
 /** Resolves when everything is written that was given to the stream. */

@@ -22,8 +22,11 @@ const SKIPPED = /^(?:\..*|node_modules|dist|coverage)$/;
 /** A larger file is a bundle or data. */
 const BYTES_MAX = 1_000_000;
 
+/** As paths from the folder. */
+export const allFiles = (cwd: string): string[] => filesOfGit(cwd) ?? filesBelow(cwd, "");
+
 export function projectFiles(cwd: string): ProjectFiles {
-  const files = (filesOfGit(cwd) ?? filesBelow(cwd, ""))
+  const files = allFiles(cwd)
     .filter((file) => MODULE.test(file) || /\.ya?ml$/i.test(file))
     .filter((file) => !file.split("/").some((part) => SKIPPED.test(part)) && isSmallFile(join(cwd, file)))
     .map((file) => `./${file}`)

@@ -25,7 +25,7 @@ export interface Setup {
   readonly steps: readonly { readonly folder: string; readonly command: string }[];
 }
 
-const LOCK_FILES = {
+export const LOCK_FILES = {
   pnpm: ["pnpm-lock.yaml"],
   yarn: ["yarn.lock"],
   bun: ["bun.lock", "bun.lockb"],
@@ -42,6 +42,7 @@ const WITHOUT_COREPACK = 25;
 const table = z.record(z.string(), z.unknown()).catch({});
 const manifestSchema = z.object({
   packageManager: z.string().catch(""),
+  workspaces: z.unknown().optional(),
   scripts: table,
   dependencies: table,
   devDependencies: table,
@@ -74,11 +75,7 @@ export async function setupOf(cwd: string, files: readonly string[], nodeMajor: 
     folder: pathOf(cwd),
     nodeMajor,
     defaultBranches: defaultBranchesOf(root),
-    debianPackages: packagesOf(software, "apt-get"),
-    condaPackages: packagesOf(
-      software.filter((each) => !("apt-get" in each.packages)),
-      "conda",
-    ),
+    ...systemPackages(software),
     steps: [
       ...[...tools].map((command) => ({ folder: "", command })),
       ...folders.map((folder) => ({ folder: pathOf(folder), command: installCommand(folder) })),
@@ -94,10 +91,12 @@ function defaultBranchesOf(cwd: string): string[] {
 }
 
 /** Whether installing the project installs cache-sim. */
-export function hasCacheSim(cwd: string): boolean {
+export const hasCacheSim = (cwd: string): boolean => dependsOn(cwd, "cache-sim");
+
+export function dependsOn(cwd: string, name: string): boolean {
   return packageFolders(cwd, repositoryRoot(cwd))
     .map(manifestOf)
-    .some(({ dependencies, devDependencies }) => "cache-sim" in { ...dependencies, ...devDependencies });
+    .some(({ dependencies, devDependencies }) => name in { ...dependencies, ...devDependencies });
 }
 
 interface Needs {
@@ -107,16 +106,25 @@ interface Needs {
 
 async function needsOf(file: string): Promise<Needs> {
   const services = servicesOf(file, (await readDefinition(file)).module);
-  const installed = Object.entries(services.machines).flatMap(([name, machine]) => {
-    const server = installedServerOf(file, [name, machine]);
-    return server === null ? [] : [{ ...server, setup: setupStepsOf(file, name, machine) }];
-  });
+  const entries = Object.entries(services.machines);
+  const steps = entries.flatMap(([name, machine]) =>
+    "postgres" in machine || installedServerOf(file, [name, machine])
+      ? setupStepsOf(file, name, machine)
+      : [],
+  );
   return {
-    programs: [...machinesOf(file, services), ...installed.flatMap(({ setup }) => setup)].flatMap(
-      (each) => each.file ?? [],
-    ),
-    software: installed.flatMap(({ software }) => [software, COMPILER]),
+    programs: [...machinesOf(file, services), ...steps].flatMap((each) => each.file ?? []),
+    software: entries
+      .flatMap((entry) => installedServerOf(file, entry) ?? [])
+      .flatMap(({ software }) => [software, COMPILER]),
   };
+}
+
+export type SystemPackages = Pick<Setup, "debianPackages" | "condaPackages">;
+
+export function systemPackages(software: readonly Software[]): SystemPackages {
+  const others = software.filter((each) => !("apt-get" in each.packages));
+  return { debianPackages: packagesOf(software, "apt-get"), condaPackages: packagesOf(others, "conda") };
 }
 
 function packagesOf(software: readonly Software[], manager: keyof Software["packages"]): string[] {
@@ -124,7 +132,7 @@ function packagesOf(software: readonly Software[], manager: keyof Software["pack
 }
 
 /** The nearest folder with a lock file, or else with a package.json. */
-function installFolder(start: string, root: string): string | undefined {
+export function installFolder(start: string, root: string): string | undefined {
   const folders = packageFolders(start, root);
   return folders.find((folder) => MANAGERS.some((manager) => isLocked(folder, manager))) ?? folders[0];
 }
@@ -135,7 +143,7 @@ function packageFolders(start: string, root: string): string[] {
   return above.slice(0, above.indexOf(root) + 1).filter((folder) => existsSync(join(folder, "package.json")));
 }
 
-function managerOf(folder: string): Manager {
+export function managerOf(folder: string): Manager {
   const { packageManager } = manifestOf(folder);
   const declared = MANAGERS.find((manager) => packageManager.startsWith(`${manager}@`));
   return declared ?? MANAGERS.find((manager) => isLocked(folder, manager)) ?? "npm";
@@ -145,7 +153,7 @@ function isLocked(folder: string, manager: Manager): boolean {
   return LOCK_FILES[manager].some((file) => existsSync(join(folder, file)));
 }
 
-function toolCommands(manager: Manager, nodeMajor: number): string[] {
+export function toolCommands(manager: Manager, nodeMajor: number): string[] {
   if (manager === "npm") return [];
   if (manager === "bun") return ["npm install --global bun"];
   return [
@@ -154,13 +162,17 @@ function toolCommands(manager: Manager, nodeMajor: number): string[] {
   ];
 }
 
-function installCommand(folder: string): string {
+export function installCommand(folder: string): string {
   const manager = managerOf(folder);
   if (!isLocked(folder, manager)) return `${manager} install`;
   if (manager === "npm") return "npm ci";
   // Only Yarn 2 and later write this entry.
   const isBerry = manager === "yarn" && /^__metadata:/m.test(readFileSync(join(folder, "yarn.lock"), "utf8"));
   return `${manager} install ${isBerry ? "--immutable" : "--frozen-lockfile"}`;
+}
+
+export function isWorkspace(folder: string): boolean {
+  return manifestOf(folder).workspaces !== undefined || existsSync(join(folder, "pnpm-workspace.yaml"));
 }
 
 function hasBuild(folder: string): boolean {

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { CONDA_PREFIX } from "../../services/backends/installed/software.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import type { CiServer } from "./servers.ts";
-import type { Setup } from "./setup.ts";
+import type { Setup, SystemPackages } from "./setup.ts";
 import { shellWords } from "./shell-words.ts";
 import type { Target, Targets } from "./targets.ts";
 
@@ -79,21 +79,22 @@ function installCommands({ steps }: Setup): string[] {
   return steps.map(({ folder, command }) => (folder === "" ? command : `(${cd(folder)} && ${command})`));
 }
 
-/** For a job that begins in the root of a new checkout. */
-function checkoutValues(setup: Setup, sudo: string): Values {
-  const { folder, nodeMajor, debianPackages, condaPackages } = setup;
+/** The commands that install them on Debian. */
+export function systemCommands({ debianPackages, condaPackages }: SystemPackages, sudo: string): string[] {
   const apt = ["update", `install --yes ${debianPackages.join(" ")}`].map((each) => `${sudo}apt-get ${each}`);
   const conda = [
     "curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/latest | tar -xj -C /tmp bin/micromamba",
     `${sudo}/tmp/bin/micromamba create --yes --prefix ${CONDA_PREFIX} --channel conda-forge ${condaPackages.join(" ")}`,
   ];
+  return [...(debianPackages.length > 0 ? apt : []), ...(condaPackages.length > 0 ? conda : [])];
+}
+
+/** For a job that begins in the root of a new checkout. */
+function checkoutValues(setup: Setup, sudo: string): Values {
+  const { folder, nodeMajor } = setup;
   return {
     NODE: String(nodeMajor),
-    INSTALL: [
-      ...(debianPackages.length > 0 ? apt : []),
-      ...(condaPackages.length > 0 ? conda : []),
-      ...installCommands(setup),
-    ].join("\n"),
+    INSTALL: [...systemCommands(setup, sudo), ...installCommands(setup)].join("\n"),
     CD: folder === "" ? "" : cd(folder),
     ROOT: folder === "" ? "" : "../".repeat(folder.split("/").length),
   };

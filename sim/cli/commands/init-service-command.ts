@@ -5,6 +5,7 @@ import { basename, dirname, extname, join, relative, resolve, sep } from "node:p
 import { stripVTControlCharacters } from "node:util";
 import { cache } from "../../cache/adapter/cache-machine.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
+import { containerFlag } from "../../engine/files/container.ts";
 import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
 import { shippedFile } from "../../engine/files/shipped-files.ts";
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
@@ -162,7 +163,7 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
       ? `${command} --write`
       : isBlocked
         ? null
-        : `npx cache-sim run --system ${quoted(path)} --time-budget 2m`,
+        : [`npx cache-sim run --system ${quoted(path)} --time-budget 2m`, ...containerFlag()].join(" "),
   };
   print(trialLines(result));
   // With FILE, 0 has always meant that a new file is written.
@@ -239,7 +240,7 @@ function commandOf({ flags, program }: Conversation, answers: Answers, path = fl
     ...(answers.package === undefined ? [] : ["--package", answers.package]),
     ...(flags.system === undefined || path === undefined ? [] : ["--system", path]),
   ];
-  return ["npx cache-sim init", ...words.map(quoted)].join(" ");
+  return ["npx cache-sim init", ...words.map(quoted), ...containerFlag()].join(" ");
 }
 
 function questionOf({ problem, ways, choices = [] }: Question, command: string): InitResult["question"] {
@@ -259,7 +260,7 @@ function nextLines({ file, next }: InitResult): string[] {
   if (next === null)
     return [
       "Or edit the file, and run init again: it keeps your edits. To see a run:",
-      `  npx cache-sim run calm --system ${quoted(file)} --seed 1`,
+      [`  npx cache-sim run calm --system ${quoted(file)} --seed 1`, ...containerFlag()].join(" "),
     ];
   return [
     next.endsWith(" --write")

@@ -18,7 +18,8 @@ cache-sim init COMMAND --help describes each.`,
   cache-sim init invariant my-invariant
   cache-sim init system my-system
   cache-sim init service ./src/server.ts
-  cache-sim init ci github`,
+  cache-sim init ci github
+  cache-sim init devcontainer`,
 } satisfies Route;
 
 const named = { usage: ["NAME"], positional: oneArgument("NAME", "Lowercase letters, digits and '-'") };
@@ -143,5 +144,20 @@ hour. In a Kubernetes cluster or on Slurm, a script starts four shards.`,
   positional: oneArgument("SERVER", alternatives(ciServers), { parse: oneName(ciServers) }),
 } satisfies Route;
 
+export const initDevcontainer = {
+  brief: "Write a development container for editors",
+  intro: `Writes .devcontainer/ in the root of the repository: the Linux container that
+--container uses, with the servers that your machine files need. In it, commands
+run without that flag.`,
+  outro: `EXAMPLES
+  cache-sim init devcontainer
+  cache-sim init devcontainer --system ./shop.sim.ts --force`,
+  flags: {
+    system: repeatable(text("FILE", "Only this machine file; repeatable")),
+    force: toggle("Replace existing files"),
+  },
+} satisfies Route;
+
+export type InitDevcontainerFlags = FlagsOf<typeof initDevcontainer>;
 export type InitServiceFlags = FlagsOf<typeof initService>;
 export type InitCiFlags = FlagsOf<typeof initCi>;

@@ -18,6 +18,8 @@ export const TESTED_LISTS = {
 export type Tested = Readonly<Record<keyof typeof TESTED_LISTS, readonly string[]>> & {
   /** Of services with an installed database: whether runs have `skipped` the first start, or `tried` it with faults or replicas. */
   readonly firstStarts?: readonly string[] | undefined;
+  /** The kinds of bugs that a backend such as PGlite cannot show. */
+  readonly hiddenKinds?: readonly string[] | undefined;
 };
 
 /** Why a run has done no work, although some requests may have succeeded. */
@@ -39,9 +41,11 @@ export function mergeTested(a: Tested | undefined, b: Tested | undefined): Teste
   const lists = Object.keys(TESTED_LISTS) as (keyof typeof TESTED_LISTS)[];
   const merged = Object.fromEntries(lists.map((list) => [list, sortedNames([...a[list], ...b[list]])]));
   const firstStarts = sortedNames([...(a.firstStarts ?? []), ...(b.firstStarts ?? [])]);
+  const hiddenKinds = sortedNames([...(a.hiddenKinds ?? []), ...(b.hiddenKinds ?? [])]);
   return {
     ...(merged as Record<keyof typeof TESTED_LISTS, string[]>),
     ...(firstStarts.length > 0 && { firstStarts }),
+    ...(hiddenKinds.length > 0 && { hiddenKinds }),
   };
 }
 

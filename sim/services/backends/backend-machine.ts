@@ -48,6 +48,8 @@ export type BackendMachine = ((run: BackendRun) => BackendProgram) & {
   readonly snapshot?: () => string;
   /** For an installed server: the same machine, with other files at the start of each run. */
   readonly startingFrom?: (files: ServerFiles) => BackendMachine;
+  /** Why it cannot run as a real process. */
+  readonly realProblem?: string | undefined;
   /** See `System.outsideDivergence`. */
   readonly divergence?: () => string | null;
 };

@@ -17,7 +17,7 @@ export function findPackages<const Packages extends readonly string[]>(
   from: string,
   packages: Packages,
 ): { readonly [Index in keyof Packages]: string } {
-  const files = packages.map((each) => find(each.replace(/(?<=.)@.*/, ""), from));
+  const files = packages.map((each) => findPackage(each, from));
   const missing = packages.filter((_, index) => files[index] === null);
   // Their own files are not read through the simulator, so their versions stand for them.
   for (const each of files) if (each !== null) packageAround(projectFiles, dirname(each));
@@ -25,7 +25,9 @@ export function findPackages<const Packages extends readonly string[]>(
   throw new BackendError(`${backend} is not installed: npm install --save-dev ${missing.join(" ")}`);
 }
 
-function find(name: string, from: string): string | null {
+/** @param wanted `name` or `name@version` */
+export function findPackage(wanted: string, from: string): string | null {
+  const name = wanted.replace(/(?<=.)@.*/, "");
   for (const place of [from, import.meta.url]) {
     try {
       return createRequire(place).resolve(name);

@@ -2,10 +2,12 @@
 import { basename } from "node:path";
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import { shortened } from "../../engine/text/shortened.ts";
+import { serverProblem } from "../backends/installed/software.ts";
+import { HIDDEN_BY, NEEDS } from "../backends/needs.ts";
 import { lastWordsOf } from "../machine-file/last-words.ts";
 import { variablesOf } from "./draft.ts";
 import { MISSING_TABLE } from "./kinds.ts";
-import { backendCall } from "./machines.ts";
+import { backendCall, runsOnPglite } from "./machines.ts";
 import type { Boot } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
 import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
@@ -50,6 +52,9 @@ export function* endingsIn({ working, record, result, seen }: Boot<Api>): Genera
   }
 }
 
+const howToUse = (kind: "postgres" | "redis"): string =>
+  `You can change it to ${NEEDS[kind].title}, but ${serverProblem(NEEDS[kind].server)}`;
+
 export function* notesOn(booted: Boot<Api>): Generator<string> {
   const { working, logs, result } = booted;
   for (const backend of working.backends) {
@@ -58,8 +63,11 @@ export function* notesOn(booted: Boot<Api>): Generator<string> {
       yield `${name} is commented out${standsFor === undefined ? "" : ` (${standsFor} cannot be simulated)`}: ${leftOut}`;
     else if (standsFor !== undefined)
       yield `${name} is a stand-in for ${standsFor}: write the answers that your program needs`;
-    if (backend.isGiven !== true && backendCall(working, backend).maker === "cache")
-      yield `${name} is cache(), which has no lists or streams: for a job queue, install Redis and use redis()`;
+    if (backend.isGiven === true || leftOut !== undefined) continue;
+    if (backendCall(working, backend).maker === "cache")
+      yield `${name} is cache(), which cannot show ${HIDDEN_BY["cache()"]}. ${howToUse("redis")}`;
+    else if (runsOnPglite(backend))
+      yield `${name} is PGlite, which cannot show ${HIDDEN_BY.pglite}. ${howToUse("postgres")}`;
   }
   const missing = missingTablesIn(booted);
   if (missing !== undefined) yield `${missing}: give it a schema or a setup, with --setup`;

@@ -1,8 +1,7 @@
 /** The machines of a draft, as the arguments of `program()`, `postgres()` and the others. Boots and the machine file both use these. */
 import { dirname, isAbsolute } from "node:path";
-import { postgresServer } from "../backends/installed/servers/postgres.ts";
-import { redisServer } from "../backends/installed/servers/redis.ts";
-import { COMPILER, findProgram, type Software } from "../backends/installed/software.ts";
+import { serverProblem } from "../backends/installed/software.ts";
+import { NEEDS } from "../backends/needs.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
 import {
   type App,
@@ -64,7 +63,7 @@ export function programOf(draft: Draft, app: App, launch: Launch = app.launch): 
   };
   if (launch !== app.launch) return own;
   const { count = 1, before = [], folders = [], commands, restart } = app;
-  const setup = app === draft.apps[0] && !isSetUpInServer(draft) ? (draft.setup?.steps ?? []) : [];
+  const setup = app === draft.apps[0] && firstDatabase(draft) === undefined ? (draft.setup?.steps ?? []) : [];
   return {
     ...own,
     ...(count > 1 && { count }),
@@ -78,26 +77,14 @@ export function programOf(draft: Draft, app: App, launch: Launch = app.launch): 
   };
 }
 
-function isInstalled(software: Software): boolean {
-  try {
-    return [software, COMPILER].every(findProgram);
-  } catch {
-    return false;
-  }
-}
+const canRun = (kind: "postgres" | "redis"): boolean => serverProblem(NEEDS[kind].server) === undefined;
 
 /** The one that gets the setup which the user has answered. */
 export const firstDatabase = ({ backends }: Draft): Backend | undefined =>
   backends.find(({ kind, leftOut }) => isDatabase(kind) && leftOut === undefined);
 
-const isPgliteIn = ({ root }: Draft, { kind, isPglite }: Backend): boolean =>
-  isPglite ?? (kind === "postgres" && !isInstalled(postgresServer(root, {}).software));
-
-/** PGlite has no `setup`. */
-function isSetUpInServer(draft: Draft): boolean {
-  const database = draft.setup && firstDatabase(draft);
-  return database !== undefined && !isPgliteIn(draft, database);
-}
+export const runsOnPglite = ({ kind, isPglite }: Backend): boolean =>
+  isPglite ?? (kind === "postgres" && !canRun(kind));
 
 /** The machine file gets its code from `fields`. */
 const standInRoute = (fields: Backend["answer"] = {}) =>
@@ -120,19 +107,17 @@ export function backendCall(draft: Draft, backend: Backend): BackendCall {
         routes: Object.fromEntries([...routes, "*"].map((route) => [route, standInRoute(answer)])),
       },
     };
-  if (kind === "redis" && !isInstalled(redisServer({}).software))
+  if (kind === "redis" && !canRun(kind))
     return {
       maker: "cache",
       settings: settings.password === undefined ? {} : { password: settings.password },
     };
-  const isPglite = isPgliteIn(draft, backend);
+  const isPglite = runsOnPglite(backend);
   const given = firstDatabase(draft)?.name === name ? draft.setup : undefined;
   const { migrations, seeds } = given?.migrates === true ? { migrations: [], seeds: [] } : backend;
   const { config, ...plain } = settings;
-  const migration = given?.schema ?? migrations.find((each) => !isPglite || typeof each === "string") ?? [];
-  const setup = isPglite
-    ? []
-    : [...(typeof migration === "string" ? [] : migration), ...seeds, ...(given?.steps ?? [])];
+  const migration = given?.schema ?? migrations[0] ?? [];
+  const setup = [...(typeof migration === "string" ? [] : migration), ...seeds, ...(given?.steps ?? [])];
   return {
     maker: kind,
     settings: {

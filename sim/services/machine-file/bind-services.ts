@@ -15,6 +15,7 @@ import { loadInstalled } from "../backends/installed/installed-machine.ts";
 import { loadPostgres } from "../backends/postgres/postgres-machine.ts";
 import { BackendError } from "../backends/backend-error.ts";
 import type { BackendMachine } from "../backends/backend-machine.ts";
+import { HIDDEN_BY } from "../backends/needs.ts";
 import { loadS3 } from "../backends/s3/s3-machine.ts";
 import { loadSmtp } from "../backends/smtp/smtp-machine.ts";
 import { bindSystem } from "../../engine/registry/custom/bind-system.ts";
@@ -130,6 +131,7 @@ export function assemble(
       level === "off" ? name : [],
     ),
     idleChecks: () => [],
+    hiddenKinds: Object.values(services.machines).flatMap(hiddenBy),
     ...deployment.generatedIntent,
   };
   const programMachines = namesOf(machines.filter((machine) => machine.file !== null));
@@ -178,6 +180,11 @@ export function assemble(
   };
 }
 
+function hiddenBy(machine: Machine): string[] {
+  if ("postgres" in machine && machine.postgres.server !== "installed") return [HIDDEN_BY.pglite];
+  return "program" in machine && machine.program === "phyxius-cache" ? [HIDDEN_BY["cache()"]] : [];
+}
+
 /** @param definition the program of the system's own file */
 export async function loadBackends(
   file: string,
@@ -200,7 +207,10 @@ export async function loadBackends(
       } else if ("http" in machine) backends.set(name, await loadHttp(definition, name));
       else if ("s3" in machine) backends.set(name, await loadS3(resolve(file), name, machine.s3));
       else if ("smtp" in machine) backends.set(name, await loadSmtp(resolve(file), name, machine.smtp));
-      else if ("postgres" in machine) backends.set(name, await loadPostgres(resolve(file), machine.postgres));
+      else if ("postgres" in machine) {
+        const setup = { host: name, steps: setupStepsOf(file, name, machine) };
+        backends.set(name, await loadPostgres(resolve(file), machine.postgres, setup));
+      }
     } catch (error) {
       if (!(error instanceof BackendError)) throw error;
       throw new SystemFileError(`${file}: system.machines.${name}: ${error.message}`);

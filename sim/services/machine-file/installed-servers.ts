@@ -27,7 +27,7 @@ export function installedServerOf(
   return null;
 }
 
-/** @param machine an installed server @throws SystemFileError when a program is nowhere */
+/** @param machine a database @throws SystemFileError when a program is nowhere */
 export function setupStepsOf(file: string, service: string, machine: Machine): readonly SetupStep[] {
   const [{ setup = [] }] = Object.values(machine) as [{ readonly setup?: Setup }];
   return [setup].flat().map((settings) => {

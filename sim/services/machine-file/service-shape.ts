@@ -164,8 +164,9 @@ const BACKENDS = {
       ...installed,
     })
     .refine(
-      ({ server, config, setup }) => server === "installed" || (config ?? setup) === undefined,
-      'config and setup need server: "installed"',
+      ({ server, config, setup }) =>
+        server === "installed" || (config === undefined && !setup?.some(({ real }) => real)),
+      'config, and a setup with real: true, need server: "installed"',
     ),
   redis: z
     .strictObject({

@@ -17,7 +17,7 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
   return [...groupBy(rows, ({ policy }) => policy)].flatMap(([subject, own]) => {
     const tested = own.map(({ tally }) => tally.tested).reduce(mergeTested);
     if (tested === undefined) return [];
-    const { operations, writes, invariants, firstStarts = [] } = tested;
+    const { operations, writes, invariants, firstStarts = [], hiddenKinds = [] } = tested;
     const bugKinds = new Set([...tested.bugKinds, ...(firstStarts.includes("tried") ? [FIRST_START] : [])]);
     const worked = new Set(tested.worked);
     const workedOf = (names: readonly string[]): number => names.filter((name) => worked.has(name)).length;
@@ -34,7 +34,7 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
       writeCount: writes.length,
       workedWriteCount: workedOf(writes),
       lookedFor: kinds.filter((name) => bugKinds.has(name)),
-      notLookedFor: kinds.filter((name) => !bugKinds.has(name)),
+      notLookedFor: [...kinds.filter((name) => !bugKinds.has(name)), ...hiddenKinds],
       invariants,
       ...(races !== undefined && { races: listedCounts(races) }),
       ...(faults !== undefined && { faults: listedCounts(faults) }),

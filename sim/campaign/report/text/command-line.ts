@@ -2,10 +2,12 @@ import { dirname } from "node:path";
 import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
 import type { ReleasePaths } from "../../../engine/contract/release.ts";
 import { type Subject, subjectName } from "../../../engine/contract/subject.ts";
+import { containerFlag } from "../../../engine/files/container.ts";
 
 /** A command that can be copied and pasted into a shell. */
 export function commandLine(words: readonly string[]): string {
-  return words.map(shellQuoted).join(" ");
+  const isOwn = words[0] === "npx" && words[1] === "cache-sim";
+  return [...words, ...(isOwn ? containerFlag() : [])].map(shellQuoted).join(" ");
 }
 
 function shellQuoted(word: string): string {

@@ -178,6 +178,10 @@ const tally = z.strictObject({
         .array(name)
         .optional()
         .describe("Whether runs have skipped the first start, or tried it with faults or replicas."),
+      hiddenKinds: z
+        .array(name)
+        .optional()
+        .describe("The kinds of bugs that a backend such as PGlite cannot show."),
     })
     .optional()
     .describe("Of services: what the runs with the built-in checks have tested."),

@@ -42,6 +42,6 @@ function compile(cwd: string, args: readonly string[], output: string): Buffer {
   if (status === 0) return readFileSync(output);
   const reason = error?.message ?? stderr.split("\n").find((line) => line.includes("error")) ?? stderr.trim();
   throw new BackendError(
-    `${compiler} cannot compile ${cwd}: ${reason}. If headers are missing: ${installCommand(COMPILER)}`,
+    `${compiler} cannot compile ${cwd}: ${reason}. If headers are missing: ${installCommand([COMPILER])}`,
   );
 }

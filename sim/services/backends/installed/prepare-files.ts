@@ -49,14 +49,16 @@ export async function prepareFiles(
   try {
     process.runUntil("start", () => process.isReady);
     const notes = (await server.prepare?.(() => process.connect())) ?? [];
-    for (const [index, step] of setup.entries()) {
-      // Its seed is that of no run, or a service could draw the same ids again.
-      const problem = await (step.isReal
+    const program: ServerOf = (report) =>
+      serverProgram((surroundings, instance) => {
+        const gateway = new Gateway(process, surroundings, gatewayOptions(process, report));
+        instance.atEnd(() => gateway.close());
+      });
+    await runSteps(setup, (step, seed) =>
+      step.isReal
         ? runReal(process, host, step)
-        : runSimulated(process, host, step, 2 ** 32 - 1 - index));
-      if (problem !== null)
-        throw new BackendError(`setup: ${step.name} ${stripVTControlCharacters(problem)}`);
-    }
+        : runSimulated(program, { host, step, seed, advice: "give it real: true" }),
+    );
     process.shutDown();
     return notes;
   } finally {
@@ -64,12 +66,33 @@ export async function prepareFiles(
   }
 }
 
+/** @param run returns what went wrong @throws BackendError */
+export async function runSteps(
+  setup: readonly SetupStep[],
+  run: (step: SetupStep, seed: number) => Promise<string | null>,
+): Promise<void> {
+  for (const [index, step] of setup.entries()) {
+    // Its seed is that of no run, or a service could draw the same ids again.
+    const problem = await run(step, 2 ** 32 - 1 - index);
+    if (problem !== null) throw new BackendError(`setup: ${step.name} ${stripVTControlCharacters(problem)}`);
+  }
+}
+
+/** The program of the server's machine. */
+type ServerOf = (report: (problem: string) => void) => Program;
+
+interface SimulatedStep {
+  readonly host: string;
+  readonly step: SetupStep;
+  readonly seed: number;
+  /** What to do with a program that cannot run in the simulator. */
+  readonly advice: string;
+}
+
 /** @returns what went wrong */
-async function runSimulated(
-  process: ServerProcess,
-  host: string,
-  step: SetupStep,
-  seed: number,
+export async function runSimulated(
+  serverOf: ServerOf,
+  { host, step, seed, advice }: SimulatedStep,
 ): Promise<string | null> {
   const { file, loadSettings, env, args, folder } = step;
   const program = {
@@ -77,14 +100,7 @@ async function runSimulated(
     addressing: step.addressing,
   };
   const problems: string[] = [];
-  const server = serverProgram((surroundings, instance) => {
-    const gateway = new Gateway(
-      process,
-      surroundings,
-      gatewayOptions(process, (problem) => problems.push(problem)),
-    );
-    instance.atEnd(() => gateway.close());
-  });
+  const server = serverOf((problem) => problems.push(problem));
   return takeTurn(async () => {
     const restoreGuards = suspendGuards();
     const machines = createMachines({
@@ -108,7 +124,7 @@ async function runSimulated(
     if (ending.code === 0) return null;
     const why =
       ending.error instanceof Error ? ending.error.message : written.map(({ text }) => text).join("");
-    return `${endText(ending.code ?? ending.signal, why)}. If it cannot run in the simulator, give it real: true`;
+    return `${endText(ending.code ?? ending.signal, why)}. If it cannot run in the simulator, ${advice}`;
   });
 }
 

@@ -1,6 +1,7 @@
 /** Finds programs on this computer, and says how to install those that are missing. */
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
+import { CONTAINER_VARIABLE } from "../../../engine/files/container.ts";
 import { BackendError } from "../backend-error.ts";
 
 export interface Software {
@@ -14,35 +15,57 @@ export interface Software {
   readonly packages: Readonly<Partial<Record<keyof typeof INSTALL, string>>>;
 }
 
-/** The conda environment that the jobs of `init ci` create. */
+/** The process, or in tests another platform. */
+export type Computer = Pick<NodeJS.Process, "platform" | "env">;
+
+/** The conda environment that the jobs of `init ci` and the image of `--container` create. */
 export const CONDA_PREFIX = "/opt/cache-sim";
 
 const INSTALL = {
   "apt-get": "apt-get install -y",
   dnf: "dnf install -y",
   pacman: "pacman -S",
+  apk: "apk add",
   conda: "conda install -c conda-forge",
 };
 
 export const COMPILER: Software = {
   name: "a C compiler",
   programs: ["cc", "gcc", "clang"],
-  packages: { "apt-get": "gcc libc6-dev", dnf: "gcc", pacman: "gcc", conda: "c-compiler" },
+  packages: { "apt-get": "gcc libc6-dev", dnf: "gcc", pacman: "gcc", apk: "build-base", conda: "c-compiler" },
 };
+
+export const ADD_CONTAINER = "add --container to the command";
+
+/** The name of the operating system, if installed servers cannot run on it. */
+export function unsupportedSystem({ platform }: Computer): string | undefined {
+  if (platform === "linux") return existsSync("/etc/alpine-release") ? "Alpine" : undefined;
+  return platform === "darwin" ? "macOS" : platform === "win32" ? "Windows" : platform;
+}
+
+export function locate({ programs, folders }: Software, computer: Computer): string | undefined {
+  return search(programs, [...(folders?.() ?? []), `${CONDA_PREFIX}/bin`], computer);
+}
+
+/** Why a server cannot run, and what to do. It names the compiler too, if that is missing. */
+export function serverProblem(server: Software, computer: Computer = process): string | undefined {
+  const system = unsupportedSystem(computer);
+  if (system !== undefined)
+    return `${server.name} runs in virtual time only on Linux with glibc, and this is ${system}: ${ADD_CONTAINER}`;
+  const missing = [...new Set([server, COMPILER])].filter((each) => locate(each, computer) === undefined);
+  if (missing.length === 0) return undefined;
+  if (CONTAINER_VARIABLE in computer.env)
+    return `the container lacks ${server.name}: it has the servers of the machine file that --system names, and MongoDB only on x86-64`;
+  const names = missing.map(({ name }) => name).join(" and ");
+  const programs = missing.map((each) => each.programs.join(" or ")).join(" and no ");
+  return `it needs ${names}, and there is no ${programs} in PATH. Install it: ${installCommand(missing, computer)} (or ${ADD_CONTAINER})`;
+}
 
 /** @throws BackendError if it is not installed, or cannot work on this operating system */
 export function findProgram(software: Software): string {
-  const { name, programs, folders } = software;
-  if (process.platform !== "linux" || existsSync("/etc/alpine-release")) {
-    throw new BackendError(
-      `${name} runs in virtual time only on Linux with glibc: use WSL 2, or a container such as node:22-bookworm`,
-    );
-  }
-  const found = search(programs, [...(folders?.() ?? []), `${CONDA_PREFIX}/bin`]);
-  if (found !== undefined) return found;
-  throw new BackendError(
-    `it needs ${name}, and there is no ${programs.join(" or ")} in PATH. Install it: ${installCommand(software)}`,
-  );
+  const found = unsupportedSystem(process) === undefined ? locate(software, process) : undefined;
+  if (found === undefined) throw new BackendError(serverProblem(software));
+  return found;
 }
 
 /** Changes when the program is updated, or a library beside it, such as an extension. Asking the program would take too long. */
@@ -54,16 +77,26 @@ export function versionOf(program: string): string {
 }
 
 /** For the package manager of this computer, or else for the first that has the software. */
-export function installCommand({ packages }: Software): string {
-  const managers = Object.keys(packages) as (keyof typeof INSTALL)[];
-  const manager =
-    managers.find((each) => search([each], ["/usr/bin"]) !== undefined) ?? managers[0] ?? "conda";
-  const sudo = manager === "conda" || process.getuid?.() === 0 ? "" : "sudo ";
-  return `${sudo}${INSTALL[manager]} ${packages[manager]}`;
+export function installCommand(missing: readonly Software[], computer: Computer = process): string {
+  if (computer.platform === "darwin" && missing.every((each) => each === COMPILER))
+    return "xcode-select --install";
+  const byManager = new Map<keyof typeof INSTALL, string>();
+  for (const { packages } of missing) {
+    const managers = Object.keys(packages) as (keyof typeof INSTALL)[];
+    const manager =
+      managers.find((each) => search([each], ["/usr/bin"], computer) !== undefined) ?? managers[0] ?? "conda";
+    const sudo = manager === "conda" || process.getuid?.() === 0 ? "" : "sudo ";
+    byManager.set(manager, `${byManager.get(manager) ?? sudo + INSTALL[manager]} ${packages[manager]}`);
+  }
+  return [...byManager.values()].join(" && ");
 }
 
-function search(programs: readonly string[], others: readonly string[]): string | undefined {
-  return [...(process.env["PATH"] ?? "").split(delimiter), ...others]
+function search(
+  programs: readonly string[],
+  others: readonly string[],
+  { env }: Computer,
+): string | undefined {
+  return [...(env["PATH"] ?? "").split(delimiter), ...others]
     .filter((folder) => folder !== "")
     .flatMap((folder) => programs.map((program) => resolve(folder, program)))
     .find((path) => existsSync(path));

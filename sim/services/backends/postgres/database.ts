@@ -5,6 +5,7 @@
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { applySchema, type AppliedSchema } from "../schema/apply-schema.ts";
 import type { Schema } from "../schema/read-schema.ts";
+import { Session } from "../schema/session.ts";
 import { createLibraries, offerExtensions } from "./extensions.ts";
 import { emptyFiles, loadPGlite, type Surroundings } from "./pglite.ts";
 import { message, messagesOf, STARTUP } from "../../wire/postgres.ts";
@@ -18,6 +19,12 @@ export interface Database extends AppliedSchema {
   readonly parameters: Uint8Array;
   /** Answers whole messages of PostgreSQL's protocol. */
   answer(messages: Uint8Array, surroundings: Surroundings): Uint8Array;
+  /** What it holds now. No transaction may be open. */
+  save(): Promise<SavedDatabase>;
+}
+
+export interface SavedDatabase extends AppliedSchema {
+  readonly files: Uint8Array;
 }
 
 /** Small, since all of its files are in memory anyway. */
@@ -29,10 +36,11 @@ const EXTENSION_ADVICE =
   'PGlite does not ship it. For vector, install @electric-sql/pglite-pgvector; for others, use postgres({ server: "installed" })';
 
 /** @param from the file that asks for it */
-export async function createDatabase(from: string, schema: Schema): Promise<Database> {
+export async function createDatabase(from: string, contents: Schema | SavedDatabase): Promise<Database> {
   let present = beginning();
   const { PGlite, file } = loadPGlite(from, () => present);
-  const files = await emptyFiles(file, PGlite);
+  const isSaved = "files" in contents;
+  const files = isSaved ? new Uint8Array(contents.files) : await emptyFiles(file, PGlite);
   present = beginning();
   const libraries = createLibraries();
   const database = await PGlite.create({
@@ -47,20 +55,25 @@ export async function createDatabase(from: string, schema: Schema): Promise<Data
     FS.createDevice("/dev", name, () => Math.floor(present.random() * 256), null);
   }
   offerSleep(database.Module, (ms) => present.sleep(ms));
-  await database.exec(SESSION_FUNCTIONS);
+  if (!isSaved) await database.exec(SESSION_FUNCTIONS);
   await database.exec(WARM_UP);
   offerExtensions(database.Module, file);
-  const applied = await applySchema(
-    schema,
-    (messages) => database.execProtocolRawSync(messages),
-    EXTENSION_ADVICE,
-  );
+  const exchange = (messages: Uint8Array): Uint8Array => database.execProtocolRawSync(messages);
+  const { notes, defaults } = isSaved ? contents : await applySchema(contents, exchange, EXTENSION_ADVICE);
   await database.exec("discard all");
   const greeting = messagesOf(database.execProtocolRawSync(STARTUP)).filter(({ type }) => type === "S");
   const restoreLibraries = libraries.reserve(database.Module);
   const restore = takeSnapshot(database.Module);
   return {
-    ...applied,
+    notes,
+    defaults,
+    async save() {
+      present = beginning();
+      const latest = await new Session(exchange).defaults();
+      await database.exec("checkpoint");
+      const saved = await (await database.dumpDataDir("none")).arrayBuffer();
+      return { notes, defaults: latest, files: new Uint8Array(saved) };
+    },
     parameters: Buffer.concat(greeting.map(({ type, body }) => message(type, body))),
     reset() {
       restore();

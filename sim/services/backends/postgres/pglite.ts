@@ -6,10 +6,9 @@ import { compileFunction } from "node:vm";
 import { readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
 import { createDate } from "../../nodejs/time/date.ts";
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
+import { NEEDS } from "../needs.ts";
 import { findPackages } from "../optional-packages.ts";
 import type { EmscriptenModule } from "./wasm-snapshot.ts";
-
-const PACKAGE = "@electric-sql/pglite";
 
 /** The database's clock and source of randomness. */
 export interface Surroundings {
@@ -41,7 +40,8 @@ export interface LoadedPGlite {
 type Body = (module: object, ...names: readonly unknown[]) => void;
 
 /** @param from the file that asks for it @returns where the package begins @throws BackendError */
-export const findPGlite = (from: string): string => findPackages("PostgreSQL", from, [PACKAGE])[0];
+export const findPGlite = (from: string): string =>
+  findPackages("PostgreSQL", from, NEEDS.pglite.packages)[0];
 
 /** @param main where the package begins */
 export function versionOf(main: string): string {

@@ -10,6 +10,8 @@ import { message, quoted } from "../../wire/postgres.ts";
 import { queryPostgres } from "../final-state/query-postgres.ts";
 import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
 import { findPGlite, versionOf } from "./pglite.ts";
+import { type PostgresSetup, runSetup } from "./run-setup.ts";
+import { USE_INSTALLED } from "./session-functions.ts";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { cachedResult } from "../../nodejs/files/cached-result.ts";
 
@@ -25,7 +27,7 @@ export interface PostgresSettings {
   readonly connectionsMax?: number;
   /** For an installed server: lines of `postgresql.conf`, as `{ statement_timeout: "5s" }`. */
   readonly config?: Readonly<Record<string, string | number>>;
-  /** For an installed server. It runs after `schema`. */
+  /** It runs after `schema`. Only an installed server takes programs with `real: true`. */
   readonly setup?: Setup;
 }
 
@@ -42,20 +44,32 @@ export function postgres(settings: PostgresSettings = {}): PostgresMachine {
 }
 
 /** @param file of the system, from which paths begin */
-export async function loadPostgres(file: string, settings: PostgresSettings): Promise<BackendMachine> {
+export async function loadPostgres(
+  file: string,
+  settings: PostgresSettings,
+  setup: PostgresSetup,
+): Promise<BackendMachine> {
   const { connectionsMax = 100 } = settings;
   const schema = readSchema(file, settings.schema ?? "");
   const server = await loadBackendProgram("postgres-server");
+  const main = findPGlite(file);
+  const schemaId = hashOf(JSON.stringify([main, versionOf(main), schema]));
+  const saved =
+    setup.steps.length === 0
+      ? undefined
+      : await cachedResult(["PGlite after setup", schemaId, setup], async () => {
+          const made = await runSetup(await createDatabase(file, schema), server, setup);
+          return { ...made, id: hashOf(made.files) };
+        });
+  const id = saved?.id ?? schemaId;
   let creating: Promise<Database> | undefined;
   let database: Database;
   const prepare = async (): Promise<void> =>
-    void (database = await (creating ??= createDatabase(file, schema)));
-  const main = findPGlite(file);
-  const id = hashOf(JSON.stringify([main, versionOf(main), schema]));
+    void (database = await (creating ??= createDatabase(file, saved ?? schema)));
   // A thread that runs nothing needs only to know that the schema is sound.
   const notes =
-    schema.scripts.length === 0
-      ? schema.notes
+    saved !== undefined || schema.scripts.length === 0
+      ? (saved ?? schema).notes
       : await cachedResult(["PGlite", id], () => prepare().then(() => database.notes), { readsFiles: false });
   // A worker is there to run plans, and the time limit of its first is not meant for this.
   if (!isMainThread) await prepare();
@@ -111,5 +125,6 @@ export async function loadPostgres(file: string, settings: PostgresSettings): Pr
       },
     };
   };
-  return Object.assign(machine, { id, notes, prepare });
+  const realProblem = saved && `the setup of PGlite works only in simulated runs: use ${USE_INSTALLED}`;
+  return Object.assign(machine, { id, notes, prepare, realProblem });
 }

@@ -34,6 +34,17 @@ export const SESSION_FUNCTIONS = `
   create or replace function pg_catalog.pg_sleep_until(timestamptz) returns void language sql strict
     as $$ select pg_sleep_for($1 - clock_timestamp()) $$;`;
 
+/** Exchanges the advisory locks of sessions with the functions that refuse them. A second time undoes it. */
+export const SWAP_LOCKS = `
+  do $do$ declare f record; begin
+    for f in select proname as name, pg_get_function_identity_arguments(oid) as arguments
+      from pg_proc where proname ~ '^pg_(try_)?advisory_(un)?lock(_shared)?$'
+    loop
+      execute format('alter function %1$s(%2$s) rename to %1$s__; alter function %1$s_(%2$s) rename to %1$s;
+        alter function %1$s__(%2$s) rename to %1$s_', f.name, f.arguments);
+    end loop;
+  end $do$`;
+
 /** @param sleep advances the database's clock */
 export function offerSleep({ FS }: EmscriptenModule, sleep: (ms: number) => void): void {
   FS.mkdirTree(FOLDER);

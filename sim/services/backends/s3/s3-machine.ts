@@ -2,6 +2,7 @@
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { contentsOf } from "../contents.ts";
+import { NEEDS } from "../needs.ts";
 import { findPackages } from "../optional-packages.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
 import type { ObjectAccess } from "../store-access.ts";
@@ -41,7 +42,7 @@ export function objectsOf(run: RunRecord, machine: string): readonly S3Object[] 
 
 /** @param file of the system */
 export async function loadS3(file: string, host: string, settings: S3Settings): Promise<BackendMachine> {
-  const [s3rver] = findPackages("the S3 server", file, ["@20minutes/s3rver@4"]);
+  const [s3rver] = findPackages("the S3 server", file, NEEDS.s3.packages);
   const server = await loadBackendProgram("s3-server");
   const aliases = (settings.buckets ?? []).map((bucket) => `${bucket}.${host}`);
   const identity = identityFor(host, aliases);

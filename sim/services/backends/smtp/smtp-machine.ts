@@ -2,6 +2,7 @@
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { contentsOf } from "../contents.ts";
+import { NEEDS } from "../needs.ts";
 import { findPackages } from "../optional-packages.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
 import type { ProviderSettings } from "../trouble.ts";
@@ -44,7 +45,7 @@ export function mailsOf(run: RunRecord, machine: string): readonly Mail[] {
 
 /** @param file of the system */
 export async function loadSmtp(file: string, host: string, settings: SmtpSettings): Promise<BackendMachine> {
-  const packages = findPackages("the mail server", file, ["smtp-server@3", "postal-mime@4"]);
+  const packages = findPackages("the mail server", file, NEEDS.smtp.packages);
   const server = await loadBackendProgram("smtp-server");
   const identity = identityFor(host);
   return ({ isTroubled, takeRefusal }) => {

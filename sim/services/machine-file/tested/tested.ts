@@ -24,6 +24,8 @@ export interface Intent {
   readonly invariants: readonly string[];
   readonly isReadOnly: boolean;
   readonly offChecks: readonly string[];
+  /** The kinds of bugs that its backends cannot show. */
+  readonly hiddenKinds: readonly string[];
   /** The checks of a generated workload that have nothing to judge. */
   readonly idleChecks: (variant: string) => readonly string[];
 }
@@ -112,6 +114,7 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
       invariants: sortedNames(
         plan.invariants.filter((name) => intent.invariants.includes(name) || isInvariantFile(name)),
       ),
+      ...(intent.hiddenKinds.length > 0 && { hiddenKinds: sortedNames(intent.hiddenKinds) }),
     },
     routes: routesOf(intent.operations ?? [], attempts, seen),
     ...(blocked !== null && { blocked: { ...blocked, cause: hide(blocked.cause) } }),

@@ -17,7 +17,8 @@ const MACOS = { flags: ["-undefined", "dynamic_lookup"], install: "xcode-select 
 
 /** @returns the path of the library @throws UnsimulatedError */
 export function buildVfs(): string {
-  if (process.platform === "win32") throw new UnsimulatedError("SQLite on Windows", "use WSL 2");
+  if (process.platform === "win32")
+    throw new UnsimulatedError("SQLite on Windows", "add --container to the command, or use WSL 2");
   const { flags, install } = process.platform === "darwin" ? MACOS : LINUX;
   const source = fileURLToPath(packageFile("sim/services/nodejs/sqlite/sqlite-vfs.c"));
   const system = existsSync("/etc/os-release") ? readFileSync("/etc/os-release", "utf8") : process.platform;

@@ -2,6 +2,7 @@
 import { createRequire } from "node:module";
 import type * as Bson from "bson";
 import { BackendError } from "../../backend-error.ts";
+import { NEEDS } from "../../needs.ts";
 import type { InstalledServer } from "../installed-server.ts";
 import type { Connection } from "../server-process.ts";
 import type { MongodbSettings } from "./mongodb-machine.ts";
@@ -26,11 +27,7 @@ export function mongodbServer(
 ): InstalledServer {
   return {
     kind: "mongodb",
-    software: {
-      name: "MongoDB",
-      programs: ["mongod"],
-      packages: { conda: "mongodb" },
-    },
+    software: NEEDS.mongodb.server,
     port: PORT,
     socketName: "mongodb.sock",
     readyLine: /Waiting for connections/,

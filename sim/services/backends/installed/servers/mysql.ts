@@ -5,6 +5,7 @@ import { BackendError } from "../../backend-error.ts";
 import { numberIfExact } from "../../final-state/numbers.ts";
 import { findMigrations } from "../../schema/migration-folder.ts";
 import { DOWN } from "../../schema/split-sql.ts";
+import { NEEDS } from "../../needs.ts";
 import type { InstalledServer } from "../installed-server.ts";
 import type { Connection } from "../server-process.ts";
 import { createDatabase, logIn, quoted, resultOf, runScript, runScripts } from "./mysql-client.ts";
@@ -43,17 +44,7 @@ export function mysqlServer(
   return {
     kind: "mysql",
     login: { database },
-    software: {
-      name: "MariaDB or MySQL",
-      programs: ["mariadbd", "mysqld"],
-      folders: () => ["/usr/sbin", "/usr/libexec"],
-      packages: {
-        "apt-get": "mariadb-server-core mariadb-client-core",
-        dnf: "mariadb-server",
-        pacman: "mariadb",
-        conda: "mysql-server",
-      },
-    },
+    software: NEEDS.mysql.server,
     port: 3306,
     readyLine: /: ready for connections/,
     stopSignal: "SIGTERM",

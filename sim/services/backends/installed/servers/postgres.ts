@@ -1,5 +1,5 @@
 /** The PostgreSQL of this computer. */
-import { existsSync, readdirSync, realpathSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { PORT, RECOVERY_MS, STARTING } from "../../postgres/connections.ts";
 import type { PostgresSettings } from "../../postgres/postgres-machine.ts";
@@ -7,6 +7,7 @@ import { errorMessage, message, messagesOf, STARTUP, textsOf } from "../../../wi
 import { applySchema } from "../../schema/apply-schema.ts";
 import { readSchema } from "../../schema/read-schema.ts";
 import { BackendError } from "../../backend-error.ts";
+import { NEEDS } from "../../needs.ts";
 import type { ConnectionEnds, InstalledServer, Translator } from "../installed-server.ts";
 import { queryPostgres } from "../../final-state/query-postgres.ts";
 
@@ -31,7 +32,6 @@ const CONFIG = {
 };
 
 const INITDB = ["-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-locale", "-N", "--wal-segsize=1"];
-const DEBIAN = "/usr/lib/postgresql";
 const PROTOCOL_MAJOR = 3;
 const STARTUP_BYTES = { min: 8, max: 10_000 };
 
@@ -44,20 +44,7 @@ export function postgresServer(
 ): InstalledServer {
   return {
     kind: "postgres",
-    software: {
-      name: "PostgreSQL",
-      programs: ["postgres"],
-      folders: () =>
-        (existsSync(DEBIAN) ? readdirSync(DEBIAN) : [])
-          .sort((a, b) => Number(b) - Number(a))
-          .map((version) => `${DEBIAN}/${version}/bin`),
-      packages: {
-        "apt-get": "postgresql",
-        dnf: "postgresql-server postgresql-contrib",
-        pacman: "postgresql",
-        conda: "postgresql",
-      },
-    },
+    software: NEEDS.postgres.server,
     port: PORT,
     socketName: `.s.PGSQL.${PORT}`,
     readyLine: /database system is ready to accept connections/,

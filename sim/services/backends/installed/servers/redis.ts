@@ -3,6 +3,7 @@ import { relative } from "node:path";
 import { inputOf, withoutWaiting } from "../../../wire/input.ts";
 import { readResp, respCommand } from "../../../wire/resp.ts";
 import { BackendError } from "../../backend-error.ts";
+import { NEEDS } from "../../needs.ts";
 import type { InstalledServer, Replication } from "../installed-server.ts";
 import type { Connection } from "../server-process.ts";
 import { hideComputer } from "./redis-info.ts";
@@ -28,11 +29,7 @@ export function redisServer(settings: RedisSettings): InstalledServer {
   return {
     kind: "redis",
     login: { password },
-    software: {
-      name: "Redis",
-      programs: ["redis-server", "valkey-server"],
-      packages: { "apt-get": "redis-server", dnf: "valkey", pacman: "valkey", conda: "redis-server" },
-    },
+    software: NEEDS.redis.server,
     port: PORT,
     readyLine: /ready to accept connections/i,
     stopSignal: "SIGTERM",

@@ -1,0 +1,110 @@
+/** `doctor`: what each backend needs, and whether this computer has it. */
+import { dirname, join, resolve } from "node:path";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { CONTAINER_VARIABLE } from "../../engine/files/container.ts";
+import {
+  ADD_CONTAINER,
+  COMPILER,
+  type Computer,
+  installCommand,
+  locate,
+  unsupportedSystem,
+} from "../../services/backends/installed/software.ts";
+import {
+  BACKEND_NAMES,
+  type BackendName,
+  HIDDEN_BY,
+  type Need,
+  NEEDS,
+} from "../../services/backends/needs.ts";
+import { findPackage } from "../../services/backends/optional-packages.ts";
+import { dependsOn } from "../ci/setup.ts";
+import { ENGINE_ADVICE, installedEngines } from "../container/engine.ts";
+import { readMachineFiles } from "../container/read-machine-files.ts";
+import { type CliContext, printLines, toAction } from "../context.ts";
+import { EXIT, type ExitCode } from "../exit-code.ts";
+import type { DoctorFlags } from "../routes/doctor.ts";
+
+interface Examined {
+  readonly backend: string;
+  readonly status: "ready" | "missing" | "unsupported";
+  /** The paths of programs, and the names of packages. */
+  readonly installed: readonly string[];
+  readonly missing: readonly string[];
+  /** It installs what is missing. */
+  readonly command: string | null;
+  readonly cannotShow: string | null;
+}
+
+/** @param from the file from which packages are looked up */
+function examine(name: BackendName, from: string, computer: Computer): Examined {
+  const { title, server, packages = [] }: Need = NEEDS[name];
+  const common = { backend: title, cannotShow: name === "pglite" ? HIDDEN_BY.pglite : null };
+  const isUnsupported =
+    name === "sqlite"
+      ? computer.platform === "win32"
+      : server !== undefined && unsupportedSystem(computer) !== undefined;
+  if (isUnsupported) return { ...common, status: "unsupported", installed: [], missing: [], command: null };
+  const software = server === undefined ? (name === "sqlite" ? [COMPILER] : []) : [server, COMPILER];
+  const absent = software.filter((each) => locate(each, computer) === undefined);
+  const lacking = packages.filter((each) => findPackage(each, from) === null);
+  const missing = [...absent.map((each) => each.name), ...lacking];
+  const command =
+    lacking.length > 0 ? `npm install --save-dev ${lacking.join(" ")}` : installCommand(absent, computer);
+  return {
+    ...common,
+    status: missing.length === 0 ? "ready" : "missing",
+    installed: [
+      ...software.flatMap((each) => locate(each, computer) ?? []),
+      ...packages.filter((each) => !lacking.includes(each)),
+    ],
+    missing,
+    command: missing.length === 0 ? null : command,
+  };
+}
+
+function linesOf({ backend, status, installed, missing, command, cannotShow }: Examined): string[] {
+  const details = [
+    ...(status === "unsupported" ? [`it cannot run on this platform: ${ADD_CONTAINER}`] : []),
+    ...(installed.length > 0 ? [`installed: ${installed.join(", ")}`] : []),
+    ...(missing.length > 0 ? [`missing: ${missing.join(", ")}`, `run: ${command}`] : []),
+    ...(cannotShow === null ? [] : [`cannot show ${cannotShow}`]),
+  ];
+  return [`${status.padEnd(13)}${backend}`, ...details.map((line) => `${" ".repeat(15)}${line}`)];
+}
+
+async function doctor({ process }: CliContext, { system = [], json }: DoctorFlags): Promise<ExitCode> {
+  const { platform, arch, versions, env } = process;
+  const cwd = process.cwd();
+  const files = system.length === 0 ? [join(cwd, "package.json")] : system.map((file) => resolve(cwd, file));
+  const rows = files.flatMap((file) => {
+    const used = system.length === 0 ? new Set(BACKEND_NAMES) : readMachineFiles([file]).backends;
+    if (["sqlite3", "better-sqlite3"].some((name) => dependsOn(dirname(file), name))) used.add("sqlite");
+    return BACKEND_NAMES.filter((name) => used.has(name)).map((name) => examine(name, file, process));
+  });
+  const backends = [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()];
+  const engines = installedEngines(process);
+  const isInContainer = CONTAINER_VARIABLE in env;
+  const warnings =
+    platform === "win32" ? [`Services do not run natively on Windows yet: ${ADD_CONTAINER}.`] : [];
+  if (json) {
+    const facts = { platform, arch, node: versions.node, isInContainer, backends, engines, warnings };
+    printLines(process.stdout, [JSON.stringify({ kind: "cache-sim-doctor", version: 1, ...facts }, null, 2)]);
+  } else {
+    const engine = engines.length === 0 ? ENGINE_ADVICE : `--container can use ${engines.join(" or ")}`;
+    const lines = [
+      `Node.js ${versions.node} on ${platform} ${arch}${isInContainer ? ", in the container" : ""}`,
+      ...warnings,
+      "",
+      ...backends.flatMap(linesOf),
+      ...(backends.length === 0 ? [] : [""]),
+      "program(), http() and cache() need only Node.js.",
+      ...(isInContainer ? [] : [engine]),
+    ];
+    printLines(process.stdout, lines.map(visible));
+  }
+  const isReady = warnings.length === 0 && backends.every(({ status }) => status === "ready");
+  return system.length === 0 || isReady ? EXIT.ok : EXIT.violation;
+}
+
+export default toAction(doctor);

@@ -1,0 +1,128 @@
+/** Docker or Podman. Both take the flags that are used here. */
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { constants } from "node:os";
+import { createInterface } from "node:readline";
+import { z } from "zod";
+import { type Computer, locate } from "../../services/backends/installed/software.ts";
+import type { CliProcess } from "../context.ts";
+import { UsageError } from "../usage-error.ts";
+
+export interface Engine {
+  readonly program: string;
+  /** Root in a container is then the user of the host. */
+  readonly isRootless: boolean;
+  readonly isX64: boolean;
+}
+
+export const ENGINE_ADVICE =
+  "--container needs Docker or Podman, and found neither in PATH: see https://docs.docker.com/get-started/get-docker/ or https://podman.io/docs/installation";
+
+/** Docker's fields, and then Podman's. */
+const infoSchema = z.object({
+  ServerErrors: z.array(z.string()).nullish(),
+  OSType: z.string().optional(),
+  Architecture: z.string().optional(),
+  SecurityOptions: z.array(z.string()).nullish(),
+  host: z.object({ arch: z.string(), security: z.object({ rootless: z.boolean() }) }).optional(),
+});
+
+export function installedEngines(computer: Computer): string[] {
+  const chosen = computer.env["CACHE_SIM_ENGINE"] ?? "";
+  const names = ["docker", "podman"].filter((name) => chosen === "" || name === chosen);
+  if (names.length === 0)
+    throw new UsageError(`CACHE_SIM_ENGINE: expected docker or podman, got "${chosen}"`);
+  return names.flatMap(
+    (name) => locate({ name, programs: [name, `${name}.exe`], packages: {} }, computer) ?? [],
+  );
+}
+
+/** The first that answers. @throws UsageError */
+export function findEngine(computer: Computer): Engine {
+  const problems: string[] = [];
+  for (const program of installedEngines(computer)) {
+    const options = { env: computer.env, encoding: "utf8" } as const;
+    const { status, stdout, stderr, error } = spawnSync(program, ["info", "--format", "{{json .}}"], options);
+    const info = status === 0 ? infoOf(stdout) : undefined;
+    if (info === undefined || info.ServerErrors?.[0] !== undefined) {
+      const why = info?.ServerErrors?.[0] ?? error?.message ?? stderr.trim().split("\n")[0];
+      problems.push(`${program} does not answer (${why}): start it, and try again`);
+    } else if (info.OSType === "windows") {
+      problems.push(`${program} runs Windows containers: switch it to Linux containers`);
+    } else {
+      const isRootless =
+        info.host?.security.rootless ?? info.SecurityOptions?.includes("name=rootless") === true;
+      return {
+        program,
+        isRootless,
+        isX64: /^(?:amd64|x86_64)$/.test(info.host?.arch ?? info.Architecture ?? ""),
+      };
+    }
+  }
+  throw new UsageError(problems.length === 0 ? ENGINE_ADVICE : `--container: ${problems.join("; ")}`);
+}
+
+function infoOf(text: string): z.infer<typeof infoSchema> | undefined {
+  try {
+    return infoSchema.parse(JSON.parse(text));
+  } catch {
+    return undefined;
+  }
+}
+
+/** The value of `--mount` is a line of CSV. */
+export function mountOf(type: "bind" | "volume", source: string, target: string): string {
+  return [`type=${type}`, `source=${source}`, `target=${target}`]
+    .map((field) => (/[",\n]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field))
+    .join(",");
+}
+
+export interface Call {
+  readonly args: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  /** A step before the command reads nothing, and prints to stderr, since stdout may be JSON. */
+  readonly mode: "step" | "streams" | "terminal";
+  /** Changes each line of its output. */
+  readonly rewrite?: ((line: string) => string) | undefined;
+}
+
+export interface Ended {
+  readonly code: number;
+  /** The exit code for the signal that this process got meanwhile. */
+  readonly interruptCode: number | undefined;
+}
+
+/** Runs the engine, and passes each signal on exactly once: a second Ctrl-C would end the command without its report. */
+export async function callEngine(
+  process: CliProcess,
+  { program }: Engine,
+  { args, env, mode, rewrite }: Call,
+): Promise<Ended> {
+  const isWindows = process.platform === "win32";
+  const output = rewrite === undefined ? "inherit" : "pipe";
+  const child = spawn(program, args, {
+    env: { ...process.env, ...env },
+    stdio: mode === "step" ? ["ignore", 2, 2] : ["inherit", output, output],
+    // Otherwise the terminal would signal it too. With --tty, Ctrl-C is a byte of input.
+    detached: !isWindows && mode !== "terminal",
+  });
+  for (const name of ["stdout", "stderr"] as const) {
+    const input = child[name];
+    if (input !== null && rewrite !== undefined)
+      createInterface({ input }).on("line", (line) => process[name].write(`${rewrite(line)}\n`));
+  }
+  let interruptCode: number | undefined;
+  function passOn(signal: NodeJS.Signals): void {
+    interruptCode = 128 + constants.signals[signal];
+    // The console of Windows has told it already.
+    if (!isWindows) child.kill(signal);
+  }
+  const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+  for (const signal of signals) process.on(signal, passOn);
+  try {
+    const [code, signal] = (await once(child, "close")) as [number | null, NodeJS.Signals];
+    return { code: code ?? 128 + constants.signals[signal], interruptCode };
+  } finally {
+    for (const signal of signals) process.off(signal, passOn);
+  }
+}

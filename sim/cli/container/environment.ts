@@ -1,0 +1,149 @@
+/** What a project needs in a container: an image, volumes, and its packages. `--container` and `init devcontainer` both use it. */
+import { existsSync, readFileSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { commandLine } from "../../campaign/report/text/command-line.ts";
+import { hashOf } from "../../engine/files/disk-cache.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
+import { BACKEND_NAMES, type BackendName, type Need, NEEDS } from "../../services/backends/needs.ts";
+import { repositoryRoot } from "../ci/checkout.ts";
+import { allFiles, projectFiles } from "../ci/project-files.ts";
+import {
+  hasCacheSim,
+  installCommand,
+  installFolder,
+  isWorkspace,
+  LOCK_FILES,
+  managerOf,
+  systemPackages,
+  toolCommands,
+} from "../ci/setup.ts";
+import { systemCommands } from "../ci/templates.ts";
+import { UsageError } from "../usage-error.ts";
+import { readMachineFiles } from "./read-machine-files.ts";
+
+/** A volume, for the disk cache and for what package managers download. */
+export const HOME = "/home/cache-sim";
+
+/** In `node_modules`: the hash of what was installed there. */
+const STAMP = "node_modules/.cache-sim";
+
+export interface Wishes {
+  readonly cwd: string;
+  /** If there is none, all of the project count. */
+  readonly systems: readonly string[];
+  /** `all`: for `init`, which does not know them yet. `real`: real processes have no PGlite. */
+  readonly servers: "used" | "real" | "all";
+  readonly nodeVersion: string;
+  readonly isX64: boolean;
+  /** PostgreSQL runs only under a user that has a name. */
+  readonly uid?: number;
+  /** The path in the container of one on the host. */
+  readonly inside: (path: string) => string;
+}
+
+export interface Environment {
+  readonly dockerfile: string;
+  /** The `node_modules` of the host that volumes cover. */
+  readonly covered: readonly string[];
+  /** Shell commands that install the packages: always, and unless they are up to date. */
+  readonly install: string;
+  readonly update: string;
+}
+
+/** @throws UsageError */
+export function environmentOf(wishes: Wishes): Environment {
+  const { cwd, systems, inside } = wishes;
+  if (!hasCacheSim(cwd))
+    throw new UsageError("the container runs the project's own cache-sim: npm install --save-dev cache-sim");
+  const root = repositoryRoot(cwd);
+  const files = (systems.length > 0 ? systems : projectFiles(cwd).systems).map((file) => resolve(cwd, file));
+  const { backends, folders } = readMachineFiles(files);
+  const starts = [cwd, ...folders].filter((folder) => !/[\\/]node_modules(?:[\\/]|$)/.test(folder));
+  const projects = [...new Set(starts.flatMap((start) => installFolder(start, root) ?? []))].map(
+    (folder) => ({
+      folder,
+      packages: packagesIn(folder),
+    }),
+  );
+  const covered = [...new Set(projects.flatMap(({ packages }) => packages))].map((folder) =>
+    join(folder, "node_modules"),
+  );
+  const values: Readonly<Record<string, string>> = {
+    NODE: wishes.nodeVersion,
+    STEPS: imageSteps(wishes, backends, projects).join("\n"),
+    FOLDERS: JSON.stringify(["install", "-d", "-m", "777", HOME, ...covered.map(inside)]),
+  };
+  const inEach = (commandOf: (project: Project) => string): string =>
+    projects.map((each) => `${commandLine(["cd", inside(each.folder)])} && ${commandOf(each)}`).join(" && ");
+  const template = readFileSync(packageFile("templates/container/Dockerfile"), "utf8");
+  return {
+    dockerfile: template.replaceAll(/__([A-Z]+)__/g, (_, name: string) => values[name] as string),
+    covered,
+    install: inEach(({ folder }) => installCommand(folder)),
+    update: inEach(updateCommand),
+  };
+}
+
+interface Project {
+  /** Where the package manager runs. */
+  readonly folder: string;
+  /** The folders that it installs into. */
+  readonly packages: readonly string[];
+}
+
+function packagesIn(folder: string): string[] {
+  const members = (isWorkspace(folder) ? allFiles(folder) : [])
+    .filter((file) => basename(file) === "package.json")
+    .map((file) => dirname(join(folder, file)))
+    .filter((member) => existsSync(member) && !hasOwnLock(member));
+  return [...new Set([folder, ...members.sort()])];
+}
+
+const LOCKS = Object.values(LOCK_FILES).flat();
+
+const hasOwnLock = (folder: string): boolean => LOCKS.some((name) => existsSync(join(folder, name)));
+
+function imageSteps(
+  { servers, isX64, nodeVersion, uid = 0 }: Wishes,
+  used: ReadonlySet<BackendName>,
+  projects: readonly Project[],
+): string[] {
+  if (used.has("mongodb") && !isX64)
+    throw new UsageError(
+      "mongodb(): the container has MongoDB only on x86-64, since its clock is not simulated elsewhere. Run this system on an x86-64 computer, such as in CI",
+    );
+  const isWanted = (name: BackendName): boolean =>
+    used.has(name) ||
+    (servers === "all" && (name !== "mongodb" || isX64)) ||
+    (servers === "real" && name === "postgres" && used.has("pglite"));
+  const software = BACKEND_NAMES.filter(isWanted).flatMap((name) => (NEEDS[name] as Need).server ?? []);
+  const managers = new Set(projects.map(({ folder }) => managerOf(folder)));
+  const commands = [
+    systemCommands(systemPackages(software), ""),
+    [...new Set([...managers].flatMap((manager) => toolCommands(manager, Number.parseInt(nodeVersion, 10))))],
+    uid === 0 ? [] : [`getent passwd ${uid} || useradd --no-log-init --uid ${uid} cache-sim`],
+  ];
+  return [
+    ...commands.filter(({ length }) => length > 0).map((each) => `RUN ${each.join(" \\\n && ")}`),
+    // Otherwise pnpm would put its store into the repository.
+    ...(managers.has("pnpm")
+      ? [`ENV npm_config_store_dir=${HOME}/pnpm pnpm_config_store_dir=${HOME}/pnpm`]
+      : []),
+  ];
+}
+
+function updateCommand({ folder, packages }: Project): string {
+  const command = installCommand(folder);
+  const files = [
+    ...LOCKS.map((name) => join(folder, name)),
+    ...packages.map((each) => join(each, "package.json")),
+  ];
+  const hash = hashOf(
+    files
+      .filter((file) => existsSync(file))
+      .map((file) => hashOf(readFileSync(file)))
+      .join(),
+  );
+  const install = `rm -f ${STAMP} && ${command} && echo ${hash} > ${STAMP}`;
+  return `{ grep -qsx ${hash} ${STAMP} || { ${install}; }; }`;
+}

@@ -1,0 +1,122 @@
+/** `--container`: builds the image, installs the packages, and runs the same command without a network. */
+import { spawnSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ARGUMENTS_VARIABLE, CONTAINER_VARIABLE } from "../../engine/files/container.ts";
+import { cacheFolder, hashOf } from "../../engine/files/disk-cache.ts";
+import { repositoryRoot } from "../ci/checkout.ts";
+import { type CliContext, type CliProcess, printLines, toAction } from "../context.ts";
+import type { ExitCode } from "../exit-code.ts";
+import { UsageError } from "../usage-error.ts";
+import { callEngine, type Ended, type Engine, findEngine, mountOf } from "./engine.ts";
+import { environmentOf, HOME } from "./environment.ts";
+import { hostPaths } from "./host-paths.ts";
+
+/** Variables are passed by name, so that no value is on a command line. */
+const FOR_INSTALL = ["NPM_TOKEN", "NODE_AUTH_TOKEN"];
+const FOR_RUN = ["CI", "COLUMNS", "FORCE_COLOR", "NO_COLOR", "TZ", "CACHE_SIM_SHOW_SECRETS"];
+
+/** Starts the nearest cache-sim. `npx` would stand between it and its signals. */
+const START =
+  'd=$PWD; until [ -z "$d" ] || [ -x "$d/node_modules/.bin/cache-sim" ]; do d=${d%/*}; done; exec "$d/node_modules/.bin/cache-sim"';
+
+/** The exit codes with which the engine says that it could not start the command. */
+const NOT_STARTED = [125, 126, 127];
+
+async function runInContainer({ process, takeOver }: CliContext, args: readonly string[]): Promise<ExitCode> {
+  const cwd = process.cwd();
+  const root = repositoryRoot(cwd);
+  const { inside, argumentsInside, toHost } = hostPaths(root, process.platform);
+  const words = [...(cacheFolder() === null ? ["--no-cache"] : []), ...argumentsInside(args, cwd)];
+  const engine = findEngine(process);
+  const [uid = 0, gid = 0] = engine.isRootless ? [] : [process.getuid?.(), process.getgid?.()];
+  const isInit = args[0] === "init";
+  const { dockerfile, covered, update } = environmentOf({
+    cwd,
+    // That of `init` need not exist yet.
+    systems: isInit ? [] : systemsIn(args),
+    servers: isInit ? "all" : args.includes("--real") ? "real" : "used",
+    nodeVersion: process.versions.node,
+    isX64: engine.isX64,
+    uid,
+    inside,
+  });
+  const image = `localhost/cache-sim:${hashOf(dockerfile)}`;
+  const volume = (path: string): string =>
+    `cache-sim-${hashOf(JSON.stringify([path, uid, process.versions.modules]))}`;
+  const mounts = [
+    mountOf("bind", root, inside(root)),
+    mountOf("volume", volume(root), HOME),
+    ...covered.map((folder) => mountOf("volume", volume(folder), inside(folder))),
+  ];
+  const runArgs = (flags: readonly string[], variables: readonly string[], script: string): string[] => [
+    ...["run", "--rm", "--init", "--pull=never", `--user=${uid}:${gid}`, `--workdir=${inside(cwd)}`],
+    // SELinux would keep the container out of the repository.
+    ...["--security-opt=label=disable", ...mounts.map((mount) => `--mount=${mount}`), ...flags],
+    ...[`HOME=${HOME}`, ...variables].map((variable) => `--env=${variable}`),
+    ...[image, "sh", "-c", script],
+  ];
+  const present = (names: readonly string[]): string[] => names.filter((name) => name in process.env);
+
+  // Otherwise the engine would create them, as root.
+  for (const folder of covered) mkdirSync(folder, { recursive: true });
+  takeOver();
+  const steps = {
+    "build its image": () => buildImage(process, engine, image, dockerfile),
+    "install the packages": () =>
+      callEngine(process, engine, {
+        args: runArgs([], ["CI=1", ...present(FOR_INSTALL)], update),
+        mode: "step",
+      }),
+  };
+  for (const [what, step] of Object.entries(steps)) {
+    const { code, interruptCode } = await step();
+    if (interruptCode !== undefined) return interruptCode as ExitCode;
+    if (code !== 0)
+      throw new UsageError(`--container could not ${what} (exit code ${code}): the cause is above`);
+  }
+
+  const hasTerminal =
+    toHost === undefined && [process.stdin, process.stdout, process.stderr].every(({ isTTY }) => isTTY);
+  const flags = ["--network=none", "--interactive", ...(hasTerminal ? ["--tty"] : [])];
+  const { code } = await callEngine(process, engine, {
+    args: runArgs(flags, [`${CONTAINER_VARIABLE}=1`, ARGUMENTS_VARIABLE, ...present(FOR_RUN)], START),
+    env: { [ARGUMENTS_VARIABLE]: JSON.stringify(words) },
+    mode: hasTerminal ? "terminal" : "streams",
+    rewrite: toHost,
+  });
+  if (NOT_STARTED.includes(code))
+    throw new UsageError(`--container could not start the command (exit code ${code}): the cause is above`);
+  return code as ExitCode;
+}
+
+function systemsIn(args: readonly string[]): string[] {
+  return args.flatMap((word, at) =>
+    args[at - 1] === "--system" ? word : (/^--system=(.+)/s.exec(word)?.[1] ?? []),
+  );
+}
+
+/** Its context is a folder with only the Dockerfile, so nothing of the project can get into it. */
+async function buildImage(
+  process: CliProcess,
+  engine: Engine,
+  image: string,
+  dockerfile: string,
+): Promise<Ended> {
+  const { status } = spawnSync(engine.program, ["image", "inspect", image], {
+    env: process.env,
+    stdio: "ignore",
+  });
+  if (status === 0) return { code: 0, interruptCode: undefined };
+  printLines(process.stderr, [`Building the image ${image}, which later commands reuse.`]);
+  const folder = mkdtempSync(join(tmpdir(), "cache-sim-image-"));
+  try {
+    writeFileSync(join(folder, "Dockerfile"), dockerfile);
+    return await callEngine(process, engine, { args: ["build", `--tag=${image}`, folder], mode: "step" });
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+export default toAction(runInContainer);

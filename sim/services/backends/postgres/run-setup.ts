@@ -1,0 +1,47 @@
+/** Runs the programs of `setup` against PGlite. */
+import { message, messagesOf } from "../../wire/postgres.ts";
+import type { Program } from "../../nodejs/program/program.ts";
+import { runSimulated, runSteps, type SetupStep } from "../installed/prepare-files.ts";
+import { beginning, type Database, type SavedDatabase } from "./database.ts";
+import type { serve } from "./postgres-server.ts";
+import { SWAP_LOCKS, USE_INSTALLED } from "./session-functions.ts";
+
+export interface PostgresSetup {
+  /** The name of the machine. */
+  readonly host: string;
+  readonly steps: readonly SetupStep[];
+}
+
+/** @param server the program of the machine @throws BackendError */
+export async function runSetup(
+  database: Database,
+  server: Program,
+  { host, steps }: PostgresSetup,
+): Promise<SavedDatabase> {
+  const send = (...messages: readonly Uint8Array[]): Uint8Array =>
+    database.answer(Buffer.concat(messages), beginning());
+  function swapLocks(): void {
+    const error = messagesOf(send(message("Q", SWAP_LOCKS))).find(({ type }) => type === "E");
+    if (error !== undefined) throw new Error(`PGlite cannot swap its locks: ${error.body.toString()}`);
+  }
+  const serving: Program = {
+    ...server,
+    async start(modules) {
+      const module = (await server.start(modules)) as { readonly serve: typeof serve };
+      module.serve(database, { connectionsMax: 100, isRecovering: false, beforeTurn() {}, asked() {} });
+      return module;
+    },
+  };
+  const advice = `give it real: true, with ${USE_INSTALLED}`;
+  // Migration tools take an advisory lock against other copies of themselves. Here there are none, so they may have it.
+  swapLocks();
+  await runSteps(steps, async (step, seed) => {
+    const problem = await runSimulated(() => serving, { host, step, seed, advice });
+    // Ends whatever it has left open.
+    const rollback = message("Q", "rollback");
+    for (const each of [rollback, message("S"), rollback, message("Q", "discard all")]) send(each);
+    return problem;
+  });
+  swapLocks();
+  return database.save();
+}

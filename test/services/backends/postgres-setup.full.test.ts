@@ -1,0 +1,58 @@
+import { expect, test, vi } from "vitest";
+import { cliInProcess } from "../../cli/in-process.ts";
+import { createServiceFiles, runCalls } from "../../support/service-files.ts";
+
+const { fileOf, load } = createServiceFiles();
+
+vi.setConfig({ testTimeout: 240_000 });
+
+const systemWith = (setup: string): string => `import pg from "pg";
+import { defineSystem, postgres, program } from "cache-sim/node";
+export const system = defineSystem({
+  machines: { db: postgres({ schema: "create table log (id serial, text text)", setup: ${setup} }) },
+  operations: {
+    ask: {
+      async run({ input }) {
+        const client = new pg.Client("postgres://db").on("error", () => {});
+        await client.connect();
+        const answer = await client.query(input ?? "insert into log default values").then(({ rows }) => rows, ({ code }) => code);
+        await client.end();
+        return answer;
+      },
+    },
+  },
+});`;
+
+test("each run on PGlite starts from what its setup has committed, and the verdict says what PGlite hides", async () => {
+  fileOf(
+    "sql.mjs",
+    `import pg from "pg";
+    const client = new pg.Client("postgres://db");
+    await client.connect();
+    for (const sql of process.argv.slice(2)) await client.query(sql);
+    process.exit(0);`,
+  );
+  const steps = [
+    ["select pg_advisory_lock(1)", "alter table log add n int default 7", "begin", "drop table log"],
+    ["insert into log (text) values ('seed')"],
+  ].map((args) => `program("./sql.mjs", { args: ${JSON.stringify(args)} })`);
+  const file = fileOf("setup.sim.ts", systemWith(`[${steps.join()}]`));
+  const calls = ["insert into log (text) values ('run')", "table log", "select pg_advisory_lock(1)"].map(
+    (input) => ({ f: "ask", input }),
+  );
+  const rows = [
+    { id: 1, text: "seed", n: 7 },
+    { id: 2, text: "run", n: 7 },
+  ];
+  for (const _ of [1, 2]) {
+    const { outcome } = await runCalls(await load(file), file, calls);
+    expect(outcome.record.history.map(({ output }) => output)).toEqual([[], rows, "0A000"]);
+  }
+  const { stdout } = await cliInProcess(["run", "calm", "--system", file, "--seed", "1", "--workers", "1"]);
+  expect(stdout.replaceAll("\n", " ")).toMatch(/Not looked for: .*races between transactions \(PGlite/);
+});
+
+test("a real process needs the installed server", async () => {
+  const file = fileOf("real.sim.ts", systemWith('program("./sql.mjs", { real: true })'));
+  await expect(load(file)).rejects.toThrow('real: true, need server: "installed"');
+});
