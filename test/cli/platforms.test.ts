@@ -122,8 +122,14 @@ describe("--container", () => {
     expect(command).toEqual(expect.arrayContaining(["--network=none", "--user=501:20", `--workdir=${cwd}`]));
     expect(command.flatMap((word) => /^--mount=type=(\w+),.*target=(.*)/.exec(word)?.slice(1) ?? [])).toEqual(
       [
-        ...["bind", cwd, "volume", "/home/cache-sim"],
-        ...["volume", `${cwd}/node_modules`, "volume", `${cwd}/api/node_modules`],
+        "bind",
+        cwd,
+        "volume",
+        "/home/cache-sim",
+        "volume",
+        `${cwd}/node_modules`,
+        "volume",
+        `${cwd}/api/node_modules`,
       ],
     );
     expect(JSON.parse(read("arguments")).slice(-args.length)).toEqual(args);

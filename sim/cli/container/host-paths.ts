@@ -4,9 +4,9 @@ import { UsageError } from "../usage-error.ts";
 
 export interface HostPaths {
   /** @param path absolute */
-  inside(path: string): string;
+  readonly inside: (path: string) => string;
   /** @throws UsageError for a path that the container cannot see */
-  argumentsInside(args: readonly string[], cwd: string): string[];
+  readonly argumentsInside: (args: readonly string[], cwd: string) => string[];
   /** For a line of output. Undefined if paths are the same. */
   readonly toHost: ((line: string) => string) | undefined;
 }

@@ -1,10 +1,11 @@
 /** `--container`: builds the image, installs the packages, and runs the same command without a network. */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ARGUMENTS_VARIABLE, CONTAINER_VARIABLE } from "../../engine/files/container.ts";
 import { cacheFolder, hashOf } from "../../engine/files/disk-cache.ts";
+import { writeNewSource } from "../../engine/files/write-file.ts";
 import { repositoryRoot } from "../ci/checkout.ts";
 import { type CliContext, type CliProcess, printLines, toAction } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
@@ -22,7 +23,7 @@ const START =
   'd=$PWD; until [ -z "$d" ] || [ -x "$d/node_modules/.bin/cache-sim" ]; do d=${d%/*}; done; exec "$d/node_modules/.bin/cache-sim"';
 
 /** The exit codes with which the engine says that it could not start the command. */
-const NOT_STARTED = [125, 126, 127];
+const NOT_STARTED: ReadonlySet<number> = new Set([125, 126, 127]);
 
 async function runInContainer({ process, takeOver }: CliContext, args: readonly string[]): Promise<ExitCode> {
   const cwd = process.cwd();
@@ -51,11 +52,21 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
     ...covered.map((folder) => mountOf("volume", volume(folder), inside(folder))),
   ];
   const runArgs = (flags: readonly string[], variables: readonly string[], script: string): string[] => [
-    ...["run", "--rm", "--init", "--pull=never", `--user=${uid}:${gid}`, `--workdir=${inside(cwd)}`],
+    "run",
+    "--rm",
+    "--init",
+    "--pull=never",
+    `--user=${uid}:${gid}`,
+    `--workdir=${inside(cwd)}`,
     // SELinux would keep the container out of the repository.
-    ...["--security-opt=label=disable", ...mounts.map((mount) => `--mount=${mount}`), ...flags],
+    "--security-opt=label=disable",
+    ...mounts.map((mount) => `--mount=${mount}`),
+    ...flags,
     ...[`HOME=${HOME}`, ...variables].map((variable) => `--env=${variable}`),
-    ...[image, "sh", "-c", script],
+    image,
+    "sh",
+    "-c",
+    script,
   ];
   const present = (names: readonly string[]): string[] => names.filter((name) => name in process.env);
 
@@ -86,7 +97,7 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
     mode: hasTerminal ? "terminal" : "streams",
     rewrite: toHost,
   });
-  if (NOT_STARTED.includes(code))
+  if (NOT_STARTED.has(code))
     throw new UsageError(`--container could not start the command (exit code ${code}): the cause is above`);
   return code as ExitCode;
 }
@@ -112,7 +123,7 @@ async function buildImage(
   printLines(process.stderr, [`Building the image ${image}, which later commands reuse.`]);
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-image-"));
   try {
-    writeFileSync(join(folder, "Dockerfile"), dockerfile);
+    await writeNewSource(join(folder, "Dockerfile"), dockerfile);
     return await callEngine(process, engine, { args: ["build", `--tag=${image}`, folder], mode: "step" });
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -1,5 +1,9 @@
+import { readFileSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { cliInProcess } from "../../cli/in-process.ts";
+import { cli, root } from "../../support/cli.ts";
+import { folderOf } from "../../support/folder-of.ts";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";
 
 const { fileOf, load } = createServiceFiles();
@@ -55,4 +59,39 @@ test("each run on PGlite starts from what its setup has committed, and the verdi
 test("a real process needs the installed server", async () => {
   const file = fileOf("real.sim.ts", systemWith('program("./sql.mjs", { real: true })'));
   await expect(load(file)).rejects.toThrow('real: true, need server: "installed"');
+});
+
+test("without a compiler, init keeps the migration script, and says what its fallbacks cannot show", async () => {
+  const cwd = folderOf({
+    "package.json": JSON.stringify({
+      name: "notes",
+      type: "module",
+      scripts: { start: "node server.mjs", migrate: "node migrate.mjs" },
+    }),
+    "compose.yaml": `services:
+  notes:
+    build: .
+    environment: { DATABASE_URL: "postgres://app@db/app", REDIS_URL: "redis://queue:6379" }
+  db: { image: "postgres:16" }
+  queue: { image: "redis:7" }`,
+    "migrate.mjs": `import pg from "pg";
+      const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+      await pool.query("create table notes (id serial)");
+      await pool.end();`,
+    "server.mjs": `import express from "express";
+      import pg from "pg";
+      const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+      express()
+        .post("/notes", async (_, response) =>
+          response.status(201).json((await pool.query("insert into notes default values returning id")).rows[0]))
+        .listen(3000);`,
+  });
+  symlinkSync(join(root, "node_modules"), join(cwd, "node_modules"));
+  const { code, stdout } = await cli(["init"], { cwd, env: { PATH: cwd } });
+  const text = stdout.replaceAll(/\s+/g, " ");
+  expect(code, stdout).toBe(0);
+  expect(text).toMatch(/db is PGlite, which cannot show races between transactions.*?a C compiler/);
+  expect(text).toMatch(/queue is cache\(\), .*cannot run BullMQ/);
+  expect(text).toContain("1 of 1 writing operation works");
+  expect(readFileSync(join(cwd, "notes.sim.ts"), "utf8")).toMatch(/postgres\(\{\s*setup: .*migrate\.mjs/s);
 });
