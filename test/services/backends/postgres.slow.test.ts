@@ -142,6 +142,8 @@ test("a change between sessions with the same settings costs one statement", asy
   // PostgreSQL numbers the transactions of its one session.
   const number = "select split_part(virtualxid, '/', 2) from pg_locks where locktype = 'virtualxid'";
   const outputs = await talk("default", "", [
+    // The first session that leaves has found the server's own settings.
+    ["b", "set timezone = 'Europe/Rome'"],
     ["a", "set timezone = 'Asia/Tokyo'"],
     ["b", "set timezone = 'Asia/Tokyo'"],
     ["a", "select 1"],
@@ -152,8 +154,8 @@ test("a change between sessions with the same settings costs one statement", asy
     ["a", "show timezone"],
     ["b", "show timezone"],
   ]);
-  expect(outputs.slice(3, 6).map((each) => Number(each) - Number(outputs[3]))).toEqual([0, 1, 3]);
-  expect(outputs.slice(7)).toEqual(["Asia/Tokyo", "Europe/Rome"]);
+  expect(outputs.slice(4, 7).map((each) => Number(each) - Number(outputs[4]))).toEqual([0, 1, 3]);
+  expect(outputs.slice(8)).toEqual(["Asia/Tokyo", "Europe/Rome"]);
 });
 
 test("a setting that a function changes stays with its session", async () => {
