@@ -8,6 +8,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
+import { isTrialScenario } from "../../sim/engine/contract/trials.ts";
 import { readDefinition } from "../../sim/services/machine-file/service-definition.ts";
 import { servicesOf } from "../../sim/services/machine-file/service-shape.ts";
 import { treeCpuMs } from "./process-cpu.ts";
@@ -49,7 +50,11 @@ async function search(
   if (!existsSync(report)) throw new Error(readFileSync(join(cwd, "output.txt"), "utf8"));
   const { rows, findings = [] } = JSON.parse(readFileSync(report, "utf8")) as CampaignDocument;
   return {
-    runs: rows.reduce((sum, { tally }) => sum + tally.seedCount, 0),
+    // The seeds of a trial scenario are pairs of requests, and do not grow with `--seeds`.
+    runs: rows.reduce(
+      (sum, { scenario, tally }) => sum + (isTrialScenario(scenario) ? 0 : tally.seedCount),
+      0,
+    ),
     cpuSeconds,
     findings,
   };
