@@ -5,8 +5,10 @@ import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
 import { folderOf } from "../../support/folder-of.ts";
 
 test("reading and caching its modules leaves no trace in the buffers of a program", async () => {
+  // In Node.js 26, where a pool begins depends on its address.
   const folder = folderOf({
-    "main.cjs": `require("./small.cjs"); require("./typed.ts"); console.log(Buffer.from("a").byteOffset);`,
+    "main.cjs": `const start = Buffer.from("a").byteOffset;
+      require("./small.cjs"); require("./typed.ts"); console.log(Buffer.from("a").byteOffset - start);`,
     "small.cjs": "exports.one = 1;",
     "typed.ts": "export const two: number = 2;",
   });
@@ -17,7 +19,6 @@ test("reading and caching its modules leaves no trace in the buffers of a progra
     machines.stop();
     return machines.written.map(({ text }) => text).join("");
   }
-  const first = await printed();
-  expect(first).toMatch(/^\d+\n$/);
-  expect(await printed()).toBe(first);
+  // Node rounds the first buffer up to 8 bytes.
+  expect([await printed(), await printed()]).toEqual(["8\n", "8\n"]);
 });
