@@ -10,7 +10,7 @@ import { message, quoted } from "../../wire/postgres.ts";
 import { queryPostgres } from "../final-state/query-postgres.ts";
 import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
 import { findPGlite, versionOf } from "./pglite.ts";
-import { type PostgresSetup, runSetup } from "./run-setup.ts";
+import type { PostgresSetup } from "./run-setup.ts";
 import { USE_INSTALLED } from "./session-functions.ts";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { cachedResult } from "../../nodejs/files/cached-result.ts";
@@ -58,6 +58,8 @@ export async function loadPostgres(
     setup.steps.length === 0
       ? undefined
       : await cachedResult(["PGlite after setup", schemaId, setup], async () => {
+          // Programs may import this file through `cache-sim/node`, and cannot load what runs programs.
+          const { runSetup } = await import("./run-setup.ts");
           const made = await runSetup(await createDatabase(file, schema), server, setup);
           return { ...made, id: hashOf(made.files) };
         });
