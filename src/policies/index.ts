@@ -5,7 +5,7 @@ import { chain } from "./chain.ts";
 import { naive } from "./naive.ts";
 import { paxos } from "./paxos.ts";
 import { quorum } from "./quorum.ts";
-import { raft } from "./raft.ts";
+import { raft } from "./multi-paxos.ts";
 
 /** The name that `naive` had first: programs, plans and reports written before use it. */
 const seed: Policy = { ...naive, name: "seed" };

@@ -3,7 +3,7 @@
  *
  * Terms, pre-vote, appends, ReadIndex, leases, sessions and leadership transfer are Raft's (D. Ongaro, "Consensus: Bridging Theory and
  * Practice", 2014). The log is not: the store takes its place, so a new leader recovers from a quorum as in Multi-Paxos, where Raft
- * compares logs in the election. `docs/decisions/0049-raft.md` says why.
+ * compares logs in the election. `docs/decisions/0049-multi-paxos.md` says why.
  */
 import { ballotOf } from "../base/record-changes.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -12,8 +12,8 @@ import { majorityOf } from "../replication/membership/placement.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { requireFit } from "./capacity.ts";
 import type { Policy, PolicyNode } from "./policy.ts";
-import { createClient } from "./raft/client.ts";
-import { Groups } from "./raft/groups.ts";
+import { createClient } from "./multi-paxos/client.ts";
+import { Groups } from "./multi-paxos/groups.ts";
 import { REPLICAS_REACH, type Reach } from "./reach.ts";
 import { createChanges, foundIn, REGISTER_PROMISES } from "./register/changes.ts";
 

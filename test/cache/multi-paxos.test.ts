@@ -7,7 +7,7 @@ import {
   type PolicyNode,
   type PolicyRequest,
 } from "../../src/index.ts";
-import { raft } from "../../src/policies/raft.ts";
+import { raft } from "../../src/policies/multi-paxos.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
 import { createCluster, createManualCluster, type ManualCluster, type ManualOptions } from "./cluster.ts";
 
