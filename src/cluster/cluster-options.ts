@@ -10,6 +10,7 @@ import { isLoopback, readEndpoint } from "./endpoints.ts";
 import { drawUnguessable, machineName, warn } from "./machine.ts";
 import type { MemberOptions } from "./member.ts";
 import { createNodeSockets, type TlsIdentity } from "./node-sockets.ts";
+import { withFirstName } from "../policies/index.ts";
 import { nameOfPolicy } from "./policy-name.ts";
 import type { Problem } from "./problems.ts";
 import type { Endpoint, Sockets } from "./sockets.ts";
@@ -145,6 +146,8 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
   resolveOptions({ ...completed, replication, transport: { ...transport, peers } });
   // Nodes call each other by address, also those that they have found by a name.
   const peerNames = members.map(({ host }) => host);
+  const givenPolicy = nameOfPolicy(policy.name, cache.policyOptions, policy.parameters);
+  const knownPolicy = withFirstName(givenPolicy);
   return {
     sockets:
       sockets ??
@@ -164,7 +167,8 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
     members,
     expected,
     terms: {
-      policy: nameOfPolicy(policy.name, cache.policyOptions, policy.parameters),
+      policy: knownPolicy,
+      ...(givenPolicy !== knownPolicy && { givenPolicy }),
       replication,
       ttlMode: cache.ttlMode ?? "absolute",
       eviction: cache.eviction ?? "refuse",

@@ -15,10 +15,9 @@ const TURNED_AWAY_MS = 3000;
  * @param usual the parameters that the policy has when none are given
  */
 export function differenceOf(own: Terms, other: Terms, usual: PolicyParameters): string | null {
-  const names = Object.keys(own) as (keyof Terms)[];
-  const name = names.find((term) =>
-    term === "policy" ? !isSamePolicy(own.policy, other.policy, usual) : own[term] !== other[term],
-  );
+  if (!isSamePolicy(own.policy, other.policy, usual))
+    return `has policy ${other.givenPolicy ?? other.policy}, and this node ${own.givenPolicy ?? own.policy}`;
+  const name = (["replication", "ttlMode", "eviction"] as const).find((term) => own[term] !== other[term]);
   return name === undefined ? null : `has ${name} ${other[name]}, and this node ${own[name]}`;
 }
 

@@ -22,7 +22,10 @@ export interface Acceptance extends NodeIncarnation {
 
 /** What all nodes of a cluster must have in common. */
 export interface Terms {
+  /** Under its first name, which earlier releases compare with their own. */
   readonly policy: string;
+  /** As the user named it, where that differs. Only for messages: it need not be the same. */
+  readonly givenPolicy?: string;
   readonly replication: number;
   readonly ttlMode: string;
   readonly eviction: string;

@@ -1,31 +1,49 @@
-/** The policy under which a server wrote its journal. It is in a file beside the journal, which earlier releases leave alone. */
+/**
+ * The policy under which a server wrote its journal. The file `policy` beside the journal has it under the name that earlier releases
+ * know. `policy-name` has it as the user gave it, if that was by another name.
+ */
 import { join } from "node:path";
 import { messageOf } from "../base/errors.ts";
+import { withFirstName } from "../policies/index.ts";
 import { COMPUTER } from "../storage/wal/file-system.ts";
 import { parsePolicy } from "./policy-setting.ts";
 import { UsageError } from "./usage-error.ts";
 
-const pathIn = (folder: string): string => join(folder, "policy");
-
 /** Null if none is noted. @throws UsageError for a file that names none */
 export async function readPolicy(folder: string): Promise<string | null> {
-  // Opening the journal says what is wrong with the folder.
-  const text = await COMPUTER.readFile(pathIn(folder), "utf8").catch(() => null);
+  const path = join(folder, "policy");
+  const text = await readLine(path);
+  if (text === null) return null;
   try {
-    return text === null ? null : parsePolicy(text.trim());
+    const policy = parsePolicy(text);
+    const given = await readLine(join(folder, "policy-name"));
+    // An earlier release may have noted another policy since.
+    return given !== null && withFirstName(given) === policy ? given : policy;
   } catch (error) {
-    throw new UsageError(`${pathIn(folder)}: ${messageOf(error)}; remove that file, and start with --policy`);
+    throw new UsageError(`${path}: ${messageOf(error)}; remove that file, and start with --policy`);
   }
 }
 
 export async function notePolicy(folder: string, policy: string): Promise<void> {
-  const draft = `${pathIn(folder)}.new`;
+  const known = withFirstName(policy);
+  const namePath = join(folder, "policy-name");
+  await writeLine(join(folder, "policy"), known);
+  if (known !== policy || (await readLine(namePath)) !== null) await writeLine(namePath, policy);
+}
+
+async function readLine(path: string): Promise<string | null> {
+  // Opening the journal says what is wrong with the folder.
+  return (await COMPUTER.readFile(path, "utf8").catch(() => null))?.trim() ?? null;
+}
+
+async function writeLine(path: string, line: string): Promise<void> {
+  const draft = `${path}.new`;
   const file = await COMPUTER.open(draft, "w+");
   try {
-    await file.writeFile(`${policy}\n`);
+    await file.writeFile(`${line}\n`);
     await file.sync();
   } finally {
     await file.close();
   }
-  await COMPUTER.rename(draft, pathIn(folder));
+  await COMPUTER.rename(draft, path);
 }

@@ -10,6 +10,7 @@ import { openCache } from "../node/open-cache.ts";
 import type { Limits } from "../base/options.ts";
 import type { CacheSetup } from "../node/setup.ts";
 import { messageOf } from "../base/errors.ts";
+import { withFirstName } from "../policies/index.ts";
 import { notePolicy, readPolicy } from "./journal-policy.ts";
 import type { Log } from "./log.ts";
 import { flagOf, type Settings } from "./settings.ts";
@@ -76,7 +77,7 @@ export async function startNode(
   const { policy = before } = settings;
   const node = await startUnder(policy, settings, log, onProblem, further);
   if (journal === undefined || policy === before) return node;
-  if (noted !== null)
+  if (noted !== null && withFirstName(noted) !== withFirstName(policy))
     log("warn", `the journal was written under the policy ${noted}, and goes on under ${policy}`);
   await notePolicy(journal, policy).catch((error: unknown) =>
     log(

@@ -63,7 +63,7 @@ export function createUpdates(
 
   function refuse(): never {
     throw new NotSupportedError(
-      `the policy ${policyName} cannot update a value in one step; the policies paxos and raft can`,
+      `the policy ${policyName} cannot update a value in one step; the policies paxos and multi-paxos can`,
     );
   }
 

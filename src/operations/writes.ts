@@ -27,7 +27,7 @@ export function createWrites(
 
   function refuseCompareAndSet(): never {
     throw new NotSupportedError(
-      `the policy ${policyName} cannot compare and set; the policies paxos, raft and async-primary can`,
+      `the policy ${policyName} cannot compare and set; the policies paxos, multi-paxos and async-primary can`,
     );
   }
 

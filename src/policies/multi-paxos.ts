@@ -1,9 +1,9 @@
 /**
- * Consensus with a leader: one group for each set of replicas, whose leader orders writes and appends them in batches.
+ * Multi-Paxos: one group for each set of replicas, whose leader orders the writes of each key and appends them in batches.
  *
- * Terms, pre-vote, appends, ReadIndex, leases, sessions and leadership transfer are Raft's (D. Ongaro, "Consensus: Bridging Theory and
- * Practice", 2014). The log is not: the store takes its place, so a new leader recovers from a quorum as in Multi-Paxos, where Raft
- * compares logs in the election. `docs/decisions/0049-multi-paxos.md` says why.
+ * There is no log: the store takes its place. So any voter may win an election and then recovers from a quorum, and writes of different
+ * keys have no order. Terms, pre-vote, appends, ReadIndex, leases, sessions and leadership transfer come from Raft (D. Ongaro,
+ * "Consensus: Bridging Theory and Practice", 2014). `docs/decisions/0049-multi-paxos.md` says why.
  */
 import { ballotOf } from "../base/record-changes.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -26,11 +26,11 @@ const UNREACHED: ReadonlySet<Reach> = new Set([
   "after-own-store",
 ]);
 
-export const raft: Policy = {
-  name: "raft",
+export const multiPaxos: Policy = {
+  name: "multi-paxos",
   summary:
-    "each set of replicas elects a leader, which orders writes and appends them in batches; linearizable, " +
-    "compare-and-set included, while a majority of the key's replicas is up",
+    "each set of replicas elects a leader, which replicates writes in batches, without a log or an order across keys; " +
+    "linearizable, compare-and-set included, while a majority of the key's replicas is up",
   promises: REGISTER_PROMISES,
   parameters: [
     {
@@ -84,10 +84,10 @@ export const raft: Policy = {
   endsWithOperations: true,
   supportsFlush: true,
   acknowledgedBy: majorityOf,
-  create: createRaft,
+  create: createMultiPaxos,
 };
 
-function createRaft(kit: PolicyKit): PolicyNode {
+function createMultiPaxos(kit: PolicyKit): PolicyNode {
   const { hooks, parameters, store, ttl } = kit;
   const leaseMs = parameters["reads"] === READS.indexOf("lease") ? (parameters["leaseMs"] ?? 0) : 0;
   const groups = new Groups(kit, leaseMs);

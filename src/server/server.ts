@@ -32,7 +32,7 @@ import { TUNABLES } from "./tunables.ts";
 import { CommandStatistics } from "./command-statistics.ts";
 
 export interface ServerOptions {
-  /** A node of the cluster. Commands that depend on what is there need one with the policy `paxos` or `raft`. */
+  /** A node of the cluster. Commands that depend on what is there need one with the policy `paxos` or `multi-paxos`. */
   readonly cache: Cache;
   readonly sockets: Sockets;
   /** That of the system by default. */

@@ -12,7 +12,7 @@ import { type Load, measure, type Result, VALUE_BYTES, withClusters } from "./re
 type Print = (line?: string) => void;
 
 const CALIBRATED = "quorum";
-const PREDICTED = ["abd", "paxos", "raft"];
+const PREDICTED = ["abd", "paxos", "multi-paxos"];
 const LARGE_BYTES = 4100;
 /** The busy ones come first, so that V8 has optimized the code. */
 const LOADS: readonly Load[] = [16, 1].flatMap((clients) =>

@@ -2,7 +2,7 @@
  * Three servers on this machine beside redis-server, and how long writes stop when a node ends:
  * `npm run bench -- throughput [POLICY]... [journal]`. Needs Linux, redis-server, redis-benchmark and a quiet machine.
  *
- * The first node gets the first command, so under `raft` it is the leader.
+ * The first node gets the first command, so under `multi-paxos` it is the leader.
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -42,7 +42,7 @@ export async function throughputFigures(print: Print, words: readonly string[]):
     print(
       `${whole(KEYS)} keys of 100 bytes, 50 connections to one node, --pipeline-order node; medians of ${ROUNDS}`,
     );
-    for (const policy of named.length > 0 ? named : ["paxos", "raft", "raft(reads=lease)"]) {
+    for (const policy of named.length > 0 ? named : ["paxos", "multi-paxos", "multi-paxos(reads=lease)"]) {
       print(policy);
       await withCluster(policy, folder, (nodes) => compare(print, nodes, redis));
       for (const signal of ["SIGTERM", "SIGSTOP"] as const)

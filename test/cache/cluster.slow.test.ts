@@ -563,6 +563,13 @@ describe("a cluster", () => {
   });
 });
 
+test("nodes that say raft and multi-paxos are one cluster", async () => {
+  const all = ["raft", "multi-paxos", "raft"].flatMap((policy, index) => start([index + 1], { policy }));
+  await ready(all);
+  await write(all[0]);
+  await expectAll(all[1]);
+});
+
 describe("a node that was started wrongly", () => {
   test.each<[Partial<ClusterOptions>, string, RegExp]>([
     [{ secret: "sesame" }, "wrong-secret", /10\.0\.0\.[123]:7400 has another secret/],
@@ -572,6 +579,7 @@ describe("a node that was started wrongly", () => {
       "other-options",
       /has policy paxos, and this node quorum: give this node the same/,
     ],
+    [{ policy: "multi-paxos" }, "other-options", /has policy paxos, and this node multi-paxos: give/],
     [{ name: "n2" }, "name-taken", /has the name "n2"|another node of the name "n2"/],
   ])("says why it cannot join: %j", async (options, problem, message) => {
     await ready(start([1, 2, 3]));

@@ -27,7 +27,7 @@ async function versionOf(cache: Cache, key: string): Promise<string | null> {
   return found.status === "hit" ? found.version : null;
 }
 
-describe.each(["async-primary", "paxos", "raft"])("compareAndSet, with %s", (policy) => {
+describe.each(["async-primary", "paxos", "multi-paxos"])("compareAndSet, with %s", (policy) => {
   test("sets when the expected version is there, and otherwise changes nothing and says what is", async () => {
     const { caches } = clusterOf(policy);
     const [a, b] = caches as [Cache, Cache];

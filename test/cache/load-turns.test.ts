@@ -40,7 +40,7 @@ describe("a load that others are waited for", () => {
   test.each(soundPolicies)("is one in the whole cluster, with %s", async (name) => {
     const { loads, load } = start({ policy: policyNamed(name) });
     // The time of the load does not include the first election.
-    if (name === "raft")
+    if (name === "multi-paxos")
       await cluster.await(Promise.all(cluster.names.map((node) => cluster.node(node).get("k"))));
     const startedMs = cluster.clock.now().monoMs;
     const found = await cluster.await(Promise.all(cluster.names.flatMap((node) => [load(node), load(node)])));

@@ -7,7 +7,7 @@ import {
   type PolicyNode,
   type PolicyRequest,
 } from "../../src/index.ts";
-import { raft } from "../../src/policies/multi-paxos.ts";
+import { multiPaxos } from "../../src/policies/multi-paxos.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
 import { createCluster, createManualCluster, type ManualCluster, type ManualOptions } from "./cluster.ts";
 
@@ -21,7 +21,7 @@ async function start(options: ManualOptions = {}) {
   const lost = new Set<string>();
   const policies: PolicyNode[] = [];
   cluster = createCluster(3, {
-    policy: { ...raft, create: (kit) => (policies[policies.length] = raft.create(kit)) },
+    policy: { ...multiPaxos, create: (kit) => (policies[policies.length] = multiPaxos.create(kit)) },
     latencyMs: 10,
     connect: (transport) => ({
       ...transport,
@@ -51,7 +51,7 @@ test("the writes of one turn are one append, the leader's reads one heartbeat, a
 });
 
 test("a leader and one follower of five serve nothing outdated", async () => {
-  cluster = createCluster(5, { policy: raft, replication: 5, latencyMs: 10 });
+  cluster = createCluster(5, { policy: multiPaxos, replication: 5, latencyMs: 10 });
   await cluster.await(cluster.node("n1").set("k", 0));
   cluster.network.cut(["n1", "n2"], ["n3", "n4", "n5"]);
   await cluster.await(cluster.node("n3").set("k", 1));
@@ -66,7 +66,7 @@ test("a lease serves reads without a message", async () => {
 test("parameters have names, also in the server's setting", async () => {
   await start(policyOf("Raft(reads = lease, window=2)"));
   expect(() => createCache(policyOf("raft(reads=leese)"))).toThrow(/must be index or lease, got leese/);
-  expect(() => policyOf("raft(lease)")).toThrow(/such as raft\(reads=lease\)/);
+  expect(() => policyOf("raft(lease)")).toThrow(/such as multi-paxos\(reads=lease\)/);
 });
 
 describe.each([{ reads: "index" }, { reads: "lease", leaseMs: 600 }])("with %o", (policyOptions) => {
@@ -138,8 +138,8 @@ test("an uncommitted entry does not replace what a later leader has served", asy
 });
 
 test.each([
-  ["paxos", "raft", "paxos"],
-  ["abd", "raft"],
+  ["paxos", "multi-paxos", "raft", "paxos"],
+  ["abd", "multi-paxos"],
 ])("journals move from %s to %s", async (...names) => {
   cluster = createManualCluster(3, {});
   const disks = cluster.names.map(() => new FakeDisk());

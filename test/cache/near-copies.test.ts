@@ -25,7 +25,7 @@ const WAYS = [
   { name: "quorum", confirmed: 3, policyOptions: { read: 1, write: 3 } },
   { name: "async-primary", confirmed: 1 },
   { name: "paxos", confirmed: 2 },
-  { name: "raft", confirmed: 2 },
+  { name: "multi-paxos", confirmed: 2 },
 ];
 
 describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {

@@ -68,7 +68,7 @@ test("frames of a network within the process take as long as it says, also witho
 test.each<[object | string, RegExp]>([
   [
     { policy: "qourum" },
-    /policies naive, abd, quorum, async-primary, paxos, raft, chain, .*got "qourum"; did you mean "quorum"\?$/,
+    /policies naive, abd, quorum, async-primary, paxos, multi-paxos, chain, .*got "qourum"; did you mean "quorum"\?$/,
   ],
   [{ policy: "quorum(read=1)" }, /parameters go into policyOptions$/],
   [{ policy: {} }, /option policy: expected one of the policies .*got an object$/],

@@ -26,7 +26,7 @@ describe.each([
   ["quorum", 3],
   ["async-primary", 3],
   ["paxos", 3],
-  ["raft", 3],
+  ["multi-paxos", 3],
 ])("under %s, with %i nodes", (name, count) => {
   function start(options: Partial<CacheOptions> = {}): Cache {
     cluster = createCluster(count, { policy: policyNamed(name), ...options });

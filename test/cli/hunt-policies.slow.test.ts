@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
 import { policyNames } from "../../src/policies/index.ts";
 import { emptyFolder } from "../support/cli.ts";
+import { amount } from "../support/depth.ts";
 import { cliInProcess } from "./in-process.ts";
 
 /** Hunts briefly. @returns the policies in the report */
@@ -19,7 +20,13 @@ test("a hunt that names no policy runs all that give guarantees", async () => {
   expect(await hunted(emptyFolder())).toEqual(policyNames.filter((name) => name !== "naive"));
 });
 
-test.each([[["naive", "abd"]], [["abd", "quorum", "async-primary", "paxos"]]])(
+const FORMER = [
+  [["abd", "quorum", "async-primary", "paxos", "raft", "chain"]],
+  [["abd", "quorum", "async-primary", "paxos"]],
+  [["naive", "abd"]],
+];
+
+test.each(FORMER.slice(0, amount(2, 3)))(
   "a hunt resumes with %j, the default of an earlier release",
   async (policies) => {
     const folder = emptyFolder();

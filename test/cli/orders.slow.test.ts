@@ -27,10 +27,10 @@ test.each([
   expect([...row.broken.keys()]).toContain("linearizable");
 });
 
-// Under `raft` and `chain` this row does not finish within minutes.
+// Under `multi-paxos` and `chain` this row does not finish within minutes.
 test.each(
   sampled(
-    policyNames.filter((name) => name !== "raft" && name !== "chain"),
+    policyNames.filter((name) => name !== "multi-paxos" && name !== "chain"),
     3,
   ),
 )("Under %s, nodes with the same memory act alike, and keep their promises", async (policy) => {

@@ -1,3 +1,4 @@
+import { presentSubjects } from "../../sim/engine/contract/subject-text.ts";
 import { policy as readOneWriteAll } from "../../examples/read-one-write-all.ts";
 import { describe, expect, test } from "vitest";
 import { invariants } from "../../sim/cache/invariants/index.ts";
@@ -22,13 +23,13 @@ const EXAMPLE = "./examples/read-one-write-all.ts";
 const registry = await withSubjectFiles({ systems: [cacheSystem], invariants }, [EXAMPLE]);
 const system = registry.systems[0] ?? cacheSystem;
 
-export const ways: readonly Way[] = [...policies, readOneWriteAll].flatMap((policy) =>
+export const ways: readonly Way[] = [...presentSubjects(policies), readOneWriteAll].flatMap((policy) =>
   policy.durability.map((durability) => ({ name: policy.name, policy, durability })),
 );
 
 const scenarios = scenarioNames.map((name) => ({ name, loaded: loadedScenario(name) }));
 /** What carries messages does not depend on what they say, so these need not all carry those of every policy. */
-const ON_CONNECTIONS = new Set(["abd", "paxos", "raft"]);
+const ON_CONNECTIONS = new Set(["abd", "paxos", "multi-paxos"]);
 
 /** @param isMeant by the places of the way and the scenario among all */
 export function testKeptPromises(

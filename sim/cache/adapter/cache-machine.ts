@@ -1,5 +1,5 @@
 /** The cache's own server as a machine beside a user's services, for every Redis client. */
-import { policyNames } from "../../../src/policies/index.ts";
+import { policyNamed, policyNames } from "../../../src/policies/index.ts";
 import type { NamedMachine } from "../../services/machine-file/service-system.ts";
 import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 
@@ -19,7 +19,7 @@ export function cache(settings: CacheSettings = {}): NamedMachine {
   const { count = 1, password, policy, journal = false, ...others } = settings;
   const [stranger] = Object.keys(others);
   if (stranger !== undefined) throw new RangeError(`cache() has no setting "${stranger}"`);
-  if (policy !== undefined && !policyNames.some((name) => name === policy)) {
+  if (policy !== undefined && policyNamed(policy) === undefined) {
     throw new RangeError(
       `no policy is called "${policy}": expected ${oneOf("policies", policyNames)}${didYouMean(policy, policyNames)}`,
     );

@@ -1,4 +1,5 @@
 /** What becomes of the requests of clients: which form of the cache they use, and how. */
+import { presentNameOf } from "../../../src/policies/index.ts";
 import { ms } from "@phyxius/clock";
 import type { Cache, Policy } from "../../../src/index.ts";
 import type { SnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
@@ -46,9 +47,11 @@ export function createPerformers(
     0,
   );
 
+  const policyName = presentNameOf(policy.name);
+
   function performerWithout(cache: Cache): (request: CacheRequest) => Promise<CacheAnswer> {
     if (plan.protocol === "redis")
-      return serve(machine, cache, policy.name === "paxos" || policy.name === "raft");
+      return serve(machine, cache, policyName === "paxos" || policyName === "multi-paxos");
     if (plan.protocol === "groups") return createGroupedPerformer(cache, clock, hasNear);
     if (plan.protocol === "flushes") return createFlushingPerformer(cache, clock, hasNear);
     if (plan.protocol !== "many") return (request) => perform(cache, clock, request, hasNear);
@@ -72,7 +75,7 @@ export function createPerformers(
         isUndisturbed: isUndisturbed && asked.deadlineMs >= plan.deadlineMs,
         nearCopiesMax: nearCopiesOf(plan).recordsMax,
         setBackMs,
-        policy: policy.name,
+        policy: policyName,
         files,
       });
     }

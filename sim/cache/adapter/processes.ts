@@ -1,7 +1,7 @@
 /** Runs the nodes of the cache as processes: its own server, and clients that speak the protocol of Redis. */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { policyNamed, policyNames } from "../../../src/policies/index.ts";
+import { policyNamed, policyNames, presentNameOf } from "../../../src/policies/index.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
@@ -14,11 +14,11 @@ import process from "node:process";
 const CLUSTER_PORT = 7400;
 const SECRET = "known-to-this-run";
 /** The policies under which the server can change a value that depends on the present one. */
-const CHANGING: ReadonlySet<string> = new Set(["paxos", "raft"]);
+const CHANGING: ReadonlySet<string> = new Set(["paxos", "multi-paxos"]);
 
 /** The operations that clients can do over Redis. */
 function ofRedis(policy: string): readonly string[] {
-  return CHANGING.has(subjectBaseName(policy))
+  return CHANGING.has(presentNameOf(subjectBaseName(policy)))
     ? ["get", "set", "delete", "touch", "compareAndSet"]
     : ["get", "set"];
 }
@@ -28,7 +28,8 @@ export const cachePrograms: Programs = {
   usualPolicy: "paxos",
   problem({ policy, cluster }) {
     const name = subjectBaseName(policy);
-    if (!SERVED.includes(name)) return `the server has no policy "${name}": it has ${SERVED.join(", ")}`;
+    if (!SERVED.includes(presentNameOf(name)))
+      return `the server has no policy "${name}": it has ${SERVED.join(", ")}`;
     return cluster.release === undefined ? null : "only the present release has a server for this";
   },
   limits: ({ protocol }) =>

@@ -1,4 +1,5 @@
 import { fileURLToPath } from "node:url";
+import { presentSubjects } from "../../engine/contract/subject-text.ts";
 import { isFile, subjectIn } from "../../experiments/compare/build.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
 import { type Builds, bothPlans } from "../../experiments/compare/both-plans.ts";
@@ -45,7 +46,7 @@ async function compareBuilds(
   const before = buildAt(path);
   const isAll = words.length === 0 && flags.system === undefined && flags.policy === undefined;
   const seeds = flags.seeds ?? (isAll ? SEEDS_OF_ALL : SEEDS_USUAL);
-  const selected = isAll ? { ...flags, policy: policies.map(({ name }) => name) } : flags;
+  const selected = isAll ? { ...flags, policy: presentSubjects(policies).map(({ name }) => name) } : flags;
   const { jobs: all, registry } = await prepareCampaign(context, selected, words);
   const builds = new Map(all.map((job) => [job, [before, presentBuild(job, path)] as const]));
   const buildsOf = (job: FileJob) => builds.get(job) as Builds;

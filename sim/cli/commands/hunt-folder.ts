@@ -46,7 +46,11 @@ export function earlierHunt(folder: string, shard: Shard | null): CampaignDocume
 }
 
 /** What earlier releases hunted by default, the latest first. */
-const FORMER_POLICIES = [["abd", "quorum", "async-primary", "paxos"], USUAL_POLICIES];
+const FORMER_POLICIES = [
+  ["abd", "quorum", "async-primary", "paxos", "raft", "chain"],
+  ["abd", "quorum", "async-primary", "paxos"],
+  USUAL_POLICIES,
+];
 
 /** The policies of a hunt that names none. One that an earlier release began keeps the default of that release. */
 export function usualPolicies(earlier: CampaignDocument | null): readonly string[] {

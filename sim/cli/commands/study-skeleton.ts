@@ -5,7 +5,7 @@ export const studySkeleton = (
 name: "${name}"
 story: Which policy suits our load and our regions, and how long does a crash stop writes?
 # "npx cache-sim list" shows all policies. The path of your own file works too.
-policies: [abd, paxos, raft]
+policies: [abd, paxos, multi-paxos]
 seeds: 20
 measures: [availability, lost-writes] # besides those that are plotted
 # What all runs share. Replace the times with those of your machines.

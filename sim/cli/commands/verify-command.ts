@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
+import { isSameSubject } from "../../engine/contract/subject-text.ts";
 import { keptPlanCommand } from "../../campaign/report/campaign/kept-plans.ts";
 import { plainStory } from "../../campaign/report/run/shrink-report.ts";
 import {
@@ -69,7 +70,9 @@ async function verifyFindings(
     for (const saved of wanted) {
       const { id, plan } = saved;
       status.show(`verifying ${id}, ${findings.length + 1} of ${wanted.length}`);
-      const others = known.filter(([other, { policy }]) => other !== id && policy === plan.policy);
+      const others = known.filter(
+        ([other, { policy }]) => other !== id && isSameSubject(policy, plan.policy),
+      );
       const task = { kind: "verify", plan, others, runsMax: flags.runs } as const;
       const verified = await perform(pool, task, flags.timeBudget, interrupt.signal);
       const finding = await written(saved, verified, { reports: flags.reports, regressionFile, problems });

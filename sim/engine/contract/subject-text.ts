@@ -105,7 +105,10 @@ export function suitsReplication(
 }
 
 /** The first name of each subject that was renamed. Files, commands and programs may use either name. */
-const FIRST_NAMES: ReadonlyMap<string, string> = new Map([["naive", "seed"]]);
+const FIRST_NAMES: ReadonlyMap<string, string> = new Map([
+  ["naive", "seed"],
+  ["multi-paxos", "raft"],
+]);
 
 /**
  * A subject's text with the first name of the subject. Compare subjects by it: it is the same for all names,

@@ -85,7 +85,7 @@ export interface SubjectParameter {
   readonly name: string;
   /** One line, for lists and errors. */
   readonly summary: string;
-  /** Words that stand for the values 0, 1 and so on, as in `raft(reads=lease)`. */
+  /** Words that stand for the values 0, 1 and so on, as in `multi-paxos(reads=lease)`. */
   readonly names?: readonly string[] | undefined;
   readonly min: number;
   readonly maxFor: (replication: number) => number;

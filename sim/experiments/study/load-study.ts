@@ -127,7 +127,7 @@ function checkPolicies(
   const found = checkNames(["policies"], listed, check);
   for (const policy of Object.keys(grid)) {
     const path = ["grid", policy];
-    if (!listed.includes(policy))
+    if (!listed.some((each) => isSameSubject(each, policy)))
       found.push({ ...problem(path, "not among the policies: add it"), at: "key" });
     else if (Object.keys(grid[policy] ?? {}).length === 0)
       found.push(problem(path, "expected parameters with values"));
@@ -242,7 +242,8 @@ function expandPolicies(policies: readonly string[], grid: Grid): string[] {
   return [
     ...new Set(
       policies.flatMap((policy) => {
-        const parameters = Object.hasOwn(grid, policy) ? Object.entries(grid[policy] ?? {}) : [];
+        const [, own = {}] = Object.entries(grid).find(([name]) => isSameSubject(name, policy)) ?? [];
+        const parameters = Object.entries(own);
         if (parameters.length === 0) return [policy];
         const combinations = parameters.reduce<string[][]>(
           (sofar, [name, values]) =>

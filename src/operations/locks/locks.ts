@@ -67,7 +67,7 @@ export function createLocks(
   function requireUpdates(): void {
     if (policy.update === undefined) {
       throw new NotSupportedError(
-        `the policy ${policyName} cannot keep locks; the policies paxos and raft can`,
+        `the policy ${policyName} cannot keep locks; the policies paxos and multi-paxos can`,
       );
     }
     if (eviction === "refuse") return;

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -27,6 +27,38 @@ test("a node that evicts has no more room for versions than the heap of a deploy
   // Half of them are kept, and each takes about 600 bytes while it waits to be dropped.
   expect(((maxOf("records") - maxOf("values")) / 2) * 600).toBeLessThan(50_000_000);
   await leave();
+});
+
+test("multi-paxos is noted as earlier releases know it, and keeps the name that it was given", async () => {
+  const journal = mkdtempSync(join(tmpdir(), "journal-policy-"));
+  onTestFinished(() => rmSync(journal, { recursive: true }));
+  const seen: unknown[] = [];
+  async function restart(policy?: string): Promise<void> {
+    const { cache, leave } = await startNode(
+      { journal, ...(policy && { policy }) },
+      (_level, text) => void seen.push(text),
+      () => {},
+    );
+    seen.push(`${replicaOf(cache)?.policy}, noted as ${readFileSync(join(journal, "policy"), "utf8")}`);
+    await leave();
+  }
+  for (const policy of [
+    "multi-paxos(window=2)",
+    undefined,
+    "raft(window=2)",
+    undefined,
+    "multi-paxos(window=2)",
+  ])
+    await restart(policy);
+  // As an earlier release does it.
+  writeFileSync(join(journal, "policy"), "abd\n");
+  await restart();
+  expect(seen).toEqual([
+    ...["multi-paxos", "multi-paxos", "raft", "raft", "multi-paxos"].map(
+      (name) => `${name}, noted as raft(window=2)\n`,
+    ),
+    "abd, noted as abd\n",
+  ]);
 });
 
 test("a journal keeps its policy until another one is named", async () => {

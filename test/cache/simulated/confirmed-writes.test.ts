@@ -37,7 +37,7 @@ async function contradictionsOf(policy: Policy, monitors: Plan["monitors"]): Pro
   return violations.map(({ summary }) => summary);
 }
 
-describe.each(["paxos", "raft", "chain"])("under %s", (name) => {
+describe.each(["paxos", "multi-paxos", "chain"])("under %s", (name) => {
   const policy = defined(policyNamed(name));
 
   test.each([

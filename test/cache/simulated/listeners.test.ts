@@ -3,7 +3,7 @@ import { soundPolicies } from "../../../sim/cli/known.ts";
 import type { KeyChange } from "../../../src/index.ts";
 import { outcomeOf, repeatedly } from "../../support/api-runs.ts";
 
-const REPEATING = ["paxos", "raft"];
+const REPEATING = ["paxos", "multi-paxos"];
 
 const older = (change: KeyChange): KeyChange => ({
   ...change,

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { presentSubjects } from "../../../sim/engine/contract/subject-text.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { readScenario } from "../../../sim/engine/plan/load/load-file.ts";
@@ -56,7 +57,7 @@ const named = (name: string): Policy => policyNamed(name) as Policy;
 describe("in a run", () => {
   test("whoever orders the writes of a key compares and sets, and the others refuse", async () => {
     const results = new Map<string, Set<string | undefined>>();
-    for (const policy of policies.filter(({ hasFixedOwners }) => hasFixedOwners)) {
+    for (const policy of presentSubjects(policies).filter(({ hasFixedOwners }) => hasFixedOwners)) {
       const { record } = await outcomeOf("compare-and-set.yaml", policy, 3);
       const swaps = record.history.filter(
         ({ kind, expected }) => kind === "compareAndSet" && expected !== null,
@@ -87,7 +88,7 @@ describe("in a run", () => {
 
   test.each(
     sampled(
-      policies.filter(({ hasFixedOwners }) => hasFixedOwners),
+      presentSubjects(policies).filter(({ hasFixedOwners }) => hasFixedOwners),
       3,
     ),
   )(

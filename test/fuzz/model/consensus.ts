@@ -1,4 +1,4 @@
 /** Whether the policy has updates and locks. */
 export function hasConsensus(policy: string): boolean {
-  return policy === "paxos" || policy === "raft";
+  return policy === "paxos" || policy === "multi-paxos";
 }

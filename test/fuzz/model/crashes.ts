@@ -79,7 +79,7 @@ export async function fullRestart(session: Session, draw: Draw): Promise<string 
   const { world, cluster, clock } = session;
   if (hasPrimary(session) || !mayRestart(session) || world.room === "tight") return null;
   // An election must write.
-  if (world.policy === "raft") return null;
+  if (world.policy === "multi-paxos") return null;
   // Under `paxos`, a read must write if a replica has only a copy. Nothing here writes generations anew.
   const hasGenerations = session.happened.has("clear") || session.happened.has("deleteTag");
   if (world.policy === "paxos" && hasGenerations) return null;

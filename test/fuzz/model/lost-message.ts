@@ -26,7 +26,7 @@ export async function loseOne(session: Session, draw: Draw): Promise<string> {
   await eventually(session, () => unhealthy(session));
   const key = newName(session, "retried");
   // The limit has no room for elections.
-  if (world.policy === "raft")
+  if (world.policy === "multi-paxos")
     for (const node of cluster.members()) await partOf(session, cluster.cacheOf(node)).read(key);
   const limitMs = TIMING.retryMs + ROUND_TRIPS_MAX * 2 * (world.latencyMs + (world.syncMs ?? 0)) + SPARE_MS;
   for (const [name, call] of CALLS) {

@@ -34,7 +34,7 @@ async function peek({ session, cache, part, key }: Call): Promise<boolean> {
 async function compareAndSet(call: Call): Promise<boolean> {
   const { session, draw, cache, part, key, value, ttlMs } = call;
   const version = await readVersion(call);
-  if (!["paxos", "raft", "async-primary"].includes(session.world.policy)) return false;
+  if (!["paxos", "multi-paxos", "async-primary"].includes(session.world.policy)) return false;
   const expected = draw.pick("expected", [version, version, null, NO_VERSION]);
   const [swap, span] = await ask(call, (limit) => part.compareAndSet(key, expected, value, ttlMs, limit));
   const presence = session.model.presenceOf(key, span);

@@ -72,7 +72,7 @@ async function lookAtHalf(session: Session, draw: Draw): Promise<void> {
 
 export async function halfWrites(session: Session, draw: Draw): Promise<string | null> {
   const { world } = session;
-  if (world.replication < 3 || !["abd", "paxos", "raft"].includes(world.policy)) return null;
+  if (world.replication < 3 || !["abd", "paxos", "multi-paxos"].includes(world.policy)) return null;
   await recover(session);
   // Where room is tight, what has not ended yet must leave some.
   for (let count = world.room === "tight" ? 1 : HALF_WRITES; count > 0; count--)

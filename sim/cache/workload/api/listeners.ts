@@ -10,8 +10,8 @@ const KEYS = ["a", "b", "c", "d"];
 const LOOK_MS = 10;
 /** Where nothing is wrong, a node sends its next notification within that time. */
 const QUIET_MS = 500;
-/** These repeat a write under a new version: `paxos` when it was outbid, `raft` at a new leader. */
-const REPEATING: ReadonlySet<string> = new Set(["paxos", "raft"]);
+/** These repeat a write under a new version: `paxos` when it was outbid, `multi-paxos` at a new leader. */
+const REPEATING: ReadonlySet<string> = new Set(["paxos", "multi-paxos"]);
 
 /** A user's policy may repeat writes too, and on real processes the policy is not known. */
 function mayRepeatWrites(policy: string | null): boolean {

@@ -119,7 +119,7 @@ export async function runApiOperation(
 }
 
 /** The model knows what these promise, and which faults they tolerate. */
-const MODELLED_POLICIES = ["abd", "quorum", "async-primary", "paxos", "raft"];
+const MODELLED_POLICIES = ["abd", "quorum", "async-primary", "paxos", "multi-paxos"];
 
 function suitsModel({ policy, isUndisturbed }: ApiSurroundings, deadlineMs: number): boolean {
   return (
