@@ -67,6 +67,8 @@ export interface ClientOperations {
   /** Lets a call become an operation; otherwise counts the refusal and throws it. */
   admit(check: () => void): void;
   begin(kind: OperationKind, key: string, deadlineMs: number): PendingOperation;
+  /** A time of records, such as `Operation.startedMs`, as wall time. */
+  wallMsOf(timeMs: number): number;
   readonly read: Read;
   /** What a get finds, if it is a value that is fresh, or the word that there is none. Counted nowhere. */
   look(operation: PendingOperation): Promise<Found | null>;
@@ -155,8 +157,10 @@ export function createClientOperations(
       return { status: "stale", value, source, version };
     }
     const value = values.decode<T>(json);
-    if (expireAtMs !== undefined)
+    if (expireAtMs !== undefined) {
       operation.remainingMs = publicRemainingMs(ttl.remainingMs({ expireAtMs }) - staleMs);
+      operation.endMs = expireAtMs - staleMs;
+    }
     // Nobody calls a copy back when one of its tags is deleted.
     if (near !== null && heldAs !== null && tags === undefined) {
       near.offer(key, json, heldAs, version, staleMs);
@@ -310,6 +314,12 @@ export function createClientOperations(
     },
 
     begin: (kind, key, deadlineMs) => operations.begin(kind, key, deadlineMs),
+
+    wallMsOf(timeMs) {
+      if (!ttl.isRestated) return timeMs;
+      const { wallMs, monoMs } = clock.now();
+      return wallMs + (timeMs - monoMs);
+    },
 
     read,
 

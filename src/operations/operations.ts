@@ -155,6 +155,7 @@ export function createOperations(options: OperationsOptions): Operations {
         waitsForGone: true,
         seen: null,
         remainingMs: null,
+        endMs: undefined,
         forgotten: 0,
         gather: null,
         retries: null,

@@ -1,5 +1,6 @@
 /** Reads of one key: from a near copy, from what this node knows alone, or from the replicas. */
 import { NotSupportedError } from "../base/errors.ts";
+import { END, endIn } from "./exact-end.ts";
 import type { KeyCalls } from "./key-calls.ts";
 import { RESERVED } from "../base/key-names.ts";
 import type { KeyedOperations, KeyedParts, OperationOptions } from "./keyed-operations.ts";
@@ -36,6 +37,11 @@ export function createReads(
   function end({ remainingMs }: PendingOperation, { status }: Lookup, onFound?: OnFound): void {
     count(endOf(status));
     if (status === "hit") onFound?.(remainingMs ?? Number.POSITIVE_INFINITY);
+  }
+
+  function requireEnds(): void {
+    if (policy.fill !== undefined) return;
+    throw new NotSupportedError(`the policy ${policyName} does not say when a value ends`);
   }
 
   return {
@@ -76,13 +82,17 @@ export function createReads(
 
     async read<T>(key: string, options?: OperationOptions, onFound?: OnFound): Promise<Entry<T | undefined>> {
       const { deadlineMs = timing.deadlineMs } = options ?? {};
-      const operation = client.begin("get", check(key, options, deadlineMs), deadlineMs);
+      const wantsEnd = endIn(options) !== undefined;
+      const full = check(key, options, deadlineMs, wantsEnd ? requireEnds : undefined);
+      const operation = client.begin("get", full, deadlineMs);
       const found = await client.read<T>(operation, false);
       end(operation, found, onFound);
       if (found.status === "unavailable") throw found.error;
       if (found.status === "hit") {
         const { value, version } = found;
-        return { value, version, remainingMs: operation.remainingMs ?? Number.POSITIVE_INFINITY };
+        const { remainingMs, endMs = Number.POSITIVE_INFINITY } = operation;
+        const entry = { value, version, remainingMs: remainingMs ?? Number.POSITIVE_INFINITY };
+        return wantsEnd ? Object.assign(entry, { [END]: client.wallMsOf(endMs) }) : entry;
       }
       // What a compare-and-set expects there.
       return { value: undefined, version: null, remainingMs: 0 };
@@ -90,10 +100,7 @@ export function createReads(
 
     async remainingMs(key, options, onFound) {
       const { deadlineMs = timing.deadlineMs } = options ?? {};
-      const full = check(key, options, deadlineMs, () => {
-        if (policy.fill !== undefined) return;
-        throw new NotSupportedError(`the policy ${policyName} does not say when a value ends`);
-      });
+      const full = check(key, options, deadlineMs, requireEnds);
       const operation = client.begin("get", full, deadlineMs);
       const found = await client.read(operation, false);
       end(operation, found, onFound);

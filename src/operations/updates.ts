@@ -17,6 +17,7 @@ import { formatVersion, type Version } from "../base/version.ts";
 import { publicRemainingMs } from "../storage/ttl/forever.ts";
 import { CallTime } from "./call-time.ts";
 import type { WriteEvents } from "./client-operations.ts";
+import { END, endIn, ttlUntil } from "./exact-end.ts";
 import type { KeyCalls } from "./key-calls.ts";
 import type { KeyedOperations, KeyedParts, OperationOptions } from "./keyed-operations.ts";
 import { isDeleted } from "./tags.ts";
@@ -52,6 +53,12 @@ type End =
   /** It depends on whether one of these was deleted. */
   | { readonly kind: "asks"; readonly text: string; readonly tags: Tags };
 
+/** In the time of records: when the operation began, and when the value ends that it found. */
+interface Times {
+  readonly startedMs: number;
+  readonly endMs: number;
+}
+
 const NOTHING: StoredValue = { json: null, staleMs: 0 };
 
 export function createUpdates(
@@ -70,7 +77,12 @@ export function createUpdates(
   /** @param change what it throws is thrown to the caller */
   async function run(
     key: string,
-    change: (held: StoredValue, remainingMs: number, version: Version | null) => PolicyUpdate<End>,
+    change: (
+      held: StoredValue,
+      remainingMs: number,
+      version: Version | null,
+      times: Times,
+    ) => PolicyUpdate<End>,
     options: OperationOptions | undefined,
     requireMore: () => void,
   ): Promise<unknown> {
@@ -83,12 +95,14 @@ export function createUpdates(
     const time = new CallTime(parts, deadlineMs);
     /** The last text with tags that was asked about. */
     let asked: { readonly text: string; readonly isOver: boolean } | null = null;
+    let startedMs = 0;
 
     function decide(
       text: string | null,
       _counter: number,
       remainingMs: number,
       version: Version | null,
+      expireAtMs = startedMs + remainingMs,
     ): PolicyUpdate<End> {
       let held = text === null ? NOTHING : decodeStored(text);
       if (text !== null && held.tags !== undefined) {
@@ -96,7 +110,10 @@ export function createUpdates(
         if (asked.isOver) held = NOTHING;
       }
       try {
-        return change(held, remainingMs - held.staleMs, version);
+        return change(held, remainingMs - held.staleMs, version, {
+          startedMs,
+          endMs: expireAtMs - held.staleMs,
+        });
       } catch (error) {
         return leave({ kind: "threw", error });
       }
@@ -104,6 +121,7 @@ export function createUpdates(
 
     for (;;) {
       const operation = client.begin("update", full, time.leftMs);
+      ({ startedMs } = operation);
       const trail = { operation: operation.id, key: full };
       const events: WriteEvents<End> = {
         started: { type: "cache.update.started", ...trail },
@@ -175,7 +193,12 @@ export function createUpdates(
       change: (entry: Entry<T> | undefined) => EntryChange<Result>,
       options?: OperationOptions,
     ): Promise<Result> {
-      function changed(held: StoredValue, leftMs: number, version: Version | null): PolicyUpdate<End> {
+      function changed(
+        held: StoredValue,
+        leftMs: number,
+        version: Version | null,
+        times: Times,
+      ): PolicyUpdate<End> {
         const { json } = held;
         const entry =
           json === null
@@ -184,12 +207,18 @@ export function createUpdates(
                 value: values.decode<T>(json),
                 remainingMs: publicRemainingMs(leftMs),
                 version: version && formatVersion(version),
+                ...(endIn(options) !== undefined && { [END]: client.wallMsOf(times.endMs) }),
               };
         const { next, result } = requireAtOnce(change(entry));
         if (next === undefined) return leave({ kind: "done", result, isChanged: false });
         const { value, ttlMs } = next;
         if (ttlMs !== undefined) requireTtl(ttlMs, limits);
-        return replace(held, value === undefined ? null : values.encode(value), ttlMs, result);
+        const endMs = endIn(next);
+        const lifetimeMs =
+          endMs === undefined || ttlMs === undefined
+            ? ttlMs
+            : ttlUntil(endMs, ttlMs, client.wallMsOf(times.startedMs));
+        return replace(held, value === undefined ? null : values.encode(value), lifetimeMs, result);
       }
       return (await run(key, changed, options, () => requireChange(change))) as Result;
     },

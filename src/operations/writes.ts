@@ -6,6 +6,7 @@ import type { PolicySwap } from "../policies/policy.ts";
 import { recordedTtlMs } from "../storage/ttl/forever.ts";
 import { CallTime } from "./call-time.ts";
 import type { WriteEvents } from "./client-operations.ts";
+import { endIn, ttlUntil } from "./exact-end.ts";
 import type { KeyCalls } from "./key-calls.ts";
 import type { KeyedOperations, KeyedParts, OperationOptions, SetOptions } from "./keyed-operations.ts";
 import type { Swap } from "../base/results.ts";
@@ -35,11 +36,14 @@ export function createWrites(
     full: string,
     expected: string | null,
     text: string,
-    ttlMs: number,
+    ttlMsMax: number,
     deadlineMs: number,
+    endMs: number | undefined,
   ): Promise<PolicySwap> {
     const { compareAndSet = refuseCompareAndSet } = policy;
     const operation = client.begin("compareAndSet", full, deadlineMs);
+    const ttlMs =
+      endMs === undefined ? ttlMsMax : ttlUntil(endMs, ttlMsMax, client.wallMsOf(operation.startedMs));
     const trail = { operation: operation.id, key: full };
     const events: WriteEvents<PolicySwap> = {
       started: { type: "cache.compare_and_set.started", ...trail, expected, ttlMs },
@@ -56,8 +60,16 @@ export function createWrites(
   }
 
   /** @param text what it throws the write fails with */
-  function store(full: string, text: () => string, ttlMs: number, deadlineMs: number): Promise<void> {
+  function store(
+    full: string,
+    text: () => string,
+    ttlMsMax: number,
+    deadlineMs: number,
+    endMs?: number,
+  ): Promise<void> {
     const operation = client.begin("set", full, deadlineMs);
+    const ttlMs =
+      endMs === undefined ? ttlMsMax : ttlUntil(endMs, ttlMsMax, client.wallMsOf(operation.startedMs));
     const { id } = operation;
     const events: WriteEvents<void> = {
       started: { type: "cache.set.started", operation: id, key: full, ttlMs },
@@ -105,7 +117,7 @@ export function createWrites(
       }
       const lifetimeMs = jittered(ttlMs);
       if (tags.length > 0) return storeTagged(full, json, tags, lifetimeMs, deadlineMs);
-      return store(full, () => json, lifetimeMs, deadlineMs);
+      return store(full, () => json, lifetimeMs, deadlineMs, endIn(options));
     },
 
     async compareAndSet<T>(
@@ -127,7 +139,14 @@ export function createWrites(
       const time = new CallTime(parts, deadlineMs);
       let there = expected;
       for (;;) {
-        const { isSet, version, value } = await swap(full, there, encoded, lifetimeMs, time.leftMs);
+        const { isSet, version, value } = await swap(
+          full,
+          there,
+          encoded,
+          lifetimeMs,
+          time.leftMs,
+          endIn(options),
+        );
         if (isSet) return { isSet, version };
         const { json, tags } = value === null ? { json: null } : decodeStored(value);
         if (json === null) {

@@ -197,6 +197,8 @@ export type ChangeValue<Result> = (
   remainingMs: number,
   /** The version of the value, as `Found` names it. */
   version: Version | null,
+  /** When the value expires according to its record. */
+  expireAtMs?: number,
 ) => PolicyUpdate<Result>;
 
 /** A policy on one node, for one incarnation of it. */

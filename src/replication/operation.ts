@@ -30,6 +30,8 @@ export interface Operation {
   seen: Version | null;
   /** Of a get that found a value: for how long from then on it may be served; null if the policy does not say. */
   remainingMs: number | null;
+  /** The same as a point in the time of `startedMs`. */
+  endMs?: number | undefined;
   /** Of a get that met nothing, and of the load that follows: up to which counter the key is forgotten (`Revisions`). */
   forgotten: number;
   /** Of a get: a miss leads to a load, which needs `forgotten`. */

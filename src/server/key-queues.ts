@@ -13,7 +13,9 @@ import {
   UnreadableValueError,
   UnavailableError,
 } from "../base/errors.ts";
+import { WITH_END } from "../operations/exact-end.ts";
 import { STORED } from "../operations/writes.ts";
+import { expiryIn, optionsFor } from "./commands/expiry.ts";
 import { Slot, storedFormOf } from "./commands/slot.ts";
 import type { Notifications } from "./notifications.ts";
 import type { ClientKeys } from "./tracking/client-keys.ts";
@@ -35,7 +37,6 @@ export interface KeyQueuesParts {
 
 interface Job extends Step<unknown> {
   readonly keyed: ClientKeys;
-  readonly sinceMs: number;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
   /** Its batch was refused, perhaps because of another job. */
@@ -71,7 +72,7 @@ export class KeyQueues {
 
   /** Takes its place in the key's queue before it returns. Synchronous where this node needs no peer and no disk. */
   run<Result>(keyed: ClientKeys, { key, kind: wanted, work }: Step<Result>): Result | Promise<Result> {
-    const { clock, notifications } = this.parts;
+    const { notifications } = this.parts;
     const kind = wanted === "overwrite" && notifications.wants("new") ? "write" : wanted;
     const queue = this.queues.size === 0 ? undefined : this.queues.get(key);
     if (queue === undefined && kind === "overwrite") return this.overwrite(keyed, key, work);
@@ -82,7 +83,6 @@ export class KeyQueues {
         kind,
         work,
         keyed,
-        sinceMs: clock.now().monoMs,
         resolve,
         reject,
         mustRunAlone: false,
@@ -186,14 +186,14 @@ export class KeyQueues {
     this.queues.delete(key);
   }
 
-  private apply(batch: readonly Job[], slot: Slot, startedMs: number): Applied {
+  private apply(batch: readonly Job[], slot: Slot): Applied {
     const { clock } = this.parts;
     const untilMs = clock.now().monoMs + BATCH_MS_MAX;
     const outcomes: Outcome[] = [];
-    for (const { work, sinceMs } of batch) {
+    for (const { work } of batch) {
       if (outcomes.length > 0 && clock.now().monoMs > untilMs) break;
       try {
-        outcomes.push({ isHit: !slot.isEmpty, result: slot.attempt(work, Math.floor(startedMs - sinceMs)) });
+        outcomes.push({ isHit: !slot.isEmpty, result: slot.attempt(work) });
       } catch (error) {
         outcomes.push({ error });
       }
@@ -203,20 +203,23 @@ export class KeyQueues {
 
   private async operate(batch: readonly Job[]): Promise<Applied> {
     const { key, keyed, kind } = batch[0] as Job;
-    const { monoMs } = this.parts.clock.now();
     if (batch.some((job) => job.kind === "write")) {
       // Of several attempts, the one that was decided on need not be the last. So each carries its own outcomes.
-      return keyed.updateEntry(key, (entry) => {
-        const result = this.apply(batch, new Slot(entry?.value, entry?.remainingMs, entry?.version), monoMs);
-        return { result, next: result.slot.next() };
-      });
+      return keyed.updateEntry(
+        key,
+        (entry) => {
+          const result = this.apply(batch, new Slot(entry?.value, expiryIn(entry), entry?.version));
+          return { result, next: result.slot.next() };
+        },
+        WITH_END,
+      );
     }
-    if (kind === "read") return this.apply(batch, new Slot(await keyed.get(key)), monoMs);
+    if (kind === "read") return this.apply(batch, new Slot(await keyed.get(key)));
     if (kind === "time") {
-      const remainingMs = await keyed.remainingMs(key);
-      return this.apply(batch, new Slot(remainingMs === undefined ? undefined : "", remainingMs), monoMs);
+      const entry = await keyed.read(key, WITH_END);
+      return this.apply(batch, new Slot(entry.value, expiryIn(entry)));
     }
-    const applied = this.apply(batch, new Slot(undefined), monoMs);
+    const applied = this.apply(batch, new Slot(undefined));
     await store(keyed, key, applied.slot);
     return applied;
   }
@@ -239,8 +242,8 @@ export class KeyQueues {
   }
 }
 
-function store(keyed: ClientKeys, key: string, { value, remainingMs }: Slot): Promise<void> {
-  return keyed.set(key, storedFormOf(value), remainingMs);
+function store(keyed: ClientKeys, key: string, { value, expiry }: Slot): Promise<void> {
+  return keyed.set(key, storedFormOf(value), expiry.ttlMs, optionsFor(expiry));
 }
 
 /** Takes the jobs that run next. Each batch is one operation, and only reads run beside each other. */

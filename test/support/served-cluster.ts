@@ -19,13 +19,13 @@ export interface ServedCluster {
 export async function serveCluster(
   count: number,
   options: Omit<ServerOptions, "cache" | "sockets" | "port"> &
-    Pick<CacheSetup, "limits" | "hooks" | "timing"> = {},
+    Pick<CacheSetup, "limits" | "hooks" | "timing" | "policy"> = {},
 ): Promise<ServedCluster> {
-  const { limits, hooks, timing, ...serverOptions } = options;
+  const { limits, hooks, timing, policy = "paxos", ...serverOptions } = options;
   const nodes = Array.from({ length: count }, (_, index) => `n${index + 1}`);
   const network = createInMemoryNetwork({ nodes });
   const caches = nodes.map((node) =>
-    createCache({ transport: network.join(node), policy: "paxos", limits, hooks, timing }),
+    createCache({ transport: network.join(node), policy, limits, hooks, timing }),
   );
   const sockets = createNodeSockets();
   const servers = await Promise.all(

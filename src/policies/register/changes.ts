@@ -63,7 +63,13 @@ export function createChanges(ttl: TtlClock) {
       const there = isLive(held) && !isStale(held, ttl.remainingMs(held)) ? held : null;
       const leftMs = there === null ? 0 : ttl.remainingMs(there);
       const version = there === null ? null : lastChange(there);
-      const { value, ttlMs, keepsEnd, result } = change(there?.value ?? null, counter, leftMs, version);
+      const { value, ttlMs, keepsEnd, result } = change(
+        there?.value ?? null,
+        counter,
+        leftMs,
+        version,
+        there?.expireAtMs,
+      );
       if (value === undefined) return { next: null, result };
       if (value === null) return { next: { value, expireAtMs: operation.startedMs }, result };
       if (!keepsEnd || there === null) return { next: ending(operation, value, ttlMs), result };

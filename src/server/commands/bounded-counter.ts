@@ -1,7 +1,8 @@
 /** INCREX: a counter that stays within bounds, and may begin to expire with the same step. */
 import { Decimal, Failure, type Reply } from "../protocol/reply.ts";
 import { optionOf, type Text } from "../text.ts";
-import { type ExpiryOption, expiryOptionAt, ttlMsOf } from "./expiry-options.ts";
+import { NEVER } from "./expiry.ts";
+import { expiryOf, type ExpiryOption, expiryOptionAt } from "./expiry-options.ts";
 import { syntaxError } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
 import { compareDecimals, decimalSumOf, integerOf, isInteger } from "./numbers.ts";
@@ -84,8 +85,8 @@ function nextOf(held: Text, { addend, lowest, highest, isSaturated }: Options): 
 }
 
 function expire(slot: Slot, { expiry, isFirstExpiry }: Options, nowMs: number): void {
-  if (expiry === null || (isFirstExpiry && slot.remainingMs !== Number.POSITIVE_INFINITY)) return;
-  slot.expire(expiry.time === undefined ? Number.POSITIVE_INFINITY : ttlMsOf("increx", expiry, nowMs));
+  if (expiry === null || (isFirstExpiry && slot.expiry !== NEVER)) return;
+  slot.expire(expiry.time === undefined ? NEVER : expiryOf("increx", expiry, nowMs));
 }
 
 export const boundedCounter: KeyCommand = {
@@ -94,7 +95,7 @@ export const boundedCounter: KeyCommand = {
   plan(words, nowMs) {
     const options = optionsOf(words);
     const { expiry, isWhole } = options;
-    if (expiry?.time !== undefined) ttlMsOf("increx", expiry, nowMs);
+    if (expiry?.time !== undefined) expiryOf("increx", expiry, nowMs);
     const toReply = (text: string): Reply => (isWhole ? BigInt(text) : new Decimal(text));
     return (slot) => {
       const held = slot.text ?? "0";

@@ -4,6 +4,7 @@ import type { Host } from "../host.ts";
 import { Failure, Pairs, type Reply } from "../protocol/reply.ts";
 import { bytesOf, keyOf, optionOf, type Text, textOf } from "../text.ts";
 import { change, readEach } from "./execute.ts";
+import { NEVER } from "./expiry.ts";
 import { syntaxError } from "./failures.ts";
 import { type Common, commonOf, type Match } from "./longest-common.ts";
 import { countOf } from "./numbers.ts";
@@ -48,7 +49,7 @@ async function bitOperation(
   const result = combine(await valuesOf(host, client, keys), operation);
   await change(host.databaseOf(client), keyOf(target), (slot) => {
     if (result.length === 0) slot.remove();
-    else slot.put("set", textOf(result), Number.POSITIVE_INFINITY);
+    else slot.put("set", textOf(result), NEVER);
   });
   return result.length;
 }

@@ -2,7 +2,8 @@
 import { payloadOf, type Restored, restoredFrom } from "../dumps/payload.ts";
 import { Failure, OK } from "../protocol/reply.ts";
 import { optionOf, type Text } from "../text.ts";
-import { lifetimeMsOf } from "./expiry-options.ts";
+import { NEVER } from "./expiry.ts";
+import { expiryOfTime } from "./expiry-options.ts";
 import { syntaxError } from "./failures.ts";
 import type { KeyCommand, KeyCommands } from "./key-command.ts";
 import { countOf } from "./numbers.ts";
@@ -43,8 +44,8 @@ const restore: KeyCommand = {
       const restored = restoredFrom(payload);
       if ("problem" in restored) throw new Failure(`ERR ${PROBLEMS[restored.problem]}`);
       const isEndless = countOf(time) === 0;
-      const ttlMs = lifetimeMsOf("restore", time, [1, flags.has("ABSTTL")], nowMs);
-      slot.put("restore", restored.value, isEndless ? Number.POSITIVE_INFINITY : ttlMs);
+      const expiry = expiryOfTime("restore", time, [1, flags.has("ABSTTL")], nowMs);
+      slot.put("restore", restored.value, isEndless ? NEVER : expiry);
       return OK;
     };
   },

@@ -1,5 +1,6 @@
 /** When a value ends, as options of several commands say it. */
 import { optionOf, type Text } from "../text.ts";
+import { type Expiry, NEVER } from "./expiry.ts";
 import { invalidExpiry, syntaxError } from "./failures.ts";
 import { countOf, integerOf } from "./numbers.ts";
 
@@ -44,20 +45,20 @@ export function expiryOptionAt(
   return { name, time };
 }
 
-/** @returns for how long from now on; 0 or less when it is past. @throws Failure */
-export function ttlMsOf(command: string, { name, time = "" }: ExpiryOption, nowMs: number): number {
+/** @throws Failure */
+export function expiryOf(command: string, { name, time = "" }: ExpiryOption, nowMs: number): Expiry {
   const unit = UNITS[name] as Unit;
-  const ttlMs = lifetimeMsOf(command, time, unit, nowMs);
+  const expiry = expiryOfTime(command, time, unit, nowMs);
   if (countOf(time) <= 0) throw invalidExpiry(command);
-  return ttlMs;
+  return expiry;
 }
 
-/** The same where a time may be past. */
-export function lifetimeMsOf(command: string, time: Text, [unitMs, isPoint]: Unit, nowMs: number): number {
+/** The same where the time may be 0 or less. */
+export function expiryOfTime(command: string, time: Text, [unitMs, isPoint]: Unit, nowMs: number): Expiry {
   const givenMs = countOf(time) * unitMs;
   // Near the limit a double is too coarse.
   const isTooEarly = givenMs < 0 && integerOf(time) * BigInt(unitMs) < -INT64_END;
   if (isTooEarly || givenMs + (isPoint ? 0 : nowMs) > INT64_END) throw invalidExpiry(command);
   const ttlMs = isPoint ? givenMs - nowMs : givenMs;
-  return ttlMs > TTL_MS_MAX ? Number.POSITIVE_INFINITY : ttlMs;
+  return ttlMs > TTL_MS_MAX ? NEVER : { endMs: isPoint ? givenMs : nowMs + givenMs, ttlMs };
 }

@@ -2,7 +2,8 @@
 import { typeOf } from "../collection.ts";
 import { Failure } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
-import { lifetimeMsOf } from "./expiry-options.ts";
+import { type Expiry, NEVER } from "./expiry.ts";
+import { expiryOfTime } from "./expiry-options.ts";
 import { type KeyCommand, type KeyCommands, sum } from "./key-command.ts";
 import type { Slot } from "./slot.ts";
 
@@ -27,14 +28,14 @@ const exists: KeyCommand = {
   plan: () => (slot) => (slot.isEmpty ? 0 : 1),
 };
 
-/** Whether the time that is left may be replaced by another one. */
-type Condition = (leftMs: number, ttlMs: number) => boolean;
+/** Whether an expiry may be replaced by another one. */
+type Condition = (held: Expiry, next: Expiry) => boolean;
 
 const CONDITIONS: Readonly<Record<string, Condition>> = {
-  NX: (leftMs) => leftMs === Number.POSITIVE_INFINITY,
-  XX: (leftMs) => leftMs !== Number.POSITIVE_INFINITY,
-  GT: (leftMs, ttlMs) => ttlMs > leftMs,
-  LT: (leftMs, ttlMs) => ttlMs < leftMs,
+  NX: (held) => held === NEVER,
+  XX: (held) => held !== NEVER,
+  GT: (held, next) => next.endMs > held.endMs,
+  LT: (held, next) => next.endMs < held.endMs,
 };
 
 function conditionsOf(options: readonly Text[]): readonly Condition[] {
@@ -56,29 +57,33 @@ function expire(unitMs: number, isPoint: boolean): KeyCommand {
     kind: "write",
     plan([name = "", , time = "", ...options], nowMs) {
       const conditions = conditionsOf(options);
-      const ttlMs = lifetimeMsOf(wordOf(name), time, [unitMs, isPoint], nowMs);
+      const expiry = expiryOfTime(wordOf(name), time, [unitMs, isPoint], nowMs);
       return (slot) => {
-        if (slot.isEmpty || !conditions.every((isMet) => isMet(slot.remainingMs, ttlMs))) return 0;
-        slot.expire(ttlMs);
+        if (slot.isEmpty || !conditions.every((isMet) => isMet(slot.expiry, expiry))) return 0;
+        slot.expire(expiry);
         return 1;
       };
     },
   };
 }
 
-/** @param format gives the reply for a value that expires after so long */
-function remaining(format: (leftMs: number, nowMs: number) => number): KeyCommand {
+/** @param format gives the reply for a value that expires */
+function remaining(format: (expiry: Expiry, nowMs: number) => number): KeyCommand {
   return {
     arity: 2,
     kind: "time",
     plan: (_words, nowMs) => (slot: Slot) => {
       if (slot.isEmpty) return -2;
-      return slot.remainingMs === Number.POSITIVE_INFINITY ? -1 : format(slot.remainingMs, nowMs);
+      return slot.expiry === NEVER ? -1 : format(slot.expiry, nowMs);
     },
   };
 }
 
 const seconds = (ms: number): number => Math.round(ms / 1000);
+
+function leftMs({ endMs, ttlMs }: Expiry, nowMs: number): number {
+  return Math.max(1, Math.ceil(Math.min(ttlMs, endMs - nowMs)));
+}
 
 export const KEYS: KeyCommands = {
   DEL: remove,
@@ -94,13 +99,13 @@ export const KEYS: KeyCommands = {
     arity: 2,
     kind: "write",
     plan: () => (slot) => {
-      if (slot.isEmpty || slot.remainingMs === Number.POSITIVE_INFINITY) return 0;
-      slot.expire(Number.POSITIVE_INFINITY);
+      if (slot.isEmpty || slot.expiry === NEVER) return 0;
+      slot.expire(NEVER);
       return 1;
     },
   },
-  TTL: remaining(seconds),
-  PTTL: remaining((leftMs) => Math.ceil(leftMs)),
-  EXPIRETIME: remaining((leftMs, nowMs) => seconds(nowMs + leftMs)),
-  PEXPIRETIME: remaining((leftMs, nowMs) => Math.ceil(nowMs + leftMs)),
+  TTL: remaining((expiry, nowMs) => seconds(leftMs(expiry, nowMs))),
+  PTTL: remaining(leftMs),
+  EXPIRETIME: remaining(({ endMs }) => seconds(endMs)),
+  PEXPIRETIME: remaining(({ endMs }) => Math.round(endMs)),
 };

@@ -4,6 +4,7 @@
  */
 import type { Client } from "../client.ts";
 import type { Host } from "../host.ts";
+import { WITH_END } from "../../operations/exact-end.ts";
 import type { KeyedOperations } from "../../operations/keyed-operations.ts";
 import type { Entry } from "../../operations/updates.ts";
 import type { KeyEvent } from "../notification-flags.ts";
@@ -11,8 +12,10 @@ import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { keyOf, optionOf, type Text } from "../text.ts";
 import { databaseOf } from "./connection.ts";
 import { change, type Database } from "./execute.ts";
+import { expiryIn, optionsFor } from "./expiry.ts";
 import { failureOf, syntaxError } from "./failures.ts";
 import type { PlainCommands } from "./plain-command.ts";
+import { nextOf } from "./slot.ts";
 
 /** A key, how it is read, and how the client changes it. */
 interface Place {
@@ -40,7 +43,7 @@ function placeOf(host: Host, client: Client, key: Text, database = client.databa
 /** Reads the key with its version, after the commands that are queued for it. */
 async function entryAt({ key, keyed, changes }: Place): Promise<Entry> {
   await changes.queues.drained(keyed, key);
-  return keyed.read(key);
+  return keyed.read(key, WITH_END);
 }
 
 function isSame(from: Place, to: Place): boolean {
@@ -48,18 +51,20 @@ function isSame(from: Place, to: Place): boolean {
 }
 
 /** Null if something else is there, and must stay. */
-async function write(
-  to: Place,
-  { value, remainingMs }: Entry,
-  last: Copy | null,
-  isKept: boolean,
-): Promise<Copy | null> {
+async function write(to: Place, entry: Entry, last: Copy | null, isKept: boolean): Promise<Copy | null> {
+  const expiry = expiryIn(entry);
   for (;;) {
     const held = await entryAt(to);
     const isOwn = last !== null && held.version === last.version;
     if (isKept && !isOwn && !isNothing(held)) return null;
     const expected = isNothing(held) ? null : held.version;
-    const { isSet, version } = await to.changes.keyed.compareAndSet(to.key, expected, value, remainingMs);
+    const { isSet, version } = await to.changes.keyed.compareAndSet(
+      to.key,
+      expected,
+      entry.value,
+      expiry.ttlMs,
+      optionsFor(expiry),
+    );
     if (isSet) return { version, before: isOwn ? last.before : held };
   }
 }
@@ -78,8 +83,10 @@ function removeVersion(from: Place, version: string | null): Promise<"removed" |
 function undo(to: Place, { version, before }: Copy): Promise<void> {
   return to.changes.keyed.updateEntry(to.key, (entry) => {
     if (entry?.version !== version) return { result: undefined };
-    const ttlMs = isNothing(before) ? undefined : before.remainingMs;
-    return { result: undefined, next: { value: before.value, ttlMs } };
+    return {
+      result: undefined,
+      next: nextOf(before.value, isNothing(before) ? undefined : expiryIn(before)),
+    };
   });
 }
 
@@ -116,11 +123,11 @@ async function move(from: Place, to: Place, isKept: boolean): Promise<"moved" | 
 }
 
 async function copy(from: Place, to: Place, isReplaced: boolean): Promise<Reply> {
-  const { value, remainingMs } = await entryAt(from);
-  if (value === undefined) return 0;
+  const entry = await entryAt(from);
+  if (isNothing(entry)) return 0;
   return change(to.changes, to.key, (slot) => {
     if (!slot.isEmpty && !isReplaced) return 0;
-    slot.put("copy_to", value, remainingMs);
+    slot.put("copy_to", entry.value, expiryIn(entry));
     return 1;
   });
 }

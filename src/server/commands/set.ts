@@ -1,7 +1,8 @@
 /** SET, with all its options. */
 import { OK } from "../protocol/reply.ts";
 import { bytesOf, optionOf, type Text } from "../text.ts";
-import { type ExpiryOption, expiryOptionAt, ttlMsOf } from "./expiry-options.ts";
+import { type Expiry, NEVER } from "./expiry.ts";
+import { expiryOf, type ExpiryOption, expiryOptionAt } from "./expiry-options.ts";
 import { syntaxError } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
 import type { Slot } from "./slot.ts";
@@ -12,7 +13,7 @@ interface SetOptions {
   readonly condition: Condition | null;
   readonly returnsOld: boolean;
   /** Undefined keeps what is left. */
-  readonly ttlMs: number | undefined;
+  readonly expiry: Expiry | undefined;
 }
 
 const CONDITIONS: Readonly<Record<string, (text: Text) => Condition>> = {
@@ -29,13 +30,13 @@ const CONDITIONS: Readonly<Record<string, (text: Text) => Condition>> = {
 const isThere: Condition = (slot) => !slot.isEmpty;
 const isMissing: Condition = (slot) => slot.isEmpty;
 
-const NO_OPTIONS: SetOptions = { condition: null, returnsOld: false, ttlMs: Number.POSITIVE_INFINITY };
+const NO_OPTIONS: SetOptions = { condition: null, returnsOld: false, expiry: NEVER };
 
 function readOptions(words: readonly Text[], nowMs: number): SetOptions {
   if (words.length === 3) return NO_OPTIONS;
   let condition: Condition | null = null;
   let returnsOld = false;
-  let expiry: ExpiryOption | null = null;
+  let given: ExpiryOption | null = null;
   const setCondition = (next: Condition): void => {
     if (condition !== null && condition !== next) throw syntaxError();
     condition = next;
@@ -48,29 +49,29 @@ function readOptions(words: readonly Text[], nowMs: number): SetOptions {
     else if (compare !== undefined && at + 1 < words.length) setCondition(compare(words[++at] as Text));
     else if (option === "GET") returnsOld = true;
     else {
-      expiry = expiryOptionAt(words, at, expiry, "KEEPTTL");
-      if (expiry.time !== undefined) at++;
+      given = expiryOptionAt(words, at, given, "KEEPTTL");
+      if (given.time !== undefined) at++;
     }
   }
-  if (expiry === null) return { condition, returnsOld, ttlMs: Number.POSITIVE_INFINITY };
-  const ttlMs = expiry.time === undefined ? undefined : ttlMsOf("set", expiry, nowMs);
-  return { condition, returnsOld, ttlMs };
+  if (given === null) return { condition, returnsOld, expiry: NEVER };
+  const expiry = given.time === undefined ? undefined : expiryOf("set", given, nowMs);
+  return { condition, returnsOld, expiry };
 }
 
 export const set: KeyCommand = {
   arity: -3,
   kind: "write",
   isBlind(words, nowMs) {
-    const { condition, returnsOld, ttlMs } = readOptions(words, nowMs);
-    return condition === null && !returnsOld && ttlMs !== undefined && ttlMs > 0;
+    const { condition, returnsOld, expiry } = readOptions(words, nowMs);
+    return condition === null && !returnsOld && expiry !== undefined && expiry.ttlMs > 0;
   },
   plan(words, nowMs) {
     const value = words[2] as Text;
-    const { condition, returnsOld, ttlMs } = readOptions(words, nowMs);
+    const { condition, returnsOld, expiry } = readOptions(words, nowMs);
     return (slot) => {
       const held = returnsOld ? slot.text : null;
       const isSet = condition === null || condition(slot);
-      if (isSet) slot.put("set", value, ttlMs);
+      if (isSet) slot.put("set", value, expiry);
       if (returnsOld) return held;
       return isSet ? OK : null;
     };

@@ -5,6 +5,7 @@ import { Failure, Members, type Reply } from "../protocol/reply.ts";
 import { keyOf, optionOf, type Text } from "../text.ts";
 import { removeFrom } from "./collection-commands.ts";
 import { change, type Database, read, readEach } from "./execute.ts";
+import { NEVER } from "./expiry.ts";
 import { failureOf, syntaxError } from "./failures.ts";
 import type { KeyCommand, KeyCommands } from "./key-command.ts";
 import { countOf, isInteger } from "./numbers.ts";
@@ -54,7 +55,7 @@ function stored(event: KeyEvent, combine: Combine): PlainCommand {
         );
         const set = withMembers(emptyCollection("set"), combine(present));
         if (set.size === 0) slot.remove();
-        else slot.put(event, set, Number.POSITIVE_INFINITY);
+        else slot.put(event, set, NEVER);
         return set.size;
       });
     },
@@ -70,11 +71,11 @@ async function move(database: Database, from: string, to: string, member: Text):
   if (from === to) return 1;
   // Throws if the target is full.
   withMembers(target, [member]);
-  const ttlMs = await change(database, from, (slot) => {
-    const { remainingMs } = slot;
-    return removeFrom(slot, "set", "srem", [member]) === 0 ? null : remainingMs;
+  const expiry = await change(database, from, (slot) => {
+    const held = slot.expiry;
+    return removeFrom(slot, "set", "srem", [member]) === 0 ? null : held;
   });
-  if (ttlMs === null) return 0;
+  if (expiry === null) return 0;
   try {
     await change(database, to, (slot) => addTo(slot, [member]));
     return 1;
@@ -82,7 +83,7 @@ async function move(database: Database, from: string, to: string, member: Text):
     await change(database, from, (slot) => {
       const { isEmpty } = slot;
       addTo(slot, [member]);
-      if (isEmpty) slot.expire(ttlMs);
+      if (isEmpty) slot.expire(expiry);
     }).catch(() => {
       throw new Failure(
         `UNCERTAIN the member may be in neither set; add it again: ${failureOf(error).message}`,

@@ -3,6 +3,7 @@
  * or several of them in a transaction or a script; and more than once, if somebody else was quicker.
  */
 import { jsonOf } from "../../storage/store/whole-json.ts";
+import { END } from "../../operations/exact-end.ts";
 import type { EntryChange } from "../../operations/updates.ts";
 import {
   type Collection,
@@ -13,9 +14,9 @@ import {
 } from "../collection.ts";
 import type { KeyEvent } from "../notification-flags.ts";
 import { bytesOf, type Text, textOf } from "../text.ts";
+import { type Expiry, NEVER } from "./expiry.ts";
 import { wrongType } from "./failures.ts";
 
-const FOREVER = Number.POSITIVE_INFINITY;
 /** How long a value of a server's node may be as JSON. */
 const JSON_BYTES_MAX = 16_777_216;
 /** What JSON needs for a zero, and no character needs more. */
@@ -24,17 +25,16 @@ const ESCAPE_BYTES = 6;
 export class Slot {
   /** As programs that embed the cache know it; undefined for none. */
   value: unknown;
-  /** `Infinity` for a value without an end. */
-  remainingMs: number;
+  expiry: Expiry;
   /** What has happened to it, for keyspace notifications. */
   readonly events: KeyEvent[] = [];
   private readonly version: string | null;
   private isKept = true;
   private isChanged = false;
 
-  constructor(value: unknown, remainingMs = FOREVER, version: string | null = null) {
+  constructor(value: unknown, expiry = NEVER, version: string | null = null) {
     this.value = value;
-    this.remainingMs = remainingMs;
+    this.expiry = expiry;
     this.version = version;
   }
 
@@ -65,55 +65,48 @@ export class Slot {
     return this.version === version && this.events.length === 0;
   }
 
-  /** @param ttlMs by default it keeps the time that is left */
-  put(event: KeyEvent, value: unknown, ttlMs?: number): void {
+  /** @param expiry by default it keeps the one that it has */
+  put(event: KeyEvent, value: unknown, expiry?: Expiry): void {
     const isNew = this.isEmpty;
     if (isNew) this.events.push("new");
     this.events.push(event);
     this.value = value;
     this.isChanged = true;
-    if (ttlMs !== undefined || isNew) this.setTtl(ttlMs ?? FOREVER);
-    if (event === "set" && ttlMs !== undefined && this.remainingMs !== FOREVER) this.events.push("expire");
+    if (expiry !== undefined || isNew) this.setExpiry(expiry ?? NEVER);
+    if (event === "set" && expiry !== undefined && this.expiry !== NEVER) this.events.push("expire");
   }
 
   /** What is over at once is deleted. */
-  expire(ttlMs: number): void {
-    if (ttlMs === FOREVER && this.remainingMs === FOREVER) return;
-    if (ttlMs > 0) this.events.push(ttlMs === FOREVER ? "persist" : "expire");
-    this.setTtl(ttlMs);
+  expire(expiry: Expiry): void {
+    if (expiry === NEVER && this.expiry === NEVER) return;
+    if (expiry.ttlMs > 0) this.events.push(expiry === NEVER ? "persist" : "expire");
+    this.setExpiry(expiry);
   }
 
   remove(): void {
     if (!this.isEmpty) this.events.push("del");
     this.value = undefined;
-    this.setTtl(FOREVER);
+    this.setExpiry(NEVER);
   }
 
-  private setTtl(ttlMs: number): void {
-    if (ttlMs <= 0) {
+  private setExpiry(expiry: Expiry): void {
+    if (expiry.ttlMs <= 0) {
       this.remove();
       return;
     }
-    this.remainingMs = ttlMs;
+    this.expiry = expiry;
     this.isKept = false;
     this.isChanged = true;
   }
 
-  /**
-   * Runs the work, and undoes its changes if it throws.
-   *
-   * @param waitedMs how long ago its command started. It sees and sets TTLs as of then, so waiting moves no point in time.
-   */
-  attempt<Result>(work: (slot: Slot) => Result, waitedMs: number): Result {
-    const { value, remainingMs, isKept, isChanged } = this;
+  /** Runs the work, and undoes its changes if it throws. */
+  attempt<Result>(work: (slot: Slot) => Result): Result {
+    const { value, expiry, isKept, isChanged } = this;
     const { length } = this.events;
-    this.remainingMs += waitedMs;
     try {
-      const result = work(this);
-      this.remainingMs = Math.max(1, this.remainingMs - waitedMs);
-      return result;
+      return work(this);
     } catch (error) {
-      Object.assign(this, { value, remainingMs, isKept, isChanged });
+      Object.assign(this, { value, expiry, isKept, isChanged });
       this.events.length = length;
       throw error;
     }
@@ -122,11 +115,14 @@ export class Slot {
   /** What has become of it. */
   next(): EntryChange<unknown>["next"] {
     if (!this.isChanged) return undefined;
-    return {
-      value: storedFormOf(this.value),
-      ttlMs: this.isKept || this.isEmpty ? undefined : this.remainingMs,
-    };
+    return nextOf(storedFormOf(this.value), this.isKept || this.isEmpty ? undefined : this.expiry);
   }
+}
+
+/** @param expiry without it the value keeps the one that it has */
+export function nextOf(value: unknown, expiry?: Expiry): EntryChange<unknown>["next"] {
+  const next = { value, ttlMs: expiry?.ttlMs };
+  return expiry === undefined || expiry === NEVER ? next : Object.assign(next, { [END]: expiry.endMs });
 }
 
 /** What a program has stored that is no text and no bytes, clients see as JSON. */

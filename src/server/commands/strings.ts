@@ -3,15 +3,14 @@ import { isCollection } from "../collection.ts";
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { bytesOf, type Text, textOf, wordOf } from "../text.ts";
 import { boundedCounter, putCount } from "./bounded-counter.ts";
-import { type ExpiryOption, expiryOptionAt, ttlMsOf } from "./expiry-options.ts";
+import { NEVER } from "./expiry.ts";
+import { expiryOf, type ExpiryOption, expiryOptionAt } from "./expiry-options.ts";
 import { wrongArity } from "./failures.ts";
 import type { KeyCommand, KeyCommands } from "./key-command.ts";
 import { countOf, decimalSumOf, integerOf, negated, sumOf } from "./numbers.ts";
 import { requireLength, withRoom } from "./room.ts";
 import { deleteIf, set } from "./set.ts";
 import type { Slot } from "./slot.ts";
-
-const FOREVER = Number.POSITIVE_INFINITY;
 
 const get: KeyCommand = { arity: 2, kind: "read", plan: () => (slot) => slot.text };
 
@@ -36,16 +35,14 @@ function add(slot: Slot, addend: bigint): bigint {
 
 /** SET with a time to live, in the unit of that option. */
 function timed(option: "EX" | "PX"): KeyCommand {
-  const ttlOf = ([name = "", , time]: readonly Text[], nowMs: number): number =>
-    ttlMsOf(wordOf(name), { name: option, time: time as Text }, nowMs);
   return {
     arity: 4,
     kind: "write",
     isBlind: () => true,
-    plan(words, nowMs) {
-      const ttlMs = ttlOf(words, nowMs);
+    plan([name = "", , time = "", value], nowMs) {
+      const expiry = expiryOf(wordOf(name), { name: option, time }, nowMs);
       return (slot) => {
-        slot.put("set", words[3], ttlMs);
+        slot.put("set", value, expiry);
         return OK;
       };
     },
@@ -89,7 +86,7 @@ export const STRINGS: KeyCommands = {
       ([, , value]) =>
       (slot) => {
         const { text } = slot;
-        slot.put("set", value, FOREVER);
+        slot.put("set", value, NEVER);
         return text;
       },
   },
@@ -113,7 +110,7 @@ export const STRINGS: KeyCommands = {
       return (slot) => {
         const { text } = slot;
         if (text === null || expiry === null) return text;
-        slot.expire(expiry.time === undefined ? FOREVER : ttlMsOf("getex", expiry, nowMs));
+        slot.expire(expiry.time === undefined ? NEVER : expiryOf("getex", expiry, nowMs));
         return text;
       };
     },
@@ -134,7 +131,7 @@ export const STRINGS: KeyCommands = {
     plan:
       ([, , value]) =>
       (slot) => {
-        slot.put("set", value, FOREVER);
+        slot.put("set", value, NEVER);
         return OK;
       },
   },

@@ -2,7 +2,7 @@
 import type { Cache } from "../../node/cache.ts";
 import { IndeterminateError } from "../../base/errors.ts";
 import { namedKeyOf } from "../../base/key-names.ts";
-import type { KeyedOperations } from "../../operations/keyed-operations.ts";
+import type { KeyedOperations, OperationOptions } from "../../operations/keyed-operations.ts";
 import type { Swap } from "../../base/results.ts";
 import type { Entry, EntryChange } from "../../operations/updates.ts";
 import type { Client } from "../client.ts";
@@ -11,7 +11,7 @@ import type { Tracker, Tracking } from "./tracking.ts";
 
 export interface ClientKeys extends Pick<
   KeyedOperations,
-  "peek" | "get" | "remainingMs" | "set" | "compareAndSet" | "updateEntry"
+  "peek" | "get" | "read" | "set" | "compareAndSet" | "updateEntry"
 > {
   /**
    * The client was notified of the key within a change, as by a script: which of its versions is not known. So it gives up at once
@@ -42,11 +42,11 @@ export function trackedKeysOf(
 ): ClientKeys {
   const { database } = client;
 
-  async function read<T>(key: string): Promise<Entry<T | undefined>> {
+  async function read<T>(key: string, options?: OperationOptions): Promise<Entry<T | undefined>> {
     const end = tracking.keys.begin(client, database, key);
     let entry: Entry<T | undefined> | null = null;
     try {
-      entry = await keyed.read<T>(key);
+      entry = await keyed.read<T>(key, options);
       return entry;
     } finally {
       end(entry);
@@ -92,22 +92,32 @@ export function trackedKeysOf(
   }
 
   const writes: Pick<ClientKeys, "set" | "compareAndSet" | "updateEntry"> = {
-    set: (key, value, ttlMs) =>
+    set: (key, value, ttlMs, options) =>
       write(
         key,
-        () => keyed.set(key, value, ttlMs),
+        () => keyed.set(key, value, ttlMs, options),
         () => true,
       ),
-    compareAndSet<T>(key: string, expected: string | null, value: unknown, ttlMs?: number) {
+    compareAndSet<T>(
+      key: string,
+      expected: string | null,
+      value: unknown,
+      ttlMs?: number,
+      options?: OperationOptions,
+    ) {
       let isSet = false;
       const swap = async (): Promise<Swap<T>> => {
-        const swapped = await keyed.compareAndSet<T>(key, expected, value, ttlMs);
+        const swapped = await keyed.compareAndSet<T>(key, expected, value, ttlMs, options);
         ({ isSet } = swapped);
         return swapped;
       };
       return write(key, swap, () => isSet);
     },
-    updateEntry<T, Result>(key: string, change: (entry: Entry<T> | undefined) => EntryChange<Result>) {
+    updateEntry<T, Result>(
+      key: string,
+      change: (entry: Entry<T> | undefined) => EntryChange<Result>,
+      options?: OperationOptions,
+    ) {
       let isChanged = false;
       const noted = (entry: Entry<T> | undefined): EntryChange<Result> => {
         const changed = change(entry);
@@ -116,7 +126,7 @@ export function trackedKeysOf(
       };
       return write(
         key,
-        () => keyed.updateEntry<T, Result>(key, noted),
+        () => keyed.updateEntry<T, Result>(key, noted, options),
         () => isChanged,
       );
     },
@@ -130,9 +140,6 @@ export function trackedKeysOf(
     giveUp: (key) => tracking.giveUp(client, key),
     peek: () => undefined,
     get: async <T>(key: string) => (await read<T>(key)).value,
-    async remainingMs(key) {
-      const { value, remainingMs } = await read(key);
-      return value === undefined ? undefined : remainingMs;
-    },
+    read,
   };
 }

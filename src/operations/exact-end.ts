@@ -1,0 +1,34 @@
+/**
+ * The time at which a value expires, for the Redis server. A time to live counts from the start of an operation, so it cannot carry
+ * a point in time from one operation to another. The public API has only times to live, so options and entries hold this under a symbol.
+ */
+import type { OperationOptions } from "./keyed-operations.ts";
+
+/**
+ * Wall time in milliseconds. In the options of a write, and in the `next` of an update, the value expires then, unless its time to live
+ * ends earlier: the clock may have been set back.
+ */
+export const END = Symbol("end");
+
+/** Wall clocks count whole milliseconds, and a remaining time may have been reduced by a monotonic clock. */
+const ROUNDING_MS = 2;
+
+/** With these options, the entries of `read` and `updateEntry` have their `END`. */
+export const WITH_END = endingAt(Number.POSITIVE_INFINITY);
+
+export function endingAt(endMs: number): OperationOptions {
+  return { [END]: endMs } as OperationOptions;
+}
+
+export function endIn(holder: (object & { readonly [END]?: number }) | undefined): number | undefined {
+  return holder?.[END];
+}
+
+/**
+ * The time to live with which a write ends at `endMs`. It is never less than 1 ms: a record that ended before it was written could be
+ * forgotten before the one that it replaces.
+ */
+export function ttlUntil(endMs: number, ttlMs: number, startedWallMs: number): number {
+  const leftMs = Math.max(1, endMs - startedWallMs);
+  return leftMs > ttlMs + ROUNDING_MS ? ttlMs : leftMs;
+}
