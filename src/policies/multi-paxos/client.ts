@@ -7,6 +7,7 @@ import type { CacheRecord } from "../../base/record.ts";
 import type { Version } from "../../base/version.ts";
 import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
+import { lostSight } from "../register/lost-sight.ts";
 import { noRoomError, requireFit } from "../capacity.ts";
 import type { Change, Decide } from "../register/changes.ts";
 import { createPuts, type Put } from "../register/puts.ts";
@@ -66,6 +67,7 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
       let isOpen = true;
       function done(result: Result, { terms }: Request): void {
         isOpen = false;
+        if (result.outcome === "unknown") return reject(lostSight(operation));
         if (result.outcome === "full" && terms > 1) {
           return reject(
             new IndeterminateError(

@@ -9,7 +9,7 @@ import { isCount } from "../../replication/policy-bodies.ts";
  * - `expire` deletes a value whose time is over, without counting as a new write.
  */
 const KINDS = ["read", "reserve", "release", "write", "touch", "expire"] as const;
-const OUTCOMES = ["holds", "written", "full"] as const;
+const OUTCOMES = ["holds", "written", "full", "unknown"] as const;
 
 export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs" | "operation"> {
   readonly kind: (typeof KINDS)[number];
@@ -21,6 +21,8 @@ export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs
   /** The write happens only if the key is still in this state, as `baseOf` names it, and is a `reserve` otherwise. Null: in any state. */
   readonly base: string | null;
   readonly keepsEnd: boolean;
+  /** The term in which the write was sent first, if that was an earlier one. Earlier releases neither send nor read it. */
+  readonly firstTerm?: number | undefined;
 }
 
 export interface Result {
@@ -58,6 +60,7 @@ export function baseOf(record: CacheRecord | null): string {
 export function writeCommand(id: number, command: Command): Row {
   const { kind, key, value, expireAtMs, operation, incarnation, sequence, base, keepsEnd } = command;
   const fields = [id, KINDS.indexOf(kind), base, keepsEnd];
+  if (command.firstTerm !== undefined) fields.push(command.firstTerm);
   return {
     fields,
     record: { key, value, expireAtMs, operation, version: { counter: sequence, node: "", incarnation } },
@@ -72,7 +75,7 @@ export function readCommands(
   take: (id: number, command: Command) => void,
 ): void {
   for (const [place, { key, value, expireAtMs, operation, version }] of records.entries()) {
-    const [id, code, base, keepsEnd] = listOf(listOf(rows)[place]);
+    const [id, code, base, keepsEnd, firstTerm] = listOf(listOf(rows)[place]);
     const kind = isCount(code) ? KINDS[code] : undefined;
     if (!isCount(id) || kind === undefined || (base !== null && typeof base !== "string")) continue;
     const { counter: sequence, incarnation } = version;
@@ -87,6 +90,7 @@ export function readCommands(
       sequence,
       base,
       keepsEnd: keepsEnd === true,
+      firstTerm: isCount(firstTerm) ? firstTerm : undefined,
     });
   }
 }

@@ -30,7 +30,7 @@ export interface Request {
   readonly id: number;
   readonly operation: Operation;
   readonly done: (result: Result, request: Request) => void;
-  readonly command: Command;
+  command: Command;
   /** See `TtlClock.setBackMs`, as of the command's expiry. */
   readonly setBackMs: number;
   /** The epoch in which it was sent first. */
@@ -231,8 +231,10 @@ export class Group implements ReplicaOwner {
   /** The command of a request that is about to be sent. */
   private marked(request: Request): Command {
     const { membership, ttl } = this.shared.kit;
+    if (!isWrite(request.command)) return request.command;
+    if (request.terms === 1 && request.term !== this.view.term)
+      request.command = { ...request.command, firstTerm: request.term };
     const { command } = request;
-    if (!isWrite(command)) return command;
     if (command.kind !== "expire") request.operation.mayHaveHappened = true;
     request.epoch ??= membership.epoch;
     if (request.term !== this.view.term) request.terms++;

@@ -6,7 +6,7 @@ import { isLarger } from "../../base/records/record-bytes.ts";
 import { baseOf, type Command, isWrite, type Result } from "./commands.ts";
 import { Log, type Resignation } from "./log.ts";
 import { type GroupKit, Round } from "./round.ts";
-import { changesAfter, positionOf } from "./sessions.ts";
+import { Sessions } from "./sessions.ts";
 import { startOf, termOf } from "./terms.ts";
 
 export interface Job {
@@ -47,7 +47,7 @@ export class Leader {
   private readonly reserved = new Map<string, Job>();
   /** The writes of other nodes that found no room. A duplicate must not succeed after the client was told so. */
   private readonly refused = new Set<string>();
-  private readonly isKnown: (node: string) => boolean;
+  private readonly sessions: Sessions;
   private readonly sinceMs: number;
   private isOver = false;
 
@@ -57,7 +57,7 @@ export class Leader {
     this.group = group;
     this.resign = resign;
     this.log = new Log(group, term, election, resign);
-    this.isKnown = (node) => node === self || state.deref().nodes.has(node);
+    this.sessions = new Sessions((node) => node === self || state.deref().nodes.has(node));
   }
 
   /** @param fetched the newest record of a quorum, if that was just asked */
@@ -136,8 +136,9 @@ export class Leader {
 
   private write(job: Job, held: CacheRecord | null): void {
     const { command, done } = job;
-    const position = command.kind === "expire" ? null : positionOf(command, held);
+    const position = command.kind === "expire" ? null : this.sessions.positionOf(command, held);
     if (position === "outdated") return;
+    if (position === "unknown") return done({ outcome: "unknown", record: null, counter: this.log.last });
     if (position !== null) {
       this.group.kit.hooks.sometimes("changed-already");
       return this.settle(job, held, () => done({ outcome: "written", record: null, counter: position }));
@@ -186,7 +187,7 @@ export class Leader {
     if (kind === "expire" && held !== null) return { ...this.renewed(held), value: null, expireAtMs };
     const version = { counter: this.log.last + 1, node, incarnation };
     const change = kind === "touch" && held !== null ? touchOf(held, version) : version;
-    const changes = changesAfter(held, change, command, this.isKnown);
+    const changes = this.sessions.changesAfter(held, change, command);
     return changes === undefined
       ? { key, version, value, expireAtMs, operation }
       : { key, version, value, expireAtMs, operation, changes };

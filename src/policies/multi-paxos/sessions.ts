@@ -4,16 +4,22 @@
  * A node makes one write of a key at a time, with ascending sequence numbers. Each record lists the last write of every node, so
  * sessions are replicated, repaired and handed over with their key. They follow the first of the record's `changes`, with the
  * sequence number as their revision. The usual record lists nothing: its version and its operation say the same.
+ *
+ * A record cannot list every node that ever wrote it. A write whose session may have been dropped is not repeated: its client is told
+ * that the outcome is unknown.
  */
 import { lastChange } from "../../base/record-changes.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Version } from "../../base/version.ts";
 import type { Command } from "./commands.ts";
+import { startOf } from "./terms.ts";
 
 /** Leaves numbers for operations that write after later ones have, as loads do. */
 const SEQUENCES_PER_OPERATION = 64;
 /** Beyond so many sessions, a record drops those of nodes that have left. */
 const SESSIONS_KEPT = 16;
+/** The node of a last entry that stands for all dropped sessions. Its counter is the position of the newest of them. */
+const DROPPED = "";
 
 export function sequenceAfter(last: number, operation: number): number {
   return Math.max(last + 1, operation * SEQUENCES_PER_OPERATION);
@@ -37,32 +43,72 @@ function sessionsOf(record: CacheRecord): readonly Version[] {
     : [session(last, record.operation * SEQUENCES_PER_OPERATION), ...listed];
 }
 
-/** The position at which the write has happened; `outdated` if its node has made a later one; otherwise null. */
-export function positionOf(
-  { node, incarnation, sequence }: Command,
-  record: CacheRecord | null,
-): number | "outdated" | null {
-  if (record?.changes === undefined && (record?.operation ?? 0) * SEQUENCES_PER_OPERATION < sequence)
-    return null;
-  const own = record === null ? undefined : sessionsOf(record).find((each) => each.node === node);
-  const last = own?.revision?.number ?? 0;
-  if (own?.incarnation !== incarnation || last < sequence) return null;
-  return last === sequence ? own.counter : "outdated";
+/** The sessions of one term, at its leader. */
+export class Sessions {
+  private readonly isKnown: (node: string) => boolean;
+  /** For each incarnation of a node that has left, the highest sequence number that this leader has dropped. */
+  private readonly dropped = new Map<string, number>();
+
+  constructor(isKnown: (node: string) => boolean) {
+    this.isKnown = isKnown;
+  }
+
+  /**
+   * The position at which the write has happened; `outdated` if its node has made a later one; `unknown` if either may be so, and the
+   * session was dropped; otherwise null.
+   */
+  positionOf(command: Command, record: CacheRecord | null): number | "outdated" | "unknown" | null {
+    const { node, incarnation, sequence } = command;
+    if (record === null) return null;
+    if (record.changes === undefined && record.operation * SEQUENCES_PER_OPERATION < sequence) return null;
+    const sessions = sessionsOf(record);
+    const own = sessions.find((each) => each.node === node);
+    if (own?.incarnation !== incarnation) return this.mayBeDropped(command, sessions) ? "unknown" : null;
+    const last = sequenceOf(own);
+    if (last < sequence) return null;
+    return last === sequence ? own.counter : "outdated";
+  }
+
+  /** The `changes` of the record that a write makes. */
+  changesAfter(
+    before: CacheRecord | null,
+    change: Version,
+    { node, sequence, operation }: Command,
+  ): readonly Version[] | undefined {
+    const hasOthers = before !== null && (before.changes !== undefined || before.version.node !== node);
+    const sessions = hasOthers ? this.keep(sessionsOf(before).filter((each) => each.node !== node)) : [];
+    if (sequence !== operation * SEQUENCES_PER_OPERATION) sessions.unshift(session(change, sequence));
+    return sessions.length === 0 && change.revision === undefined ? undefined : [change, ...sessions];
+  }
+
+  /** Only this leader can have executed a command that was sent in no other term, and it remembers what it has dropped. */
+  private mayBeDropped(command: Command, sessions: readonly Version[]): boolean {
+    const last = sessions.at(-1);
+    if (last?.node !== DROPPED) return false;
+    if (command.firstTerm !== undefined && last.counter > startOf(command.firstTerm)) return true;
+    return command.sequence <= (this.dropped.get(nameOf(command)) ?? -1);
+  }
+
+  private keep(sessions: Version[]): Version[] {
+    if (sessions.length <= SESSIONS_KEPT) return sessions;
+    const kept = sessions.slice(0, SESSIONS_KEPT);
+    let counter = 0;
+    for (const each of sessions.slice(SESSIONS_KEPT)) {
+      if (this.isKnown(each.node)) kept.push(each);
+      else {
+        counter = Math.max(counter, each.counter);
+        this.dropped.set(nameOf(each), Math.max(sequenceOf(each), this.dropped.get(nameOf(each)) ?? 0));
+      }
+    }
+    if (counter > 0) kept.push(session({ counter, node: DROPPED, incarnation: 1 }, 0));
+    return kept;
+  }
 }
 
-/** The `changes` of the record that a write makes. */
-export function changesAfter(
-  before: CacheRecord | null,
-  change: Version,
-  { node, sequence, operation }: Command,
-  isKnown: (node: string) => boolean,
-): readonly Version[] | undefined {
-  const hasOthers = before !== null && (before.changes !== undefined || before.version.node !== node);
-  const sessions = hasOthers
-    ? sessionsOf(before).filter(
-        (each, place) => each.node !== node && (place < SESSIONS_KEPT || isKnown(each.node)),
-      )
-    : [];
-  if (sequence !== operation * SEQUENCES_PER_OPERATION) sessions.unshift(session(change, sequence));
-  return sessions.length === 0 && change.revision === undefined ? undefined : [change, ...sessions];
+function sequenceOf({ revision }: Version): number {
+  return revision?.number ?? 0;
+}
+
+function nameOf({ node, incarnation }: Pick<Version, "node" | "incarnation">): string {
+  return `${incarnation} ${node}`;
 }

@@ -7,7 +7,6 @@
  *
  * A change whose confirmation was lost is made once all the same: see `record-changes.ts`.
  */
-import { IndeterminateError } from "../../base/errors.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Version } from "../../base/version.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
@@ -19,10 +18,10 @@ import type { Next } from "./own-records.ts";
 import type { PaxosParts } from "./parts.ts";
 import type { Proposer, MajorityAnswer } from "./proposer.ts";
 import { isShortOfRoom, requireRoom } from "./capacity.ts";
+import { lostSight } from "../register/lost-sight.ts";
 import { createTurns } from "../register/turns.ts";
 import type { Change, Decide } from "../register/changes.ts";
 import { isVoteFor } from "./votes.ts";
-import { keyText } from "../../base/key-names.ts";
 
 export interface Register {
   /** What a majority of the replicas holds, live or not. */
@@ -182,12 +181,4 @@ export function createRegister(
  */
 function ended(record: CacheRecord, { startedMs, number }: Operation): CacheRecord {
   return { ...record, value: null, expireAtMs: startedMs, operation: number };
-}
-
-function lostSight({ key }: Operation): IndeterminateError {
-  return new IndeterminateError(
-    `so many nodes have changed ${keyText(key)} meanwhile that nobody knows whether this change was among theirs; ` +
-      "read before you rely on it",
-    null,
-  );
 }
