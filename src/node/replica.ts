@@ -23,6 +23,8 @@ export interface KeyspaceSize {
 
 export interface Replica {
   readonly policy: string;
+  /** Whether the policy can read and write a key in one step. */
+  readonly canUpdate: boolean;
   /** See `PolicyNode.groupsLed`. */
   groupsLed(): number;
   /** Of keys and values, as `limits.bytesMax` counts them. */
@@ -76,6 +78,7 @@ export function createReplica(
 
   return {
     policy: node.policyName,
+    canUpdate: node.policy.update !== undefined,
     groupsLed: () => node.policy.groupsLed?.() ?? 0,
     bytes: () => recordsOf(state).bytes,
     async sizeOf(namespace) {

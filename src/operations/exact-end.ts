@@ -6,7 +6,7 @@ import type { OperationOptions } from "./keyed-operations.ts";
 
 /**
  * Wall time in milliseconds. In the options of a write, and in the `next` of an update, the value expires then, unless its time to live
- * ends earlier: the clock may have been set back.
+ * ends earlier: the clock may have been set back. With it, a touch also shortens the time to live: see `PolicyNode.expire`.
  */
 export const END = Symbol("end");
 

@@ -177,15 +177,18 @@ export function createWrites(
       await counted(full, client.write(operation, events, policy.delete));
     },
 
-    async touch(key, ttlMs, options) {
+    async touch(key, ttlMsMax, options) {
       const { deadlineMs = timing.deadlineMs } = options ?? {};
-      const { touch } = policy;
+      const endMs = endIn(options);
+      const touch = endMs === undefined ? policy.touch : policy.expire;
       const full = check(key, options, deadlineMs, () => {
-        requireTtl(ttlMs, limits);
+        requireTtl(ttlMsMax, limits);
         if (touch !== undefined) return;
         throw new NotSupportedError(`the policy ${policyName} cannot touch; set the value again`);
       });
       const operation = client.begin("touch", full, deadlineMs);
+      const ttlMs =
+        endMs === undefined ? ttlMsMax : ttlUntil(endMs, ttlMsMax, client.wallMsOf(operation.startedMs));
       const trail = { operation: operation.id, key: full };
       const events: WriteEvents<boolean> = {
         started: { type: "cache.touch.started", ...trail, ttlMs },

@@ -38,6 +38,7 @@ import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { QUORUM_REACH } from "./reach.ts";
 import { fullError, noRoomError, requireFit } from "./capacity.ts";
+import { createTouches, type EndOf } from "./touches.ts";
 
 export const abd: Policy = {
   name: "abd",
@@ -169,7 +170,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
     await storeAtMajority(operation, { key, version, value, expireAtMs, operation: number });
   }
 
-  async function touch(operation: Operation, ttlMs: number): Promise<boolean> {
+  async function retime(operation: Operation, endOf: EndOf): Promise<boolean> {
     for (;;) {
       const askedMs = ttl.nowMs();
       const quorumCall = askReplicas(operation, "record");
@@ -179,8 +180,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
       if (newest === null) return false;
       const { value } = newest;
       if (isValue(value) && ttl.isServable(newest, nowMs)) {
-        const expireAtMs = Math.max(newest.expireAtMs, ttl.endMs(operation, ttlMs));
-        await revise(operation, "touch", newest.version, value, expireAtMs);
+        await revise(operation, "touch", newest.version, value, endOf(newest));
         return true;
       }
       // That there is nothing is an answer as a get gives it: no later one may find what is older.
@@ -309,7 +309,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
     set: (operation, value, ttlMs) => write(operation, value, ttl.endMs(operation, ttlMs)),
     delete: (operation) => write(operation, null, operation.startedMs),
     fill,
-    touch,
+    ...createTouches(ttl, retime),
     answer(from, request) {
       if (request.type === "read") return answerRead(request);
       return request.type === "store" ? answerStore(from, request) : null;

@@ -46,6 +46,8 @@ import type { Found, Policy, PolicyNode, PolicyPromise } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 import { keyText } from "../base/key-names.ts";
+import { isValue } from "../storage/store/stored-value.ts";
+import { createTouches } from "./touches.ts";
 
 /** What holds as long as nobody leads a key without the word of the leader before. */
 const WHILE_HANDED_OVER: readonly PolicyPromise[] = ["linearizable", "acknowledged-writes-survive"];
@@ -238,6 +240,17 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
       const answer = await write(operation, "touch", null, ttl.endMs(operation, ttlMs));
       return answer.outcome === "done";
     },
+    // Primaries of earlier releases know no touch that shortens.
+    expire: createTouches(ttl, async (operation, endOf) => {
+      for (;;) {
+        const found = await get(operation);
+        if (found === null || !isValue(found.value)) return false;
+        const { value, version, expireAtMs = 0 } = found;
+        const answer = await write(operation, "swap", value, endOf({ value, expireAtMs }), version);
+        if (answer.outcome === "done") return true;
+        operation.mayHaveHappened = false;
+      }
+    }).expire,
     async compareAndSet(operation, expected, value, ttlMs) {
       const answer = await write(operation, "swap", value, ttl.endMs(operation, ttlMs), expected);
       return { isSet: answer.outcome === "done", version: answer.version, value: answer.held?.value ?? null };

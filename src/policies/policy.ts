@@ -225,6 +225,8 @@ export interface PolicyNode {
    * does not support `touch`.
    */
   readonly touch?: (operation: Operation, ttlMs: number) => Promise<boolean>;
+  /** Like `touch`, but it also shortens the time to live. The server's `EXPIRE` needs it where there is no `update`. */
+  readonly expire?: (operation: Operation, ttlMs: number) => Promise<boolean>;
   /**
    * Sets the value if the present version is the expected one, as `Found` names it. Null expects that there
    * is no value. The comparison and the write must be one atomic step. Leave it out if the policy does not

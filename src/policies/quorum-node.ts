@@ -21,6 +21,7 @@ import type { Found, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { fullError, noRoomError, requireFit } from "./capacity.ts";
 import { keyText } from "../base/key-names.ts";
+import { createTouches, type EndOf } from "./touches.ts";
 
 interface Newest {
   readonly record: CacheRecord;
@@ -129,11 +130,10 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     return newestHeld(await storeAtReplicas(operation, record)) === null;
   }
 
-  async function touch(operation: Operation, ttlMs: number): Promise<boolean> {
+  async function retime(operation: Operation, endOf: EndOf): Promise<boolean> {
     const record = (await readPresent(operation))?.record;
     if (record === undefined || !isValue(record.value) || !isServable(record)) return false;
-    const expireAtMs = Math.max(record.expireAtMs, ttl.endMs(operation, ttlMs));
-    await revise(operation, "touch", record.version, record.value, expireAtMs);
+    await revise(operation, "touch", record.version, record.value, endOf(record));
     return true;
   }
 
@@ -305,7 +305,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     delete: (operation) => change(operation, null, operation.startedMs),
     fill: (operation, value, ttlMs, seen) =>
       revise(operation, "fill", seen, value, ttl.endMs(operation, ttlMs)),
-    touch,
+    ...createTouches(ttl, retime),
     answer(from, request) {
       if (request.type === "read") return answerRead(request);
       return request.type === "store" ? answerStore(from, request) : null;

@@ -18,6 +18,7 @@ import { STORED } from "../operations/writes.ts";
 import { expiryIn, optionsFor } from "./commands/expiry.ts";
 import { Slot, storedFormOf } from "./commands/slot.ts";
 import type { Notifications } from "./notifications.ts";
+import { readThenWrite } from "./read-then-write.ts";
 import type { ClientKeys } from "./tracking/client-keys.ts";
 
 /** What a command, a script or a transaction does with one key. */
@@ -25,12 +26,16 @@ export interface Step<Result> {
   readonly key: string;
   /** `read` sees only the value, `time` only its TTL, and `overwrite` nothing: it stores a value whatever is there. */
   readonly kind: "read" | "time" | "write" | "overwrite";
+  /** Of a `write`: see `KeyCommand.isUnconditional`. */
+  readonly isUnconditional?: boolean | undefined;
   /** May be called more than once. If it throws, the key stays as it was. */
   readonly work: (slot: Slot) => Result;
 }
 
 export interface KeyQueuesParts {
   readonly clock: Clock;
+  /** Whether the policy can read and write a key in one step. */
+  readonly canUpdate: boolean;
   readonly notifications: Pick<Notifications, "wants" | "publish">;
   readonly counts: { hits: number; misses: number };
 }
@@ -39,7 +44,7 @@ interface Job extends Step<unknown> {
   readonly keyed: ClientKeys;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
-  /** Its batch was refused, perhaps because of another job. */
+  /** Its batch was refused, perhaps because of another job; or it needs what the policy cannot do for a batch. */
   mustRunAlone: boolean;
 }
 
@@ -71,8 +76,11 @@ export class KeyQueues {
   }
 
   /** Takes its place in the key's queue before it returns. Synchronous where this node needs no peer and no disk. */
-  run<Result>(keyed: ClientKeys, { key, kind: wanted, work }: Step<Result>): Result | Promise<Result> {
-    const { notifications } = this.parts;
+  run<Result>(
+    keyed: ClientKeys,
+    { key, kind: wanted, isUnconditional, work }: Step<Result>,
+  ): Result | Promise<Result> {
+    const { canUpdate, notifications } = this.parts;
     const kind = wanted === "overwrite" && notifications.wants("new") ? "write" : wanted;
     const queue = this.queues.size === 0 ? undefined : this.queues.get(key);
     if (queue === undefined && kind === "overwrite") return this.overwrite(keyed, key, work);
@@ -81,11 +89,12 @@ export class KeyQueues {
       const job = {
         key,
         kind,
+        isUnconditional: isUnconditional === true || wanted === "overwrite",
         work,
         keyed,
         resolve,
         reject,
-        mustRunAlone: false,
+        mustRunAlone: !canUpdate && kind === "write",
       };
       if (queue === undefined) void this.drain(key, [job]);
       else queue.push(job);
@@ -202,7 +211,9 @@ export class KeyQueues {
   }
 
   private async operate(batch: readonly Job[]): Promise<Applied> {
-    const { key, keyed, kind } = batch[0] as Job;
+    const { key, keyed, kind, isUnconditional } = batch[0] as Job;
+    if (!this.parts.canUpdate && kind === "write" && isUnconditional === true)
+      return readThenWrite(keyed, key, (slot) => this.apply(batch, slot));
     if (batch.some((job) => job.kind === "write")) {
       // Of several attempts, the one that was decided on need not be the last. So each carries its own outcomes.
       return keyed.updateEntry(
@@ -251,7 +262,9 @@ function takeBatches(queue: Job[]): readonly (readonly Job[])[] {
   const first = queue[0] as Job;
   if (first.mustRunAlone || queue.length === 1) return [queue.splice(0, 1)];
   // Reads at the front need not wait for a disk.
-  const joins = isRead(first) ? isRead : ({ keyed }: Job) => keyed === first.keyed;
+  const joins = isRead(first)
+    ? isRead
+    : ({ keyed, mustRunAlone }: Job) => keyed === first.keyed && !mustRunAlone;
   const end = queue.findIndex((job, place) => place === BATCH_MAX || !joins(job));
   const jobs = queue.splice(0, end < 0 ? queue.length : end);
   if (!isRead(first)) return [jobs];

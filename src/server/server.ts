@@ -30,6 +30,7 @@ import { trackedKeysOf } from "./tracking/client-keys.ts";
 import { createTracking } from "./tracking/tracking.ts";
 import { TUNABLES } from "./tunables.ts";
 import { CommandStatistics } from "./command-statistics.ts";
+import { replicaOf } from "../node/replica.ts";
 
 export interface ServerOptions {
   /** A node of the cluster. Commands that depend on what is there need one with the policy `paxos` or `multi-paxos`. */
@@ -147,7 +148,12 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
           tracker === null || index !== database
             ? keys
             : trackedKeysOf(cache, tracking, client, tracker, keys),
-        queues: (queues[index] ??= new KeyQueues(index, host)),
+        queues: (queues[index] ??= new KeyQueues(index, {
+          clock: host.clock,
+          notifications: host.notifications,
+          counts: host.counts,
+          canUpdate: replicaOf(cache)?.canUpdate ?? true,
+        })),
       };
     },
     processInfo,

@@ -8,6 +8,7 @@ import { createRevisions } from "../../replication/quorum/revisions.ts";
 import { isValue } from "../../storage/store/stored-value.ts";
 import { noRoomError, requireFit } from "../capacity.ts";
 import type { PolicyNode } from "../policy.ts";
+import { createTouches } from "../touches.ts";
 import type { Held } from "./messages.ts";
 import type { Choose, Requests } from "./requests.ts";
 
@@ -119,13 +120,12 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
       await put(operation, version, value, ttl.endMs(operation, ttlMs));
       return true;
     },
-    async touch(operation, ttlMs) {
+    ...createTouches(ttl, async (operation, endOf) => {
       const record = await readLive(operation);
       if (record === null || !isValue(record.value)) return false;
-      const expireAtMs = Math.max(record.expireAtMs, ttl.endMs(operation, ttlMs));
-      await put(operation, revisions.after(record.version, "touch"), record.value, expireAtMs);
+      await put(operation, revisions.after(record.version, "touch"), record.value, endOf(record));
       return true;
-    },
+    }),
   };
 }
 

@@ -47,10 +47,15 @@ async function bitOperation(
     throw new Failure("ERR BITOP NOT must be called with a single source key.");
   }
   const result = combine(await valuesOf(host, client, keys), operation);
-  await change(host.databaseOf(client), keyOf(target), (slot) => {
-    if (result.length === 0) slot.remove();
-    else slot.put("set", textOf(result), NEVER);
-  });
+  await change(
+    host.databaseOf(client),
+    keyOf(target),
+    (slot) => {
+      if (result.length === 0) slot.remove();
+      else slot.put("set", textOf(result), NEVER);
+    },
+    !keys.some((source) => keyOf(source) === keyOf(target)),
+  );
   return result.length;
 }
 

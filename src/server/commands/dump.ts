@@ -24,6 +24,7 @@ const HINTS: ReadonlyMap<string, { readonly max: number; readonly rule: string; 
 const restore: KeyCommand = {
   arity: -4,
   kind: "write",
+  isUnconditional: (words) => words.slice(4).some((word) => optionOf(word) === "REPLACE"),
   plan([, , time = "", payload = "", ...options], nowMs) {
     const flags = new Set<string>();
     for (let at = 0; at < options.length; at++) {

@@ -30,14 +30,16 @@ export const CONCURRENCY = 64;
 const only = ([reply = null]: readonly Reply[]): Reply => reply;
 
 function partOf(
-  { kind, isBlind, plan }: KeyCommand,
+  { kind, isBlind, isUnconditional, plan }: KeyCommand,
   words: readonly Text[],
   nowMs: number,
   random: () => number,
 ): Part {
+  const isOverwrite = isBlind?.(words, nowMs) === true;
   return {
     key: keyOf(words[1] as Text),
-    kind: isBlind?.(words, nowMs) === true ? "overwrite" : kind,
+    kind: isOverwrite ? "overwrite" : kind,
+    isUnconditional: isOverwrite || isUnconditional?.(words, nowMs),
     work: plan(words, nowMs, random),
   };
 }
@@ -96,16 +98,26 @@ export function readEach<Result>(
   return eachOf(keys, CONCURRENCY, (key) => read(database, keyOf(key), work));
 }
 
-/** Changes a key in one step. What the work throws is thrown, and nothing has changed. */
+/**
+ * Changes a key in one step. What the work throws is thrown, and nothing has changed.
+ * @param isUnconditional see `KeyCommand`
+ */
 export async function change<Result>(
   { keyed, queues }: Database,
   key: string,
   work: (slot: Slot) => Result,
+  isUnconditional = false,
 ): Promise<Result> {
-  return queues.run(keyed, { key, kind: "write", work });
+  return queues.run(keyed, { key, kind: "write", isUnconditional, work });
 }
 
 const isWrite = ({ kind }: Part): boolean => kind === "write" || kind === "overwrite";
+
+/** Whether the steps of one key are unconditional together. Those after an overwrite see only what the others have written. */
+function areUnconditional(parts: readonly Part[]): boolean {
+  const first = parts.find(({ kind, isUnconditional }) => kind === "overwrite" || isUnconditional !== true);
+  return first === undefined || first.kind === "overwrite" || !parts.some(isWrite);
+}
 
 /**
  * Runs several commands: all that concern one key as one change, and keys side by side. A command that fails does not keep
@@ -133,7 +145,9 @@ export async function runTogether(
     };
     try {
       const isRead = guard === null && steps.every(({ part }) => part.kind === "read");
-      const results = await (isRead ? read : change)(database, key, runAll);
+      const results = await (isRead
+        ? read(database, key, runAll)
+        : change(database, key, runAll, guard === null && areUnconditional(steps.map(({ part }) => part))));
       for (const [place, { emit }] of steps.entries()) emit(results[place] as Reply);
       if (!isRead && steps.some(({ part }) => !isWrite(part))) database.keyed.giveUp?.(key);
     } catch (error) {

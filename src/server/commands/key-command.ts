@@ -22,6 +22,11 @@ export interface KeyCommand {
   readonly plan: (words: readonly Text[], nowMs: number, random: () => number) => Work;
   /** Whether the words say to store a value, whatever is there. Every policy can do that. */
   readonly isBlind?: (words: readonly Text[], nowMs: number) => boolean;
+  /**
+   * Whether what it writes is the same whatever is there, and its reply says no more than that something was. Policies that cannot
+   * update a key in one step can do that: see `read-then-write.ts`.
+   */
+  readonly isUnconditional?: (words: readonly Text[], nowMs: number) => boolean;
 }
 
 export type KeyCommands = Readonly<Record<string, KeyCommand>>;

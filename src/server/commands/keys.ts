@@ -12,6 +12,7 @@ const remove: KeyCommand = {
   kind: "write",
   step: 1,
   join: sum,
+  isUnconditional: () => true,
   plan: () => (slot) => {
     const isThere = !slot.isEmpty;
     // Also where nothing is: what a program is loading at the moment must not come after it.
@@ -55,6 +56,7 @@ function expire(unitMs: number, isPoint: boolean): KeyCommand {
   return {
     arity: -3,
     kind: "write",
+    isUnconditional: (words) => words.length === 3,
     plan([name = "", , time = "", ...options], nowMs) {
       const conditions = conditionsOf(options);
       const expiry = expiryOfTime(wordOf(name), time, [unitMs, isPoint], nowMs);
@@ -98,6 +100,7 @@ export const KEYS: KeyCommands = {
   PERSIST: {
     arity: 2,
     kind: "write",
+    isUnconditional: () => true,
     plan: () => (slot) => {
       if (slot.isEmpty || slot.expiry === NEVER) return 0;
       slot.expire(NEVER);

@@ -125,11 +125,16 @@ async function move(from: Place, to: Place, isKept: boolean): Promise<"moved" | 
 async function copy(from: Place, to: Place, isReplaced: boolean): Promise<Reply> {
   const entry = await entryAt(from);
   if (isNothing(entry)) return 0;
-  return change(to.changes, to.key, (slot) => {
-    if (!slot.isEmpty && !isReplaced) return 0;
-    slot.put("copy_to", entry.value, expiryIn(entry));
-    return 1;
-  });
+  return change(
+    to.changes,
+    to.key,
+    (slot) => {
+      if (!slot.isEmpty && !isReplaced) return 0;
+      slot.put("copy_to", entry.value, expiryIn(entry));
+      return 1;
+    },
+    isReplaced,
+  );
 }
 
 const SAME = "ERR source and destination objects are the same";

@@ -65,6 +65,11 @@ export const set: KeyCommand = {
     const { condition, returnsOld, expiry } = readOptions(words, nowMs);
     return condition === null && !returnsOld && expiry !== undefined && expiry.ttlMs > 0;
   },
+  // With a time that is past, it deletes.
+  isUnconditional(words, nowMs) {
+    const { condition, returnsOld, expiry } = readOptions(words, nowMs);
+    return condition === null && !returnsOld && expiry !== undefined;
+  },
   plan(words, nowMs) {
     const value = words[2] as Text;
     const { condition, returnsOld, expiry } = readOptions(words, nowMs);
@@ -88,6 +93,7 @@ export function isSame(one: Text, other: Text): boolean {
 export const deleteIf: KeyCommand = {
   arity: -2,
   kind: "write",
+  isUnconditional: (words) => words.length === 2,
   plan([name = "", , option, text, ...more]) {
     const isShort = optionOf(name) === "DELIFEQ";
     const [condition, compared] = isShort ? ["IFEQ", option] : [option && optionOf(option), text];

@@ -48,16 +48,21 @@ function stored(event: KeyEvent, combine: Combine): PlainCommand {
       const database = host.databaseOf(client);
       const key = keyOf(target);
       const sets = await readEach(database, keys, membersIn);
-      return change(database, key, (slot) => {
-        // Where the target is also a source, what others have added to it meanwhile must not be lost.
-        const present = sets.map((members, at) =>
-          keyOf(keys[at] as Text) === key ? membersIn(slot) : members,
-        );
-        const set = withMembers(emptyCollection("set"), combine(present));
-        if (set.size === 0) slot.remove();
-        else slot.put(event, set, NEVER);
-        return set.size;
-      });
+      return change(
+        database,
+        key,
+        (slot) => {
+          // Where the target is also a source, what others have added to it meanwhile must not be lost.
+          const present = sets.map((members, at) =>
+            keyOf(keys[at] as Text) === key ? membersIn(slot) : members,
+          );
+          const set = withMembers(emptyCollection("set"), combine(present));
+          if (set.size === 0) slot.remove();
+          else slot.put(event, set, NEVER);
+          return set.size;
+        },
+        !keys.some((source) => keyOf(source) === key),
+      );
     },
   };
 }

@@ -11,19 +11,23 @@ import type { Tracker, Tracking } from "./tracking.ts";
 
 export interface ClientKeys extends Pick<
   KeyedOperations,
-  "peek" | "get" | "read" | "set" | "compareAndSet" | "updateEntry"
+  "peek" | "get" | "read" | "set" | "delete" | "touch" | "compareAndSet" | "updateEntry"
 > {
   /**
    * The client was notified of the key within a change, as by a script: which of its versions is not known. So it gives up at once
    * what it may keep of that.
    */
   readonly giveUp?: (key: string) => void;
+  /** Where `read` is tracked: for what the client does not get to see. */
+  readonly readUntracked?: KeyedOperations["read"];
 }
 
 /** Replicas report a change soon. */
 const OWN_MAX = 1000;
 const WRITE_STARTS: ReadonlySet<string> = new Set([
   "cache.set.started",
+  "cache.delete.started",
+  "cache.touch.started",
   "cache.update.started",
   "cache.compare_and_set.started",
 ]);
@@ -91,13 +95,24 @@ export function trackedKeysOf(
     }
   }
 
-  const writes: Pick<ClientKeys, "set" | "compareAndSet" | "updateEntry"> = {
+  const writes: Pick<ClientKeys, "set" | "delete" | "touch" | "compareAndSet" | "updateEntry"> = {
     set: (key, value, ttlMs, options) =>
       write(
         key,
         () => keyed.set(key, value, ttlMs, options),
         () => true,
       ),
+    delete: (key) =>
+      write(
+        key,
+        () => keyed.delete(key),
+        () => true,
+      ),
+    touch(key, ttlMs, options) {
+      let isTouched = false;
+      const touch = async (): Promise<boolean> => (isTouched = await keyed.touch(key, ttlMs, options));
+      return write(key, touch, () => isTouched);
+    },
     compareAndSet<T>(
       key: string,
       expected: string | null,
@@ -141,5 +156,6 @@ export function trackedKeysOf(
     peek: () => undefined,
     get: async <T>(key: string) => (await read<T>(key)).value,
     read,
+    readUntracked: keyed.read,
   };
 }

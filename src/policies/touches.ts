@@ -1,0 +1,21 @@
+import type { CacheRecord } from "../base/record.ts";
+import type { Operation } from "../replication/operation.ts";
+import { decodeStored } from "../storage/store/stored-value.ts";
+import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
+import type { PolicyNode } from "./policy.ts";
+
+/** When a record ends after a touch. */
+export type EndOf = (held: Pick<CacheRecord, "value" | "expireAtMs">) => number;
+
+/** `touch` and `expire`, which differ only in the end that they give the record. */
+export function createTouches(
+  ttl: TtlClock,
+  retime: (operation: Operation, endOf: EndOf) => Promise<boolean>,
+): Required<Pick<PolicyNode, "touch" | "expire">> {
+  return {
+    touch: (operation, ttlMs) =>
+      retime(operation, ({ expireAtMs }) => Math.max(expireAtMs, ttl.endMs(operation, ttlMs))),
+    expire: (operation, ttlMs) =>
+      retime(operation, ({ value }) => ttl.endMs(operation, ttlMs) + decodeStored(value ?? "").staleMs),
+  };
+}
