@@ -109,7 +109,7 @@ export function createClientOperations(
     const { id, key, gather, mayHaveHappened } = operation;
     if (gather !== null && !gather.isComplete) {
       const type = mayHaveHappened ? "cache.replication.failure" : "cache.node.error";
-      for (const nodeId of gather.answers().silent) {
+      for (const nodeId of gather.awaitedAnswers().silent) {
         emit({ type, operation: id, key, nodeId, error: "no answer" });
       }
     }

@@ -91,8 +91,7 @@ export function createOperations(options: OperationsOptions): Operations {
    * A node that stood still may come to this before the timer of the deadline. What the operation is about to store may
    * have been replaced by then, and that forgotten: see `tombstone-collection.ts`.
    */
-  function isLate({ startedMonoMs, untilMonoMs }: Operation): boolean {
-    const { monoMs } = clock.now();
+  function isLate({ startedMonoMs, untilMonoMs }: Operation, monoMs = clock.now().monoMs): boolean {
     return monoMs > startedMonoMs + askMsMax || (honoursDeadlines && monoMs > untilMonoMs);
   }
 
@@ -113,7 +112,9 @@ export function createOperations(options: OperationsOptions): Operations {
     const gone = new Set<string>();
     const look = (): void => {
       if (quorumCall.isOver) return;
-      if (quorumCall.canComplete((target) => !gone.has(target) && mayAnswer(target, operation))) return;
+      const isThere = (target: string): boolean => !gone.has(target) && mayAnswer(target, operation);
+      if (quorumCall.canComplete(isThere)) return;
+      quorumCall.diagnosis ??= { responds: (target) => (isThere(target) ? null : false) };
       operation.context.timeout(0);
       quorumCall.abandon();
     };
@@ -199,8 +200,10 @@ export function createOperations(options: OperationsOptions): Operations {
       // Replicas that do not know the new configuration yet keep silent, and must be asked again soon.
       const retrySoon = (): void => operation.retries?.startAnew();
       quorumCall.whenMoved = retrySoon;
+      const { monoMs } = clock.now();
+      quorumCall.hasWaited = operation.untilMonoMs - monoMs >= operation.deadlineMs / 2;
       // It never ends then, as the operation is about to.
-      if (isLate(operation)) return quorumCall;
+      if (isLate(operation, monoMs)) return quorumCall;
       quorumCall.start();
       if (!operation.waitsForGone) giveUpOnGone(operation, quorumCall);
       if (quorumCall.isOver) return quorumCall;

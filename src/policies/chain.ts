@@ -10,6 +10,7 @@
 import { majorityOf } from "../replication/membership/placement.ts";
 import { createCoordinator } from "./chain/coordinator.ts";
 import { createLeases, EXPIRY_MS } from "./chain/leases.ts";
+import { createProbes } from "./chain/probes.ts";
 import { createReplica } from "./chain/replica.ts";
 import { createRequests } from "./chain/requests.ts";
 import type { Policy } from "./policy.ts";
@@ -70,7 +71,8 @@ export const chain: Policy = {
   acknowledgedBy: majorityOf,
   create(kit) {
     const leases = createLeases(kit);
-    const requests = createRequests(kit);
+    const probes = createProbes(kit);
+    const requests = createRequests(kit, probes);
     const replica = createReplica(kit, leases, requests.onEnd);
     return {
       ...createCoordinator(kit, requests),
@@ -79,6 +81,7 @@ export const chain: Policy = {
       answer(from, request) {
         if (request.type !== "policy") return null;
         leases.receive(from, request);
+        probes.receive(from, request);
         return replica.answer(from, request);
       },
     };

@@ -58,7 +58,7 @@ export function explainEnd(operation: Omit<Operation, "context">, error: unknown
   if (error instanceof CacheError) return error;
   const isTimeout = error instanceof EffectTimeoutError;
   const { kind, key, deadlineMs, gather, mayHaveHappened, waitsForGone } = operation;
-  const answers = gather?.answers() ?? null;
+  const answers = gather?.awaitedAnswers() ?? null;
   const isGivenUp = isTimeout && error.timeoutMs === 0 && !waitsForGone;
   const limit = isGivenUp ? "since too many replicas are gone" : `within ${deadlineMs} ms`;
   const when =
@@ -71,7 +71,7 @@ export function explainEnd(operation: Omit<Operation, "context">, error: unknown
     answers === null
       ? ""
       : ` (${answers.needed} replicas were needed; answered: ${names(answers.answered)}; ` +
-        `silent: ${names(answers.silent)})${hint}`;
+        `silent: ${names(answers.silent)})${answers.silent.length === 0 ? (gather?.diagnosis?.hint ?? "") : ""}${hint}`;
   return mayHaveHappened
     ? new IndeterminateError(
         `${kind} of ${keyText(key)} was not confirmed ${when}${who}; it may have happened, so read before you rely on it`,

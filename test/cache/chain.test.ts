@@ -64,7 +64,7 @@ test("with CRAQ every replica serves a clean record, and asks the tail about a d
   expect(await ended(at(HEAD).get("k"))).toBe("clean");
   expect(sent).toContainEqual([HEAD, TAIL]);
   expect(await ended(writing.catch((error: Error) => error.message))).toContain(
-    `silent: ${REPLICAS.join(", ")}`,
+    `answered: ${HEAD}, ${TAIL}; silent: ${MIDDLE})`,
   );
 });
 

@@ -7,6 +7,11 @@ import type { PolicyKit } from "../../replication/policy-kit.ts";
 import type { QuorumCall } from "../../replication/quorum/quorum-call.ts";
 import { fullError } from "../capacity.ts";
 import { chainOf, type Held, readHeld } from "./messages.ts";
+import type { Probes } from "./probes.ts";
+
+const NO_LEASE = "; a replica may be waiting for its lease, which needs a majority of the members";
+const STUCK =
+  "; the write did not get through the chain: look at the links between its replicas, and at their disks";
 
 type WriteEnd = "commit" | "full";
 
@@ -21,7 +26,7 @@ export interface Requests {
   readonly onEnd: (request: number, end: WriteEnd) => void;
 }
 
-export function createRequests(kit: PolicyKit): Requests {
+export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
   const { incarnation, membership, rpc } = kit;
   const open = new Map<number, (end: WriteEnd) => void>();
   kit.hooks.holds?.("writes in a chain", () => open.size);
@@ -52,6 +57,7 @@ export function createRequests(kit: PolicyKit): Requests {
           request: requestOf(kind, key, null),
           refuses: (reply) => readHeld(reply) === null,
         });
+        call.diagnosis = diagnose(key, call.targets, NO_LEASE);
         if ((await unlessMoved(call, call.ended)) !== "complete") continue;
         const answers = call.replies.flatMap((reply) => readHeld(reply) ?? []);
         if (choose === "all" || needsMajority || answers.every(({ isWhole }) => isWhole)) return answers;
@@ -71,6 +77,7 @@ export function createRequests(kit: PolicyKit): Requests {
           needed: 1,
           request,
         });
+        call.diagnosis = diagnose(key, chain, STUCK);
         const end = await unlessMoved(call, ended);
         if (end === "full") throw fullError(operation, call);
         if (end === null) continue;

@@ -51,6 +51,16 @@ export interface QuorumCallOptions {
   readonly says?: ((reply: PolicyReply) => ReplicaAnswer["said"]) | undefined;
 }
 
+/** Knows more of replicas that have no answer to give, or cannot give it because of others. */
+export interface Diagnosis {
+  /** The request is being repeated. */
+  onResend?(): void;
+  /** Whether a replica without a reply responds at all; null if that is not known. */
+  responds(node: string): boolean | null;
+  /** What a call waits for if no replica is silent. */
+  readonly hint?: string;
+}
+
 /**
  * `complete`: enough replicas answered. `refused`: so many refused that it can never complete. `superseded`:
  * it concerned a configuration that is no longer the present one.
@@ -96,6 +106,9 @@ export class QuorumCall implements PendingCall {
   private readonly hasOwnTargets: boolean;
   /** True if enough replicas have answered. */
   isComplete = false;
+  /** False once the answers have decided it, and for a round that began shortly before the deadline and was not repeated. */
+  hasWaited = true;
+  diagnosis: Diagnosis | null = null;
   /** True if a flush has ended it. */
   isFlushed = false;
   /** Called when the connection to a peer breaks while answers are missing. */
@@ -164,6 +177,8 @@ export class QuorumCall implements PendingCall {
   resend(): void {
     if (this.resolve === null) return;
     this.host.hooks.sometimes("asked-again");
+    this.hasWaited = true;
+    this.diagnosis?.onResend?.();
     this.outdatedAnswers = 0;
     this.askSelf();
     this.dropOutdated();
@@ -215,12 +230,32 @@ export class QuorumCall implements PendingCall {
     const wantsRecord = request.type === "read" && request.wants === "record";
     const saidIn = (reply: ReplyMessage | null | undefined): ReplicaAnswer["said"] =>
       reply?.type === "policy-reply" ? (says?.(reply) ?? null) : saidBy(reply, wantsRecord);
+    const responds = targets.map((node, place) => {
+      if (replies[place] !== null) return true;
+      return this.diagnosis === null ? false : this.diagnosis.responds(node);
+    });
     return {
-      replicas: targets.map((node, place) => ({ node, said: saidIn(replies[place]) })),
-      answered: targets.filter((_, place) => replies[place] !== null),
-      silent: targets.filter((_, place) => replies[place] === null),
+      replicas: targets
+        .map((node, place) => ({ node, said: saidIn(replies[place]) }))
+        .filter((_, place) => responds[place] !== null),
+      answered: targets.filter((_, place) => responds[place] === true),
+      silent: targets.filter((_, place) => responds[place] === false),
       needed,
     };
+  }
+
+  /** The same for a time-out: a replica is silent only if it is known to be gone, or was asked and waited for. */
+  awaitedAnswers(): ReplicaAnswers {
+    const answers = this.answers();
+    const isToBlame = (node: string): boolean =>
+      this.diagnosis !== null ||
+      this.host.incarnations.isDown(node) ||
+      (this.hasWaited && !this.sending.spares(this.targets.indexOf(node)));
+    const silent = answers.silent.filter(isToBlame);
+    const replicas = answers.replicas.filter(
+      ({ node }) => silent.includes(node) || answers.answered.includes(node),
+    );
+    return { ...answers, replicas, silent };
   }
 
   /** The answers that meet the condition, for another quorum call for the same key. */
@@ -339,6 +374,7 @@ export class QuorumCall implements PendingCall {
     const { resolve } = this;
     if (end === "complete" && !this.host.failStop.holds(this.isQuorum(), () => this.sayAnswers())) return;
     this.isComplete = end === "complete";
+    this.hasWaited = false;
     if (this.isComplete && this.request.type === "store") {
       this.host.hooks.witness?.confirmed(this.request.record);
     }
