@@ -9,7 +9,7 @@ import { packageVersion } from "../engine/files/package-files.ts";
 import { holdGuards } from "../engine/kernel/guards.ts";
 import { findSubject, loadRegistry, optionsFor, planOf, type Registry } from "../engine/registry/registry.ts";
 import { withFilesOf, withFilesOfPlan, withSubjectFiles } from "../engine/registry/with-files.ts";
-import { runKept } from "../engine/regressions/regressions.ts";
+import { runKept } from "../engine/regressions/run-kept.ts";
 import { openControl } from "../engine/threads/control.ts";
 import { sendSecrets } from "../engine/threads/thread-secrets.ts";
 import type { CompareTask } from "../experiments/compare/compare-all.ts";

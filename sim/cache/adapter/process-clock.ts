@@ -2,6 +2,7 @@
 import { type Clock, createSystemClock, type ProcessTime } from "@phyxius/clock";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { mistakeNote } from "../../engine/contract/system-note.ts";
+import { changedEnv } from "../../engine/run/changed-env.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Holdings } from "../monitors/holdings.ts";
 
@@ -13,10 +14,7 @@ export function withProcessClock(
 ): MachineEnv {
   const workPerTurn = thresholds?.["workPerTurn"];
   if (workPerTurn === undefined) return machine;
-  // What the machine creates when it is first used stays as it is.
-  return Object.create(machine, {
-    clock: { value: createProcessClock(machine, workPerTurn, add) },
-  }) as MachineEnv;
+  return changedEnv(machine, { clock: createProcessClock(machine, workPerTurn, add) });
 }
 
 /** @param atOnce how many pieces of work are done in one turn of the event loop. Others wait for the next one */

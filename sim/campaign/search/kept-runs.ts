@@ -1,7 +1,7 @@
 /** Runs plans of earlier failures, from the regressions or a corpus, on the worker threads of a campaign. */
 import type { Plan } from "../../engine/contract/plan.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
-import type { KeptRun } from "../../engine/regressions/regressions.ts";
+import type { KeptRun } from "../../engine/regressions/run-kept.ts";
 import { isDeath, performAll } from "../../engine/threads/worker-threads.ts";
 import { RUN_LIMIT_MS } from "./campaign.ts";
 import { createWatchdog } from "./watchdog.ts";

@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { builtModule } from "../../engine/files/package-files.ts";
-import type { KeptRun } from "../../engine/regressions/regressions.ts";
+import type { KeptRun } from "../../engine/regressions/run-kept.ts";
 import { createControl } from "../../engine/threads/control.ts";
 import { receiveSecrets, type WithSecrets } from "../../engine/threads/thread-secrets.ts";
 import { startThreads, type WorkerThreads } from "../../engine/threads/worker-threads.ts";

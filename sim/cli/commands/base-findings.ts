@@ -22,7 +22,7 @@ import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { isTrialScenario } from "../../engine/contract/trials.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
-import type { KeptRun } from "../../engine/regressions/regressions.ts";
+import type { KeptRun } from "../../engine/regressions/run-kept.ts";
 import { isServiceFile } from "../../services/machine-file/service-file.ts";
 import { repositoryRoot } from "../ci/checkout.ts";
 import { type CliContext, printLines } from "../context.ts";

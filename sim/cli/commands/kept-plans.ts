@@ -20,11 +20,11 @@ import type { Job } from "../../engine/registry/job.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import {
   judgeRegression,
-  type KeptRun,
   readRegression,
   type RegressionPlan,
   type RegressionResult,
 } from "../../engine/regressions/regressions.ts";
+import type { KeptRun } from "../../engine/regressions/run-kept.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { registry as known, knownNames } from "../known.ts";
 import { regressionFolder, regressionFolders } from "../scenario-files.ts";

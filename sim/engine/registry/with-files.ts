@@ -9,9 +9,7 @@ import { subjectBaseName } from "../contract/subject-text.ts";
 import type { Releases } from "../contract/release.ts";
 import type { System } from "../contract/system.ts";
 import { unknownName } from "../text/suggest.ts";
-import { bindSystem } from "./custom/bind-system.ts";
-import { isSystemModule } from "./custom/own-system-shape.ts";
-import { SystemFileError } from "./custom/own-system.ts";
+import { isSystemModule, SystemFileError } from "./custom/own-system.ts";
 import type { Job } from "./job.ts";
 import { loadSubjectModule } from "./load-module.ts";
 import { loadReleases } from "./loaded-releases.ts";
@@ -36,7 +34,7 @@ export async function withSubjectFiles(registry: Registry, subjects: readonly st
     }
     const module = await loadSubjectModule(file);
     systems = isSystemModule(module)
-      ? withSystem(systems, subject, systemIn(file, module))
+      ? withSystem(systems, subject, await systemIn(file, module))
       : withPolicy(registry, systems, subject, module);
   }
   return systems === registry.systems ? registry : { ...registry, systems };
@@ -77,10 +75,12 @@ export async function systemSubjectsOf(registry: Registry, file: string): Promis
   if (loaded !== null) return loaded.policies.map(({ name }) => name);
   if (hasNoSystem(file)) return null;
   const module = await loadSubjectModule(file);
-  return isSystemModule(module) ? systemIn(file, module).policies.map(({ name }) => name) : null;
+  return isSystemModule(module) ? (await systemIn(file, module)).policies.map(({ name }) => name) : null;
 }
 
-function systemIn(file: string, module: { readonly system: unknown }): System {
+async function systemIn(file: string, module: { readonly system: unknown }): Promise<System> {
+  // It brings the checkers of all models and of transactions, which a campaign of the cache does not need.
+  const { bindSystem } = await import("./custom/bind-system.ts");
   try {
     return bindSystem(file, module);
   } catch (error) {

@@ -1,14 +1,14 @@
 /** Plans that are kept, each with its expected result. */
-import type { HandSetChoices } from "../kernel/choices.ts";
 import { readPlan } from "../plan/load/load-file.ts";
 import type { Loaded } from "../plan/load/load-problem.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan, PlanRegression } from "../contract/plan.ts";
-import { run, type RunOptions } from "../run/run.ts";
+import type { RunOptions } from "../run/run.ts";
 import type { Shrunk } from "../shrink/shrink.ts";
-import { type Fingerprint, isSameFingerprint, fingerprintOf } from "../shrink/signature.ts";
-import { type Registry, namesOf, optionsFor } from "../registry/registry.ts";
-import { type Gaps, gapsIn, untestedText } from "./gaps.ts";
+import { isSameFingerprint } from "../shrink/signature.ts";
+import { type Registry, namesOf } from "../registry/registry.ts";
+import { untestedText } from "./gaps.ts";
+import { type KeptRun, runKept } from "./run-kept.ts";
 
 /** A plan with an expected result. */
 export type RegressionPlan = Plan & { readonly regression: PlanRegression };
@@ -45,25 +45,6 @@ export interface RegressionResult {
   readonly appliedCount: number;
   /** What the plan aims at and the run no longer has, one phrase each. */
   readonly gaps?: readonly string[];
-}
-
-/** What a run of a kept plan has broken. It is plain data, so a worker thread can return it. */
-export interface KeptRun {
-  readonly broken: readonly { readonly violation: Violation; readonly fingerprint: Fingerprint }[];
-  readonly choices: HandSetChoices;
-  readonly gaps: Gaps;
-}
-
-export async function runKept(
-  plan: Plan,
-  registry: Registry,
-  options: Pick<RunOptions, "isAborted"> = {},
-): Promise<KeptRun> {
-  const { record, violations, choices } = await run(plan, { ...optionsFor(registry, plan), ...options });
-  const broken = violations.map((violation) => {
-    return { violation, fingerprint: fingerprintOf(plan.policy, violation, record.history) };
-  });
-  return { broken, choices, gaps: gapsIn(record) };
 }
 
 /** Runs a regression in this thread. */

@@ -1,7 +1,7 @@
 import { mixInt, mixString } from "../kernel/mix.ts";
 import type { DiskPort } from "../world/disks/disk-port.ts";
 import type { MachineHooks } from "../world/machines/hooks.ts";
-import type { MachineEnv } from "../world/machines/machine-env.ts";
+import { type MachineEnv, withDisk } from "../world/machines/machine-env.ts";
 import { changedEnv } from "./changed-env.ts";
 import type { Outcome } from "./outcome.ts";
 
@@ -62,14 +62,8 @@ export function createFingerprinter(onOutput?: (output: MachineOutput) => void):
       };
       const hooks = watchHooks(env.hooks, (kind, text) => note(kind, mixString(0, text), () => text));
       let disk: DiskPort | null = null;
-      return changedEnv(env, {
-        network,
-        journal,
-        hooks,
-        get disk() {
-          return (disk ??= watchDisk(env.disk, noteBytes));
-        },
-      });
+      const watchedDisk = (): DiskPort => (disk ??= watchDisk(env.disk, noteBytes));
+      return changedEnv(env, withDisk({ network, journal, hooks }, watchedDisk));
     },
     fingerprintOf({ digest, violations, record, statistics }) {
       const { history, machines, rejections } = record;

@@ -37,6 +37,17 @@ export interface FoundLog {
 
 const NO_BYTES = new Uint8Array(0);
 
+/** One getter for all logs. A getter in a literal would keep the node alive until V8's next full collection. */
+const VOTES: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: FoundLog): ReadonlySet<string> {
+    const { records } = this;
+    const all = records.observed().page({}).records;
+    return new Set(all.filter((record) => records.isVoted(record)).map(({ key }) => key));
+  },
+};
+
 /**
  * @param keptKeys a log does not record which records the node dropped when members changed, so this decides it again
  * @param makeRoom nor does it record which values were evicted or freed
@@ -61,22 +72,10 @@ export async function readLog(
     status: FoundLog["status"],
     droppedBytes: number,
     problem: string | null,
-  ): Promise<FoundLog> => ({
-    status,
-    life,
-    records: makeRoom(await replayed.all(giveWay)),
-    get votes() {
-      const { records } = this as FoundLog;
-      return new Set(
-        records
-          .observed()
-          .page({})
-          .records.flatMap((record) => (records.isVoted(record) ? [record.key] : [])),
-      );
-    },
-    droppedBytes,
-    problem,
-  });
+  ): Promise<FoundLog> => {
+    const found = { status, life, records: makeRoom(await replayed.all(giveWay)), droppedBytes, problem };
+    return Object.defineProperty(found, "votes", VOTES) as FoundLog;
+  };
 
   async function moveOn(next: IncarnationState): Promise<void> {
     const [from, to] = [life?.membership?.configuration, next.membership?.configuration];

@@ -13,10 +13,10 @@ import { didYouMean, oneOf, unknownName } from "../../text/suggest.ts";
 import type { LoadedRelease, SubjectGuarantees, System, SystemEvent } from "../../contract/system.ts";
 import { ReleaseError } from "../../contract/release.ts";
 import { systemFileOf } from "../../contract/subject-file.ts";
-import { isSystemModule, levelOf, levelsOf, modelOf, ownSystemOf } from "./own-system-shape.ts";
+import { levelOf, levelsOf, modelOf, ownSystemOf } from "./own-system-shape.ts";
 import { startNode } from "./own-node.ts";
 import { createOwnWorkload } from "./own-workload.ts";
-import { type OwnSystem, SystemFileError } from "./own-system.ts";
+import { isSystemModule, type OwnSystem, SystemFileError } from "./own-system.ts";
 
 /**
  * Returns the system of a module, named by the path of the file. Its variants are the subjects

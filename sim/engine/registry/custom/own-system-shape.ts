@@ -50,11 +50,6 @@ const systemSchema = z.looseObject({
   start: aFunction,
 });
 
-/** Whether a module exports a system. */
-export function isSystemModule(module: object): module is { readonly system: unknown } {
-  return "system" in module;
-}
-
 /**
  * Returns the system that a file exports as `system`.
  *

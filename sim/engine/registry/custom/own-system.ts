@@ -136,3 +136,8 @@ export type OwnAnswer =
 export class SystemFileError extends Error {
   override readonly name = "SystemFileError";
 }
+
+/** Whether a module exports a system. */
+export function isSystemModule(module: object): module is { readonly system: unknown } {
+  return "system" in module;
+}

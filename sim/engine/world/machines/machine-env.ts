@@ -1,6 +1,7 @@
 /** What one incarnation of a machine gets from its world. */
 import type { Clock } from "@phyxius/clock";
 import type { MachineHooks } from "./hooks.ts";
+import { lazyProperty } from "../lazy-property.ts";
 import type { DiskPort } from "../disks/disk-port.ts";
 import type { MachineTimers } from "../clocks/machine-clock.ts";
 import type { SocketsPort } from "../sockets/port.ts";
@@ -51,3 +52,7 @@ export interface MachineEnv {
   /** Reports an entry of the machine's own journal to the harness. */
   journal(entry: JournalNote): void;
 }
+
+/** These add the parts of an environment that are created when they are first used. */
+export const withSockets = lazyProperty("sockets");
+export const withDisk = lazyProperty("disk");

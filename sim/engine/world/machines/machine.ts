@@ -15,11 +15,10 @@ import { type ClockOwner, createMachineClock, createMachineTimers } from "../clo
 import type { Endpoint, Network } from "../network/network.ts";
 import type { CreateProcessor, Processor } from "./processor.ts";
 import { type CpuCosts, frameCostUs } from "./cpu-costs.ts";
-import { lazyProperty } from "../lazy-property.ts";
 import { PRESENT } from "./release.ts";
 import type { SocketsPort } from "../sockets/port.ts";
 import type { WorldSockets } from "../sockets/sockets.ts";
-import type { JournalNote, MachineEnv } from "./machine-env.ts";
+import { type JournalNote, type MachineEnv, withDisk, withSockets } from "./machine-env.ts";
 
 /** What machines need from the run. */
 export interface MachineObserver {
@@ -412,9 +411,6 @@ class SimulatedMachine implements Machine {
     return withDisk(withSockets(env, sockets), diskPort);
   }
 }
-
-const withSockets = lazyProperty("sockets");
-const withDisk = lazyProperty("disk");
 
 /** Random numbers of a machine have ordinals of their own within a cause, apart from those of links. */
 const RANDOM_PLACES = 0x10000000;
