@@ -26,6 +26,7 @@ import { PART, keyAmongFlushes } from "./adapter/protocols.ts";
 import { amongReleases, type Starts, startsOf, type StartsOn } from "./adapter/other-release.ts";
 import { createRelay } from "./adapter/joined.ts";
 import { createLinks } from "./adapter/links.ts";
+import { loadServer } from "./adapter/redis-operations.ts";
 import { cachePrograms } from "./adapter/processes.ts";
 import { checkPolicyModule } from "./adapter/policy-shape.ts";
 import { PRESENT } from "../engine/world/machines/release.ts";
@@ -67,7 +68,10 @@ export function createCacheSystem(
     workload: cacheWorkload,
     processes: [...new Set(choice.flatMap(({ background }) => background))],
     programs: cachePrograms,
-    prepare: (plan) => (needsFuzzEntry(plan) ? loadFuzzEntry() : undefined),
+    async prepare(plan) {
+      if (needsFuzzEntry(plan)) await loadFuzzEntry();
+      if (plan.protocol === "redis") await loadServer();
+    },
     boot(machine, plan, { recalls = false } = {}) {
       const present = others.size === 0 ? starts : amongReleases(starts, true)(machine);
       const own = machine.release === PRESENT ? present : others.get(machine.release)?.(machine);

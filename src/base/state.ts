@@ -87,11 +87,16 @@ export function copyOf(state: CacheState): { -readonly [Field in keyof CacheStat
   };
 }
 
+/** The state with some parts replaced. A spread would give it another hidden class, and slow down all code that reads states. */
+export function withParts(state: CacheState, parts: Partial<CacheState>): CacheState {
+  return Object.assign(copyOf(state), parts);
+}
+
 /** The records as they are now. A policy may have put another kind of map into the state, which this converts. */
 export function recordsOf(state: Atom<CacheState>): RecordMap {
   const current = state.deref();
   const records = RecordMap.from(current.records);
-  if (records !== current.records) state.reset({ ...current, records });
+  if (records !== current.records) state.reset(withParts(current, { records }));
   return records;
 }
 
@@ -164,8 +169,7 @@ export function createInitialState(
 /** O(peers). Hits of near copies are counted elsewhere. Written out, for the same reason as {@link copyOf}. */
 export function reportStatistics(state: CacheState, nearHits: number): StatisticsReport {
   const { stats } = state;
-  const { loading, stampsAhead, disk, failover, conflicts, policyErrors } = stats;
-  return {
+  const report: { -readonly [Name in keyof StatisticsReport]?: StatisticsReport[Name] } = {
     hits: stats.hits,
     misses: stats.misses,
     getErrors: stats.getErrors,
@@ -175,17 +179,22 @@ export function reportStatistics(state: CacheState, nearHits: number): Statistic
     expirations: stats.expirations,
     rejectedFrames: stats.rejectedFrames,
     journalErrors: stats.journalErrors,
-    ...(loading !== undefined && { loading }),
-    ...(stampsAhead !== undefined && { stampsAhead }),
-    ...(disk !== undefined && { disk }),
-    ...(failover !== undefined && { failover }),
-    ...(conflicts !== undefined && { conflicts }),
-    ...(policyErrors !== undefined && { policyErrors }),
-    failures: stats.getErrors + stats.writeErrors,
-    failuresByKind: stats.failures,
-    hitRate: hitRateOf(stats, nearHits),
-    cacheSize: state.records.size,
-    nodeCount: state.nodes.size,
-    healthyNodes: state.nodes.count((node) => node.status === "healthy"),
   };
+  if (stats.loading !== undefined) report.loading = stats.loading;
+  if (stats.stampsAhead !== undefined) report.stampsAhead = stats.stampsAhead;
+  if (stats.disk !== undefined) report.disk = stats.disk;
+  if (stats.failover !== undefined) report.failover = stats.failover;
+  if (stats.conflicts !== undefined) report.conflicts = stats.conflicts;
+  if (stats.policyErrors !== undefined) report.policyErrors = stats.policyErrors;
+  let healthyNodes = 0;
+  state.nodes.forEach(({ status }) => {
+    if (status === "healthy") healthyNodes++;
+  });
+  report.failures = stats.getErrors + stats.writeErrors;
+  report.failuresByKind = stats.failures;
+  report.hitRate = hitRateOf(stats, nearHits);
+  report.cacheSize = state.records.size;
+  report.nodeCount = state.nodes.size;
+  report.healthyNodes = healthyNodes;
+  return report as StatisticsReport;
 }

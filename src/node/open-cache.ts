@@ -51,7 +51,7 @@ export async function openCache(options?: CacheSetup): Promise<Cache> {
 export async function openCacheOf(parts: NodeParts, options: CacheOptions): Promise<Cache> {
   if (requireDurability(options) === "memory") return createCacheOf(parts, options);
   requireStart(options.start);
-  const { replication } = resolveOptions({ ...options, start: "new" });
+  const { replication } = resolveOptions(Object.assign({}, options, { start: "new" } as const));
   const { node, resolved } = await openNode(
     parts,
     options,
@@ -117,7 +117,9 @@ export async function openNode(
   if (life !== null && life.node !== transport.self) {
     throw invalid("disk", `that of ${life.node}`, `a disk of its own for ${transport.self}`);
   }
-  const resolved = resolveOptions({ ...options, ...nextIncarnation(found, options, clock.now().wallMs) });
+  const resolved = resolveOptions(
+    Object.assign({}, options, nextIncarnation(found, options, clock.now().wallMs)),
+  );
   const { incarnation, mustCatchUp, limits, timing } = resolved;
   const membership = life?.membership ?? { configuration: resolved.configuration, votes: NO_VOTES };
   const replicasOf = createReplicaSets(membership.configuration, resolved.replication);

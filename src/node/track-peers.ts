@@ -1,6 +1,6 @@
 import type { Atom } from "@phyxius/atom";
 import type { Incarnations } from "../replication/membership/incarnations.ts";
-import { type CacheState, newNode } from "../base/state.ts";
+import { type CacheState, newNode, withParts } from "../base/state.ts";
 import type { Transport } from "../wire/transport/transport.ts";
 
 /**
@@ -24,12 +24,13 @@ export function trackPeers(
       incarnations.forget(node);
     }
     for (const node of come) known.add(node);
-    state.swap((current) => ({
-      ...current,
-      nodes: current.nodes.withMutations((nodes) => {
-        for (const node of gone) nodes.delete(node);
-        for (const node of come) nodes.set(node, newNode(node));
+    state.swap((current) =>
+      withParts(current, {
+        nodes: current.nodes.withMutations((nodes) => {
+          for (const node of gone) nodes.delete(node);
+          for (const node of come) nodes.set(node, newNode(node));
+        }),
       }),
-    }));
+    );
   });
 }

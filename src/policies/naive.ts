@@ -13,7 +13,7 @@ import { CacheError } from "../base/errors.ts";
 import { statusAfterErrors } from "../base/observe/node-health.ts";
 import type { Operation } from "../replication/operation.ts";
 import { type CacheRecord, isLive } from "../base/record.ts";
-import type { CacheState, NodeInfo } from "../base/state.ts";
+import { type CacheState, type NodeInfo, withParts } from "../base/state.ts";
 import type { DataRequest, ReplyMessage } from "../base/messages.ts";
 import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
@@ -96,7 +96,7 @@ function createNaive(kit: PolicyKit): PolicyNode {
 
   async function remove(operation: Operation): Promise<void> {
     // Defect: leaves no tombstone, so a copy that was not reached comes back with the next get.
-    state.swap((current) => ({ ...current, records: current.records.delete(operation.key) }));
+    state.swap((current) => withParts(current, { records: current.records.delete(operation.key) }));
     operation.mayHaveHappened = true;
     const { key } = operation;
     await replicate(operation, (request) => ({ type: "erase", incarnation, request, key }));
@@ -160,7 +160,7 @@ function createNaive(kit: PolicyKit): PolicyNode {
         updateLocal(kit, request.record);
         return { type: "store-reply", ...head, known, isStored: true };
       case "erase":
-        state.swap((current) => ({ ...current, records: current.records.delete(request.key) }));
+        state.swap((current) => withParts(current, { records: current.records.delete(request.key) }));
         return { type: "store-reply", ...head, known, isStored: true };
       case "policy":
         return null;
@@ -177,7 +177,7 @@ function healthyNodes(state: CacheState): NodeInfo[] {
 
 /** Defect: without a bound. */
 function updateLocal({ state }: PolicyKit, record: CacheRecord): void {
-  state.swap((current) => ({ ...current, records: current.records.set(record.key, record) }));
+  state.swap((current) => withParts(current, { records: current.records.set(record.key, record) }));
 }
 
 function updateNodeLatency({ state, clock }: PolicyKit, nodeId: string, latencyMs: number): void {
@@ -191,7 +191,7 @@ function updateNodeLatency({ state, clock }: PolicyKit, nodeId: string, latencyM
       avgLatencyMs: ((node.avgLatencyMs as number) + latencyMs) / 2,
       lastSeenMs: clock.now().wallMs,
     });
-    return { ...current, nodes };
+    return withParts(current, { nodes });
   });
 }
 
@@ -209,7 +209,7 @@ function recordNodeError({ state, clock, health }: PolicyKit, nodeId: string, er
       lastError: error,
       lastErrorMs: clock.now().wallMs,
     });
-    return { ...current, nodes };
+    return withParts(current, { nodes });
   });
 }
 

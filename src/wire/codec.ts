@@ -94,16 +94,19 @@ class BinaryCodec implements Codec {
     const before = reader.remaining();
     const epoch = reader.varint();
     const further = furtherVersions(epoch, before - reader.remaining());
-    if (version < oldest || version > latest) {
-      const own = oldest === latest ? oldest : `${oldest} to ${latest}`;
-      const isCurable = version < oldest && version + further >= oldest;
-      throw new WireError("version", `wire version ${version}; this node speaks ${own}`, isCurable);
-    }
+    if (version < oldest || version > latest) throw this.unknownVersion(version, further);
     const message = this.formatOf(version).read(reader);
     reader.close();
     this.epoch = epoch;
     this.spoken = Math.min(latest, version + further);
     return message;
+  }
+
+  private unknownVersion(version: number, further: number): WireError {
+    const { oldest, latest } = this;
+    const own = oldest === latest ? oldest : `${oldest} to ${latest}`;
+    const isCurable = version < oldest && version + further >= oldest;
+    return new WireError("version", `wire version ${version}; this node speaks ${own}`, isCurable);
   }
 
   private formatOf(version: number): WireFormat {

@@ -41,11 +41,8 @@ class CheckedReader implements FrameReader {
   }
 
   open(frame: Uint8Array): void {
-    if (frame.length > this.frameBytesMax) {
-      throw new WireError("too-large", `a frame of ${frame.length} bytes; at most ${this.frameBytesMax}`);
-    }
     const end = frame.length - CHECKSUM_BYTES;
-    if (end < 0) throw new WireError("truncated", `a frame of ${frame.length} bytes has no checksum`);
+    if (end < 0 || frame.length > this.frameBytesMax) throw wrongSize(frame.length, this.frameBytesMax);
     const checksum =
       ((frame[end] as number) |
         ((frame[end + 1] as number) << 8) |
@@ -139,6 +136,13 @@ class CheckedReader implements FrameReader {
       throw new WireError("malformed", "a text that is not UTF-8");
     }
   }
+}
+
+/** Apart from `open`, where V8 would turn the size of every frame into text, for either message. */
+function wrongSize(bytes: number, bytesMax: number): WireError {
+  return bytes > bytesMax
+    ? new WireError("too-large", `a frame of ${bytes} bytes; at most ${bytesMax}`)
+    : new WireError("truncated", `a frame of ${bytes} bytes has no checksum`);
 }
 
 function truncated(): WireError {

@@ -30,7 +30,8 @@ const encoder = new TextEncoder();
 
 class SlabWriter implements FrameWriter {
   private slab = new Uint8Array(0);
-  private view = new DataView(this.slab.buffer);
+  private buffer = this.slab.buffer;
+  private view = new DataView(this.buffer);
   private start = 0;
   private position = 0;
 
@@ -88,8 +89,7 @@ class SlabWriter implements FrameWriter {
     if (WIDE_CHARACTER.test(value)) return this.utf8(value);
     this.varint(value.length * 2);
     this.reserve(value.length);
-    const { buffer, byteOffset } = this.slab;
-    this.position += Buffer.from(buffer, byteOffset + this.position, value.length).write(value, "latin1");
+    this.position += Buffer.from(this.buffer, this.position, value.length).write(value, "latin1");
   }
 
   copy(bytes: Uint8Array): void {
@@ -111,7 +111,8 @@ class SlabWriter implements FrameWriter {
     const { slab, start, position } = this;
     this.view.setUint32(position, checksumOf(slab, start, position), true);
     this.position = position + 4;
-    return slab.subarray(start, position + 4);
+    // `subarray` takes twice as long: it looks up which class to make.
+    return new Uint8Array(this.buffer, start, position + 4 - start);
   }
 
   private utf8(value: string): void {
@@ -122,12 +123,16 @@ class SlabWriter implements FrameWriter {
 
   /** Moves the unfinished frame to a new slab when `bytes` more do not fit. */
   private reserve(bytes: number): void {
-    if (this.position + bytes <= this.slab.length) return;
+    if (this.position + bytes > this.slab.length) this.move(bytes);
+  }
+
+  private move(bytes: number): void {
     const written = this.position - this.start;
     const slab = new Uint8Array(Math.max(SLAB_BYTES, (written + bytes) * 2));
     slab.set(this.slab.subarray(this.start, this.position));
     this.slab = slab;
-    this.view = new DataView(slab.buffer);
+    this.buffer = slab.buffer;
+    this.view = new DataView(this.buffer);
     this.start = 0;
     this.position = written;
   }

@@ -69,9 +69,9 @@ export function readMessage(reader: FrameReader): Message {
       const records: CacheRecord[] = [];
       for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
       const votes = readVotes(reader);
-      const forgotten = reader.remaining() > 0 ? { forgotten: reader.varint() } : {};
-      return {
-        type: "pull-reply",
+      const type = "pull-reply";
+      const reply = {
+        type,
         incarnation,
         request,
         requester,
@@ -80,8 +80,8 @@ export function readMessage(reader: FrameReader): Message {
         coveredTo,
         missing,
         votes,
-        ...forgotten,
-      };
+      } as const;
+      return reader.remaining() > 0 ? Object.assign(reply, { forgotten: reader.varint() }) : reply;
     }
     case TYPE_BYTES.settle: {
       const records: CacheRecord[] = [];

@@ -176,19 +176,21 @@ const CHUNK_BYTES = 4096;
 
 /** Frames as TCP brings them to a node: each is a part of what has arrived, with other bytes before and behind it. */
 function withInnerFrames(network: NetworkPort): NetworkPort {
-  let chunk = new Uint8Array();
+  let buffer = new ArrayBuffer(0);
+  let chunk = new Uint8Array(buffer);
   let used = 0;
 
   function inChunk(frame: Uint8Array): Uint8Array {
     const length = BEFORE + frame.length + BEHIND;
     if (used + length > chunk.length) {
-      chunk = new Uint8Array(Math.max(length, CHUNK_BYTES)).fill(OTHER_BYTE);
+      buffer = new ArrayBuffer(Math.max(length, CHUNK_BYTES));
+      chunk = new Uint8Array(buffer).fill(OTHER_BYTE);
       used = 0;
     }
     const start = used + BEFORE;
     used += length;
     chunk.set(frame, start);
-    return chunk.subarray(start, start + frame.length);
+    return new Uint8Array(buffer, start, frame.length);
   }
 
   return {

@@ -1,5 +1,6 @@
 /** The counters and levels of a cache, in the form in which the harness checks them. */
-import { type Cache, createPlacement } from "../../../src/index.ts";
+import type { Cache } from "../../../src/index.ts";
+import { createConfiguredPlacement } from "../../../src/replication/membership/placement.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import type { Gauge, Tally } from "../../engine/contract/accounts.ts";
 import { type Operation, REFUSED } from "../../engine/contract/history.ts";
@@ -180,14 +181,27 @@ function isBehind(cache: Cache): boolean {
   return !cache.getStateSnapshot().catchUp.isDone;
 }
 
+/** `count` of Immutable.js builds a lazy sequence first, which takes several times as long. */
+export function countIn<Value>(
+  map: { forEach(visit: (value: Value) => void): unknown },
+  counts: (value: Value) => boolean,
+): number {
+  let count = 0;
+  map.forEach((value) => {
+    if (counts(value)) count++;
+  });
+  return count;
+}
+
 /** No clock of a machine is as early as 2001. */
 const EARLIEST_MS = 1e12;
 
 /** What an operator sees of other nodes are times of day, and not the time since this machine started. */
 function heardAtNoTime(cache: Cache): number {
-  const isNoTime = (atMs: number | null): boolean => atMs !== null && atMs < EARLIEST_MS;
-  const nodes = [...cache.getStateSnapshot().nodes.values()];
-  return nodes.filter(({ lastSeenMs, lastErrorMs }) => isNoTime(lastSeenMs) || isNoTime(lastErrorMs)).length;
+  return countIn(
+    cache.getStateSnapshot().nodes,
+    ({ lastSeenMs, lastErrorMs }) => Math.min(lastSeenMs ?? Infinity, lastErrorMs ?? Infinity) < EARLIEST_MS,
+  );
 }
 
 /** Without those that hold the generations of namespaces and tags, which stay. */
@@ -201,10 +215,13 @@ function othersIn(cache: Cache, replication: number): number {
   const { records, membership } = cache.getStateSnapshot();
   const { members, previous } = membership.configuration;
   if (previous !== null) return 0;
-  const zones = new Map(members.flatMap(({ id, zone }) => (zone === null ? [] : [[id, zone] as const])));
-  const placement = createPlacement({ nodes: members.map(({ id }) => id), replication, zones });
-  const { self } = cache;
-  return [...records.keys()].filter((key) => !placement.ownersOf(key).includes(self)).length;
+  const placement = createConfiguredPlacement(
+    membership.configuration,
+    Math.min(replication, members.length),
+  );
+  let count = 0;
+  for (const { key } of records.values()) if (!placement.ownersOf(key).includes(cache.self)) count++;
+  return count;
 }
 
 /** A write is made again if its primary has changed meanwhile. */
@@ -218,23 +235,21 @@ function unreadIn(
   { rejectedFrames }: Stats,
   { faults, releases }: Pick<Plan, "faults" | "releases">,
 ): number {
-  const isReadable = releases === undefined && faults.every(({ kind }) => kind !== "corrupt");
-  return isReadable ? UNREADABLE.reduce((sum, why) => sum + (rejectedFrames?.[why] ?? 0), 0) : 0;
+  const count = UNREADABLE.reduce((sum, why) => sum + (rejectedFrames?.[why] ?? 0), 0);
+  return count > 0 && releases === undefined && faults.every(({ kind }) => kind !== "corrupt") ? count : 0;
 }
 
 /** A disk that is full, slow or without power has not failed. */
 function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): number {
-  return faults.some(({ kind }) => kind === "sync-failure") ? 0 : (disk?.failures ?? 0);
+  const count = disk?.failures ?? 0;
+  return count === 0 || faults.some(({ kind }) => kind === "sync-failure") ? 0 : count;
 }
 
 /** How much the node uses of each of its limits. */
 export function usageOf(cache: Cache, plan: Pick<Plan, "thresholds">, hasStartedAgain: boolean): Gauge[] {
+  const mayBeFull = refuses(plan);
   return cache.getUsage().map(({ what, level, max }) => {
-    return {
-      name: NAMES[what],
-      level,
-      max: refuses(plan) ? boundWhereFull(what, max, hasStartedAgain) : max,
-    };
+    return { name: NAMES[what], level, max: mayBeFull ? boundWhereFull(what, max, hasStartedAgain) : max };
   });
 }
 

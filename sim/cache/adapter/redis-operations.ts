@@ -1,6 +1,6 @@
 /** Performs the operations of clients through the cache's server for Redis clients. */
 import { type Cache, DEFAULT_LIMITS } from "../../../src/index.ts";
-import { startServer } from "../../../src/server/server.ts";
+import type { startServer } from "../../../src/server/server.ts";
 import type { CacheAnswer, CacheRequest } from "../workload/cache-input.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { perform } from "./cache-operations.ts";
@@ -8,6 +8,13 @@ import { type AskRedis, ConnectionLost, createRedisClient, type RedisReply } fro
 import { createSimulatedSockets } from "./sockets.ts";
 
 const PORT = 6379;
+
+let server: { readonly startServer: typeof startServer } | null = null;
+
+/** Few plans have the server, which is a fifth of the code. This reads files, so it must be over before a run begins. */
+export async function loadServer(): Promise<void> {
+  server ??= await import("../../../src/server/server.ts");
+}
 
 /**
  * Starts the server of a node and calls it. Operations without a Redis command call the cache directly, like
@@ -19,9 +26,14 @@ export function serve(
   cache: Cache,
   canChange: boolean,
 ): (request: CacheRequest) => Promise<CacheAnswer> {
+  if (server === null) {
+    throw new Error(
+      "the server is not loaded: a system that wraps the cache must also call its prepare(plan)",
+    );
+  }
   const { clock } = machine;
   const sockets = createSimulatedSockets(machine.sockets);
-  const started = startServer({ cache, sockets, clock, port: PORT, random: () => machine.random() });
+  const started = server.startServer({ cache, sockets, clock, port: PORT, random: () => machine.random() });
   /**
    * Each waiting client has its own connection, because the server answers the commands of one connection one
    * after the other.

@@ -3,13 +3,21 @@ import type { Policy } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { promisedUntil } from "../../engine/contract/conditional-promises.ts";
 import { parseSubject, promisesOf } from "../../engine/contract/subject-text.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
 import { evicts } from "./cache-settings.ts";
 import { isApiOperation } from "../workload/api-names.ts";
 
+const names = new WeakMap<Plan["operations"], readonly string[]>();
+
+/** The name of each kind of operation in a plan. Every start of a node asks for them several times. */
+function namesIn({ operations }: Plan): readonly string[] {
+  return memoized(names, operations, () => [...new Set(operations.map(({ f }) => f))]);
+}
+
 /** Whether clients do more than read and write single keys. */
-export function hasApiOperations({ operations }: Plan): boolean {
-  return operations.some(({ f }) => isApiOperation(f));
+export function hasApiOperations(plan: Plan): boolean {
+  return namesIn(plan).some(isApiOperation);
 }
 
 /** Whether the cache counts more operations than clients ask for. */
@@ -17,8 +25,8 @@ export function countsOthers(plan: Plan): boolean {
   return (plan.protocol !== undefined && plan.protocol !== "redis") || hasApiOperations(plan);
 }
 
-export function usesNearCopies({ operations }: Plan, { acknowledgedBy }: Policy): boolean {
-  return acknowledgedBy !== undefined && operations.some(({ f }) => f === "near");
+export function usesNearCopies(plan: Plan, { acknowledgedBy }: Policy): boolean {
+  return acknowledgedBy !== undefined && namesIn(plan).includes("near");
 }
 
 /** Whether near copies can be judged: what was replaced must not come back, at least until the policy is excused. */

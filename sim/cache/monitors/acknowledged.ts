@@ -57,7 +57,9 @@ function holdersOf(
   { key }: Pick<Operation, "key">,
   value: string,
 ): number | null {
-  const records = incarnations.flatMap(({ state }) => state.deref().records.get(key) ?? []);
+  const records = incarnations
+    .map(({ state }) => state.deref().records.get(key))
+    .filter((record) => record !== undefined);
   // A touch has given it a newer version on some of them.
   const [oldest] = records
     .filter((record) => record.value === value)

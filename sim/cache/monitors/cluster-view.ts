@@ -136,8 +136,9 @@ export function votesOn(
   key: string,
 ): { readonly node: SeenNode; readonly vote: Vote }[] {
   const votes = [];
+  const question = ({ voteOn }: Insight) => voteOn?.(key);
   for (const node of nodes.values()) {
-    const vote = node.isUp ? ask(node, ({ voteOn }) => voteOn?.(key)) : null;
+    const vote = node.isUp ? ask(node, question) : null;
     if (vote !== null) votes.push({ node, vote });
   }
   return votes;

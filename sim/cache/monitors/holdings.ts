@@ -24,9 +24,12 @@ export function createHoldings(copies = 1): Holdings {
       for (const free of freeing) free();
     },
     add: (what, count) => void counts.set(what, count),
-    gauges: (nodeCount) =>
-      [...counts].map(([name, count]) => {
-        return { name, level: count(), max: name === ONE_OF_EACH_NODE ? copies * nodeCount + 1 : 0 };
-      }),
+    gauges(nodeCount) {
+      const gauges: Gauge[] = [];
+      counts.forEach((count, name) => {
+        gauges.push({ name, level: count(), max: name === ONE_OF_EACH_NODE ? copies * nodeCount + 1 : 0 });
+      });
+      return gauges;
+    },
   };
 }

@@ -1,6 +1,7 @@
 /** Checks near copies and locks, which a node may rely on for a limited time. */
 import { readLock } from "../../../src/base/lock-record.ts";
 import { compareVersions, formatVersion, type Version } from "../../../src/base/version.ts";
+import type { Insight } from "../../../src/base/witness.ts";
 import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
 
 export interface LeaseLimits {
@@ -31,9 +32,11 @@ export function outlivedLease(
     const leftMs = untilMs - clock.now().monoMs;
     return leftMs <= 0 ? 0 : (nowUs - sinceUs) / 1000 + leftMs * (1 - drift) - TICK_MS;
   };
+  const forCopy = ({ nearCopyOf }: Insight) => nearCopyOf?.(key);
+  const forLock = ({ heldLockOf }: Insight) => heldLockOf?.(key);
   for (const node of view.nodes.values()) {
     if (!node.isUp) continue;
-    const copy = ask(node, ({ nearCopyOf }) => nearCopyOf?.(key));
+    const copy = ask(node, forCopy);
     if (copy !== null && copy.untilMs > (node.backing?.untilMs(key) ?? Number.POSITIVE_INFINITY) + TICK_MS) {
       return `${node.id} may serve its near copy of "${key}" longer than its owners have agreed to`;
     }
@@ -42,7 +45,7 @@ export function outlivedLease(
     if (isReplaced && lasts(node, copy.untilMs, newest.atUs) > staleMsMax) {
       return `${node.id} may serve its near copy of "${key}" longer than ${staleMsMax} ms after the value was replaced`;
     }
-    const held = ask(node, ({ heldLockOf }) => heldLockOf?.(key));
+    const held = ask(node, forLock);
     const lock = held === null ? undefined : view.locks.get(`${held.token} ${key}`);
     if (held === null || lock === undefined) continue;
     const { ttlMs } = readLock(lock.text);

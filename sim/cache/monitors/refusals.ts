@@ -24,7 +24,8 @@ export function createRefusalWatch(
 
   function isFull(node: SeenNode): boolean {
     const records = ask(node, ({ held }) => held?.());
-    return records === null || records.count(({ value }) => value !== null) >= valuesMax;
+    if (records === null) return true;
+    return records.size >= valuesMax && records.count(({ value }) => value !== null) >= valuesMax;
   }
 
   /** Some replicas may be silent. They refuse nothing. */

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import {
   type Cache,
   type CacheEvent,
+  type CacheRecord,
   edgeOf,
   type HealthThresholds,
   type Policy,
@@ -11,6 +12,7 @@ import { DEFAULT_HEALTH } from "../../../src/base/observe/node-health.ts";
 import type { NodeInfo } from "../../../src/base/state.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { countIn } from "../adapter/cache-accounts.ts";
 import { nearCopiesOf, settingsOf } from "../adapter/cache-settings.ts";
 
 export interface Figures {
@@ -73,8 +75,9 @@ export function createFigures(
   /** A call with a key in a namespace waits for others before the operation begins, so it may have taken longer than reported. */
   function isPossible({ latencies }: Stats, kind: keyof typeof KINDS): boolean {
     const { p50Ms = 0, p90Ms = 0, p99Ms = 0, p999Ms = 0, maxMs = 0 } = latencies[kind] ?? {};
-    const inOrder = [(longestMs.get(KINDS[kind]) ?? 0) - ROUNDED_MS, maxMs, nowMs() - begunMs + ROUNDED_MS];
-    return isAscending([0, p50Ms, p90Ms, p99Ms, p999Ms, maxMs]) && isAscending(inOrder);
+    const isInOrder = p50Ms >= 0 && p90Ms >= p50Ms && p99Ms >= p90Ms && p999Ms >= p99Ms && maxMs >= p999Ms;
+    const leastMs = (longestMs.get(KINDS[kind]) ?? 0) - ROUNDED_MS;
+    return isInOrder && maxMs >= leastMs && maxMs <= nowMs() - begunMs + ROUNDED_MS;
   }
 
   return {
@@ -95,29 +98,32 @@ export function createFigures(
     gauges(cache, stats) {
       const { records, nodes } = cache.getStateSnapshot();
       const hits = stats.hits + (stats.near?.hits ?? 0);
-      const healthy = nodes.count(({ status }) => status === "healthy");
-      const pairs: (readonly [string, number, number])[] = [
-        ["records held", stats.cacheSize, records.size],
-        ["other nodes", stats.nodeCount, nodes.size],
-        ["healthy nodes", stats.healthyNodes, healthy],
-        ["other nodes that cannot be as it says", nodes.count(isOdd), 0],
-        ["failures", stats.failures, stats.getErrors + stats.writeErrors],
-        ["hits in a hundred reads", 100 * stats.hitRate, (100 * hits) / Math.max(1, hits + stats.misses)],
-      ];
+      const gauges: Gauge[] = [];
+      function compare(name: string, reported: number, real: number): void {
+        const level = Math.abs(reported - real);
+        if (!(level < 1e-6))
+          gauges.push({ name: `too many or too few, as it told of ${name}`, level, max: 0 });
+      }
+      compare("records held", stats.cacheSize, records.size);
+      compare("other nodes", stats.nodeCount, nodes.size);
+      compare("healthy nodes", stats.healthyNodes, countIn(nodes, isHealthy));
+      compare("other nodes that cannot be as it says", countIn(nodes, isOdd), 0);
+      compare("failures", stats.failures, stats.getErrors + stats.writeErrors);
+      compare(
+        "hits in a hundred reads",
+        100 * stats.hitRate,
+        (100 * hits) / Math.max(1, hits + stats.misses),
+      );
       for (const { what, level, max } of cache.getUsage()) {
-        if (what === "records") pairs.push(["records in use", level, records.size]);
-        if (what === "values")
-          pairs.push(["values in use", level, records.count(({ value }) => value !== null)]);
+        if (what === "records") compare("records in use", level, records.size);
+        if (what === "values") compare("values in use", level, countIn(records, hasValue));
         const planned = maxima[what] ?? max;
-        if (planned !== max) pairs.push([`the limit of "${what}"`, max, planned]);
+        if (planned !== max) compare(`the limit of "${what}"`, max, planned);
       }
       for (const kind of KIND_NAMES) {
-        if (!isPossible(stats, kind)) pairs.push([`durations of "${kind}" that cannot be`, 1, 0]);
+        if (!isPossible(stats, kind)) compare(`durations of "${kind}" that cannot be`, 1, 0);
       }
-      return pairs.flatMap(([name, reported, real]) => {
-        const level = Math.abs(reported - real);
-        return level < 1e-6 ? [] : [{ name: `too many or too few, as it told of ${name}`, level, max: 0 }];
-      });
+      return gauges;
     },
   };
 }
@@ -140,9 +146,8 @@ function isConsistent(
   );
 }
 
-function isAscending(numbers: readonly number[]): boolean {
-  return numbers.every((number, place) => place === 0 || number >= (numbers[place - 1] as number));
-}
+const isHealthy = ({ status }: NodeInfo): boolean => status === "healthy";
+const hasValue = ({ value }: CacheRecord): boolean => value !== null;
 
 /** The limits that the plan sets, by what they limit. */
 function maximaOf(plan: Plan): Readonly<Record<string, number | undefined>> {

@@ -22,10 +22,11 @@ export function createClientSide(operations: readonly PlanOperation[], nowUs: ()
       const kind = kindOf(operation);
       const { value = null, ttlMs = null } = inputOf(operation);
       const request = { f: operation.f, kind, key, input, value, ttlMs, deadlineMs };
-      if (kind === "getOrLoad") return { ...request, loader: loadLog.loaderFor(operation, machine, onLate) };
+      if (kind === "getOrLoad")
+        return Object.assign(request, { loader: loadLog.loaderFor(operation, machine, onLate) });
       if (kind !== "compareAndSet") return request;
       const known = knowledge?.expected(operation);
-      return { ...request, expected: known?.version ?? null, replaces: known?.value ?? null };
+      return Object.assign(request, { expected: known?.version ?? null, replaces: known?.value ?? null });
     },
     answered: (operation, answer) => knowledge?.note(operation, answer as CacheAnswer),
     machineCrashed: (machine) => loadLog.machineCrashed(machine),
@@ -48,15 +49,17 @@ export function createClientSide(operations: readonly PlanOperation[], nowUs: ()
         value: found = typeof output === "string" ? output : null,
         effect,
       } = answer as Partial<CacheAnswer>;
-      const view: RegisterView = {
+      const view: Mutable<RegisterView> & { output: Data } = {
+        output: null,
         kind,
         value: kind === "get" ? found : value,
         ttlMs,
-        ...(kind === "compareAndSet" && { expected: (request as CacheRequest | null)?.replaces ?? null }),
-        ...(effect !== undefined && { effect }),
-        ...(effect === "found" && { found }),
       };
-      return { output: answer.result === "ok" ? outputOf(view) : null, ...view };
+      if (kind === "compareAndSet") view.expected = (request as CacheRequest | null)?.replaces ?? null;
+      if (effect !== undefined) view.effect = effect;
+      if (effect === "found") view.found = found;
+      if (answer.result === "ok") view.output = outputOf(view);
+      return view;
     },
     loads: () => loadLog.loads(),
   };

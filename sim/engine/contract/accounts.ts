@@ -66,6 +66,10 @@ export interface Accounts {
   incarnations(): readonly IncarnationAccount[];
 }
 
+function peakOf<Peak extends Gauge>(peaks: readonly Peak[], name: string): Peak | undefined {
+  return peaks.find((peak) => peak.name === name);
+}
+
 export function createAccounts(): Accounts {
   const incarnations = byIncarnation(() => ({
     tallies: [] as readonly Tally[],
@@ -77,8 +81,9 @@ export function createAccounts(): Accounts {
     const gauges = node.gauges?.();
     if (gauges === undefined) return;
     const { peaks } = incarnations.of(machine, incarnation);
-    for (const { name, level, max } of gauges) {
-      const peak = peaks.find((other) => other.name === name);
+    for (let place = 0; place < gauges.length; place++) {
+      const { name, level, max } = gauges[place] as Gauge;
+      const peak = place < peaks.length && peaks[place]?.name === name ? peaks[place] : peakOf(peaks, name);
       // A peak is updated in place, because machines are looked at after every operation and a new peak is rare.
       if (peak === undefined) peaks.push({ name, level, max, atUs });
       // What counts is the distance to the bound, because the bound may change.

@@ -1,4 +1,4 @@
-import { finalize, mixInt, mixString } from "./mix.ts";
+import { finalize, fold, mixInt, mixString } from "./mix.ts";
 
 /**
  * Why something happens: because of a client's operation, or of one round of a machine's background work. The
@@ -19,37 +19,33 @@ export interface Cause {
   afterTimer(place: number): Cause;
 }
 
-class Ordinals {
-  private counts: Map<number, number> | null = null;
-  private lastPlace = -1;
-  private lastCount = 0;
-
-  /** Most causes use one place, or the same one many times in a row. Only the others need a map. */
-  next(place: number): number {
-    if (place === this.lastPlace) return this.lastCount++;
-    if (this.lastPlace >= 0) {
-      this.counts ??= new Map();
-      this.counts.set(this.lastPlace, this.lastCount);
-    }
-    const count = this.counts?.get(place) ?? 0;
-    this.lastPlace = place;
-    this.lastCount = count + 1;
-    return count;
+/**
+ * Counts a call for a place.
+ *
+ * @param counts each place, followed by its count. Most causes use a few, for which a map would cost more than the search
+ */
+function nextIn(counts: number[], place: number): number {
+  for (let index = counts.length - 2; index >= 0; index -= 2) {
+    if (counts[index] === place) return (counts[index + 1] as number)++;
   }
+  counts.push(place, 1);
+  return 0;
 }
 
-class OperationCause extends Ordinals implements Cause {
-  readonly label: string;
-  readonly hash: number;
+class OperationCause implements Cause {
+  // `declare` and assignment: V8 defines class fields slower than it assigns them.
+  declare readonly label: string;
+  declare readonly hash: number;
+  declare private readonly counts: number[];
 
   constructor(label: string) {
-    super();
     this.label = label;
     this.hash = mixString(0, label);
+    this.counts = [];
   }
 
   nextOrdinal(place: number): number {
-    return this.next(place);
+    return nextIn(this.counts, place);
   }
 
   afterTimer(): Cause {
@@ -63,17 +59,19 @@ const TIMER_PLACES = 0x40000000;
 /**
  * Its name is its root and a hash of the chain of timers since, because the chain may be as long as the run.
  */
-class BackgroundCause extends Ordinals implements Cause {
-  readonly hash: number;
-  private readonly root: string;
-  private readonly depth: number;
-  private text: string | null = null;
+class BackgroundCause implements Cause {
+  declare readonly hash: number;
+  declare private readonly root: string;
+  declare private readonly depth: number;
+  declare private text: string | null;
+  declare private readonly counts: number[];
 
   constructor(root: string, hash: number, depth: number) {
-    super();
     this.root = root;
     this.hash = hash;
     this.depth = depth;
+    this.text = null;
+    this.counts = [];
   }
 
   get label(): string {
@@ -82,12 +80,12 @@ class BackgroundCause extends Ordinals implements Cause {
   }
 
   nextOrdinal(place: number): number {
-    return this.next(place);
+    return nextIn(this.counts, place);
   }
 
   afterTimer(place: number): Cause {
-    const ordinal = this.next(TIMER_PLACES + place);
-    return new BackgroundCause(this.root, mixInt(mixInt(this.hash, place), ordinal), this.depth + 1);
+    const ordinal = nextIn(this.counts, TIMER_PLACES + place);
+    return new BackgroundCause(this.root, mixInt(fold(this.hash, place), ordinal), this.depth + 1);
   }
 }
 

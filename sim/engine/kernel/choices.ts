@@ -1,5 +1,5 @@
 import type { Cause } from "./cause.ts";
-import { finalize, keysFromSeed, mixInt, mixString } from "./mix.ts";
+import { finalize, fold, keysFromSeed, mixString } from "./mix.ts";
 
 /**
  * The kind of a choice, such as `net/n1>n2/delay`. Create it together with its owner, and not for each
@@ -34,7 +34,7 @@ export function createSeededChooser(seed: number): Chooser {
   const { k0, k1 } = keysFromSeed(seed);
   return {
     quantile: (place, cause, ordinal) =>
-      finalize(mixInt(mixInt(place.hash ^ k0, cause.hash ^ k1), ordinal)) / TWO_TO_32,
+      finalize(fold(fold(place.hash ^ k0, cause.hash ^ k1), ordinal)) / TWO_TO_32,
   };
 }
 

@@ -2,7 +2,7 @@ import type { Cause } from "./cause.ts";
 import { placeOfCaller } from "./caller.ts";
 import type { Chooser } from "./choices.ts";
 import { EventQueue, type Scheduled, WORLD_LANE } from "./event-queue.ts";
-import { finalize, mixInt } from "./mix.ts";
+import { finalize, fold } from "./mix.ts";
 import { createQuiescence, type Quiescence } from "./quiescence.ts";
 import type { TraceSink } from "./trace-sink.ts";
 import type { Tripwire } from "./tripwire.ts";
@@ -120,8 +120,8 @@ class EventLoop extends EventQueue implements Kernel {
   private readonly options: KernelOptions;
   private readonly tripwire: Tripwire;
   private readonly quiescence: Quiescence;
-  private digestA = 0x9e3779b9;
-  private digestB = 0x85ebca6b;
+  private digestA = 0x9e3779b9 | 0;
+  private digestB = 0x85ebca6b | 0;
   /** How often the system's code has continued without a wait since the event began. */
   private stepCount = 0;
   /** The number of the first event at this instant. */
@@ -155,7 +155,7 @@ class EventLoop extends EventQueue implements Kernel {
   }
 
   digest(): string {
-    const hex = (word: number) => finalize(mixInt(word, this.eventCount)).toString(16).padStart(8, "0");
+    const hex = (word: number) => finalize(fold(word, this.eventCount)).toString(16).padStart(8, "0");
     return hex(this.digestA) + hex(this.digestB);
   }
 
@@ -219,25 +219,28 @@ class EventLoop extends EventQueue implements Kernel {
   }
 
   private fire(event: Scheduled): void {
-    const { eventsMax } = this.options;
-    if (++this.eventCount > eventsMax) {
-      throw new RunawayError(
-        `the run did not end within ${eventsMax} events (virtual time ${this.nowUs / 1000} ms): ` +
-          "something schedules work without end; if the plan is really that large, give run() of the library a greater eventsMax",
-      );
-    }
+    if (++this.eventCount > this.options.eventsMax) throw this.endless();
     this.stepCount = 0;
     if (event.due !== this.nowUs) this.instantBegan = this.eventCount;
-    else if (this.eventCount - this.instantBegan > EVENTS_PER_INSTANT_MAX) {
-      throw new RunawayError(
-        `virtual time stands still at ${this.nowUs / 1000} ms: ${event.cause.label} schedules work for the same instant ` +
-          "without end; let it wait for a while in between",
-      );
-    }
+    else if (this.eventCount - this.instantBegan > EVENTS_PER_INSTANT_MAX) throw this.standstill(event.cause);
     this.enter(event.due, event.cause, event.lane, event.parent);
-    this.digestA = mixInt(this.digestA, event.due);
-    this.digestB = mixInt(this.digestB ^ event.lane, event.cause.hash);
+    this.digestA = fold(this.digestA, event.due);
+    this.digestB = fold(this.digestB ^ event.lane, event.cause.hash);
     this.sink?.step?.({ timeUs: event.due, lane: event.lane, activity: event.cause.label });
     event.fire();
+  }
+
+  private endless(): RunawayError {
+    return new RunawayError(
+      `the run did not end within ${this.options.eventsMax} events (virtual time ${this.nowUs / 1000} ms): ` +
+        "something schedules work without end; if the plan is really that large, give run() of the library a greater eventsMax",
+    );
+  }
+
+  private standstill({ label }: Cause): RunawayError {
+    return new RunawayError(
+      `virtual time stands still at ${this.nowUs / 1000} ms: ${label} schedules work for the same instant ` +
+        "without end; let it wait for a while in between",
+    );
   }
 }

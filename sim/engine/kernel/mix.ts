@@ -15,18 +15,23 @@ import seedrandom from "seedrandom";
  * a).
  */
 export function mixInt(key: number, n: number): number {
+  return fold(key, n) >>> 0;
+}
+
+/** The same bits with a sign, for a state that is only folded further. V8 allocates whole numbers above 2^31. */
+export function fold(key: number, n: number): number {
   let k = Math.imul(n | 0, 0xcc9e2d51);
   k = (k << 15) | (k >>> 17);
   let h = key ^ Math.imul(k, 0x1b873593);
   h = (h << 13) | (h >>> 19);
-  return (Math.imul(h, 5) + 0xe6546b64) >>> 0;
+  return (Math.imul(h, 5) + 0xe6546b64) | 0;
 }
 
 /** Folds a text into a state, with its length, so that ("ab", "c") and ("a", "bc") differ. */
 export function mixString(key: number, text: string): number {
   let h = key;
   const { length } = text;
-  for (let i = 0; i < length; i++) h = mixInt(h, text.charCodeAt(i));
+  for (let i = 0; i < length; i++) h = fold(h, text.charCodeAt(i));
   // The complement distinguishes the length of a text from one more character.
   return mixInt(h, ~length);
 }

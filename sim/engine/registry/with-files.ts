@@ -79,7 +79,7 @@ export async function systemSubjectsOf(registry: Registry, file: string): Promis
 }
 
 async function systemIn(file: string, module: { readonly system: unknown }): Promise<System> {
-  // It brings the checkers of all models and of transactions, which a campaign of the cache does not need.
+  // It brings the checkers of all models and of transactions, which the built-in systems do not need.
   const { bindSystem } = await import("./custom/bind-system.ts");
   try {
     return bindSystem(file, module);

@@ -108,13 +108,12 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
   ): Recorded {
     const { id, client, f, key, input = null } = planned;
     const view = side.recorded(planned, answer, request ?? null);
-    const recorded: Recorded = Object.assign({ id, client, machine, f, key, input }, view, {
-      callUs,
-      returnUs,
-      deadlineUs: callUs + grantedUs(planned),
-      result: answer.result,
-      error: answer.error,
-    });
+    const recorded = Object.assign({ id, client, machine, f, key, input }, view) as Recorded;
+    recorded.callUs = callUs;
+    recorded.returnUs = returnUs;
+    recorded.deadlineUs = callUs + grantedUs(planned);
+    recorded.result = answer.result;
+    recorded.error = answer.error;
     if (takenUs !== undefined) recorded.takenUs = takenUs;
     finished.push(recorded);
     return recorded;

@@ -48,11 +48,14 @@ export function createNodeHealth(thresholds: HealthThresholds): NodeHealth {
     recordError(node, error, wallMs) {
       const consecutiveErrors = node.consecutiveErrors + 1;
       return {
-        ...node,
+        id: node.id,
         status: statusAfterErrors(node.status, consecutiveErrors, thresholds),
         isSuspected: consecutiveErrors >= thresholds.suspectedAfter,
         consecutiveErrors,
         consecutiveAnswers: 0,
+        lastLatencyMs: node.lastLatencyMs,
+        avgLatencyMs: node.avgLatencyMs,
+        lastSeenMs: node.lastSeenMs,
         lastError: error,
         lastErrorMs: wallMs,
       };

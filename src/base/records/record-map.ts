@@ -204,8 +204,9 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   }
 
   override *values(selection: Partial<Selection> = {}): IterableIterator<CacheRecord> {
+    const { to = HASH_MAX, valueEndMs = Infinity, tombstoneEndMs = Infinity } = selection;
     for (let from: number | null = selection.from ?? 0; from !== null;) {
-      const page: RecordPage = this.page({ ...selection, from }, ITERATED_TOGETHER);
+      const page: RecordPage = this.page({ from, to, valueEndMs, tombstoneEndMs }, ITERATED_TOGETHER);
       yield* page.records;
       from = page.next;
     }

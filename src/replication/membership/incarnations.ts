@@ -1,5 +1,5 @@
 import type { Atom } from "@phyxius/atom";
-import { type CacheState, copyOf } from "../../base/state.ts";
+import { type CacheState, copyOf, withParts } from "../../base/state.ts";
 import { type KnownIncarnation, NO_INCARNATIONS } from "../../base/messages.ts";
 import { isEnd } from "./incarnation-numbers.ts";
 
@@ -157,7 +157,7 @@ class IncarnationTable implements Incarnations {
     this.learnt = NO_INCARNATIONS;
     if (!this.state.deref().incarnations.has(node)) return;
     this.restarted = list(
-      this.state.swap((current) => ({ ...current, incarnations: current.incarnations.delete(node) })),
+      this.state.swap((current) => withParts(current, { incarnations: current.incarnations.delete(node) })),
     );
   }
 
@@ -169,10 +169,9 @@ class IncarnationTable implements Incarnations {
       this.state.swap((current) => {
         const { incarnations } = current;
         // The first of incarnations that are counted is implied by its absence.
-        return {
-          ...current,
+        return withParts(current, {
           incarnations: incarnation === 1 ? incarnations.delete(node) : incarnations.set(node, incarnation),
-        };
+        });
       }),
     );
   }
@@ -240,7 +239,7 @@ export function countUnreported(
 
 function list({ incarnations }: CacheState): readonly KnownIncarnation[] {
   if (incarnations.size === 0) return NO_INCARNATIONS;
-  return [...incarnations]
-    .map(([node, incarnation]) => ({ node, incarnation }))
-    .sort((a, b) => (a.node < b.node ? -1 : 1));
+  const known: KnownIncarnation[] = [];
+  incarnations.forEach((incarnation, node) => void known.push({ node, incarnation }));
+  return known.sort((a, b) => (a.node < b.node ? -1 : 1));
 }

@@ -6,7 +6,7 @@ import { beginsAfter, includes } from "../../base/configuration.ts";
 import type { HandoverWatch } from "./handover.ts";
 import type { Incarnations } from "./incarnations.ts";
 import type { Membership } from "./membership.ts";
-import type { CacheState } from "../../base/state.ts";
+import { type CacheState, withParts } from "../../base/state.ts";
 import type { MembershipReply, MembershipRequest, VoteRequest } from "../../base/messages.ts";
 
 export interface MemberAnswersOptions {
@@ -46,7 +46,7 @@ export function createMemberAnswers(
     const before = state.deref().membership.votes;
     const { isGranted, votes } = voteOn(before, ballot, configuration);
     if (votes !== before)
-      state.swap((current) => ({ ...current, membership: { ...current.membership, votes } }));
+      state.swap((current) => withParts(current, { membership: { ...current.membership, votes } }));
     return { type: "vote-reply", ...headOf(request), isGranted, votes };
   }
 

@@ -14,7 +14,7 @@ import {
 import { createKeptKeys } from "./kept-keys.ts";
 import { createConfiguredPlacement, type Placement, createReplicaSets } from "./placement.ts";
 import { NO_VOTES } from "../../base/votes.ts";
-import { type CacheState, recordsOf } from "../../base/state.ts";
+import { type CacheState, recordsOf, withParts } from "../../base/state.ts";
 import type { Steps } from "../../base/steps.ts";
 import { isFlushable } from "../../base/key-names.ts";
 
@@ -144,13 +144,14 @@ class MovingMembership implements Membership {
     this.placement = createConfiguredPlacement(configuration, replication, this.ownersKnown);
     const before = recordsOf(state);
     const records = isKept === null ? before : before.keepOnly(isKept);
-    state.swap((current) => ({
-      ...current,
-      membership: { configuration, votes: NO_VOTES },
-      records,
-      // What was given in another configuration was given by others, of other keys.
-      catchUp: { ...current.catchUp, pulledFrom: Map() },
-    }));
+    state.swap((current) =>
+      withParts(current, {
+        membership: { configuration, votes: NO_VOTES },
+        records,
+        // What was given in another configuration was given by others, of other keys.
+        catchUp: { ...current.catchUp, pulledFrom: Map() },
+      }),
+    );
     if (records.hasHidden && !before.hasHidden) this.options.steps.run(() => this.sweep());
     for (const callback of this.moveCallbacks) callback(configuration);
     return true;
@@ -185,7 +186,7 @@ class MovingMembership implements Membership {
     const { state, steps } = this.options;
     const { swept, dropped } = recordsOf(state).sweep(steps.recordsMax);
     if (dropped.length > 0) for (const callback of this.dropCallbacks) callback(dropped);
-    state.swap((current) => ({ ...current, records: swept }));
+    state.swap((current) => withParts(current, { records: swept }));
     return swept.hasHidden;
   }
 

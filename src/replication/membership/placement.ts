@@ -69,7 +69,9 @@ export function createConfiguredPlacement(
 ): Placement {
   const rank = createRanking(members, replication);
   const rankBefore = previous === null ? null : createRanking(previous, replication);
-  const usualGroups = [Array.from({ length: replication }, (_, place) => place)];
+  const places: number[] = [];
+  while (places.length < replication) places.push(places.length);
+  const usualGroups = [places];
   const memo = new Map<string, Owners>();
 
   function compute(key: string): Owners {
@@ -233,10 +235,10 @@ class Top {
   add(index: number): void {
     const { indexes, countMax } = this;
     let place = indexes.length;
-    while (place > 0 && this.isBetter(index, indexes[place - 1] as number)) place--;
-    if (place === countMax) return;
-    indexes.splice(place, 0, index);
-    if (indexes.length > countMax) indexes.pop();
+    for (; place > 0 && this.isBetter(index, indexes[place - 1] as number); place--) {
+      if (place < countMax) indexes[place] = indexes[place - 1] as number;
+    }
+    if (place < countMax) indexes[place] = index;
   }
 
   private isBetter(a: number, b: number): boolean {

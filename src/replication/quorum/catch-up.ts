@@ -41,7 +41,7 @@ import { includes } from "../../base/configuration.ts";
 import type { Incarnations } from "../membership/incarnations.ts";
 import { majorityOf } from "../membership/placement.ts";
 import { hasPart, type Membership } from "../membership/membership.ts";
-import type { CacheState, Pulled } from "../../base/state.ts";
+import { type CacheState, type Pulled, withParts } from "../../base/state.ts";
 
 export interface CatchUpWatch {
   /** True when this node may vote on every key it can own. */
@@ -128,7 +128,7 @@ export function createCatchUp(
       ? missingOf(current).length <= spare
       : isKnownToBeOut(current);
     if (!isEnough) return current;
-    return { ...current, catchUp: { ...catchUp, isDone: true } };
+    return withParts(current, { catchUp: { ...catchUp, isDone: true } });
   }
 
   /** Whether enough of the group have given, each of which could vote itself. */
@@ -202,11 +202,12 @@ export function createCatchUp(
     state.swap((current) => {
       const { catchUp, membership: held } = current;
       const merged = isDone ? held.votes : mergeVotes(held.votes, votes);
-      return completed({
-        ...current,
-        membership: merged === held.votes ? held : { ...held, votes: merged },
-        catchUp: { ...catchUp, pulledFrom: catchUp.pulledFrom.set(peer, pulled) },
-      });
+      return completed(
+        withParts(current, {
+          membership: merged === held.votes ? held : { ...held, votes: merged },
+          catchUp: { ...catchUp, pulledFrom: catchUp.pulledFrom.set(peer, pulled) },
+        }),
+      );
     });
   }
 
@@ -253,7 +254,7 @@ export function createCatchUp(
     begin(asFirst) {
       isFirst = asFirst;
       if (state.deref().catchUp.isDone) return;
-      state.swap((current) => ({ ...current, catchUp: { ...current.catchUp, isDone: true } }));
+      state.swap((current) => withParts(current, { catchUp: { ...current.catchUp, isDone: true } }));
       notifyProgress();
     },
     isFirst: () => isFirst,
@@ -261,7 +262,7 @@ export function createCatchUp(
     startOver() {
       isFirst = false;
       gifts.clear();
-      state.swap((current) => ({ ...current, catchUp: { isDone: false, pulledFrom: Map() } }));
+      state.swap((current) => withParts(current, { catchUp: { isDone: false, pulledFrom: Map() } }));
     },
   };
 }

@@ -3,6 +3,7 @@ import type { CacheRecord } from "../../base/record.ts";
 import type { BackgroundKit } from "./background.ts";
 import type { ShortSteps } from "./short-steps.ts";
 import { recordsOf } from "../../base/state.ts";
+import { HASH_MAX } from "../../base/records/record-map.ts";
 import type { Selection } from "../../base/records/trie.ts";
 
 /** Asking for the time costs as much as looking at some. */
@@ -35,10 +36,11 @@ export function createDueRecords(
   /** False when there are no more. */
   function look(): boolean {
     const nowMs = ttl.nowMs();
-    const selection = candidates(nowMs);
+    const { to = HASH_MAX, valueEndMs = Infinity, tombstoneEndMs = Infinity } = candidates(nowMs);
     const found: CacheRecord[] = [];
     for (let left = lookedAtMax; cursor !== null && left > 0; left -= TIME_EVERY) {
-      const page = recordsOf(state).page({ ...selection, from: cursor }, Math.min(left, TIME_EVERY));
+      const selection = { from: cursor, to, valueEndMs, tombstoneEndMs };
+      const page = recordsOf(state).page(selection, Math.min(left, TIME_EVERY));
       for (const record of page.records) if (isDue(record, nowMs)) found.push(record);
       cursor = page.next;
       if (cursor !== null && steps.isLong()) break;

@@ -1,3 +1,6 @@
+import type { Clock } from "@phyxius/clock";
+import type { CheckedNode } from "../../base/observe/events.ts";
+import { type CacheState, withParts } from "../../base/state.ts";
 import type { PendingCall } from "../../wire/transport/rpc.ts";
 import { createNodeHealth, type NodeHealth } from "../../base/observe/node-health.ts";
 import {
@@ -6,6 +9,9 @@ import {
   createPeriodicProcess,
   somewhereWithin,
 } from "./background.ts";
+
+/** The place of each peer among all. */
+type Peers = ReadonlyMap<string, number>;
 
 /**
  * Pings all peers at once, every round. A peer that has not answered when the next round starts counts as an
@@ -18,54 +24,49 @@ export function createHealthProcess(
 ): BackgroundProcess {
   const { clock, rpc, state, timing } = kit;
   let round: PingRound | null = null;
+  /** Kept while nobody else changes the entries: going through them costs more than a ping. */
+  let listed: { nodes: CacheState["nodes"]; readonly peers: Peers } | null = null;
 
   function conclude({ peers, latencies, failures, request }: PingRound): void {
     rpc.forget(request);
     const { wallMs } = clock.now();
-    const { nodes: reported } = state.swap((current) => {
+    const checked: CheckedNode[] = [];
+    const { nodes } = state.swap((current) => {
       // Not `update`, which costs several times as much.
-      const nodes = current.nodes.withMutations((draft) => {
-        for (const [peer, latencyMs] of latencies) {
-          const node = draft.get(peer);
-          if (node !== undefined) draft.set(peer, recordSuccess(node, latencyMs, wallMs));
-        }
-        for (const [peer, error] of failures) {
-          const node = draft.get(peer);
-          if (node !== undefined) draft.set(peer, recordError(node, error, wallMs));
+      const changed = current.nodes.withMutations((draft) => {
+        for (const [nodeId, place] of peers) {
+          const node = draft.get(nodeId);
+          // Who has left the cluster meanwhile is of no interest any more.
+          if (node === undefined) continue;
+          const latencyMs = latencies[place] ?? null;
+          const next =
+            latencyMs === null
+              ? recordError(node, failures.get(nodeId) as string, wallMs)
+              : recordSuccess(node, latencyMs, wallMs);
+          draft.set(nodeId, next);
+          checked.push({ nodeId, latencyMs, status: next.status, avgLatencyMs: next.avgLatencyMs ?? null });
         }
       });
-      return { ...current, nodes };
+      if (listed?.nodes === current.nodes) listed.nodes = changed;
+      return withParts(current, { nodes: changed });
     });
-    // Who has left the cluster meanwhile is of no interest any more.
     for (const [nodeId, error] of failures) {
-      if (!reported.has(nodeId)) continue;
-      kit.emit({ type: "cache.health_check.failure", operation: null, nodeId, error });
+      if (nodes.has(nodeId)) kit.emit({ type: "cache.health_check.failure", operation: null, nodeId, error });
     }
-    kit.emit({
-      type: "cache.health_check.completed",
-      operation: null,
-      nodes: peers
-        .filter((peer) => reported.has(peer))
-        .map((nodeId) => {
-          const node = reported.get(nodeId);
-          return {
-            nodeId,
-            latencyMs: latencies.get(nodeId) ?? null,
-            status: node?.status ?? null,
-            avgLatencyMs: node?.avgLatencyMs ?? null,
-          };
-        }),
-    });
+    kit.emit({ type: "cache.health_check.completed", operation: null, nodes: checked });
   }
 
   function startRound(): void {
-    const peers = [...state.deref().nodes.keys()];
-    const current = new PingRound(peers, rpc.nextRequest(), clock.now().monoMs, () => clock.now().monoMs);
-    round = current;
-    rpc.expect(current.request, current);
-    const { incarnation } = kit;
-    const frame = rpc.encode({ type: "ping", incarnation, request: current.request });
-    for (const peer of peers) rpc.send(peer, frame);
+    const { nodes } = state.deref();
+    if (listed?.nodes !== nodes) {
+      listed = { nodes, peers: new Map([...nodes.keys()].map((peer, place) => [peer, place])) };
+    }
+    const { peers } = listed;
+    round = new PingRound(peers, rpc.nextRequest(), clock);
+    const { request } = round;
+    rpc.expect(request, round);
+    const frame = rpc.encode({ type: "ping", incarnation: kit.incarnation, request });
+    for (const peer of peers.keys()) rpc.send(peer, frame);
   }
 
   return createPeriodicProcess({
@@ -86,34 +87,42 @@ export function createHealthProcess(
 
 /** One ping to every peer, and what came of it so far. */
 class PingRound implements PendingCall {
-  readonly peers: readonly string[];
+  readonly peers: Peers;
   readonly request: number;
-  readonly latencies = new Map<string, number>();
+  /** By the place of the peer. */
+  readonly latencies: (number | undefined)[] = [];
   readonly failures = new Map<string, string>();
   private readonly sentMs: number;
-  private readonly nowMs: () => number;
+  private readonly clock: Clock;
 
-  constructor(peers: readonly string[], request: number, sentMs: number, nowMs: () => number) {
+  constructor(peers: Peers, request: number, clock: Clock) {
     this.peers = peers;
     this.request = request;
-    this.sentMs = sentMs;
-    this.nowMs = nowMs;
+    this.sentMs = clock.now().monoMs;
+    this.clock = clock;
   }
 
   onReply(from: string): void {
-    if (this.isOpen(from)) this.latencies.set(from, this.nowMs() - this.sentMs);
+    const place = this.openPlaceOf(from);
+    if (place !== undefined) this.latencies[place] = this.clock.now().monoMs - this.sentMs;
   }
 
   onReset(peer: string): void {
-    // Others may have come since the round began.
-    if (this.isOpen(peer) && this.peers.includes(peer)) this.failures.set(peer, "connection reset");
+    this.fail(peer, "connection reset");
   }
 
   failSilent(): void {
-    for (const peer of this.peers) if (this.isOpen(peer)) this.failures.set(peer, "no answer to a ping");
+    for (const peer of this.peers.keys()) this.fail(peer, "no answer to a ping");
   }
 
-  private isOpen(peer: string): boolean {
-    return !this.latencies.has(peer) && !this.failures.has(peer);
+  private fail(peer: string, error: string): void {
+    if (this.openPlaceOf(peer) !== undefined) this.failures.set(peer, error);
+  }
+
+  /** Undefined if its outcome is known, or if it has come since the round began. */
+  private openPlaceOf(peer: string): number | undefined {
+    const place = this.peers.get(peer);
+    const isOpen = place !== undefined && this.latencies[place] === undefined && !this.failures.has(peer);
+    return isOpen ? place : undefined;
   }
 }

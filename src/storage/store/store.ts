@@ -3,7 +3,7 @@ import { countEvictions, countExpirations } from "../../base/observe/counting.ts
 import type { Hooks } from "../../base/hooks.ts";
 import { LruEvictor } from "./eviction.ts";
 import { type CacheRecord, isForgotten, isNewer } from "../../base/record.ts";
-import { type CacheState, copyOf, recordsOf } from "../../base/state.ts";
+import { type CacheState, copyOf, recordsOf, withParts } from "../../base/state.ts";
 import type { HeldVersion } from "../../base/messages.ts";
 import { compareMaybeVersions } from "../../base/version.ts";
 import type { TtlClock } from "../ttl/ttl-clock.ts";
@@ -213,7 +213,8 @@ export function createStore(
       evictor.noteHeld(draft.records, record);
       if (!room.fits(record)) tooLarge.push(record);
     }
-    if (evict(draft, tooLarge, ttl.nowMs()) > 0) state.reset({ ...state.deref(), records: draft.records });
+    if (evict(draft, tooLarge, ttl.nowMs()) > 0)
+      state.reset(withParts(state.deref(), { records: draft.records }));
   }
   evictAtStart();
 
@@ -228,7 +229,7 @@ export function createStore(
       draft.records.markVoted(key, before.isVoted(record));
     }
     const { records } = draft;
-    state.reset({ ...state.deref(), records });
+    state.reset(withParts(state.deref(), { records }));
     onChange?.([], records, records);
   }
 
@@ -310,7 +311,7 @@ export function createStore(
       const past = draft.records.page({ valueEndMs: endMs, tombstoneEndMs: endMs }, countMax).records;
       for (const { key } of past) remove(draft, key);
       if (past.length > 0)
-        state.reset(countExpirations({ ...state.deref(), records: draft.records }, past.length));
+        state.reset(countExpirations(withParts(state.deref(), { records: draft.records }), past.length));
       return past.length;
     },
     freeExpired(countMax) {

@@ -3,16 +3,19 @@ import type { Message } from "../../base/messages.ts";
 
 /** A message to one or several peers, as bytes in the wire version of each: made once where all speak the same. */
 export class Outgoing {
-  private readonly codec: Codec;
-  readonly message: Message;
-  private readonly epoch: number;
-  private version: number | undefined;
-  private frame: Uint8Array | null = null;
+  // `declare` and assignment: V8 defines class fields slower than it assigns them.
+  declare private readonly codec: Codec;
+  declare readonly message: Message;
+  declare private readonly epoch: number;
+  declare private version: number | undefined;
+  declare private frame: Uint8Array | null;
 
   constructor(codec: Codec, message: Message, epoch: number) {
     this.codec = codec;
     this.message = message;
     this.epoch = epoch;
+    this.version = undefined;
+    this.frame = null;
   }
 
   /** @param version that the receiver speaks; undefined while nothing was heard of it */

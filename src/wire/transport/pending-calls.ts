@@ -101,9 +101,8 @@ class CallRing<Call> implements PendingCalls<Call> {
   /** Doubles. Those in different slots stay apart. */
   private grow(): void {
     const { calls, requests } = this;
-    const size = calls.length * 2;
-    this.calls = Array.from<Call | undefined>({ length: size }).fill(undefined);
-    this.requests = Array.from<number>({ length: size }).fill(-1);
+    this.calls = calls.concat(calls).fill(undefined);
+    this.requests = requests.concat(requests).fill(-1);
     for (const [slot, call] of calls.entries()) {
       if (call !== undefined) this.set(requests[slot] as number, call);
     }

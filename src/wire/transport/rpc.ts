@@ -132,24 +132,19 @@ export function createRpc(options: RpcOptions): Rpc {
       return;
     }
     onWork?.(0, frame.length);
-    let message: Message;
-    try {
-      message = codec.decode(frame);
-    } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      onRejected(from, error);
-      return;
-    }
+    const message = decoded(from, frame);
+    if (message === null) return;
     const { epoch } = codec;
-    if (witness !== undefined && !isReply(message)) witness.heard?.(from, message, epoch);
+    const isAnswer = isReply(message);
+    if (!isAnswer) witness?.heard?.(from, message, epoch);
     // Before anything else: an answer must not be given, nor counted, in ignorance of an incarnation it comes from.
     if (!incarnations.hear(from, message.incarnation)) {
       refuseFormerIncarnation(from, message);
       return;
     }
-    spoken.set(from, codec.spoken);
+    if (spoken.get(from) !== codec.spoken) spoken.set(from, codec.spoken);
     if (epoch > membership.epoch) onBehind(from);
-    if (isReply(message)) settle(from, message);
+    if (isAnswer) settle(from, message);
     else if (isIgnored(from, message)) witness?.ignored(from, message);
     else {
       const reply = epoch === membership.epoch ? answer(from, message) : answerAcross(from, message, epoch);
@@ -157,7 +152,19 @@ export function createRpc(options: RpcOptions): Rpc {
     }
   }
 
-  function isIgnored(from: string, { type, incarnation, request }: RequestMessage): boolean {
+  function decoded(from: string, frame: Uint8Array): Message | null {
+    try {
+      return codec.decode(frame);
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      onRejected(from, error);
+      return null;
+    }
+  }
+
+  function isIgnored(from: string, message: RequestMessage): boolean {
+    if (ignored.size === 0) return false;
+    const { type, incarnation, request } = message;
     const last = ignored.get(from);
     if (last?.incarnation !== incarnation || request > last.request) return false;
     return type === "store" || type === "erase" || type === "policy";
@@ -204,7 +211,7 @@ export function createRpc(options: RpcOptions): Rpc {
 
   function send(to: string, message: Outgoing): void {
     if (isStopped) return;
-    if (witness !== undefined && isReply(message.message)) witness.answers?.(to, message.message);
+    if (witness?.answers !== undefined && isReply(message.message)) witness.answers(to, message.message);
     const frame = message.frameIn(spoken.get(to));
     onWork?.(0, frame.length);
     transport.send(to, frame);

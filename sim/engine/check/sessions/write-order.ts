@@ -23,15 +23,18 @@ function findReversedWrites(
 ): Counterexample[] {
   const settleUs = Math.round(plan.phases.settleMs * 1000);
   return [...keySessions(history)].flatMap(({ key, sessions, writeOf }) => {
-    const finalReads = sessions.flat().filter((read) => isHit(read) && read.callUs >= settleUs);
-    if (finalReads.length === 0) return [];
-    const followed = sessions.flatMap((session) => followedValues(session, isEarlier));
-    const laterOf = new Map<string, Followed>();
-    for (const each of followed) {
-      const known = laterOf.get(each.value);
-      // Of several the one that was acknowledged first: most gets come after it.
-      if (known === undefined || each.later.returnUs < known.later.returnUs) laterOf.set(each.value, each);
+    const finalReads: Operation[] = [];
+    for (const session of sessions) {
+      for (const read of session) if (read.callUs >= settleUs && isHit(read)) finalReads.push(read);
     }
+    if (finalReads.length === 0) return [];
+    const laterOf = new Map<string, Followed>();
+    for (const session of sessions)
+      for (const each of followedValues(session, isEarlier)) {
+        const known = laterOf.get(each.value);
+        // Of several the one that was acknowledged first: most gets come after it.
+        if (known === undefined || each.later.returnUs < known.later.returnUs) laterOf.set(each.value, each);
+      }
     for (const read of finalReads.sort(compareByTime)) {
       const found = laterOf.get(read.value ?? "");
       if (found === undefined || found.later.returnUs >= read.callUs) continue;

@@ -1,4 +1,4 @@
-import { finalize, mixInt, mixString } from "../../kernel/mix.ts";
+import { finalize, fold, mixInt, mixString } from "../../kernel/mix.ts";
 import type { SystemNote } from "../../contract/system-note.ts";
 
 /** What occurred in a run, as names and numbers that can be combined with those of other runs. */
@@ -54,6 +54,7 @@ const FEATURES_MAX = 1000;
 export function createBehaviour(): BehaviourRecorder {
   const features = new Set<string>();
   const counts = new Map<string, number>();
+  /** With a sign, as `fold` returns them. */
   const transitions = new Set<number>();
   const machines = new Map<string, MachineState>();
   const words = new Map<string, number>();
@@ -61,7 +62,7 @@ export function createBehaviour(): BehaviourRecorder {
 
   function word(text: string): number {
     let hash = words.get(text);
-    if (hash === undefined) words.set(text, (hash = mixString(0, text)));
+    if (hash === undefined) words.set(text, (hash = mixString(0, text) | 0));
     return hash;
   }
 
@@ -85,16 +86,18 @@ export function createBehaviour(): BehaviourRecorder {
     for (const [aspect, value] of state.aspects)
       peers = (peers + finalize(mixInt(word(aspect), word(value)))) >>> 0;
     hash = finalize(mixInt(hash, peers));
-    cluster = (cluster - state.hash + hash) >>> 0;
+    cluster = (cluster - state.hash + hash) | 0;
     state.hash = hash;
+  }
+
+  function noteTransition(before: number, event: string): void {
+    if (transitions.size < TRANSITIONS_MAX) transitions.add(fold(fold(before, word(event)), cluster));
   }
 
   function step(event: string, change: () => void): void {
     const before = cluster;
     change();
-    if (transitions.size < TRANSITIONS_MAX) {
-      transitions.add(finalize(mixInt(mixInt(before, word(event)), cluster)));
-    }
+    noteTransition(before, event);
   }
 
   /** @returns whether the value is a new one */
@@ -108,7 +111,7 @@ export function createBehaviour(): BehaviourRecorder {
 
   const toggleFault = (kind: string, sign: 1 | -1): void =>
     step(kind, () => {
-      cluster = (cluster + sign * finalize(word(`fault ${kind}`))) >>> 0;
+      cluster = (cluster + sign * finalize(word(`fault ${kind}`))) | 0;
     });
 
   return {
@@ -125,7 +128,8 @@ export function createBehaviour(): BehaviourRecorder {
     booted(machine, incarnation) {
       const state = stateOf(machine);
       step("boot", () => {
-        Object.assign(state, { isUp: true, incarnation: Math.min(2, incarnation) });
+        state.isUp = true;
+        state.incarnation = Math.min(2, incarnation);
         rehash(state);
       });
     },
@@ -139,12 +143,7 @@ export function createBehaviour(): BehaviourRecorder {
       });
     },
     noted(machine, { type, checked, becomes }) {
-      if (checked === undefined && becomes === undefined) {
-        if (transitions.size < TRANSITIONS_MAX) {
-          transitions.add(finalize(mixInt(mixInt(cluster, word(type)), cluster)));
-        }
-        return;
-      }
+      if (checked === undefined && becomes === undefined) return noteTransition(cluster, type);
       const state = stateOf(machine);
       let hasChanged = false;
       for (const { peer, status } of checked ?? []) {
@@ -153,14 +152,14 @@ export function createBehaviour(): BehaviourRecorder {
       if (becomes !== undefined) {
         hasChanged = enter(state.aspects, becomes.of, becomes.state, becomes.aspect) || hasChanged;
       }
-      step(type, () => {
-        if (hasChanged) rehash(state);
-      });
+      const before = cluster;
+      if (hasChanged) rehash(state);
+      noteTransition(before, type);
     },
     result: () => ({
       features: [...features].sort(),
       counts: [...counts].sort(([a], [b]) => (a < b ? -1 : 1)),
-      transitions: [...transitions].sort((a, b) => a - b),
+      transitions: [...new Uint32Array([...transitions].map(finalize)).sort()],
     }),
   };
 }

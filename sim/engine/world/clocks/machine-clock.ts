@@ -32,9 +32,9 @@ export interface ClockOwner {
 }
 
 /** An element of the ring of all waiting timers, in the order in which they were set. */
-class RingLink {
-  before: RingLink = this;
-  after: RingLink = this;
+interface RingLink {
+  before: RingLink;
+  after: RingLink;
 }
 
 /**
@@ -45,18 +45,23 @@ export interface MachineTimers extends TimerHost<MachineTimer> {
   count(): number;
 }
 
-class MachineTimer extends RingLink {
-  readonly track: Track;
-  trackUs: number;
-  readonly fire: () => void;
+class MachineTimer implements RingLink {
+  // `declare` and assignment: V8 defines class fields slower than it assigns them.
+  declare before: RingLink;
+  declare after: RingLink;
+  declare readonly track: Track;
+  declare trackUs: number;
+  declare readonly fire: () => void;
   /** The kernel event that it waits for: its time, or the moment when the machine is free. */
-  scheduled: Scheduled | null = null;
+  declare scheduled: Scheduled | null;
 
   constructor(track: Track, trackUs: number, fire: () => void) {
-    super();
+    this.before = this;
+    this.after = this;
     this.track = track;
     this.trackUs = trackUs;
     this.fire = fire;
+    this.scheduled = null;
   }
 }
 
@@ -79,7 +84,7 @@ export function createMachineTimers(
   const { hardware, processor, lane, monoStartUs } = owner;
   // This is a ring of links instead of a set. Timers are short-lived, and the tables of a set would keep them
   // in memory.
-  const waiting = new RingLink();
+  const waiting = new MachineTimer("mono", 0, () => {});
   let shown: Instant | null = null;
   let shownAtUs = -1;
 

@@ -1,7 +1,7 @@
 import type { Cause } from "../../kernel/cause.ts";
 import { site, type Site } from "../../kernel/choices.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
-import { mixInt } from "../../kernel/mix.ts";
+import { fold, mixInt } from "../../kernel/mix.ts";
 import { DiskFile } from "./disk-file.ts";
 import { type BlockingSync, DiskFailure, type DiskPort } from "./disk-port.ts";
 import { FileTree } from "./file-tree.ts";
@@ -67,11 +67,39 @@ export const DEFAULT_SYNC_LATENCY: LatencyModel = { kind: "constant", ms: 1 };
 
 const POWER_CUT: BlockingSync = { result: "power-cut", tookUs: 0 };
 
-/** The identity of a call's choices. */
-interface Call {
-  readonly cause: Cause;
-  readonly ordinal: number;
+/** A call of the disk: the identity of its choices, and who waits for its end. */
+class Call<Result = never> {
+  // `declare` and assignment: V8 defines class fields slower than it assigns them.
+  declare readonly cause: Cause;
+  declare readonly ordinal: number;
+  declare readonly ended: Promise<Result>;
+  /** Null while the caller is running. Later the answer waits until the machine is free. */
+  declare host: DiskHost | null;
+  declare private onResult: (result: Result) => void;
+  declare private onFailure: (error: unknown) => void;
+
+  constructor(cause: Cause, ordinal: number) {
+    this.cause = cause;
+    this.ordinal = ordinal;
+    this.host = null;
+    this.ended = new Promise((resolve, reject) => {
+      this.onResult = resolve;
+      this.onFailure = reject;
+    });
+  }
+
+  resolve(result: Result): void {
+    if (this.host === null) this.onResult(result);
+    else this.host.enter(() => this.onResult(result));
+  }
+
+  reject(error: unknown): void {
+    if (this.host === null) this.onFailure(error);
+    else this.host.enter(() => this.onFailure(error));
+  }
 }
+
+type Identity = Pick<Call, "cause" | "ordinal">;
 
 /** A piece of work of the disk: a read, a replacement, or a sync for all calls that came before it began. */
 interface Work {
@@ -161,19 +189,14 @@ export class SimulatedDisk {
 
   /** The disk as one incarnation of the machine may use it. */
   port(user: DiskUser): DiskPort {
-    const whileAlive = <T>(ask: () => Promise<T>): Promise<T> => {
-      if (user.isAlive) return ask();
-      user.countGhost();
-      return new Promise(() => {});
-    };
     return {
       number: this.number,
       powerLossCount: this.powerLossCount,
-      read: (offset, bytesMax) => whileAlive(() => this.read(offset, bytesMax)),
-      append: (bytes) => whileAlive(() => this.append(bytes)),
-      sync: () => whileAlive(() => this.sync()),
+      read: (offset, bytesMax) => (user.isAlive ? this.read(offset, bytesMax) : never(user)),
+      append: (bytes) => (user.isAlive ? this.append(bytes) : never(user)),
+      sync: () => (user.isAlive ? this.sync() : never(user)),
       syncNow: () => (user.isAlive ? this.syncNow() : POWER_CUT),
-      replace: (parts) => whileAlive(() => this.replace(parts)),
+      replace: (parts) => (user.isAlive ? this.replace(parts) : never(user)),
       files: this.files,
       takeRoom: (bytes) => this.takeRoom(bytes),
     };
@@ -242,8 +265,8 @@ export class SimulatedDisk {
   }
 
   private read(offset: number, bytesMax: number): Promise<Uint8Array> {
-    return this.inTurn((call, resolve) => {
-      this.complete(this.begin(call, false), call, () => resolve(this.file.read(offset, bytesMax)));
+    return this.inTurn((call) => {
+      this.complete(this.begin(call, false), call, () => call.resolve(this.file.read(offset, bytesMax)));
     });
   }
 
@@ -253,20 +276,20 @@ export class SimulatedDisk {
   }
 
   private append(bytes: Uint8Array): Promise<void> {
-    return this.inTurn((_call, resolve, reject) => {
+    return this.inTurn((call) => {
       if (this.isFull) {
-        reject(this.refusal());
+        call.reject(this.refusal());
         return;
       }
       this.file.append(bytes);
       this.statistics.bytesWritten += bytes.length;
       this.trace("disk.append", { bytes: bytes.length });
-      resolve();
+      call.resolve();
     });
   }
 
   private sync(): Promise<void> {
-    return this.inTurn((call, resolve, reject) => {
+    return this.inTurn((call) => {
       const last = this.works.at(-1);
       const isJoining = last?.isSync === true && last.startUs > this.kernel.nowUs;
       const work = isJoining ? last : this.begin(call, true);
@@ -275,12 +298,12 @@ export class SimulatedDisk {
       this.complete(work, call, () => {
         if (work.isFailing) {
           this.file.doubt();
-          reject(this.failed("sync"));
+          call.reject(this.failed("sync"));
           return;
         }
         this.file.makeSafe(length);
         this.trace("disk.sync", { bytes: length });
-        resolve();
+        call.resolve();
       });
       this.cutPower(work, call);
     });
@@ -312,18 +335,18 @@ export class SimulatedDisk {
   }
 
   private replace(parts: Iterable<Uint8Array>): Promise<void> {
-    return this.inTurn((call, resolve, reject) => {
+    return this.inTurn((call) => {
       this.file.beginReplacing(parts, this.partsAtOnce(call));
       this.later = [];
       const work = this.begin(call, false);
       this.complete(work, call, () => {
         this.file.endReplacing(!this.isFull && !work.isFailing);
-        if (this.isFull) reject(this.refusal());
-        else if (work.isFailing) reject(this.failed("replacement"));
+        if (this.isFull) call.reject(this.refusal());
+        else if (work.isFailing) call.reject(this.failed("replacement"));
         else {
           this.statistics.bytesWritten += this.file.length;
           this.trace("disk.replace", { bytes: this.file.length });
-          resolve();
+          call.resolve();
         }
         const waiting = this.later ?? [];
         this.later = null;
@@ -336,40 +359,31 @@ export class SimulatedDisk {
    * How many parts of a new file the disk takes when its replacement begins. The machine goes on working while the disk takes
    * the others, as with real files.
    */
-  private partsAtOnce({ cause, ordinal }: Call): number {
+  private partsAtOnce({ cause, ordinal }: Identity): number {
     const quantile = this.kernel.chooser.quantile(this.partsSite, cause, ordinal);
     return Math.floor(quantile / (1 - quantile));
   }
 
   /** Runs a call, after the replacement before it if there is one. */
-  private inTurn<T>(
-    carryOut: (call: Call, resolve: (value: T) => void, reject: (error: DiskFailure) => void) => void,
-  ): Promise<T> {
+  private inTurn<Result>(carryOut: (call: Call<Result>) => void): Promise<Result> {
     const { cause } = this.kernel;
-    const call: Call = { cause, ordinal: cause.nextOrdinal(DISK_PLACES + this.host.lane) };
-    return new Promise((resolve, reject) => {
-      let isAsking = true;
-      const complete = (settle: () => void): void => {
-        if (isAsking) settle();
-        else this.host.enter(settle);
-      };
-      const run = (): void => {
-        if (this.later !== null) this.later.push(run);
-        else {
-          carryOut(
-            call,
-            (value) => complete(() => resolve(value)),
-            (error) => complete(() => reject(error)),
-          );
-        }
-      };
-      run();
-      isAsking = false;
-    });
+    const call = new Call<Result>(cause, cause.nextOrdinal(DISK_PLACES + this.host.lane));
+    try {
+      this.runOrQueue(call, carryOut);
+    } catch (error) {
+      call.reject(error);
+    }
+    call.host = this.host;
+    return call.ended;
+  }
+
+  private runOrQueue<Result>(call: Call<Result>, carryOut: (call: Call<Result>) => void): void {
+    if (this.later === null) carryOut(call);
+    else this.later.push(() => this.runOrQueue(call, carryOut));
   }
 
   /** Starts a piece of work, or queues it behind the others. */
-  private begin({ cause, ordinal }: Call, isSync: boolean): Work {
+  private begin({ cause, ordinal }: Identity, isSync: boolean): Work {
     const { chooser, nowUs } = this.kernel;
     this.works = this.works.filter(({ dueUs }) => dueUs > nowUs);
     const tookMs = this.sample(chooser.quantile(this.latencySite, cause, ordinal)) * this.factor;
@@ -387,8 +401,8 @@ export class SimulatedDisk {
   }
 
   /** Schedules the completion of a call, in the cause of that call. */
-  private complete({ dueUs, events }: Work, { cause, ordinal }: Call, fire: () => void): void {
-    const tie = mixInt(mixInt(this.latencySite.hash, cause.hash), ordinal);
+  private complete({ dueUs, events }: Work, { cause, ordinal }: Identity, fire: () => void): void {
+    const tie = mixInt(fold(this.latencySite.hash, cause.hash), ordinal);
     events.push(this.kernel.schedule(dueUs, tie, this.host.lane, cause, fire));
   }
 
@@ -406,7 +420,7 @@ export class SimulatedDisk {
     }
   }
 
-  private cutPower({ dueUs }: Work, { cause, ordinal }: Call): void {
+  private cutPower({ dueUs }: Work, { cause, ordinal }: Identity): void {
     const { kernel, powerCut } = this;
     if (powerCut === null || powerCut.event !== null) return;
     const quantile = kernel.chooser.quantile(this.powerSite, cause, ordinal);
@@ -449,6 +463,12 @@ export class SimulatedDisk {
     this.trace("disk.failure", { what });
     return new DiskFailure("disk-failed", `input/output error on the disk of ${this.host.id}: ${what}`);
   }
+}
+
+/** What an incarnation gets that is over. */
+function never(user: DiskUser): Promise<never> {
+  user.countGhost();
+  return new Promise(() => {});
 }
 
 /**

@@ -6,7 +6,7 @@
  * to every machine that sends to it while it is down. Nobody is notified of a partition.
  */
 import type { Kernel } from "../../kernel/kernel.ts";
-import { mixInt } from "../../kernel/mix.ts";
+import { fold, mixInt } from "../../kernel/mix.ts";
 import type { TimeSpan } from "../../kernel/time-span.ts";
 import { CarriedFrames } from "./carried-frames.ts";
 import { Corruption } from "./corruption.ts";
@@ -163,7 +163,7 @@ class SimulatedNetwork implements Network {
     const mayOvertake =
       link.reorder > 0 && chooser.quantile(otherSitesOf(link).reorder, cause, ordinal) >= 1 - link.reorder;
     const quantile = chooser.quantile(link.delaySite, cause, ordinal);
-    const tie = mixInt(mixInt(link.delaySite.hash, cause.hash), ordinal);
+    const tie = mixInt(fold(link.delaySite.hash, cause.hash), ordinal);
     const received = this.corruption.pass(link, frame, cause, ordinal);
     if (received !== frame) statistics.corrupted++;
     const sample = journeys?.sampler(frame) ?? link.settings.sample;

@@ -21,16 +21,14 @@ export type Zones = Readonly<Record<string, readonly string[]>>;
 
 export function createPlaces(machines: readonly string[], zones: Zones = {}): Places {
   const byName = new Map(Object.entries(zones));
-  const zoneByMachine = new Map(
-    [...byName].flatMap(([zone, members]) => members.map((machine) => [machine, zone] as const)),
-  );
-  const known = new Set([ANYWHERE, ...machines, ...byName.keys()]);
+  const zoneByMachine = new Map<string, string>();
+  for (const [zone, members] of byName) for (const machine of members) zoneByMachine.set(machine, zone);
   return {
     machines,
     zones: byName,
     zoneOf: (machine) => zoneByMachine.get(machine),
     covers: (name, machine) => name === ANYWHERE || name === machine || zoneByMachine.get(machine) === name,
-    knows: (name) => known.has(name),
+    knows: (name) => name === ANYWHERE || byName.has(name) || machines.includes(name),
   };
 }
 

@@ -18,7 +18,7 @@ export class Routes {
   private readonly settingsOf: (from: string, to: string) => LinkSettings;
   private readonly conditions = new LinkConditions();
   /** By the sender's lane, then by the receiver's name. */
-  private readonly links = new Map<number, Map<string, Link>>();
+  private readonly links: (Map<string, Link> | undefined)[] = [];
 
   constructor(
     kernel: Kernel,
@@ -37,7 +37,7 @@ export class Routes {
   }
 
   between(from: Endpoint, to: string): Link {
-    const link = this.links.get(from.lane)?.get(to) ?? this.addLink(from, to);
+    const link = this.links[from.lane]?.get(to) ?? this.addLink(from, to);
     this.refresh(link);
     return link;
   }
@@ -68,8 +68,7 @@ export class Routes {
     const settings = this.settingsOf(from.id, to);
     const place = fromIndex * this.endpoints.length + toIndex;
     const link = createLink(from, this.endpoints[toIndex] as Endpoint, place, settings);
-    const links = this.links.get(from.lane) ?? new Map<string, Link>();
-    this.links.set(from.lane, links.set(to, link));
+    (this.links[from.lane] ??= new Map()).set(to, link);
     return link;
   }
 }
