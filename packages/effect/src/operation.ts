@@ -6,13 +6,14 @@
  *
  * A fresh operation is a few fields. Everything else appears with its first use, in `Belongings`.
  */
-import { createSystemClock, type Clock, type TimerHandle } from "@phyxius/clock";
-import { startTimer, type Waiter } from "@phyxius/clock/one-shot-timer";
+import { createSystemClock, type Clock } from "@phyxius/clock";
+import type { Waiter } from "@phyxius/clock/one-shot-timer";
 import { type CancelToken, createOwnedCancelToken } from "./cancel-token.ts";
 import { FinalizerScope } from "./finalizer-scope.ts";
 import type { IdGenerator } from "./ids.ts";
 import type { OperationContext } from "./operation-context.ts";
 import type { Cause } from "./result.ts";
+import { SharedTimer } from "./shared-timer.ts";
 
 /** What an operation may come to have. */
 class Belongings {
@@ -26,6 +27,8 @@ class Belongings {
   declare scope: FinalizerScope | undefined;
   declare id: string | undefined;
   declare deadline: Deadline | undefined;
+  /** The timer that one of its children has started last. */
+  declare childTimer: SharedTimer | undefined;
   /** Only the root's is used, unless it was promoted to be a root of its own. */
   declare shared: Shared | undefined;
   /** For it and all it starts. */
@@ -39,6 +42,7 @@ class Belongings {
     this.scope = undefined;
     this.id = undefined;
     this.deadline = undefined;
+    this.childTimer = undefined;
     this.shared = undefined;
     this.generateId = undefined;
   }
@@ -50,7 +54,12 @@ interface Deadline {
   readonly timeoutMs: number;
   readonly onExpire: (() => void) | undefined;
   /** None when there is no time at all. */
-  readonly timer: TimerHandle | undefined;
+  readonly timer: SharedTimer | undefined;
+  readonly place: number;
+}
+
+function cancel(deadline: Deadline | undefined): void {
+  deadline?.timer?.leave(deadline.place);
 }
 
 /** What all operations of one run share. */
@@ -170,12 +179,20 @@ export abstract class Operation implements Waiter {
   limit(clock: Clock, timeoutMs: number, onExpire?: () => void): void {
     if (!this.isRunning) return;
     const { own } = this;
-    const monoMs = clock.now().monoMs + timeoutMs;
+    const nowMs = clock.now().monoMs;
+    const monoMs = nowMs + timeoutMs;
     if (own.deadline !== undefined && own.deadline.monoMs <= monoMs) return;
-    own.deadline?.timer?.cancel();
-    const timer = timeoutMs > 0 ? startTimer(clock, timeoutMs, this) : undefined;
-    own.deadline = { clock, monoMs, timeoutMs, onExpire, timer };
+    cancel(own.deadline);
+    const timer = timeoutMs > 0 ? this.timerFor(clock, nowMs, timeoutMs) : undefined;
+    own.deadline = { clock, monoMs, timeoutMs, onExpire, timer, place: timer?.join(this) ?? 0 };
     if (timer === undefined) this.onDue();
+  }
+
+  private timerFor(clock: Clock, nowMs: number, timeoutMs: number): SharedTimer {
+    const family = (this.owner ?? this).own;
+    if (family.childTimer?.fits(clock, nowMs, timeoutMs) !== true)
+      family.childTimer = new SharedTimer(clock, nowMs, timeoutMs);
+    return family.childTimer;
   }
 
   /** The time of its deadline has come. */
@@ -211,7 +228,7 @@ export abstract class Operation implements Waiter {
   /** How it ends is decided: nothing that comes later changes it. */
   protected decide(): void {
     this.phase = "ending";
-    this.belongings?.deadline?.timer?.cancel();
+    cancel(this.belongings?.deadline);
   }
 
   /** Raises the token, so that cooperating code stops, and interrupts everything it started. */
@@ -226,7 +243,7 @@ export abstract class Operation implements Waiter {
     const { belongings } = this;
     if (belongings !== undefined) {
       if (hasChildren(belongings) || belongings.scope !== undefined) return false;
-      belongings.deadline?.timer?.cancel();
+      cancel(belongings.deadline);
     }
     this.phase = cause;
     return true;
