@@ -14,7 +14,7 @@ import { compareVersions } from "../version.ts";
 import { ImmutableMap } from "./immutable-map.ts";
 import { type Entry, keyOf, Packer } from "./packing.ts";
 import { bytesOf, heapBytesOf } from "./record-bytes.ts";
-import { cellsAt, EMPTY, ENTRY, MARK, placeIn, type Selection, walk } from "./trie.ts";
+import { EMPTY, ENTRY, leafAt, MARK, placeIn, type Selection, type TrieNode, walk } from "./trie.ts";
 import { TrieVersion } from "./trie-version.ts";
 
 export const HASH_MAX = 0xffff_ffff;
@@ -67,7 +67,8 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   // The last lookup: one operation asks for its key many times.
   #key: string | null = null;
   #hash = 0;
-  #root = EMPTY;
+  /** Null while only the key, its hash and its record are known. */
+  #root: TrieNode | null = null;
   #cells = EMPTY.cells;
   #place = -1;
   #record: CacheRecord | undefined = undefined;
@@ -163,7 +164,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     if ((mark & VOTED) !== 0 && (isHidden || compareVersions((before as CacheRecord).version, version) !== 0))
       mark -= VOTED;
     const entry = packed ?? (this.size < PACKED_FROM ? record : this.packer.pack(record));
-    const next = this.#changed(entry, mark);
+    const next = this.#changed(key, entry, mark);
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
     next.#counterMax = Math.max(this.#counterMax, version.counter);
@@ -175,7 +176,8 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
         from,
       };
     }
-    next.#locate(key, hash);
+    next.#key = key;
+    next.#hash = hash;
     next.#record = record;
     return next;
   }
@@ -189,7 +191,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   override remove(key: string): this {
     const before = this.#find(key);
     if (before === undefined) return this;
-    const next = this.#changed(null, 0);
+    const next = this.#changed(key, null, 0);
     next.#count(before, -1);
     return next;
   }
@@ -296,23 +298,24 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   /** Hidden or not. */
   #find(key: string): CacheRecord | undefined {
+    if (key === this.#key && this.#record !== undefined) return this.#record;
     this.#seek(key);
     if (this.#place < 0) return undefined;
     return (this.#record ??= this.#unpack(this.#cells[this.#place + ENTRY] as Entry, key));
   }
 
   #seek(key: string): void {
-    if (key !== this.#key || this.#root !== this.#trie.root) this.#locate(key, hashText(key));
-  }
-
-  #locate(key: string, hash: number): void {
+    const { root } = this.#trie;
+    if (key !== this.#key) {
+      this.#key = key;
+      this.#hash = hashText(key);
+      this.#record = undefined;
+    } else if (root === this.#root) return;
     this.#lineage.onWork?.(1, key.length);
-    this.#key = key;
-    this.#hash = hash;
-    this.#root = this.#trie.root;
-    this.#cells = cellsAt(this.#root, hash);
-    this.#place = placeIn(this.#cells, hash, key);
-    this.#record = undefined;
+    const leaf = leafAt(root, this.#hash);
+    this.#root = root;
+    this.#cells = leaf.cells;
+    this.#place = placeIn(leaf, this.#hash, key);
   }
 
   #unpack(entry: Entry, key: string): CacheRecord {
@@ -345,8 +348,9 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     this.#heapBytes += sign * heapBytes;
   }
 
-  /** With another entry for the key that was looked up last, and the same totals. */
-  #changed(entry: Entry | null, mark: number): this {
+  /** With another entry for the key, and the same totals. */
+  #changed(key: string, entry: Entry | null, mark: number): this {
+    this.#seek(key);
     const undoBytesMax = this.size < PACKED_FROM ? 0 : Math.min(UNDO_BYTES_MAX, UNDO_SHARE * this.#heapBytes);
     return this.#with(this.#trie.with(this.#hash, this.#place, entry, mark, undoBytesMax));
   }

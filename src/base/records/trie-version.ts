@@ -4,7 +4,7 @@
  * collector three times as much to move.
  */
 import { type Entry, keyOf, lengthOf } from "./packing.ts";
-import { cellsAt, changed, EMPTY, ENTRY, MARK, placeIn, type TrieNode } from "./trie.ts";
+import { changed, EMPTY, ENTRY, leafAt, MARK, placeIn, type TrieNode } from "./trie.ts";
 
 /** Versions that share their nodes. Whoever keeps one keeps the undo log up to the last of them, so that has a limit. */
 interface Series {
@@ -45,7 +45,7 @@ export class TrieVersion {
     const isInPlace = this.series.undoBytesLeft > 0;
     const series = isInPlace ? this.series : { undoBytesLeft: undoBytesMax };
     if (!isInPlace) return new TrieVersion(changed(root, hash, place, entry, mark, series), series);
-    const cells = cellsAt(root, hash);
+    const { cells } = leafAt(root, hash);
     this.hash = hash | 0;
     this.entry = (place < 0 ? entry : cells[place + ENTRY]) as Entry;
     this.mark = place < 0 ? ADDED : (cells[place + MARK] as number);
@@ -62,7 +62,7 @@ export class TrieVersion {
     this.series.undoBytesLeft = 0;
     const owner = {};
     this.nodes = undone.reduceRight((root, { hash, entry, mark }) => {
-      const place = placeIn(cellsAt(root, hash), hash >>> 0, keyOf(entry));
+      const place = placeIn(leafAt(root, hash), hash >>> 0, keyOf(entry));
       return changed(root, hash, place, mark === ADDED ? null : entry, mark, owner);
     }, later.nodes);
     this.next = null;

@@ -14,6 +14,7 @@ export interface TrieNode {
   /** Infinity where there is none. */
   valueEndMs: number;
   tombstoneEndMs: number;
+  readonly depth: number;
   /** Who may change it in place. */
   readonly owner: object;
 }
@@ -33,19 +34,21 @@ export const MARK = 2;
 const STRIDE = 3;
 const LEAF_MAX = 48;
 const NO_CELLS: Cell[] = [];
-export const EMPTY: TrieNode = nodeOf(null, NO_CELLS, {});
+export const EMPTY: TrieNode = nodeOf(null, NO_CELLS, 0, {});
 
-/** Those of the leaf that has the hash. */
-export function cellsAt(root: TrieNode, hash: number): Cell[] {
+export function leafAt(root: TrieNode, hash: number): TrieNode {
   let node = root;
   for (let depth = 0; node.children !== null; depth++)
     node = node.children[branchOf(hash, depth)] as TrieNode;
-  return node.cells;
+  return node;
 }
 
 /** Where the key is, or the complement (`~`) of where it belongs. */
-export function placeIn(cells: readonly Cell[], hash: number, key: string): number {
-  let place = 0;
+export function placeIn({ cells, depth }: TrieNode, hash: number, key: string): number {
+  // Hashes are spread evenly, so the search starts next to its goal, and touches one or two cache lines of a leaf.
+  const share = ((hash << (4 * depth)) >>> 16) / 65_536;
+  let place = STRIDE * Math.floor((share * cells.length) / STRIDE);
+  while (place > 0 && (cells[place - STRIDE] as number) >>> 0 >= hash) place -= STRIDE;
   while (place < cells.length && (cells[place] as number) >>> 0 < hash) place += STRIDE;
   for (; place < cells.length && cells[place] === (hash | 0); place += STRIDE) {
     if (hasKey(cells[place + ENTRY] as Entry, key)) return place;
@@ -67,11 +70,11 @@ export function changed(
   owner: object,
   depth = 0,
 ): TrieNode {
-  const own = node.owner === owner ? node : copyOf(node, owner);
+  const own = node.owner === owner ? node : copyOf(node, depth, owner);
   const { children } = own;
   if (children === null) {
     changeLeaf(own, own !== node, hash, place, entry, mark);
-    return own.cells.length === 0 ? EMPTY : split(own, depth);
+    return own.cells.length === 0 ? EMPTY : split(own);
   }
   const branch = branchOf(hash, depth);
   const before = children[branch] as TrieNode;
@@ -137,26 +140,30 @@ function changeLeaf(
 }
 
 /** A child that is still too full is split by its next change. */
-function split(leaf: TrieNode, depth: number): TrieNode {
-  const { cells, owner } = leaf;
+function split(leaf: TrieNode): TrieNode {
+  const { cells, depth, owner } = leaf;
   if (cells.length <= LEAF_MAX * STRIDE || depth === DEPTH_MAX) return leaf;
   const children: TrieNode[] = [];
   for (let branch = 0, end = 0; branch < BRANCHES; branch++) {
     const start = end;
     while (end < cells.length && branchOf(cells[end] as number, depth) === branch) end += STRIDE;
-    children.push(end === start ? EMPTY : nodeOf(null, cells.slice(start, end), owner));
+    children.push(end === start ? EMPTY : nodeOf(null, cells.slice(start, end), depth + 1, owner));
   }
-  return nodeOf(children, NO_CELLS, owner);
+  return nodeOf(children, NO_CELLS, depth, owner);
 }
 
-function nodeOf(children: TrieNode[] | null, cells: Cell[], owner: object): TrieNode {
-  const node = { children, cells, valueEndMs: Infinity, tombstoneEndMs: Infinity, owner };
+function nodeOf(children: TrieNode[] | null, cells: Cell[], depth: number, owner: object): TrieNode {
+  const node = { children, cells, valueEndMs: Infinity, tombstoneEndMs: Infinity, depth, owner };
   findEnds(node);
   return node;
 }
 
-function copyOf({ children, cells, valueEndMs, tombstoneEndMs }: TrieNode, owner: object): TrieNode {
-  return { children: children && children.slice(), cells, valueEndMs, tombstoneEndMs, owner };
+function copyOf(
+  { children, cells, valueEndMs, tombstoneEndMs }: TrieNode,
+  depth: number,
+  owner: object,
+): TrieNode {
+  return { children: children && children.slice(), cells, valueEndMs, tombstoneEndMs, depth, owner };
 }
 
 function isEmpty(node: TrieNode): boolean {
