@@ -14,7 +14,7 @@ export interface Limits {
   readonly keyBytesMax: number;
   readonly valueBytesMax: number;
   readonly ttlMsMax: number;
-  /** How many entries the audit log keeps. The newest stay. */
+  /** How many entries the audit log keeps. The newest stay. With 0, an operation makes no events unless somebody subscribes. */
   readonly journalEntriesMax: number;
   /** How much longer the journal on disk may be than twice its size after the last rewrite. */
   readonly logSlackBytes: number;

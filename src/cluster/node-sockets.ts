@@ -239,10 +239,10 @@ class NodeConnection implements Connection {
   }
 
   /** What is written in one turn of the event loop goes out together: each call of the operating system costs more than all else. */
-  write(bytes: Uint8Array): boolean {
+  write(bytes: Uint8Array, isLast = false): boolean {
     const { socket } = this;
     if (!socket.writable) return true;
-    if (socket.writableCorked === 0) {
+    if (!isLast && socket.writableCorked === 0) {
       socket.cork();
       if (this.corked.push(socket) === 1) setImmediate(uncork, this.corked);
     }

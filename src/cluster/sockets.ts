@@ -37,9 +37,10 @@ export interface Connection {
   open(handlers: ConnectionHandlers): void;
   /**
    * Nobody may change the bytes from here on. Never throws; what cannot be sent is lost with the connection.
+   * @param isLast nothing more is written in this turn of the event loop, so it need not wait for that to end
    * @returns false when so much waits to be sent that the caller should wait for `onDrain`
    */
-  write(bytes: Uint8Array): boolean;
+  write(bytes: Uint8Array, isLast?: boolean): boolean;
   /** Stops reading, so that the peer has to wait, until `resume`. */
   pause(): void;
   resume(): void;

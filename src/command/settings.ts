@@ -60,9 +60,9 @@ export const SETTINGS = {
   maxMemory: setting("SIZE", "Memory limit for values, with LRU eviction", parseBytes),
   notifyKeyspaceEvents: setting("FLAGS", "Keyspace notifications, such as KEA (none)", parseEventFlags),
   pipelineOrder: setting(
-    "cluster|node",
-    "Whose clients see a pipeline in order (cluster)",
-    oneOf<"cluster" | "node">(["cluster", "node"]),
+    "ORDER",
+    "Order of pipelines: cluster (default), serial, node",
+    oneOf<"cluster" | "serial" | "node">(["cluster", "serial", "node"]),
   ),
   log: setting("text|json", "Log format (text on a terminal)", oneOf<"text" | "json">(["text", "json"])),
 } as const;

@@ -30,8 +30,8 @@ const LIMITS: Partial<Limits> = {
   stubsMax: 100_000,
   // Half of what `Infinity` is in a record.
   ttlMsMax: 15_000_000_000_000,
-  // Nobody reads them here, and V8 stops for each that is still there when it collects what is young.
-  journalEntriesMax: 16,
+  // Nobody reads them here.
+  journalEntriesMax: 0,
 };
 
 export type FurtherOptions = Pick<

@@ -11,18 +11,22 @@ export function createAuditJournal(
   { clock }: CacheOptions,
   { journalEntriesMax }: Limits,
 ): Journal<CacheEvent> {
-  return createJournal({ clock, maxEntries: journalEntriesMax, overflow: "bounded:drop_oldest" });
+  return createJournal({
+    clock,
+    maxEntries: Math.max(1, journalEntriesMax),
+    overflow: "bounded:drop_oldest",
+  });
 }
 
-/** Writes to the audit log, and notifies the subscribers. Never throws. */
+/** Writes to the audit log, if there is one, and notifies the subscribers. Never throws. */
 export function createEmit(
   state: Atom<CacheState>,
-  journal: Journal<CacheEvent>,
+  journal: Journal<CacheEvent> | null,
   subscriptions: Subscriptions,
 ): (event: CacheEvent) => void {
   return (event) => {
     try {
-      journal.append(event);
+      journal?.append(event);
     } catch {
       // What happened has happened: a log that is full must not turn it into a failure.
       state.swap(countJournalError);

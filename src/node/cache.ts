@@ -296,7 +296,7 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
 
     getStats() {
       const near = node.near?.report();
-      const counts = reportStatistics(state.deref(), near?.hits ?? 0);
+      const counts = reportStatistics(node.counted.deref(), near?.hits ?? 0);
       return Object.assign(counts, { latencies: latencies.report(), near, unanswered: node.unanswered() });
     },
 
@@ -309,7 +309,7 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
 
     subscribe: (listener, filters) => node.subscriptions.subscribe(listener, filters),
 
-    getStateSnapshot: () => state.deref(),
+    getStateSnapshot: () => node.counted.deref(),
 
     stop() {
       stopping ??= node.stop();

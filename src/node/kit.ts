@@ -18,7 +18,7 @@ import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import type { DataRequest } from "../base/messages.ts";
 import type { Knowledge } from "./knowledge.ts";
 
-export interface KitOptions extends Pick<BackgroundKit, "durable" | "timers"> {
+export interface KitOptions extends Pick<BackgroundKit, "durable" | "timers" | "statistics"> {
   readonly pullHost: PullHost;
   readonly cache: CacheOptions;
   readonly resolved: ResolvedOptions;
@@ -35,7 +35,6 @@ export interface KitOptions extends Pick<BackgroundKit, "durable" | "timers"> {
   readonly hasFixedOwners: boolean;
   readonly endsWithOperations: boolean;
   readonly tendMembers: () => void;
-  readonly nearHits: () => number;
 }
 
 /** What the policy and the background processes work with. */
@@ -56,7 +55,6 @@ export function createKit(options: KitOptions): BackgroundKit {
     hasFixedOwners,
     endsWithOperations,
     tendMembers,
-    nearHits,
   } = options;
   const { self, incarnation, state, store, membership, handover, incarnations, catchUp } = knowledge;
   const { parameters, timing, health, clockSkewMs, random } = resolved;
@@ -103,7 +101,7 @@ export function createKit(options: KitOptions): BackgroundKit {
     hasFixedOwners,
     endsWithOperations,
     tendMembers,
-    nearHits,
+    statistics: options.statistics,
     rpc,
     incarnations,
     catchUp,

@@ -27,7 +27,7 @@ import type { CacheOptions } from "./cache-options.ts";
 import type { ResolvedOptions } from "./resolve-options.ts";
 import { abd } from "../policies/abd.ts";
 import type { QuorumCallHost } from "../replication/quorum/quorum-call.ts";
-import { createInitialState, type Recovered, recordsOf } from "../base/state.ts";
+import { createInitialState, type Recovered, recordsOf, reportStatistics } from "../base/state.ts";
 import { createLongUnanswered } from "../wire/transport/long-unanswered.ts";
 import { createAbsoluteTtlClock, createRelativeTtlClock } from "../storage/ttl/ttl-clock.ts";
 import { createMayAnswer } from "./may-answer.ts";
@@ -47,6 +47,7 @@ import { VALUES } from "../base/records/record-map.ts";
 import { FOREVER_MS } from "../storage/ttl/forever.ts";
 import { Flusher } from "./flush.ts";
 import { isFlushable } from "../base/key-names.ts";
+import { FrequentCounts } from "../base/observe/counting.ts";
 
 /** What an earlier incarnation left on disk, and the log in which this one goes on. */
 export interface RecoveredNode extends Recovered {
@@ -72,7 +73,9 @@ export function createNode(
   const state = createAtom(createInitialState(self, peers, resolved, recovered ?? undefined), clock);
   const journal = options.journal ?? createAuditJournal(options, limits);
   const subscriptions = createSubscriptions(options.onEvent);
-  const emit = parts.createEmit(state, journal, subscriptions);
+  const isLogged = options.journal !== undefined || limits.journalEntriesMax > 0;
+  const emit = parts.createEmit(state, isLogged ? journal : null, subscriptions);
+  const counted = new FrequentCounts(state);
   let underWay: () => Iterable<CacheRecord> = () => [];
   const ttl = isRelative
     ? createRelativeTtlClock(clock, clockDriftPpm)
@@ -247,7 +250,7 @@ export function createNode(
       watchChanges();
       flusher?.tend();
     },
-    nearHits: () => near?.report().hits ?? 0,
+    statistics: () => reportStatistics(counted.deref(), near?.report().hits ?? 0),
   });
   let policyNode: PolicyNode;
   try {
@@ -362,6 +365,8 @@ export function createNode(
     reconfiguration,
     background,
     emit,
+    isAudited: () => isLogged || subscriptions.wantOperations(),
+    counted,
     hooks,
     failStop,
     clock,

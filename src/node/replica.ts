@@ -10,6 +10,8 @@ import type { KeyedParts } from "../operations/keyed-operations.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
 import { isValue } from "../storage/store/stored-value.ts";
 import { isEndless } from "../storage/ttl/forever.ts";
+import type { Operations } from "../operations/operations.ts";
+import type { OrderedBatch } from "../replication/operation.ts";
 import type { CacheNode } from "./cache-node.ts";
 
 export const REPLICA = Symbol("replica");
@@ -21,10 +23,12 @@ export interface KeyspaceSize {
   readonly meanTtlMs: number;
 }
 
-export interface Replica {
+export interface Replica extends Pick<Operations, "atOnce" | "inBatch"> {
   readonly policy: string;
   /** Whether the policy can read and write a key in one step. */
   readonly canUpdate: boolean;
+  /** See `PolicyNode.openBatch`. */
+  openBatch(): OrderedBatch | null;
   /** See `PolicyNode.groupsLed`. */
   groupsLed(): number;
   /** Of keys and values, as `limits.bytesMax` counts them. */
@@ -79,6 +83,10 @@ export function createReplica(
   return {
     policy: node.policyName,
     canUpdate: node.policy.update !== undefined,
+    atOnce: node.operations.atOnce,
+    inBatch: node.operations.inBatch,
+    // A near copy would answer before the commands ahead of it are sent.
+    openBatch: () => (node.near === null ? (node.policy.openBatch?.() ?? null) : null),
     groupsLed: () => node.policy.groupsLed?.() ?? 0,
     bytes: () => recordsOf(state).bytes,
     async sizeOf(namespace) {

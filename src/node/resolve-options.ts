@@ -207,7 +207,7 @@ function withDefaults<T extends { readonly [name in keyof T]: number }>(
     const value = given?.[name];
     // The default itself may be `Infinity`.
     if (value === undefined || value === defaults[name]) continue;
-    requireWhole(`${group}.${name}`, value, 1, max);
+    requireWhole(`${group}.${name}`, value, name === "journalEntriesMax" ? 0 : 1, max);
     resolved[name] = value;
   }
   return resolved;

@@ -5,11 +5,8 @@
 import {
   countConflict,
   countGetError,
-  countHit,
   countLoading,
-  countMiss,
   countRefusal,
-  countWrite,
   countWriteError,
   type FailureKind,
 } from "../base/observe/counting.ts";
@@ -27,17 +24,26 @@ import { isDeleted } from "./tags.ts";
 import { publicRemainingMs } from "../storage/ttl/forever.ts";
 import type { OperationHost } from "./host.ts";
 
-/** What the audit log says of a write. */
-export interface WriteEvents<A> {
-  readonly started: CacheEvent;
-  readonly completed: (result: A) => CacheEvent;
+/** One write of any kind: its work, and what the audit log says of it. */
+export interface Write<A> {
+  readonly operation: PendingOperation;
   readonly failed:
     | "cache.set.error"
     | "cache.delete.error"
     | "cache.touch.error"
     | "cache.compare_and_set.error"
     | "cache.update.error";
+  started(): CacheEvent;
+  completed(result: A): CacheEvent;
+  run(operation: Operation): Promise<A>;
+  /** Does the work at once, if it can: see `PolicyAlone`. */
+  alone?(): { readonly result: A } | undefined;
+  /** `changed` by default. */
+  effectOf?(result: A): "changed" | "unchanged" | "conflict";
 }
+
+/** Hears that a write of the key has ended. */
+export type OnWritten = (key: string, isDone: boolean) => void;
 
 export interface Read {
   /** Without `acceptStale`, what is stale is a miss. */
@@ -47,21 +53,6 @@ export interface Read {
 
 /** What a write has come to, at once where it needed nobody else. */
 export type Written<A> = Promise<A> | { readonly result: A };
-
-export interface Write {
-  <A>(
-    operation: PendingOperation,
-    events: WriteEvents<A>,
-    work: (operation: Operation) => Promise<A>,
-  ): Promise<A>;
-  /** @param alone does the work at once, if it can: see `PolicyAlone` */
-  <A>(
-    operation: PendingOperation,
-    events: WriteEvents<A>,
-    work: (operation: Operation) => Promise<A>,
-    alone: () => { readonly result: A } | undefined,
-  ): Written<A>;
-}
 
 export interface ClientOperations {
   /** Lets a call become an operation; otherwise counts the refusal and throws it. */
@@ -82,7 +73,7 @@ export interface ClientOperations {
   readAlone<T>(key: string): Hit<T> | undefined;
   /** A key is being written through this node, or was. */
   dropNear(key: string): void;
-  readonly write: Write;
+  write<A>(write: Write<A>, onWritten?: OnWritten): Written<A>;
   /** Explains what an operation failed with, and names in the audit log the replicas that kept silent. */
   explain(operation: PendingOperation, thrown: unknown): unknown;
 }
@@ -90,15 +81,16 @@ export interface ClientOperations {
 const ALONE_AT_ONCE = 64;
 
 export function createClientOperations(
-  { self, state, policy, operations, emit, hooks, clock, ttl, values, near }: OperationHost,
+  host: OperationHost,
   latencies: Latencies,
   requireRunning: () => void,
   generationNow: Generations["now"],
 ): ClientOperations {
+  const { self, state, policy, operations, emit, isAudited, counted, hooks, clock, ttl, values, near } = host;
   /** What needs nobody else takes no time, so others get their turn now and then only. */
   let doneAlone = 0;
   function turnAlone(): Promise<void> | null {
-    return ++doneAlone % ALONE_AT_ONCE === 0 ? (clock.giveWay?.() ?? null) : null;
+    return ++doneAlone % ALONE_AT_ONCE === 0 ? operations.giveWay() : null;
   }
 
   function noteEnd({ kind, startedMonoMs }: PendingOperation): void {
@@ -120,8 +112,8 @@ export function createClientOperations(
   }
 
   function missed({ id, key }: PendingOperation): void {
-    state.swap(countMiss);
-    emit({ type: "cache.get.miss", operation: id, key });
+    counted.misses++;
+    if (isAudited()) emit({ type: "cache.get.miss", operation: id, key });
   }
 
   function failed({ id, key }: PendingOperation, error: unknown): Lookup<never> {
@@ -152,7 +144,8 @@ export function createClientOperations(
         return { status: "miss" };
       }
       const value = values.decode<T>(json);
-      state.swap((current) => countLoading(countHit(current), "stale"));
+      counted.hits++;
+      state.swap((current) => countLoading(current, "stale"));
       emit({ type: "cache.get.hit", operation: id, key, source, version, isStale: true });
       return { status: "stale", value, source, version };
     }
@@ -165,8 +158,8 @@ export function createClientOperations(
     if (near !== null && heldAs !== null && tags === undefined) {
       near.offer(key, json, heldAs, version, staleMs);
     }
-    state.swap(countHit);
-    emit({ type: "cache.get.hit", operation: id, key, source, version });
+    counted.hits++;
+    if (isAudited()) emit({ type: "cache.get.hit", operation: id, key, source, version });
     return { status: "hit", value, source, version };
   }
 
@@ -207,7 +200,7 @@ export function createClientOperations(
   function read<T>(operation: PendingOperation, acceptStale: true): Promise<Lookup<T> | Stale<T>>;
   async function read<T>(operation: PendingOperation, acceptStale: boolean): Promise<Lookup<T> | Stale<T>> {
     const { id, key } = operation;
-    emit({ type: "cache.get.started", operation: id, key });
+    if (isAudited()) emit({ type: "cache.get.started", operation: id, key });
     let found: Found | null;
     try {
       let held = policy.alone?.get(operation);
@@ -237,16 +230,19 @@ export function createClientOperations(
     }
   }
 
-  function endWrite<A>(operation: PendingOperation, { completed }: WriteEvents<A>, result: A): void {
+  function endWrite<A>(write: Write<A>, onWritten: OnWritten, result: A): A {
+    const { operation } = write;
+    const effect = write.effectOf?.(result) ?? "changed";
     noteEnd(operation);
-    const end = completed(result);
-    const isConflict = end.type === "cache.compare_and_set.completed" && !end.isSet;
-    state.swap(isConflict ? countConflict : countWrite);
-    emit(end);
+    if (effect === "conflict") state.swap(countConflict);
+    else counted.writes++;
+    if (isAudited()) emit(write.completed(result));
+    onWritten(operation.key, true);
+    return result;
   }
 
   /** What to throw. */
-  function failWrite<A>(operation: PendingOperation, { failed }: WriteEvents<A>, thrown: unknown): unknown {
+  function failWrite<A>({ operation, failed }: Write<A>, onWritten: OnWritten, thrown: unknown): unknown {
     const { id, key } = operation;
     noteEnd(operation);
     const error = explain(operation, thrown);
@@ -254,51 +250,27 @@ export function createClientOperations(
     if (error instanceof IndeterminateError) hooks.sometimes("write-unclear");
     state.swap((current) => countWriteError(current, code));
     emit({ type: failed, operation: id, key, code, error: messageOf(error) });
+    onWritten(key, false);
     return error;
   }
 
-  async function writeWithOthers<A>(
-    operation: PendingOperation,
-    events: WriteEvents<A>,
-    work: (operation: Operation) => Promise<A>,
-  ): Promise<A> {
-    let result: A;
-    try {
-      result = await operations.run(operation, work);
-    } catch (thrown) {
-      throw failWrite(operation, events, thrown);
-    }
-    endWrite(operation, events, result);
-    return result;
-  }
-
-  function write<A>(
-    operation: PendingOperation,
-    events: WriteEvents<A>,
-    work: (operation: Operation) => Promise<A>,
-  ): Promise<A>;
-  function write<A>(
-    operation: PendingOperation,
-    events: WriteEvents<A>,
-    work: (operation: Operation) => Promise<A>,
-    alone?: () => { readonly result: A } | undefined,
-  ): Written<A>;
-  function write<A>(
-    operation: PendingOperation,
-    events: WriteEvents<A>,
-    work: (operation: Operation) => Promise<A>,
-    alone?: () => { readonly result: A } | undefined,
-  ): Written<A> {
-    emit(events.started);
+  function write<A>(write: Write<A>, onWritten: OnWritten = () => {}): Written<A> {
+    if (isAudited()) emit(write.started());
     let done: { readonly result: A } | undefined;
     try {
-      done = alone?.();
+      done = write.alone?.();
     } catch (thrown) {
-      return Promise.reject(failWrite(operation, events, thrown));
+      return Promise.reject(failWrite(write, onWritten, thrown));
     }
-    if (done === undefined) return writeWithOthers(operation, events, work);
-    const { result } = done;
-    endWrite(operation, events, result);
+    if (done === undefined) {
+      return operations
+        .run(write.operation, (operation) => write.run(operation))
+        .then(
+          (result) => endWrite(write, onWritten, result),
+          (thrown: unknown) => Promise.reject(failWrite(write, onWritten, thrown)),
+        );
+    }
+    const result = endWrite(write, onWritten, done.result);
     return turnAlone()?.then(() => result) ?? done;
   }
 
@@ -341,7 +313,7 @@ export function createClientOperations(
       if (found === null || !isPlain(found.value)) return undefined;
       const { source, version, value } = found;
       const hit: Hit<T> = { status: "hit", value: values.decode<T>(value), source, version };
-      state.swap(countHit);
+      counted.hits++;
       return hit;
     },
 

@@ -111,15 +111,13 @@ export function createGenerations(
       });
       const operation = client.begin("set", group, deadlineMs);
       const trail = { operation: operation.id, key: group };
-      await client.write(
+      await client.write({
         operation,
-        {
-          started: { type: "cache.set.started", ...trail, ttlMs: TTL_MS },
-          completed: () => ({ type: "cache.set.completed", ...trail }),
-          failed: "cache.set.error",
-        },
-        (running) => policy.set(running, String(clock.now().wallMs), TTL_MS),
-      );
+        started: () => ({ type: "cache.set.started", ...trail, ttlMs: TTL_MS }),
+        completed: () => ({ type: "cache.set.completed", ...trail }),
+        failed: "cache.set.error",
+        run: (running) => policy.set(running, String(clock.now().wallMs), TTL_MS),
+      });
     },
   };
 }

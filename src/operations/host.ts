@@ -18,6 +18,7 @@ import type { Limits, ResolvedNearCopies, Timing } from "../base/options.ts";
 import type { Eviction } from "../storage/store/eviction.ts";
 import type { KeyCounts } from "../replication/key-counts.ts";
 import type { Steps } from "../base/steps.ts";
+import type { FrequentCounts } from "../base/observe/counting.ts";
 
 export interface OperationHost {
   readonly self: string;
@@ -36,6 +37,9 @@ export interface OperationHost {
   readonly membership: Membership;
   /** Writes to the audit log. Never throws. */
   readonly emit: (event: CacheEvent) => void;
+  /** Whether anybody keeps or hears the events of operations. Otherwise the frequent ones need not be made. */
+  readonly isAudited: () => boolean;
+  readonly counted: FrequentCounts;
   readonly hooks: SimulationHooks;
   readonly clock: Clock;
   readonly ttl: TtlClock;

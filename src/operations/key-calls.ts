@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "../base/errors.ts";
 import { requireOptions } from "../base/names.ts";
 import { recordedTtlMs } from "../storage/ttl/forever.ts";
 import { RESERVED } from "../base/key-names.ts";
-import type { Written } from "./client-operations.ts";
+import type { OnWritten, Write, Written } from "./client-operations.ts";
 import type { CountEnd, KeyedParts, OperationOptions } from "./keyed-operations.ts";
 import type { Hit } from "../base/results.ts";
 
@@ -19,15 +19,19 @@ export interface KeyCalls {
   ) => string;
   /** Shorter by up to the jitter, so that what was written together does not expire together. */
   readonly jittered: (ttlMs: number) => number;
-  /** Counts the end of a write. @param note is called at once and when the write has ended */
-  readonly counted: <A>(key: string, written: Written<A>, note?: (key: string) => void) => Promise<A>;
+  /** Runs a write, and counts its end. */
+  readonly write: <A>(write: Write<A>) => Written<A>;
+  /** The same for one that only makes a value live longer, which does not outdate what is being loaded. */
+  readonly prolong: KeyCalls["write"];
   /** Counts a write that fails between its operations, while it asks about tags, and throws the error again. */
   readonly failWrite: (error: unknown) => never;
-  /** Counts a write that is over already. */
-  readonly countDone: (key: string) => void;
   /** The near copy, counted as a hit if there is one. */
   readonly near: <T>(full: string) => Hit<T> | undefined;
   readonly count: CountEnd;
+}
+
+export function resultOf<A>(written: Written<A>): Promise<A> {
+  return written instanceof Promise ? written : Promise.resolve(written.result);
 }
 
 const OPTIONS = Object.keys({ deadlineMs: true } satisfies Record<keyof OperationOptions, true>);
@@ -67,7 +71,7 @@ export function createKeyCalls(
     key: unknown,
     options: OperationOptions | undefined,
     deadlineMs: unknown,
-    more: () => void = () => {},
+    more?: () => void,
     names: readonly string[] = OPTIONS,
   ): string {
     let full = "";
@@ -75,14 +79,9 @@ export function createKeyCalls(
       full = fullKey(key);
       requireOptions("", options, names);
       requireDeadline(deadlineMs);
-      more();
+      more?.();
     });
     return full;
-  }
-
-  function countDone(key: string): void {
-    noteWrite(key);
-    count("writes");
   }
 
   function failWrite(error: unknown): never {
@@ -90,17 +89,17 @@ export function createKeyCalls(
     throw error;
   }
 
-  async function counted<A>(key: string, written: Written<A>, note = noteWrite): Promise<A> {
-    try {
+  /** @param note is called when the write has begun, and again when it has ended */
+  function writing(note: (key: string) => void): KeyCalls["write"] {
+    const onWritten: OnWritten = (key, isDone) => {
+      count(isDone ? "writes" : "writeErrors");
       note(key);
-      const result = written instanceof Promise ? await written : written.result;
-      count("writes");
-      return result;
-    } catch (error) {
-      return failWrite(error);
-    } finally {
-      note(key);
-    }
+    };
+    return (write) => {
+      const written = client.write(write, onWritten);
+      if (written instanceof Promise) note(write.operation.key);
+      return written;
+    };
   }
 
   /** What is being loaded for the key may be outdated. */
@@ -115,5 +114,6 @@ export function createKeyCalls(
     return hit;
   }
 
-  return { check, jittered, counted, countDone, failWrite, near, count };
+  const [write, prolong] = [writing(noteWrite), writing((key) => client.dropNear(key))];
+  return { check, jittered, write, prolong, failWrite, near, count };
 }

@@ -8,7 +8,7 @@ import {
 import { StartTimes } from "../base/start-times.ts";
 import type { Hooks } from "../base/hooks.ts";
 import { Backoff, type BackoffOptions } from "../base/backoff.ts";
-import type { Operation, PendingOperation } from "../replication/operation.ts";
+import type { Operation, OrderedBatch, PendingOperation } from "../replication/operation.ts";
 import type { OperationKind } from "../base/operation-kind.ts";
 import { operationId } from "../base/record.ts";
 import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
@@ -22,6 +22,15 @@ export interface Operations {
    * or the end of the node cut it off; either way its timers are gone by then.
    */
   readonly run: <A>(operation: PendingOperation, work: (operation: Operation) => Promise<A>) => Promise<A>;
+  /** Resolves when other work has had its turn. Null if none is due. */
+  readonly giveWay: () => Promise<void> | null;
+  /** The operations that `start` begins do not give way: their caller limits its turns by itself. */
+  readonly atOnce: (start: () => void) => void;
+  /** The first operation that `start` begins is added to the batch. Call it within `atOnce`. */
+  readonly inBatch: <Started>(
+    batch: OrderedBatch,
+    start: () => Started,
+  ) => { readonly started: Started; readonly hasBegun: boolean };
   /** Runs what is no operation of its own for `timeoutMs` at most, and not beyond the incarnation of the node. */
   readonly within: <A>(timeoutMs: number, work: (context: RunContext) => Promise<A>) => Promise<A>;
   /** The same, for what nobody may be waiting for: a process that has nothing else to do ends all the same. */
@@ -84,6 +93,9 @@ export function createOperations(options: OperationsOptions): Operations {
   );
   let count = 0;
   let held: Promise<void> | null = null;
+  let isAtOnce = false;
+  let joining: OrderedBatch | undefined;
+  const giveWay = (): Promise<void> | null => (isAtOnce ? null : (clock.giveWay?.() ?? null));
   const asking = new StartTimes();
   options.hooks?.holds?.("operations that ask replicas", () => asking.countBefore(Infinity));
 
@@ -127,14 +139,16 @@ export function createOperations(options: OperationsOptions): Operations {
   }
 
   function runNow<A>(operation: PendingOperation, work: (operation: Operation) => Promise<A>): Promise<A> {
+    const { batch, deadlineMs } = operation;
     return runEffect(
       (context) => {
         context.set("operation", operation.id);
         context.set("key", operation.key);
         operation.context = context;
+        batch?.add(operation as Operation);
         return work(operation as Operation);
       },
-      { clock, context: root, timeoutMs: honoursDeadlines ? operation.deadlineMs : undefined },
+      { clock, context: root, timeoutMs: honoursDeadlines && batch === undefined ? deadlineMs : undefined },
     );
   }
 
@@ -142,6 +156,8 @@ export function createOperations(options: OperationsOptions): Operations {
     begin(kind, key, deadlineMs) {
       const number = ++count;
       const now = clock.now();
+      const batch = joining;
+      joining = undefined;
       return {
         kind,
         key,
@@ -160,11 +176,30 @@ export function createOperations(options: OperationsOptions): Operations {
         forgotten: 0,
         gather: null,
         retries: null,
+        batch,
       };
     },
     run(operation, work) {
-      const turn = held ?? clock.giveWay?.() ?? null;
+      const turn = held ?? giveWay();
       return turn === null ? runNow(operation, work) : turn.then(() => runNow(operation, work));
+    },
+    giveWay,
+    atOnce(start) {
+      isAtOnce = true;
+      try {
+        start();
+      } finally {
+        isAtOnce = false;
+      }
+    },
+    inBatch(batch, start) {
+      joining = batch;
+      try {
+        const started = start();
+        return { started, hasBegun: joining === undefined };
+      } finally {
+        joining = undefined;
+      }
     },
     hold() {
       if (held !== null) return null;

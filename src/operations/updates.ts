@@ -16,9 +16,8 @@ import { leave, type PolicyUpdate } from "../policies/policy.ts";
 import { formatVersion, type Version } from "../base/version.ts";
 import { publicRemainingMs } from "../storage/ttl/forever.ts";
 import { CallTime } from "./call-time.ts";
-import type { WriteEvents } from "./client-operations.ts";
 import { END, endIn, ttlUntil } from "./exact-end.ts";
-import type { KeyCalls } from "./key-calls.ts";
+import { type KeyCalls, resultOf } from "./key-calls.ts";
 import type { KeyedOperations, KeyedParts, OperationOptions } from "./keyed-operations.ts";
 import { isDeleted } from "./tags.ts";
 import { keyText } from "../base/key-names.ts";
@@ -61,9 +60,11 @@ interface Times {
 
 const NOTHING: StoredValue = { json: null, staleMs: 0 };
 
+const hasChanged = (end: End): boolean => end.kind === "done" && end.isChanged;
+
 export function createUpdates(
   parts: KeyedParts,
-  { check, counted, failWrite, jittered }: KeyCalls,
+  { check, write, failWrite, jittered }: KeyCalls,
 ): Pick<KeyedOperations, "update" | "updateEntry" | "increment"> {
   const { client, generations, policy, policyName, resolved, values } = parts;
   const { defaultTtlMs, limits, timing } = resolved;
@@ -123,21 +124,17 @@ export function createUpdates(
       const operation = client.begin("update", full, time.leftMs);
       ({ startedMs } = operation);
       const trail = { operation: operation.id, key: full };
-      const events: WriteEvents<End> = {
-        started: { type: "cache.update.started", ...trail },
-        completed: (end) => {
-          const isChanged = end.kind === "done" && end.isChanged;
-          return { type: "cache.update.completed", ...trail, isChanged };
-        },
-        failed: "cache.update.error",
-      };
-      const work = client.write(
-        operation,
-        events,
-        (running) => apply(running, decide),
-        () => policy.alone?.update(operation, decide),
+      const end = await resultOf(
+        write<End>({
+          operation,
+          started: () => ({ type: "cache.update.started", ...trail }),
+          completed: (done) => ({ type: "cache.update.completed", ...trail, isChanged: hasChanged(done) }),
+          failed: "cache.update.error",
+          run: (running) => apply(running, decide),
+          alone: () => policy.alone?.update(operation, decide),
+          effectOf: (done) => (hasChanged(done) ? "changed" : "unchanged"),
+        }),
       );
-      const end = await counted(full, work);
       if (end.kind === "threw") throw end.error;
       if (end.kind !== "asks") return end.result;
       asked = {

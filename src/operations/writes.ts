@@ -2,15 +2,17 @@
 import { requireTags, requireTtl, requireVersion } from "../base/arguments.ts";
 import { NotSupportedError } from "../base/errors.ts";
 import { decodeStored } from "../storage/store/stored-value.ts";
-import type { PolicySwap } from "../policies/policy.ts";
+import type { PolicyNode, PolicySwap } from "../policies/policy.ts";
 import { recordedTtlMs } from "../storage/ttl/forever.ts";
 import { CallTime } from "./call-time.ts";
-import type { WriteEvents } from "./client-operations.ts";
+import type { Write } from "./client-operations.ts";
 import { endIn, ttlUntil } from "./exact-end.ts";
-import type { KeyCalls } from "./key-calls.ts";
+import { type KeyCalls, resultOf } from "./key-calls.ts";
 import type { KeyedOperations, KeyedParts, OperationOptions, SetOptions } from "./keyed-operations.ts";
 import type { Swap } from "../base/results.ts";
 import { isDeleted, tagged } from "./tags.ts";
+import type { CacheEvent } from "../base/observe/events.ts";
+import type { Operation, PendingOperation } from "../replication/operation.ts";
 
 const SET_OPTIONS = Object.keys({ deadlineMs: true, tags: true } satisfies Record<keyof SetOptions, true>);
 const NO_TAGS: readonly string[] = [];
@@ -19,9 +21,50 @@ const DONE = { result: undefined };
 /** What `set` gives for a value that was stored at once, since no other node owns the key: there is nothing to wait for. */
 export const STORED: Promise<void> = Promise.resolve();
 
+/** A function is called at the last moment, and what it throws the write fails with. */
+type Text = string | (() => string);
+
+/** A class, since this is the usual write: it takes one object, and no closures. */
+class SetWrite implements Write<void> {
+  readonly operation: PendingOperation;
+  readonly failed = "cache.set.error";
+  private readonly policy: PolicyNode;
+  private readonly given: Text;
+  private readonly ttlMs: number;
+
+  constructor(policy: PolicyNode, operation: PendingOperation, text: Text, ttlMs: number) {
+    this.operation = operation;
+    this.policy = policy;
+    this.given = text;
+    this.ttlMs = ttlMs;
+  }
+
+  private get text(): string {
+    return typeof this.given === "string" ? this.given : this.given();
+  }
+
+  started(): CacheEvent {
+    const { id, key } = this.operation;
+    return { type: "cache.set.started", operation: id, key, ttlMs: this.ttlMs };
+  }
+
+  completed(): CacheEvent {
+    const { id, key } = this.operation;
+    return { type: "cache.set.completed", operation: id, key };
+  }
+
+  run(operation: Operation): Promise<void> {
+    return this.policy.set(operation, this.text, this.ttlMs);
+  }
+
+  alone(): typeof DONE | undefined {
+    return this.policy.alone?.set(this.operation, this.text, this.ttlMs) === true ? DONE : undefined;
+  }
+}
+
 export function createWrites(
   parts: KeyedParts,
-  { check, countDone, counted, failWrite, jittered }: KeyCalls,
+  { check, write, prolong, failWrite, jittered }: KeyCalls,
 ): Pick<KeyedOperations, "set" | "compareAndSet" | "delete" | "touch"> {
   const { client, generations, policy, policyName, resolved, values } = parts;
   const { defaultTtlMs, limits, timing } = resolved;
@@ -42,49 +85,39 @@ export function createWrites(
   ): Promise<PolicySwap> {
     const { compareAndSet = refuseCompareAndSet } = policy;
     const operation = client.begin("compareAndSet", full, deadlineMs);
-    const ttlMs =
-      endMs === undefined ? ttlMsMax : ttlUntil(endMs, ttlMsMax, client.wallMsOf(operation.startedMs));
+    const ttlMs = ttlOf(operation, ttlMsMax, endMs);
     const trail = { operation: operation.id, key: full };
-    const events: WriteEvents<PolicySwap> = {
-      started: { type: "cache.compare_and_set.started", ...trail, expected, ttlMs },
-      completed: ({ isSet, version }) => ({
-        type: "cache.compare_and_set.completed",
-        ...trail,
-        isSet,
-        version,
+    return resultOf(
+      write<PolicySwap>({
+        operation,
+        started: () => ({ type: "cache.compare_and_set.started", ...trail, expected, ttlMs }),
+        completed: ({ isSet, version }) => ({
+          type: "cache.compare_and_set.completed",
+          ...trail,
+          isSet,
+          version,
+        }),
+        failed: "cache.compare_and_set.error",
+        run: (running) => compareAndSet(running, expected, text, ttlMs),
+        effectOf: ({ isSet }) => (isSet ? "changed" : "conflict"),
       }),
-      failed: "cache.compare_and_set.error",
-    };
-    const work = client.write(operation, events, (running) => compareAndSet(running, expected, text, ttlMs));
-    return counted(full, work);
+    );
   }
 
-  /** @param text what it throws the write fails with */
   function store(
     full: string,
-    text: () => string,
+    text: Text,
     ttlMsMax: number,
     deadlineMs: number,
     endMs?: number,
   ): Promise<void> {
     const operation = client.begin("set", full, deadlineMs);
-    const ttlMs =
-      endMs === undefined ? ttlMsMax : ttlUntil(endMs, ttlMsMax, client.wallMsOf(operation.startedMs));
-    const { id } = operation;
-    const events: WriteEvents<void> = {
-      started: { type: "cache.set.started", operation: id, key: full, ttlMs },
-      completed: () => ({ type: "cache.set.completed", operation: id, key: full }),
-      failed: "cache.set.error",
-    };
-    const written = client.write(
-      operation,
-      events,
-      (running) => policy.set(running, text(), ttlMs),
-      () => (policy.alone?.set(operation, text(), ttlMs) === true ? DONE : undefined),
-    );
-    if (written instanceof Promise) return counted(full, written);
-    countDone(full);
-    return STORED;
+    const written = write(new SetWrite(policy, operation, text, ttlOf(operation, ttlMsMax, endMs)));
+    return written instanceof Promise ? written : STORED;
+  }
+
+  function ttlOf({ startedMs }: PendingOperation, ttlMsMax: number, endMs: number | undefined): number {
+    return endMs === undefined ? ttlMsMax : ttlUntil(endMs, ttlMsMax, client.wallMsOf(startedMs));
   }
 
   async function storeTagged(
@@ -117,7 +150,7 @@ export function createWrites(
       }
       const lifetimeMs = jittered(ttlMs);
       if (tags.length > 0) return storeTagged(full, json, tags, lifetimeMs, deadlineMs);
-      return store(full, () => json, lifetimeMs, deadlineMs, endIn(options));
+      return store(full, json, lifetimeMs, deadlineMs, endIn(options));
     },
 
     async compareAndSet<T>(
@@ -169,12 +202,15 @@ export function createWrites(
       const full = check(key, options, deadlineMs);
       const operation = client.begin("delete", full, deadlineMs);
       const trail = { operation: operation.id, key: full };
-      const events: WriteEvents<void> = {
-        started: { type: "cache.delete.started", ...trail },
-        completed: () => ({ type: "cache.delete.completed", ...trail }),
-        failed: "cache.delete.error",
-      };
-      await counted(full, client.write(operation, events, policy.delete));
+      return resultOf(
+        write({
+          operation,
+          started: () => ({ type: "cache.delete.started", ...trail }),
+          completed: () => ({ type: "cache.delete.completed", ...trail }),
+          failed: "cache.delete.error",
+          run: policy.delete,
+        }),
+      );
     },
 
     async touch(key, ttlMsMax, options) {
@@ -187,19 +223,16 @@ export function createWrites(
         throw new NotSupportedError(`the policy ${policyName} cannot touch; set the value again`);
       });
       const operation = client.begin("touch", full, deadlineMs);
-      const ttlMs =
-        endMs === undefined ? ttlMsMax : ttlUntil(endMs, ttlMsMax, client.wallMsOf(operation.startedMs));
+      const ttlMs = ttlOf(operation, ttlMsMax, endMs);
       const trail = { operation: operation.id, key: full };
-      const events: WriteEvents<boolean> = {
-        started: { type: "cache.touch.started", ...trail, ttlMs },
-        completed: (isTouched) => ({ type: "cache.touch.completed", ...trail, isTouched }),
-        failed: "cache.touch.error",
-      };
-      return counted(
-        full,
-        client.write(operation, events, async (running) => touch?.(running, recordedTtlMs(ttlMs)) ?? false),
-        // What is being loaded is not outdated by a value that lives longer.
-        (touched) => client.dropNear(touched),
+      return resultOf(
+        prolong<boolean>({
+          operation,
+          started: () => ({ type: "cache.touch.started", ...trail, ttlMs }),
+          completed: (isTouched) => ({ type: "cache.touch.completed", ...trail, isTouched }),
+          failed: "cache.touch.error",
+          run: async (running) => touch?.(running, recordedTtlMs(ttlMs)) ?? false,
+        }),
       );
     },
   };

@@ -91,11 +91,12 @@ function createMultiPaxos(kit: PolicyKit): PolicyNode {
   const { hooks, parameters, store, ttl } = kit;
   const leaseMs = parameters["reads"] === READS.indexOf("lease") ? (parameters["leaseMs"] ?? 0) : 0;
   const groups = new Groups(kit, leaseMs);
-  const { read, put, change } = createClient(kit, groups);
+  const { read, put, change, openBatch, isCollecting } = createClient(kit, groups);
   const { isLive, ending, updated, swapped, filled, touched } = createChanges(ttl);
 
   /** The live value, if this node may serve it without asking. */
   function leased(key: string): CacheRecord | null {
+    if (isCollecting()) return null;
     const record = groups.of(key).replica?.leader?.peek(key) ?? null;
     return isLive(record) ? record : null;
   }
@@ -122,6 +123,7 @@ function createMultiPaxos(kit: PolicyKit): PolicyNode {
       const { result, version } = await change(operation, swapped(operation, expected, value, ttlMs));
       return version === null ? result : { ...result, version: formatVersion(version) };
     },
+    openBatch,
     alone: {
       peek(key) {
         const record = !kit.isDurable && kit.membership.others.length === 0 ? leased(key) : null;

@@ -7,7 +7,7 @@ import type { HitSource } from "../base/observe/events.ts";
 import type { Reach } from "./reach.ts";
 import type { Probe } from "../base/hooks.ts";
 import type { Durability } from "../base/options.ts";
-import type { Operation, PendingOperation } from "../replication/operation.ts";
+import type { Operation, OrderedBatch, PendingOperation } from "../replication/operation.ts";
 import type { Handover } from "../replication/membership/handover.ts";
 import type { CacheRecord } from "../base/record.ts";
 import type { TtlMode } from "../storage/ttl/ttl-clock.ts";
@@ -247,6 +247,8 @@ export interface PolicyNode {
    */
   readonly update?: <Result>(operation: Operation, change: ChangeValue<Result>) => Promise<Result>;
   readonly alone?: PolicyAlone;
+  /** Lets a server start a client's commands without waiting for each. Null, or left out: it runs them one at a time. */
+  readonly openBatch?: () => OrderedBatch | null;
   /** While it returns false, this node does not report that it has taken over in a change of members. Default: true. */
   readonly mayCompleteChange?: () => boolean;
   /** Answers a request of a peer at once. Null sends no answer, or leaves it to `PolicyMessages.answerLater`. */

@@ -16,8 +16,6 @@ export class CommandStatistics {
   readonly commands = new Map<string, CommandUse>();
   /** By their first words. */
   readonly errors = new Map<string, number>();
-  /** The time of all commands without their waits. It is never reset. */
-  busyMs = 0;
 
   of(name: string): CommandUse {
     const known = this.commands.get(name);

@@ -1,11 +1,12 @@
 /**
  * One client's connection: runs its commands and sends the replies in the order of the commands.
  *
- * `pipeline.ts` says how many of them run at a time. The replies of one moment go out together.
+ * `turns.ts` says when they run, and `pipeline.ts` how many at a time.
  * From a client that does not take its replies nothing more is read, so it delays nobody but itself.
  */
 import type { Connection, Endpoint } from "../cluster/sockets.ts";
 import type { Buffers, Client, Transaction } from "./client.ts";
+import { ClusterOrder } from "./cluster-order.ts";
 import type { CommandWindow } from "./command-window.ts";
 import { failureOf } from "./commands/failures.ts";
 import type { Commands } from "./commands/index.ts";
@@ -16,9 +17,8 @@ import { Failure, Push, type Reply, Several } from "./protocol/reply.ts";
 import { ReplyWriter } from "./protocol/reply-writer.ts";
 import { type Request, type RequestLimits, RequestReader } from "./protocol/request-reader.ts";
 import type { Text } from "./text.ts";
+import type { Turner } from "./turns.ts";
 
-/** When its commands have computed so long in a row, other connections get a turn. */
-const TURN_MS = 10;
 /** With more commands that wait, nothing is read before some of them are done. */
 const WAITING_MAX = 1024;
 /** More replies than that do not wait for each other. */
@@ -37,7 +37,7 @@ export interface ConnectionParts {
   readonly onClose: (client: Client) => void;
 }
 
-export class ClientConnection implements Client {
+export class ClientConnection implements Client, Turner {
   readonly id: number;
   readonly remote: Endpoint;
   readonly local: Endpoint;
@@ -62,10 +62,8 @@ export class ClientConnection implements Client {
   /** The next of them. */
   private next = 0;
   private readonly pipeline: Pipeline;
-  /** Other connections have their turn. */
-  private isYielding = false;
-  /** A command is being carried out, and its reply or the place of it is not there yet. */
-  private isRunning = false;
+  private readonly order: ClusterOrder;
+  private hasRead = false;
   private isPaused = false;
   /** The client takes nothing at the moment. */
   private isFull = false;
@@ -89,10 +87,13 @@ export class ClientConnection implements Client {
       (reply) => this.write(reply),
       () => this.advance(),
     );
+    this.order = new ClusterOrder(host.replica);
     this.reader = new RequestReader(limits, (request) => {
       this.requests.push(request);
       // It may be the password, on which depends how long the next command may be.
-      if (!this.isTrusted) this.advance();
+      if (this.isTrusted) return;
+      this.advance();
+      host.turns.run();
     });
     this.reader.isTrusted = !host.isGuarded;
     connection.open({
@@ -146,7 +147,7 @@ export class ClientConnection implements Client {
 
   pushAfterReplies(reply: Reply): void {
     if (this.pipeline.length === 0) this.push(reply);
-    else this.pipeline.add(reply, { kind: "write", cost: 0 });
+    else this.pipeline.add(reply, { kind: "write", cost: 0 }, this.parts.host.turns.now().monoMs);
   }
 
   resume(): void {
@@ -172,7 +173,7 @@ export class ClientConnection implements Client {
     if (this.end !== null || this.problem !== null) return;
     const { host } = this.parts;
     host.counts.readBytes += bytes.length;
-    this.lastMs = host.clock.now().monoMs;
+    this.hasRead = true;
     try {
       this.reader.read(bytes);
     } catch (error) {
@@ -183,42 +184,49 @@ export class ClientConnection implements Client {
   }
 
   private advance(): void {
-    // A command that lets its own client go on has its reply first.
-    if (this.isRunning) return;
+    this.parts.host.turns.request(this);
+  }
+
+  runTurn(): void {
+    const { monoMs } = this.parts.host.turns.now();
+    if (this.hasRead) this.lastMs = monoMs;
+    this.hasRead = false;
+    this.pipeline.advance(monoMs);
     this.runWaiting();
+    this.order.endTurn();
     // A client that never waits for its replies always has some that wait; those that were run are let go all the same.
     if (this.next > 0 && this.next >= this.requests.length / 2) {
       this.requests = this.requests.slice(this.next);
       this.next = 0;
     }
-    this.regulate();
+  }
+
+  endTurn(): void {
     if (this.pipeline.length === 0) this.settle();
     else this.flushSoon();
+    this.regulate();
   }
 
   private runWaiting(): void {
+    const { pipeline, order } = this;
     const { commands, host } = this.parts;
-    const untilMs = host.uses.busyMs + TURN_MS;
     while (this.next < this.requests.length) {
-      if (this.end === "now" || this.isFull || this.isYielding) return;
+      if (this.end === "now" || this.isFull) return;
       const request = this.requests[this.next] as Request;
       const overlap = commands.overlapOf(this, request.words);
-      if (!this.pipeline.admits(overlap) || commands.isHeld(this, request.words)) return;
+      if (!pipeline.admits(overlap) || commands.isHeld(this, request.words)) return;
+      if (!order.admits(overlap, pipeline.length === 0, this.next + 1 === this.requests.length)) return;
       this.next++;
-      this.isRunning = true;
-      this.pipeline.add(this.run(request), overlap);
-      this.isRunning = false;
+      pipeline.add(
+        order.start(() => this.run(request)),
+        overlap,
+        host.turns.now().monoMs,
+      );
       if (this.writer.size >= WRITTEN_AT_ONCE) this.flush();
-      if (host.uses.busyMs > untilMs) this.yieldUntil(host.clock.giveWay?.() ?? null);
+      // A batch is small, and what is cut off from it waits for a round trip.
+      if (host.turns.isOver && (overlap.ordered === undefined || pipeline.length === 0))
+        return this.advance();
     }
-  }
-
-  private yieldUntil(turn: Promise<void> | null): void {
-    this.isYielding = turn !== null;
-    void turn?.then(() => {
-      this.isYielding = false;
-      this.advance();
-    });
   }
 
   private run({ words, droppedBytes }: Request): Reply | Promise<Reply> | Deferred {
@@ -264,7 +272,7 @@ export class ClientConnection implements Client {
     if (this.writer.size === 0) return;
     const bytes = this.writer.take();
     this.parts.host.counts.writtenBytes += bytes.length;
-    if (!this.connection.write(bytes)) this.isFull = true;
+    if (!this.connection.write(bytes, true)) this.isFull = true;
   }
 
   private flushSoon(): void {

@@ -15,6 +15,8 @@ import type { Text } from "./text.ts";
 import type { Tracking } from "./tracking/tracking.ts";
 import type { Tunables } from "./tunables.ts";
 import type { CommandStatistics } from "./command-statistics.ts";
+import type { Replica } from "../node/replica.ts";
+import type { Turns } from "./turns.ts";
 
 export interface ServerCounts {
   connections: number;
@@ -38,7 +40,10 @@ export interface ProcessInfo {
 
 export interface Host {
   readonly cache: Cache;
+  /** Null for an object that only imitates a cache. */
+  readonly replica: Replica | null;
   readonly clock: Clock;
+  readonly turns: Turns;
   /** This node's name. */
   readonly self: string;
   /** Where it listens. */
@@ -48,7 +53,7 @@ export interface Host {
   /** Most bytes that values may take; 0 without a bound. */
   readonly bytesMax: number;
   readonly clientsMax: number;
-  readonly pipelineOrder: "cluster" | "node";
+  readonly pipelineOrder: "cluster" | "node" | "serial";
   readonly tunables: Tunables;
   readonly isDurable: boolean;
   readonly clients: ReadonlyMap<number, Client>;

@@ -101,6 +101,11 @@ export class KeyQueues {
     }) as Promise<Result>;
   }
 
+  /** Whether no command on the key is in flight. */
+  isFree(key: string): boolean {
+    return this.queues.size === 0 || !this.queues.has(key);
+  }
+
   /** Resolves when the commands that are queued for the key now have run. */
   async drained(keyed: ClientKeys, key: string): Promise<void> {
     if (this.queues.has(key)) await this.run(keyed, { key, kind: "read", work: () => {} });

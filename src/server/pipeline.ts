@@ -9,34 +9,38 @@ export interface Overlap {
   readonly kind: "read" | "write" | "exclusive";
   /** About how many operations of the cache it is worth. */
   readonly cost: number;
+  /** Set where the clients of other nodes must see the order too: see `cluster-order.ts`. */
+  readonly ordered?: { readonly key: string; readonly mayJoinBatch: boolean };
 }
 
 /** A command that must not take effect before the earlier ones have, such as PUBLISH. Later ones do not wait for it. */
 export type Deferred = () => Reply | Promise<Reply>;
 
-interface Place extends Overlap {
+interface Place extends Pick<Overlap, "kind" | "cost"> {
+  readonly sinceMs: number;
+  readonly wasBusy: boolean;
   reply: Reply | undefined;
   readonly deferred: Deferred | null;
 }
 
 /** The size of a read is not known in advance. */
-const READS_MAX = 64;
+const READS_MAX = 128;
 
 export class Pipeline {
   private readonly window: CommandWindow;
   private readonly write: (reply: Reply) => void;
-  private readonly onRoom: () => void;
+  private readonly onReply: () => void;
   private readonly places: Place[] = [];
   /** So many places at the front have taken effect, or are deferred and have started. */
   private passed = 0;
   private cost = 0;
   private reads = 0;
 
-  /** @param onRoom called when replies were written that had been waited for */
-  constructor(window: CommandWindow, write: (reply: Reply) => void, onRoom: () => void) {
+  /** @param onReply called when a reply has come, for which `advance` must be called */
+  constructor(window: CommandWindow, write: (reply: Reply) => void, onReply: () => void) {
     this.window = window;
     this.write = write;
-    this.onRoom = onRoom;
+    this.onReply = onReply;
   }
 
   get length(): number {
@@ -50,7 +54,7 @@ export class Pipeline {
     return this.cost + cost <= this.window.share && (kind !== "read" || this.reads < READS_MAX);
   }
 
-  add(reply: Reply | Promise<Reply> | Deferred, { kind, cost }: Overlap): void {
+  add(reply: Reply | Promise<Reply> | Deferred, { kind, cost }: Overlap, nowMs: number): void {
     const isDeferred = typeof reply === "function";
     if (this.places.length === 0) {
       if (!isDeferred && !(reply instanceof Promise)) {
@@ -59,11 +63,13 @@ export class Pipeline {
       }
       this.window.connections++;
     }
-    const place: Place = { kind, cost, reply: undefined, deferred: isDeferred ? reply : null };
-    this.places.push(place);
     this.cost += cost;
+    const deferred = isDeferred ? reply : null;
+    const wasBusy = this.window.isBusy(this.cost);
+    const place: Place = { kind, cost, sinceMs: nowMs, wasBusy, reply: undefined, deferred };
+    this.places.push(place);
     if (kind === "read") this.reads++;
-    if (isDeferred) this.advance();
+    if (isDeferred) this.advance(nowMs);
     else this.expect(place, reply);
   }
 
@@ -72,19 +78,15 @@ export class Pipeline {
       place.reply = reply;
       return;
     }
-    const endMeasuring = this.window.measure(place.cost, this.cost);
     const settle = (settled: Reply): void => {
-      endMeasuring();
       place.reply = settled;
-      const isFirst = this.places[0] === place;
-      this.advance();
-      if (isFirst) this.onRoom();
+      this.onReply();
     };
     reply.then(settle, (error: unknown) => settle(failureOf(error)));
   }
 
   /** Writes the replies whose turn has come, and starts the deferred commands whose turn has. */
-  private advance(): void {
+  advance(nowMs: number): void {
     const { places } = this;
     for (;;) {
       const first = places[0];
@@ -93,6 +95,7 @@ export class Pipeline {
         if (this.passed > 0) this.passed--;
         this.cost -= first.cost;
         if (first.kind === "read") this.reads--;
+        this.window.note(first.cost, first.wasBusy, nowMs - first.sinceMs);
         if (places.length === 0) this.window.connections--;
         this.write(first.reply);
         continue;

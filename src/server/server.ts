@@ -31,6 +31,7 @@ import { createTracking } from "./tracking/tracking.ts";
 import { TUNABLES } from "./tunables.ts";
 import { CommandStatistics } from "./command-statistics.ts";
 import { replicaOf } from "../node/replica.ts";
+import { Turns } from "./turns.ts";
 
 export interface ServerOptions {
   /** A node of the cluster. Commands that depend on what is there need one with the policy `paxos` or `multi-paxos`. */
@@ -58,9 +59,10 @@ export interface ServerOptions {
   readonly notifyKeyspaceEvents?: string | undefined;
   /**
    * Whose clients see the commands of a pipeline take effect in order: those of the whole `cluster` (the default), or only those
-   * of this `node`, which lets a cluster run them concurrently.
+   * of this `node`, which lets a cluster run them concurrently. `serial` is `cluster` without batches: a cluster then waits for each
+   * command, which keeps the order also while the leader changes.
    */
-  readonly pipelineOrder?: "cluster" | "node" | undefined;
+  readonly pipelineOrder?: "cluster" | "node" | "serial" | undefined;
   /** Uniform in [0, 1), for RANDOMKEY, SPOP and the like. A fixed sequence by default. */
   readonly random?: (() => number) | undefined;
 }
@@ -89,6 +91,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
   const { random = () => sequence.next() } = options;
   const queues: KeyQueues[] = [];
   const { self } = cache;
+  const replica = replicaOf(cache);
   const clients = new Map<number, ClientConnection>();
   const keyed = new Map<number, KeyedOperations>([[0, cache]]);
   const counts: ServerCounts = {
@@ -113,7 +116,9 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
   const tracking = createTracking(cache, clock, clients);
   const host: Host = {
     cache,
+    replica,
     clock,
+    turns: new Turns(clock, replica),
     self,
     endpoint: listener.endpoint,
     startedMs: clock.now().monoMs,
@@ -152,7 +157,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
           clock: host.clock,
           notifications: host.notifications,
           counts: host.counts,
-          canUpdate: replicaOf(cache)?.canUpdate ?? true,
+          canUpdate: replica?.canUpdate ?? true,
         })),
       };
     },
@@ -163,7 +168,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     host,
     commands: createCommands(host),
     limits: { wordBytesMax, commandBytesMax: 2 * wordBytesMax },
-    window: new CommandWindow(clock),
+    window: new CommandWindow(),
     soon: createSoon(clock),
     onClose(client: Client) {
       messages.forget(client);

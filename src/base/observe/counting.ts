@@ -1,4 +1,5 @@
 /** How the statistics grow. Each takes a state and gives the next: made for `Atom.swap`. */
+import type { Atom } from "@phyxius/atom";
 import type { CacheErrorCode } from "../errors.ts";
 import { type CacheState, copyOf } from "../state.ts";
 import {
@@ -14,22 +15,28 @@ import {
 
 export type FailureKind = CacheErrorCode | "unexpected";
 
-export function countHit(state: CacheState): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.hits++;
-  return withStats(state, stats);
-}
+/** What nearly every operation counts. It joins the state only when somebody reads that, since each change copies the state. */
+export class FrequentCounts {
+  hits = 0;
+  misses = 0;
+  writes = 0;
+  private readonly state: Atom<CacheState>;
 
-export function countMiss(state: CacheState): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.misses++;
-  return withStats(state, stats);
-}
+  constructor(state: Atom<CacheState>) {
+    this.state = state;
+  }
 
-export function countWrite(state: CacheState): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.writes++;
-  return withStats(state, stats);
+  /** The state, with all that was counted. */
+  deref(): CacheState {
+    const current = this.state.deref();
+    if (this.hits + this.misses + this.writes === 0) return current;
+    const stats = copyOfStatistics(current.stats);
+    stats.hits += this.hits;
+    stats.misses += this.misses;
+    stats.writes += this.writes;
+    this.hits = this.misses = this.writes = 0;
+    return this.state.reset(withStats(current, stats));
+  }
 }
 
 export function countGetError(state: CacheState, kind: FailureKind): CacheState {

@@ -220,6 +220,11 @@ const EDGES: Readonly<Record<CacheEventType, "start" | "end" | null>> = {
   "cache.disk.rewritten": null,
 };
 
+/** Whether the filter selects the start or the end of any operation. */
+export function selectsOperations(part = ""): boolean {
+  return part === "" || Object.entries(EDGES).some(([type, edge]) => edge !== null && type.includes(part));
+}
+
 /** Whether an entry opens an operation, closes it, or neither. */
 export function edgeOf(type: CacheEventType): "start" | "end" | null {
   return EDGES[type];

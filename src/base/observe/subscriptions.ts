@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "../errors.ts";
 import { describe } from "../names.ts";
 import { type AuditFilters, isOf, requireFilters } from "./audit-log.ts";
-import type { CacheEvent } from "./events.ts";
+import { type CacheEvent, selectsOperations } from "./events.ts";
 
 export type EventFilters = Omit<AuditFilters, "since">;
 export type EventListener = (event: CacheEvent) => void;
@@ -10,6 +10,8 @@ export type EventListener = (event: CacheEvent) => void;
 export interface Subscriptions {
   /** Returns a way to end it. The same listener may subscribe several times. */
   subscribe(listener: EventListener, filters?: EventFilters): () => void;
+  /** Whether anybody listens for the start or the end of operations. */
+  wantOperations(): boolean;
   /** Never throws: watching must not change what is watched. */
   emit(event: CacheEvent): void;
 }
@@ -22,8 +24,10 @@ interface Subscription {
 export function createSubscriptions(first: EventListener | undefined): Subscriptions {
   // Replaced, not changed: ending a subscription while an event is emitted skips no listener.
   let subscriptions: readonly Subscription[] = first === undefined ? [] : [{ listener: first, filters: {} }];
+  let operationListeners = subscriptions.length;
 
   return {
+    wantOperations: () => operationListeners > 0,
     subscribe(listener, filters) {
       if (typeof listener !== "function") {
         const problem = `a listener must be a function, got ${describe(listener)}`;
@@ -32,7 +36,10 @@ export function createSubscriptions(first: EventListener | undefined): Subscript
       requireFilters(filters);
       const subscription = { listener, filters: filters ?? {} };
       subscriptions = [...subscriptions, subscription];
+      const count = selectsOperations(filters?.type) ? 1 : 0;
+      operationListeners += count;
       return () => {
+        if (subscriptions.includes(subscription)) operationListeners -= count;
         subscriptions = subscriptions.filter((other) => other !== subscription);
       };
     },

@@ -23,6 +23,7 @@ import { HeldLock, type Lock } from "./held-lock.ts";
 import { lockKeyOf, readLock, writeLock } from "../../base/lock-record.ts";
 import { createSeenLocks } from "./seen-locks.ts";
 import type { OperationHost, OperationSettings } from "../host.ts";
+import { resultOf } from "../key-calls.ts";
 
 export interface LockOptions {
   /** For how long nobody else gets it when its holder is gone: 10 s by default. While he is there it is renewed. */
@@ -82,14 +83,14 @@ export function createLocks(
   ): Promise<Result> {
     const operation = client.begin("update", lockKeyOf(key), deadlineMs);
     const trail = { operation: operation.id, key: operation.key };
-    return client.write(
-      operation,
-      {
-        started: { type: "cache.update.started", ...trail },
+    return resultOf(
+      client.write({
+        operation,
+        started: () => ({ type: "cache.update.started", ...trail }),
         completed: () => ({ type: "cache.update.completed", ...trail, isChanged: true }),
         failed: "cache.update.error",
-      },
-      async (running) => (policy.update as NonNullable<typeof policy.update>)(running, decide),
+        run: async (running) => (policy.update as NonNullable<typeof policy.update>)(running, decide),
+      }),
     );
   }
 

@@ -19,6 +19,8 @@ interface Batch {
   readonly waiting: (() => void)[];
   readonly beganMs: number;
   characters: number;
+  /** It has the entries of an ordered batch of commands. */
+  isOrdered: boolean;
 }
 
 export class Appends {
@@ -29,6 +31,7 @@ export class Appends {
   /** Stays open until the next commit or tick, so that slower followers are heard too. */
   private committed: Round | null = null;
   private isScheduled = false;
+  private isKeepingTogether = false;
   private isClosed = false;
 
   constructor(group: GroupKit, owner: AppendsOwner) {
@@ -38,16 +41,22 @@ export class Appends {
 
   /** Calls back when a batch that is sent after this call has committed, and all before it. */
   add(record: CacheRecord | null, done: () => void): void {
-    let batch = this.unsent.at(-1);
-    if (batch === undefined || batch.characters >= BATCH_CHARACTERS) {
-      batch = { records: [], waiting: [], beganMs: this.group.kit.clock.now().monoMs, characters: 0 };
-      this.unsent.push(batch);
-      this.schedule();
-    }
+    const batch = this.withRoom(this.isKeepingTogether ? -Infinity : 1);
     batch.waiting.push(done);
     if (record === null) return;
     batch.records.push(record);
     batch.characters += charactersOf(record);
+  }
+
+  /** Puts all that `add` is given meanwhile into one batch, which every replica stores whole or not at all. */
+  keepTogether(characters: number, add: () => void): void {
+    this.withRoom(characters).isOrdered = this.group.replicas.nodes.length > 1;
+    this.isKeepingTogether = true;
+    try {
+      add();
+    } finally {
+      this.isKeepingTogether = false;
+    }
   }
 
   /** When the oldest uncommitted batch began; Infinity for none. */
@@ -68,6 +77,16 @@ export class Appends {
     for (const { round } of this.sent.splice(0)) round.close();
   }
 
+  private withRoom(characters: number): Batch {
+    const last = this.unsent.at(-1);
+    if (last !== undefined && last.characters + characters <= BATCH_CHARACTERS) return last;
+    const beganMs = this.group.kit.clock.now().monoMs;
+    const batch: Batch = { records: [], waiting: [], beganMs, characters: 0, isOrdered: false };
+    this.unsent.push(batch);
+    this.schedule();
+    return batch;
+  }
+
   private schedule(): void {
     if (this.isScheduled || this.unsent.length === 0) return;
     const { timers, parameters } = this.group.kit;
@@ -82,19 +101,26 @@ export class Appends {
   private send(batch: Batch): void {
     const { group, owner } = this;
     const { records } = batch;
-    const round = new Round(
+    const keep = (): void => owner.keep(records, () => round.agree());
+    // If only a deposed leader had an ordered batch, anti-entropy would spread it one key at a time.
+    let waitsForFollower = batch.isOrdered && records.length > 0;
+    const round: Round = new Round(
       group,
       { kind: "append", key: group.key, body: owner.header(), records },
       (from, answer) => {
         if (this.isClosed) return;
         owner.onAnswer(from, answer);
+        if (waitsForFollower && answer.body["ok"] === true) {
+          waitsForFollower = false;
+          keep();
+        }
         this.commit();
       },
     );
     this.sent.push({ batch, round });
     round.send();
     if (records.length === 0) round.agree();
-    else owner.keep(records, () => round.agree());
+    else if (!waitsForFollower) keep();
   }
 
   private commit(): void {

@@ -16,6 +16,7 @@ import { baseOf, type Command, type Result } from "./commands.ts";
 import type { Request } from "./group.ts";
 import type { Groups } from "./groups.ts";
 import { sequenceAfter } from "./sessions.ts";
+import { Batch } from "./batch.ts";
 
 export interface Changed<Outcome> {
   readonly result: Outcome;
@@ -32,6 +33,9 @@ export interface Client {
   readonly put: Put;
   /** The counter that `decide` gets is not that of the write, but for an `update` it is above those of all earlier writes. */
   readonly change: <Outcome>(operation: Operation, decide: Decide<Outcome>) => Promise<Changed<Outcome>>;
+  readonly openBatch: () => Batch | null;
+  /** Whether commands wait for their batch to be sent. A read must not overtake them. */
+  readonly isCollecting: () => boolean;
 }
 
 export function createClient(kit: PolicyKit, groups: Groups): Client {
@@ -40,6 +44,8 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
   const versionAt = (counter: number): Version => ({ counter, node, incarnation });
   let lastId = 0;
   let lastSequence = 0;
+  let lastBatch: Batch | null = null;
+  const batchHost = { kit, groups, isFree: turns.isFree, held };
 
   function isOver(record: CacheRecord | null): boolean {
     return record !== null && record.value !== null && !ttl.isServable(record, ttl.nowMs());
@@ -64,6 +70,7 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
     return new Promise((resolve, reject) => {
       const id = ++lastId;
       const { key, loadedIn: epoch } = operation;
+      const batch = operation.batch as Batch | undefined;
       let isOpen = true;
       function done(result: Result, { terms }: Request): void {
         isOpen = false;
@@ -77,13 +84,24 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
           );
         }
         if (result.outcome !== "written") operation.mayHaveHappened = false;
-        if (result.outcome === "full") reject(noRoomError(operation));
+        const refusal =
+          result.outcome === "full" ? noRoomError(operation) : batch?.refusalOf(operation, result);
+        if (refusal) reject(refusal);
         else resolve(result);
       }
       const setBackMs = command.value === null ? 0 : ttl.setBackMs();
-      groups
-        .of(key)
-        .submit({ id, operation, command, done, setBackMs, epoch, terms: 0, term: 0, beganMs: 0, sentMs: 0 });
+      (batch ?? groups.of(key)).submit({
+        id,
+        operation,
+        command,
+        done,
+        setBackMs,
+        epoch,
+        terms: 0,
+        term: 0,
+        beganMs: 0,
+        sentMs: 0,
+      });
       operation.context.defer(() => void (isOpen && groups.of(key).requests.delete(id)));
     });
   }
@@ -121,12 +139,16 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
     groups.of(operation.key).notify(++lastId, plain("release", operation));
   }
 
-  function guess({ key, kind }: Operation): Result | null {
-    if (!membership.mayHold(key)) return null;
+  function held(key: string): CacheRecord | null {
     const log = groups.of(key).replica?.leader?.log;
-    const record = log === undefined ? (store.get(key) ?? null) : log.latest(key);
-    // Only a confirmed leader knows a counter above that of a forgotten record.
-    if (record === null && kind === "update") return null;
+    return log === undefined ? (store.get(key) ?? null) : log.latest(key);
+  }
+
+  function guess({ key, kind, batch }: Operation): Result | null {
+    if (!membership.mayHold(key)) return null;
+    const record = held(key);
+    // Only a confirmed leader knows a counter above that of a forgotten record. Locks need that, and are in no batch.
+    if (record === null && kind === "update" && batch === undefined) return null;
     return { outcome: "holds", record, counter: record?.version.counter ?? 0 };
   }
 
@@ -144,6 +166,11 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
   const putTogether = createPuts({ change: overwrite }, hooks);
 
   return {
+    // In a larger cluster, consecutive keys hardly ever have the same leader.
+    openBatch: () =>
+      membership.commonOwners?.includes(node) === true ? (lastBatch = new Batch(batchHost)) : null,
+    isCollecting: () => lastBatch?.isCollecting === true,
+
     async read(operation, see) {
       let { record } = await submit(operation, plain("read", operation));
       while (record !== null && isOver(record)) {

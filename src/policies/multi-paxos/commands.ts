@@ -31,6 +31,8 @@ export interface Result {
   readonly record: CacheRecord | null;
   /** With `written`, the position of the write. Otherwise a position that no earlier write of the key is beyond. */
   readonly counter: number;
+  /** In the answer to an ordered batch: the results of the commands after the first, as far as they were executed. */
+  readonly rest?: readonly Result[];
 }
 
 /** A part of a batch. Its record travels apart. */
@@ -42,7 +44,7 @@ export interface Row {
 /** A batch ends with the record that reaches this. As UTF-8, the others fit into the spare room of a frame. */
 export const BATCH_CHARACTERS = 65_536;
 
-export function charactersOf(record: CacheRecord | null): number {
+export function charactersOf(record: Pick<CacheRecord, "key" | "value" | "changes"> | null): number {
   return record === null
     ? 128
     : 128 * (record.changes?.length ?? 1) + record.key.length + (record.value?.length ?? 0);
@@ -114,12 +116,27 @@ export function readResults(
   }
 }
 
-/** Cuts rows into batches that fit into a frame. */
-export function inBatches(all: readonly Row[], send: (rows: Json[], records: CacheRecord[]) => void): void {
+/** The rows of an ordered batch are one result, that of its first command. */
+export function readBatchResults(...[rows, records, take]: Parameters<typeof readResults>): void {
+  const results: Result[] = [];
+  let id = 0;
+  readResults(rows, records, (first, result) => {
+    id = first;
+    results.push(result);
+  });
+  if (results[0] !== undefined) take(id, { ...results[0], rest: results.slice(1) });
+}
+
+/** Cuts rows into batches that fit into a frame. @param charactersMax Infinity for rows that are known to fit */
+export function inBatches(
+  all: readonly Row[],
+  send: (rows: Json[], records: CacheRecord[]) => void,
+  charactersMax = BATCH_CHARACTERS,
+): void {
   for (let next = 0; next < all.length;) {
     const rows: Json[] = [];
     const records: CacheRecord[] = [];
-    for (let characters = 0; next < all.length && characters < BATCH_CHARACTERS; next++) {
+    for (let characters = 0; next < all.length && characters < charactersMax; next++) {
       const { fields, record } = all[next] as Row;
       rows.push(fields);
       if (record !== null) records.push(record);

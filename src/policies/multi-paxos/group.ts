@@ -13,6 +13,7 @@ import {
   type Command,
   inBatches,
   isWrite,
+  readBatchResults,
   readCommands,
   readResults,
   type Result,
@@ -68,6 +69,8 @@ export class Group implements ReplicaOwner {
   private askedUntilMs = -Infinity;
   private soughtMs = -Infinity;
   private silentSinceMs: number | null = null;
+  /** A term whose leader has said that it takes ordered batches. Earlier releases would run their commands in any order. */
+  private batchTerm = -1;
   private isClosed = false;
 
   constructor(shared: GroupKit, standing: Standing) {
@@ -81,6 +84,27 @@ export class Group implements ReplicaOwner {
     this.shared.wake();
     this.dispatch(request);
     if (!this.replica?.leader) this.review();
+  }
+
+  takesBatches(): boolean {
+    return Boolean(this.replica?.leader) || (this.batchTerm === this.view.term && this.hasRoute());
+  }
+
+  /** Sends the commands of an ordered batch. Only the first one waits here, and is repeated. */
+  submitBatch(first: Request, rest: readonly Request[]): void {
+    const nowMs = this.shared.kit.clock.now().monoMs;
+    if (!this.takesBatches() || !this.mayGoOn(first, nowMs)) return this.submit(first);
+    const { id } = first;
+    first.beganMs = first.sentMs = nowMs;
+    this.requests.set(id, first);
+    this.shared.wake();
+    const job: Job = { id, command: this.marked(first), done: (result) => this.finish(id, result) };
+    const others = rest.map((request) => ({ id: request.id, command: this.marked(request) }));
+    const leader = this.replica?.leader;
+    if (leader) return leader.executeBatch(job, others);
+    const rows = [job, ...others].map((each) => writeCommand(each.id, each.command));
+    this.forward(this.via === null ? [] : [this.via], rows, { isBatch: true });
+    this.review();
   }
 
   /** Sends a command that has no result, once. */
@@ -169,7 +193,7 @@ export class Group implements ReplicaOwner {
       this.forward(
         replicas.nodes.filter((node) => node !== kit.self),
         rows,
-        isOverdue,
+        isOverdue ? { isOverdue } : {},
       );
     }
     this.review();
@@ -260,21 +284,21 @@ export class Group implements ReplicaOwner {
   }
 
   /** Commands are valid in one term only. Without any, the message asks who leads. */
-  private forward(nodes: readonly string[], all: readonly Row[], isOverdue = false): void {
+  private forward(nodes: readonly string[], all: readonly Row[], flags: Body = {}): void {
     const { kit, key } = this.shared;
     const head = {
       term: this.view.term,
       node: kit.self,
       life: kit.rpc.incarnation,
       ...(this.voter()?.follows(this.view.term) === true && { follows: true }),
-      ...(isOverdue && { isOverdue }),
+      ...flags,
     };
     const post = (rows: Json, records: PolicyRequest["records"]): void => {
       for (const node of nodes)
         kit.messages.send(node, { kind: "commands", key, body: { ...head, rows }, records });
     };
     if (all.length === 0) post([], undefined);
-    else inBatches(all, post);
+    else inBatches(all, post, flags["isBatch"] === true ? Infinity : undefined);
   }
 
   private announceLeader(node: string): void {
@@ -300,7 +324,8 @@ export class Group implements ReplicaOwner {
     const { view } = this;
     const leader = this.replica?.leader;
     if (term < view.term && this.hasRoute()) this.announceLeader(from);
-    else if (leader?.log.term === term) this.serve(leader, from, { term, node, life }, body, message);
+    else if (leader?.log.term === term)
+      this.serve(leader, from, { term, node, life, takesBatches: true }, body, message);
     else if (
       term === view.term &&
       from === node &&
@@ -325,24 +350,28 @@ export class Group implements ReplicaOwner {
     leader: Leader,
     from: string,
     head: Body & { node: string },
-    { rows: commands, follows }: Body,
+    { rows: commands, follows, isBatch }: Body,
     { records = [] }: PolicyRequest,
   ): void {
     const { kit, key, replicas } = this.shared;
     const isConfirmed =
       follows === true && isQuorum(replicas, (node) => node === kit.self || node === head.node);
+    const post = (rows: Json, found: PolicyRequest["records"]): void => {
+      const body = { ...head, ...(isBatch === true && { isBatch }), rows };
+      if (!this.isClosed) kit.messages.send(from, { kind: "results", key, body, records: found });
+    };
     const results: Row[] = [];
-    const flush = (): void =>
-      inBatches(results.splice(0), (rows, found) => {
-        if (!this.isClosed)
-          kit.messages.send(from, { kind: "results", key, body: { ...head, rows }, records: found });
-      });
+    const flush = (): void => inBatches(results.splice(0), post, isBatch === true ? Infinity : undefined);
+    const jobs: Job[] = [];
     readCommands(head.node, commands, records, (id, command) => {
       const done = (result: Result): void => {
         if (results.push(writeResult(id, result)) === 1) kit.timers.soon(flush);
+        for (const later of result.rest ?? []) results.push(writeResult(id, later));
       };
-      leader.execute({ id, command, done, isConfirmed });
+      jobs.push({ id, command, done, isConfirmed });
     });
+    if (isBatch !== true) for (const job of jobs) leader.execute(job);
+    else if (jobs[0] !== undefined) leader.executeBatch(jobs[0], jobs.slice(1));
   }
 
   private takeResults(from: string, { key, records = [] }: PolicyRequest, body: Body): void {
@@ -353,10 +382,13 @@ export class Group implements ReplicaOwner {
       return messages.send(node, { kind: "results", key, body, records });
     if (life !== rpc.incarnation) return;
     if (from === this.view.leader) this.via = from;
-    readResults(rows, records, (id, result) => {
+    if (body["takesBatches"] === true && term === this.view.term) this.batchTerm = term;
+    (body["isBatch"] === true ? readBatchResults : readResults)(rows, records, (id, result) => {
       const request = this.requests.get(id);
       // A write that an earlier leader has refused may have succeeded at a later one.
       if (request === undefined || (result.outcome !== "written" && term !== this.view.term)) return;
+      // So may a later write of its batch.
+      if (result.rest !== undefined && term !== this.view.term) return;
       if (term === this.view.term && request.sentMs > request.beganMs) this.via = from;
       this.finish(id, result);
     });

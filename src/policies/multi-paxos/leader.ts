@@ -3,7 +3,7 @@ import { oldestOf } from "../../base/in-flight.ts";
 import { sameChanges, touchOf } from "../../base/record-changes.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { isLarger } from "../../base/records/record-bytes.ts";
-import { baseOf, type Command, isWrite, type Result } from "./commands.ts";
+import { BATCH_CHARACTERS, baseOf, charactersOf, type Command, isWrite, type Result } from "./commands.ts";
 import { Log, type Resignation } from "./log.ts";
 import { type GroupKit, Round } from "./round.ts";
 import { Sessions } from "./sessions.ts";
@@ -15,7 +15,7 @@ export interface Job {
   readonly id: number;
   readonly done: (result: Result) => void;
   /** Its node was still in this term when it sent the command, and is a quorum with the leader. So a read needs no heartbeat. */
-  readonly isConfirmed?: boolean;
+  readonly isConfirmed?: boolean | undefined;
   /** What followers have said of their room may be old, so they are asked once more before a write is refused. */
   readonly hasAskedForRoom?: boolean;
 }
@@ -47,8 +47,12 @@ export class Leader {
   private readonly reserved = new Map<string, Job>();
   /** The writes of other nodes that found no room. A duplicate must not succeed after the client was told so. */
   private readonly refused = new Set<string>();
+  /** By node, the first job of its last ordered batch. */
+  private readonly batches = new Map<string, Job>();
   private readonly sessions: Sessions;
   private readonly sinceMs: number;
+  /** The last read that has found its record, or write that has become an entry. */
+  private placed: Job | null = null;
   private isOver = false;
 
   constructor(group: GroupKit, term: number, election: Round, resign: Leader["resign"]) {
@@ -76,6 +80,51 @@ export class Leader {
       else this.read(job, held);
     }
     if (isHolder && job.id > reservation.holder.id) this.release(key, reservation);
+  }
+
+  /**
+   * Executes commands back to back, up to the first one that waits or is refused. `first` gets all results at once. A batch is
+   * executed once at most, so its node knows that the commands without a result have not happened.
+   */
+  executeBatch(first: Job, rest: readonly Pick<Job, "id" | "command">[]): void {
+    const { node } = first.command;
+    if (this.isOver || !isAfter(first, this.batches.get(node))) return;
+    this.batches.set(node, { ...first, done() {} });
+    const jobs = [first, ...rest];
+    const results: Result[] = [];
+    let open = 1;
+    const end = (): void => {
+      if (--open === 0) first.done({ ...(results[0] as Result), rest: results.slice(1) });
+    };
+    const executeAll = (): void => {
+      let readCharacters = 0;
+      for (const [place, { id, command }] of jobs.entries()) {
+        const done = (result: Result): void => {
+          results[place] = result;
+          end();
+        };
+        open++;
+        if (!this.executeAtOnce({ id, command, done, isConfirmed: first.isConfirmed })) break;
+        if (command.kind === "read") readCharacters += charactersOf(this.log.latest(command.key));
+        // The results must fit into one frame.
+        if (readCharacters >= BATCH_CHARACTERS) break;
+      }
+    };
+    const writes = jobs.filter(({ command }) => isWrite(command));
+    if (writes.length < 2) executeAll();
+    else
+      this.log.keepTogether(
+        writes.reduce((sum, { command }) => sum + charactersOf(command), 0),
+        executeAll,
+      );
+    end();
+  }
+
+  /** Returns whether the command has its place in the order of this term now, and does what it asks for. */
+  private executeAtOnce(job: Job): boolean {
+    this.placed = null;
+    this.execute(job);
+    return this.placed === job && !this.isOver;
   }
 
   /** The record, if it may be served without asking anybody. */
@@ -113,6 +162,7 @@ export class Leader {
   private read(job: Job, record: CacheRecord | null): void {
     const done = job.command.kind === "read" ? job.done : this.reserve(job);
     const counter = record?.version.counter ?? this.log.last;
+    if (job.command.kind === "read") this.placed = job;
     this.settle(job, record, (settled) => done({ outcome: "holds", record: settled, counter }));
   }
 
@@ -152,9 +202,10 @@ export class Leader {
       return this.log.drain(() => this.execute({ ...job, hasAskedForRoom: true }));
     // It uses its reserve, as a full follower does, and then hands over.
     if (isInTheWay && !this.group.kit.store.wants(record)) return this.endTerm("unfit");
-    if (this.admits(job, record, held, isInTheWay))
+    if (this.admits(job, record, held, isInTheWay)) {
+      this.placed = job;
       this.append(record, () => done({ outcome: "written", record: null, counter }));
-    else {
+    } else {
       this.log.drain(() => done({ outcome: "full", record: null, counter }));
       if (this.refused.size >= REFUSED_MAX) this.endTerm("used-up");
     }

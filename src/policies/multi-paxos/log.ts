@@ -87,6 +87,11 @@ export class Log {
     this.writes.add(record, done);
   }
 
+  /** See `Appends.keepTogether`. */
+  keepTogether(characters: number, append: () => void): void {
+    this.writes.keepTogether(characters, append);
+  }
+
   /** Calls back when all entries so far have committed. */
   drain(done: () => void): void {
     this.writes.add(null, done);

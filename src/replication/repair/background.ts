@@ -6,6 +6,7 @@ import type { ProcessSpec } from "@phyxius/process";
 import type { HandoverWatch } from "../membership/handover.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { PolicyKit } from "../policy-kit.ts";
+import type { StatisticsReport } from "../../base/observe/statistics.ts";
 
 /** Background work that the cache does if a policy asks for it. */
 export type BackgroundWork = "expiry" | "health" | "statistics" | "repair" | "hints";
@@ -19,8 +20,7 @@ export interface BackgroundKit extends PolicyKit {
   readonly handover: HandoverWatch;
   /** Completes a change of members that nobody else completes. */
   readonly tendMembers: () => void;
-  /** How many reads near copies have answered. */
-  readonly nearHits: () => number;
+  readonly statistics: () => StatisticsReport;
 }
 
 /** The message by which a process reminds itself that its next round is due. */

@@ -1,4 +1,3 @@
-import { reportStatistics } from "../../base/state.ts";
 import {
   type BackgroundKit,
   type BackgroundProcess,
@@ -16,8 +15,7 @@ export function createStatisticsProcess(kit: BackgroundKit): BackgroundProcess {
     everyMs: statisticsMs,
     firstMs: somewhereWithin(statisticsMs, kit.random),
     work() {
-      const stats = reportStatistics(kit.state.deref(), kit.nearHits());
-      kit.emit({ type: "cache.stats.snapshot", operation: null, stats });
+      kit.emit({ type: "cache.stats.snapshot", operation: null, stats: kit.statistics() });
     },
   });
 }

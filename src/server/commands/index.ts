@@ -98,7 +98,7 @@ export function createCommands(host: Host): Commands {
 
   function runNow(client: Client, words: readonly Text[]): Reply | Promise<Reply> {
     const { key, name, plain } = commandOf(words) as Command;
-    const { monoMs, wallMs } = host.clock.now();
+    const { monoMs, wallMs } = host.turns.now();
     const use = host.uses.of(name);
     use.calls++;
     let startedMs: number;
@@ -112,9 +112,8 @@ export function createCommands(host: Host): Commands {
       use.failures++;
       throw error;
     } finally {
-      startedMs = host.clock.now().monoMs;
+      startedMs = host.turns.tick().monoMs;
       use.totalMs += startedMs - monoMs;
-      host.uses.busyMs += startedMs - monoMs;
     }
     if (reply instanceof Promise) {
       const noteEnd = (end: unknown): void => {

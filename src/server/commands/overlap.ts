@@ -6,7 +6,7 @@ import type { Client } from "../client.ts";
 import { sha1 } from "../digests.ts";
 import type { Host } from "../host.ts";
 import type { Overlap } from "../pipeline.ts";
-import { type Text, wordOf } from "../text.ts";
+import { keyOf, type Text, wordOf } from "../text.ts";
 import type { Command } from "./catalogue.ts";
 import { CONCURRENCY } from "./execute.ts";
 import type { KeyCommand } from "./key-command.ts";
@@ -28,9 +28,11 @@ function costOf(keys: number, words: readonly Text[]): number {
 }
 
 export function createOverlapOf(
-  { scripts, cache, pipelineOrder }: Pick<Host, "scripts" | "cache" | "pipelineOrder">,
+  host: Pick<Host, "scripts" | "cache" | "pipelineOrder" | "databaseOf">,
   commandOf: (words: readonly Text[]) => Command | undefined,
 ): (client: Client, words: readonly Text[]) => Overlap {
+  const { scripts, cache, pipelineOrder } = host;
+
   /** Otherwise other nodes are asked for the script, or compiling it eats into the deadlines of the commands in flight. */
   function isCompiled(command: string, script: Text): boolean {
     return scripts.isHere(command.startsWith("EVALSHA") ? wordOf(script).toLowerCase() : sha1(script));
@@ -54,10 +56,26 @@ export function createOverlapOf(
     return members.length === 1 && previous === null && members[0]?.id === cache.self;
   }
 
-  return ({ tracker, transaction, watched }, words) => {
-    if (!isOrderedByQueues()) return EXCLUSIVE;
+  function inCluster(client: Client, { key: command }: Command, words: readonly Text[]): Overlap {
+    const { tracker, transaction, database } = client;
+    const [, name] = words;
+    if (command === null || name === undefined || keysIn(command, words) > 1) return EXCLUSIVE;
+    if (pipelineOrder === "serial" || tracker !== null || transaction !== null) return EXCLUSIVE;
+    const key = keyOf(name);
+    // A command in another database first asks for the generation of its namespace.
+    const mayJoinBatch = database === 0 && host.databaseOf(client).queues.isFree(key);
+    return {
+      kind: command.kind === "write" ? "write" : "read",
+      cost: costOf(1, words),
+      ordered: { key, mayJoinBatch },
+    };
+  }
+
+  return (client, words) => {
     const command = commandOf(words);
     if (command === undefined) return EXCLUSIVE;
+    if (!isOrderedByQueues()) return inCluster(client, command, words);
+    const { tracker, transaction, watched } = client;
     const { key, name, plain } = command;
     const isRead = key !== null && key.kind !== "write";
     // The invalidation for a client's own write must come right after the reply.

@@ -1,21 +1,17 @@
-import { createControlledClock, ms } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import { CommandWindow } from "../../../src/server/command-window.ts";
 
 test("the window grows while it is full and fast, and shrinks while commands are slow", () => {
-  const clock = createControlledClock();
-  const window = new CommandWindow(clock);
+  const window = new CommandWindow();
   window.connections = 1;
   function round(tookMs: number, length = window.share): number {
-    const ends = Array.from({ length }, (_, at) => window.measure(1, at + 1));
-    clock.advanceBy(ms(tookMs));
-    for (const end of ends) end();
+    const started = Array.from({ length }, (_, at) => window.isBusy(at + 1));
+    for (const wasBusy of started) window.note(1, wasBusy, tookMs);
     return window.share;
   }
   expect(round(1, 10)).toBe(64);
-  expect([1, 1, 1, 300, 300, 300, 300].map((tookMs) => round(tookMs))).toEqual([
-    128, 256, 256, 128, 64, 32, 32,
-  ]);
+  expect(Array.from({ length: 5 }, () => round(1))).toEqual([128, 256, 512, 1024, 1024]);
+  expect(Array.from({ length: 6 }, () => round(300))).toEqual([512, 256, 128, 64, 32, 32]);
   window.connections = 4;
   expect(window.share).toBe(8);
 });

@@ -1,4 +1,4 @@
-import { createSystemClock } from "@phyxius/clock";
+import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import type { ConnectionHandlers } from "../../../src/server/index.ts";
 import { CommandWindow } from "../../../src/server/command-window.ts";
@@ -6,6 +6,7 @@ import { ClientConnection, type ConnectionParts } from "../../../src/server/conn
 import { OK, type Reply } from "../../../src/server/protocol/reply.ts";
 import { collectGarbage } from "../../support/collect-garbage.ts";
 import { requestOf } from "../../support/raw-client.ts";
+import { Turns } from "../../../src/server/turns.ts";
 
 const ENDPOINT = { host: "127.0.0.1", port: 1 };
 const VALUE_BYTES = 50_000;
@@ -18,11 +19,13 @@ function heapBytes(): number {
 test("a client that never waits for its replies costs no more memory the longer it goes on", async () => {
   const replies: ((reply: Reply) => void)[] = [];
   let handlers: ConnectionHandlers | undefined;
+  const clock = createControlledClock();
   const parts = {
     host: {
-      clock: createSystemClock(),
+      clock,
+      turns: new Turns(clock, null),
+      replica: null,
       endpoint: ENDPOINT,
-      uses: { busyMs: 0 },
       isGuarded: false,
       counts: { commands: 0, failures: 0, readBytes: 0, writtenBytes: 0 },
     },
@@ -32,7 +35,7 @@ test("a client that never waits for its replies costs no more memory the longer 
       isHeld: () => false,
     },
     limits: { wordBytesMax: VALUE_BYTES, commandBytesMax: 2 * VALUE_BYTES },
-    window: new CommandWindow(createSystemClock()),
+    window: new CommandWindow(),
     soon() {},
     onClose() {},
   } as unknown as ConnectionParts;

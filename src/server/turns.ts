@@ -1,0 +1,87 @@
+/**
+ * Runs the commands that have arrived in one turn of the event loop together: first all sockets are read, then all commands run, then
+ * each socket is written once. So the commands share a deadline, an append and a sync, and no system call between them empties the
+ * CPU's caches.
+ */
+import type { Clock, Instant } from "@phyxius/clock";
+import type { Replica } from "../node/replica.ts";
+
+/** A connection with something to do. */
+export interface Turner {
+  /** Runs commands until the turn `isOver`. */
+  runTurn(): void;
+  /** Sends its replies. */
+  endTurn(): void;
+}
+
+/** After so long, timers and other nodes are served before the remaining commands. */
+const TURN_MS = 5;
+
+export class Turns {
+  private readonly clock: Clock;
+  private readonly atOnce: Replica["atOnce"];
+  private readonly waiting = new Set<Turner>();
+  private isScheduled = false;
+  /** When the last command of this turn ended. Null between turns. */
+  private last: Instant | null = null;
+  private untilMs = 0;
+
+  constructor(clock: Clock, replica: Pick<Replica, "atOnce"> | null) {
+    this.clock = clock;
+    this.atOnce = replica?.atOnce ?? ((start) => start());
+  }
+
+  get isOver(): boolean {
+    return this.clock.nextTurn !== undefined && this.now().monoMs > this.untilMs;
+  }
+
+  /** Within a turn, the time of the last `tick`: one command starts when the one before it ends. */
+  now(): Instant {
+    return this.last ?? this.clock.now();
+  }
+
+  tick(): Instant {
+    const now = this.clock.now();
+    if (this.last !== null) this.last = now;
+    return now;
+  }
+
+  /** Gives it a turn when the input that is ready has been read. On a clock without an event loop, that is now. */
+  request(turner: Turner): void {
+    this.waiting.add(turner);
+    this.schedule();
+  }
+
+  private schedule(): void {
+    if (this.isScheduled || this.last !== null || this.waiting.size === 0) return;
+    if (this.clock.nextTurn === undefined) return this.run();
+    this.isScheduled = true;
+    this.clock.nextTurn(() => {
+      this.isScheduled = false;
+      this.run();
+    });
+  }
+
+  /** Runs a turn now for all that have asked, unless one is running. */
+  run(): void {
+    if (this.last !== null) return;
+    const { waiting } = this;
+    const served: Turner[] = [];
+    this.last = this.clock.now();
+    this.untilMs = this.last.monoMs + TURN_MS;
+    try {
+      this.atOnce(() => {
+        for (const turner of waiting) {
+          waiting.delete(turner);
+          served.push(turner);
+          turner.runTurn();
+          if (this.isOver) break;
+        }
+      });
+      for (const turner of served) turner.endTurn();
+    } finally {
+      this.last = null;
+    }
+    this.schedule();
+  }
+}
