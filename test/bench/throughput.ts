@@ -20,6 +20,7 @@ const ROUNDS = 5;
 const ROUND_SECONDS = 1;
 /** V8 optimizes what runs once for each batch only after thousands of batches. */
 const WARM_UP = 50_000;
+const IN_FLIGHT = 100;
 const LOADS = [
   { name: "SET", test: "set", depth: 1 },
   { name: "GET", test: "get", depth: 1 },
@@ -39,12 +40,12 @@ export async function throughputFigures(print: Print, words: readonly string[]):
   );
   try {
     await fill(await redis.ready());
-    print(
-      `${whole(KEYS)} keys of 100 bytes, 50 connections to one node, --pipeline-order node; medians of ${ROUNDS}`,
-    );
+    print(`${whole(KEYS)} keys of 100 bytes, 50 connections to one node; medians of ${ROUNDS}`);
     for (const policy of named.length > 0 ? named : ["paxos", "multi-paxos", "multi-paxos(reads=lease)"]) {
       print(policy);
       await withCluster(policy, folder, (nodes) => compare(print, nodes, redis));
+      for (const order of ["cluster", "node"])
+        await withCluster(policy, folder, (nodes) => onOneConnection(print, nodes, order), order);
       for (const signal of ["SIGTERM", "SIGSTOP"] as const)
         await withCluster(policy, folder, (nodes) => failOver(print, nodes, signal));
     }
@@ -59,6 +60,7 @@ async function withCluster(
   policy: string,
   folder: string | null,
   work: (nodes: readonly LargeNode[]) => Promise<void>,
+  order = "cluster",
 ): Promise<void> {
   const ports = await freePorts(9);
   const members = ports.slice(6).map((port) => `127.0.0.1:${port}`);
@@ -70,7 +72,7 @@ async function withCluster(
       members,
       name: `n${index}`,
       "http-port": ports[3 + index],
-      "pipeline-order": "node",
+      "pipeline-order": order,
       ...journal,
     };
     const words = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, String(value)]);
@@ -122,6 +124,27 @@ async function compare(print: Print, nodes: readonly LargeNode[], redis: LargeNo
     }
   }
   await failOver(print, nodes, "SIGKILL");
+}
+
+/** As Node.js clients work: all callers share one connection, and each sends its next command when it has its reply. */
+async function onOneConnection(print: Print, nodes: readonly LargeNode[], order: string): Promise<void> {
+  for (const [index, through] of ["first", "second"].entries()) {
+    const { client } = nodes[index] as LargeNode;
+    const rates: number[] = [];
+    let sent = 0;
+    for (let round = 0; round < ROUNDS; round++) {
+      const [before, startMs] = [sent, performance.now()];
+      const call = async (): Promise<void> => {
+        while (performance.now() < startMs + 1000 * ROUND_SECONDS)
+          await client.set(`key:${sent++ % KEYS}`, VALUE);
+      };
+      await Promise.all(Array.from({ length: IN_FLIGHT }, call));
+      rates.push((1000 * (sent - before)) / (performance.now() - startMs));
+    }
+    print(
+      `  ${`SET, ${IN_FLIGHT} in flight, ${through} node`.padEnd(34)}${whole(medianOf(rates)).padStart(8)}/s  one connection, --pipeline-order ${order}`,
+    );
+  }
 }
 
 async function rateOf(
