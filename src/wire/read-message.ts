@@ -35,7 +35,16 @@ export function readMessage(reader: FrameReader): Message {
     case TYPE_BYTES["store-reply"]: {
       const requester = reader.varint();
       const known = readKnown(reader);
-      return { type: "store-reply", incarnation, request, requester, known, ...readStoreEnd(reader) };
+      const end = readStoreEnd(reader);
+      const reply = {
+        type: "store-reply",
+        incarnation,
+        request,
+        requester,
+        known,
+        isStored: end.isStored,
+      } as const;
+      return end.newer === undefined && end.isAhead === undefined ? reply : Object.assign(reply, end);
     }
     case TYPE_BYTES.erase:
       return { type: "erase", incarnation, request, key: reader.text() };

@@ -1,7 +1,7 @@
 // This comes first, because mutants may loop while the others load.
 import { beginRun } from "./limited.ts";
 import { basename } from "node:path";
-import { loadRegressions } from "../../sim/cli/commands/kept-plans.ts";
+import { loadRegressions, regressionFiles } from "../../sim/cli/commands/kept-plans.ts";
 import { registry } from "../../sim/cli/known.ts";
 import { expectedViolations, rowFindings } from "../../sim/campaign/search/findings.ts";
 import { type JobTally, tallyError, tallyOutcome } from "../../sim/campaign/search/tally.ts";
@@ -96,7 +96,7 @@ let kept: ReturnType<typeof loadRegressions> | undefined;
 
 /** Replays one of the plans that are kept, as each campaign does first. Null if there are not so many. */
 async function replay(index: number): Promise<HuntStep | null> {
-  const regression = (await (kept ??= loadRegressions(["scenarios/regressions"])))[index];
+  const regression = (await (kept ??= loadRegressions(regressionFiles(["scenarios/regressions"]))))[index];
   if (regression === undefined) return null;
   const { file, plan, registry: own } = regression;
   beginRun();

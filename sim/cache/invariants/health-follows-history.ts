@@ -64,12 +64,15 @@ function checkPeer(
   /** Several, where the machine may have forgotten the peer in between. */
   let opinions: readonly Opinion[] = [AT_FIRST];
   for (const [index, note] of notes.entries()) {
-    const possible = (mayForget ? [...opinions, AT_FIRST] : opinions).map((opinion) =>
-      next(opinion, note.latencyMs, thresholds),
-    );
-    const right = possible.filter(({ status, meanMs }) => status === note.status && meanMs === note.meanMs);
-    if (right.length === 0)
-      return describe(incarnation, peer, notes.slice(0, index + 1), possible[0] as Opinion);
+    const right: Opinion[] = [];
+    for (const before of mayForget ? [...opinions, AT_FIRST] : opinions) {
+      const opinion = next(before, note.latencyMs, thresholds);
+      if (opinion.status === note.status && opinion.meanMs === note.meanMs) right.push(opinion);
+    }
+    if (right.length === 0) {
+      const expected = next(opinions[0] as Opinion, note.latencyMs, thresholds);
+      return describe(incarnation, peer, notes.slice(0, index + 1), expected);
+    }
     opinions = mayForget ? withoutEqual(right) : right;
   }
   return null;

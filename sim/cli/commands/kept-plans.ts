@@ -1,5 +1,5 @@
 /** Replays the plans of earlier failures before a campaign: the regressions, then the corpus. */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { keptPlanCommand } from "../../campaign/report/campaign/kept-plans.ts";
@@ -81,13 +81,18 @@ export async function regressionsFor(
   cwd: string,
 ): Promise<LoadedPlan[]> {
   if (wanted === "none") return [];
-  if (wanted === "all") return loadRegressions(regressionFolders(cwd));
+  if (wanted === "all") return loadRegressions(regressionFiles(regressionFolders(cwd)));
   const files = new Set(jobs.map(({ policy }) => fileOf(policy)));
   const isSelective = tag.length > 0 || (words.length > 0 && !words.includes("*"));
   const scenarios = new Set(jobs.map(({ scenario }) => scenario.name));
   // Those that come with the package are all of the cache.
   const folders = files.has(null) ? regressionFolders(cwd) : [regressionFolder()];
-  return loadRegressions(folders, ({ policy, scenario }, path) => {
+  const shipped = fileURLToPath(packageFile("scenarios/regressions/"));
+  // Checking a plan takes ten times as long as parsing it, and those of the package are known to be right.
+  const paths = regressionFiles(folders).filter(
+    (path) => !isSelective || !resolve(path).startsWith(shipped) || mayBeOf(scenarios, path),
+  );
+  return loadRegressions(paths, ({ policy, scenario }, path) => {
     if (isSelective && !scenarios.has(scenario)) return false;
     const file = fileOf(policy);
     // No campaign would ever select the regression of a file that has moved, so it is an error.
@@ -105,14 +110,26 @@ function fileOf(subject: string): string | null {
   return isSubjectFile(name) ? resolve(systemFileOf(name)) : null;
 }
 
-/** Loads the wanted regressions of these folders. Throws a UsageError for a file that is no regression. */
+/** True also for a file that cannot be parsed, which is reported when it is loaded. */
+function mayBeOf(scenarios: ReadonlySet<string>, path: string): boolean {
+  try {
+    const { scenario } = JSON.parse(readFileSync(path, "utf8")) as Partial<Plan>;
+    return typeof scenario !== "string" || scenarios.has(scenario);
+  } catch {
+    return true;
+  }
+}
+
+export function regressionFiles(folders: readonly string[]): string[] {
+  return folders.flatMap((folder) => regressionStore(folder).files());
+}
+
+/** Loads the wanted regressions among these files. Throws a UsageError for a file that is no regression. */
 export function loadRegressions(
-  folders: readonly string[],
+  files: readonly string[],
   isWanted: (plan: RegressionPlan, file: string) => boolean = () => true,
 ): Promise<LoadedPlan[]> {
-  const read = folders
-    .flatMap((folder) => regressionStore(folder).files())
-    .map((file) => ({ file, plan: loadedOrThrow(readRegression(file, known)) }));
+  const read = files.map((file) => ({ file, plan: loadedOrThrow(readRegression(file, known)) }));
   return Promise.all(
     read
       .filter(({ file, plan }) => isWanted(plan, file))

@@ -92,7 +92,8 @@ export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
 /** Ends the call, with null if the epoch has changed first. */
 async function unlessMoved<End>(call: QuorumCall, ended: Promise<End>): Promise<End | null> {
   const end = await new Promise<End | null>((resolve) => {
-    call.whenMoved = () => resolve(null);
+    const giveUp = (): void => resolve(null);
+    call.whenMoved = giveUp;
     void ended.then(resolve);
   });
   call.abandon();

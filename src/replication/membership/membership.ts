@@ -149,7 +149,7 @@ class MovingMembership implements Membership {
         membership: { configuration, votes: NO_VOTES },
         records,
         // What was given in another configuration was given by others, of other keys.
-        catchUp: { ...current.catchUp, pulledFrom: Map() },
+        catchUp: { isDone: current.catchUp.isDone, pulledFrom: Map() },
       }),
     );
     if (records.hasHidden && !before.hasHidden) this.options.steps.run(() => this.sweep());

@@ -177,7 +177,8 @@ function score(scores: Uint32Array, nodeHashes: readonly number[], key: string):
 /** Finds a key's replicas among the members in one pass over their scores, and no sorting of all. O(members). */
 function createRanking(members: readonly Member[], replication: number): (key: string) => readonly string[] {
   // Sorted, so that the order in which a node lists its peers makes no difference, not even in a tie.
-  const nodes = [...members].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const isSorted = members.every(({ id }, place) => place === 0 || (members[place - 1] as Member).id < id);
+  const nodes = isSorted ? members : members.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   const nodeHashes = nodes.map(({ id }) => hashText(id));
   const zones = zonesOf(nodes);
   const scores = new Uint32Array(nodes.length);
@@ -186,7 +187,9 @@ function createRanking(members: readonly Member[], replication: number): (key: s
     score(scores, nodeHashes, key);
     const best = zones === null ? new Top(scores, replication) : bestWithZones(scores, zones, replication);
     if (zones === null) for (let index = 0; index < scores.length; index++) best.add(index);
-    return best.indexes.map((index) => (nodes[index] as Member).id);
+    const replicas: string[] = [];
+    for (const index of best.indexes) replicas.push((nodes[index] as Member).id);
+    return replicas;
   };
 }
 

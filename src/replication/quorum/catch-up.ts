@@ -128,7 +128,17 @@ export function createCatchUp(
       ? missingOf(current).length <= spare
       : isKnownToBeOut(current);
     if (!isEnough) return current;
-    return withParts(current, { catchUp: { ...catchUp, isDone: true } });
+    return withParts(current, { catchUp: { isDone: true, pulledFrom: catchUp.pulledFrom } });
+  }
+
+  function mayVoteEarly(key: string): boolean {
+    const { catchUp, membership: held } = state.deref();
+    if (held.votes.accepted !== null || !knowsVotes(catchUp.pulledFrom)) return false;
+    const { nodes, groups } = membership.quorumsOf(key);
+    return groups.every((places) => {
+      const replicas = places.map((place) => nodes[place] as string);
+      return !replicas.includes(self) || relies(replicas, needed, catchUp.pulledFrom);
+    });
   }
 
   /** Whether enough of the group have given, each of which could vote itself. */
@@ -205,7 +215,7 @@ export function createCatchUp(
       return completed(
         withParts(current, {
           membership: merged === held.votes ? held : { ...held, votes: merged },
-          catchUp: { ...catchUp, pulledFrom: catchUp.pulledFrom.set(peer, pulled) },
+          catchUp: { isDone: catchUp.isDone, pulledFrom: catchUp.pulledFrom.set(peer, pulled) },
         }),
       );
     });
@@ -218,16 +228,7 @@ export function createCatchUp(
 
   return {
     isDone: () => state.deref().catchUp.isDone,
-    mayVote(key) {
-      const { catchUp, membership: held } = state.deref();
-      if (catchUp.isDone) return true;
-      if (held.votes.accepted !== null || !knowsVotes(catchUp.pulledFrom)) return false;
-      const { nodes, groups } = membership.quorumsOf(key);
-      return groups.every((places) => {
-        const replicas = places.map((place) => nodes[place] as string);
-        return !replicas.includes(self) || relies(replicas, needed, catchUp.pulledFrom);
-      });
-    },
+    mayVote: (key) => state.deref().catchUp.isDone || mayVoteEarly(key),
     mayVoteOnMembers() {
       const { isDone, pulledFrom } = state.deref().catchUp;
       return isDone || knowsVotes(pulledFrom);
@@ -254,7 +255,9 @@ export function createCatchUp(
     begin(asFirst) {
       isFirst = asFirst;
       if (state.deref().catchUp.isDone) return;
-      state.swap((current) => withParts(current, { catchUp: { ...current.catchUp, isDone: true } }));
+      state.swap((current) =>
+        withParts(current, { catchUp: { isDone: true, pulledFrom: current.catchUp.pulledFrom } }),
+      );
       notifyProgress();
     },
     isFirst: () => isFirst,

@@ -146,9 +146,7 @@ export class QuorumCall implements PendingCall {
     this.epoch = membership.epoch;
     this.sending = new Sending(host, request, this.targets);
     this.replies =
-      granted !== undefined && granted.epoch === this.epoch
-        ? [...granted.replies]
-        : this.targets.map(() => null);
+      granted !== undefined && granted.epoch === this.epoch ? [...granted.replies] : noReplies(this.targets);
     this.ended = new Promise((resolve) => {
       this.resolve = resolve;
     });
@@ -298,7 +296,7 @@ export class QuorumCall implements PendingCall {
       this.groups = groups;
     }
     this.sending = new Sending(host, this.request, this.targets);
-    this.replies = this.targets.map(() => null);
+    this.replies = noReplies(this.targets);
     this.askSelf();
     this.settle();
     if (this.resolve === null) return;
@@ -360,14 +358,16 @@ export class QuorumCall implements PendingCall {
   private dropOutdated(): readonly string[] {
     const { incarnations } = this.host;
     if (incarnations.restarted.length === 0) return NONE;
-    return this.targets.filter((target, place) => {
-      const reply = this.replies[place];
-      if (reply === null || reply === undefined) return false;
-      if (reply.incarnation >= incarnations.latestOf(target)) return false;
+    let outdated = NONE;
+    for (let place = 0; place < this.targets.length; place++) {
+      const reply = this.replies[place] ?? null;
+      const target = this.targets[place] as string;
+      if (reply === null || reply.incarnation >= incarnations.latestOf(target)) continue;
       this.replies[place] = null;
       this.host.hooks.sometimes("outdated-quorum");
-      return true;
-    });
+      outdated = [...outdated, target];
+    }
+    return outdated;
   }
 
   private end(end: QuorumCallEnd): void {
@@ -408,6 +408,13 @@ export class QuorumCall implements PendingCall {
       if (this.isSilent(place)) this.sending.to(this.targets[place] as string);
     }
   }
+}
+
+/** Not `map`: V8 makes another kind of array once it has optimized that, and discards all code that has read the first kind. */
+function noReplies({ length }: readonly string[]): (ReplyMessage | null)[] {
+  const replies: (ReplyMessage | null)[] = [];
+  while (replies.length < length) replies.push(null);
+  return replies;
 }
 
 function isAboutMembers({ type }: QuorumRequest): boolean {

@@ -30,10 +30,18 @@ export function* keySessions(history: History): Generator<KeySessions> {
     }
     yield {
       key,
-      sessions: [...sessions.values()].map((session) => session.sort(compareByTime)),
+      sessions: [...sessions.values()].map(sortedByTime),
       writeOf: (value) => writes.get(value),
     };
   }
+}
+
+/** The operations of a run are in order already, and `sort` allocates a kilobyte even then. */
+function sortedByTime(session: Operation[]): readonly Operation[] {
+  const isSorted = session.every(
+    (next, place) => place === 0 || compareByTime(session[place - 1] as Operation, next) <= 0,
+  );
+  return isSorted ? session : session.sort(compareByTime);
 }
 
 /** A get that found a value. */

@@ -66,12 +66,14 @@ function followedValues(
   let waiting: Operation[] = [];
   for (const operation of session) {
     if (isAcknowledgedWrite(operation)) {
-      const isOver = (earlier: Operation): boolean => earlier.returnUs < operation.callUs;
-      for (const earlier of waiting.filter(isOver)) {
+      const open: Operation[] = [];
+      for (const earlier of waiting) {
         // To write again what one has found would be no reversal, but values are unique.
-        followed.push({ value: earlier.value ?? "", earlier, later: operation });
+        if (earlier.returnUs < operation.callUs)
+          followed.push({ value: earlier.value ?? "", earlier, later: operation });
+        else open.push(earlier);
       }
-      waiting = waiting.filter((earlier) => !isOver(earlier));
+      waiting = open;
     }
     if (isEarlier(operation) && operation.value !== null) waiting.push(operation);
   }
