@@ -220,7 +220,7 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
   const internal = {
     [DROP_ALL]: node.dropAll,
     [FLUSH]: node.flusher,
-    [REPLICA]: () => createReplica(node, keyed),
+    [REPLICA]: () => createReplica(parts, node, keyed),
   };
   const keyed: KeyedParts = {
     client,

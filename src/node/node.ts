@@ -263,6 +263,8 @@ export function createNode(
   }
   const loadTurns = parts.createLoadTurns(kit, operations);
   const questions = parts.createQuestions(kit, operations, limits);
+  const sharesHits = options.eviction === "lru" && policy.hasFixedOwners;
+  const noteHit = sharesHits ? parts.createHotKeys(kit, { questions, operations, steps }) : null;
   const flusher: Flusher | null =
     policy.supportsFlush === true
       ? new Flusher(kit, {
@@ -351,6 +353,7 @@ export function createNode(
     promises: promisesOf(policy.promisesOf?.(parameters, resolved.replication) ?? policy.promises, options),
     guarantees: policy,
     near,
+    noteHit,
     hints,
     loadTurns,
     underWay: kit.underWay,

@@ -14,6 +14,7 @@ import { createWatches } from "../replication/near/watches.ts";
 import { createClientOperations } from "../operations/client-operations.ts";
 import { createGenerations } from "../operations/generations.ts";
 import { createKeyedOperations } from "../operations/keyed-operations.ts";
+import { createHotKeys } from "../operations/hot-keys.ts";
 import { createLoadTurns } from "../operations/load-turns.ts";
 import { createLoading } from "../operations/loading.ts";
 import { createQuestions } from "../operations/questions.ts";
@@ -30,6 +31,7 @@ import { createCodec } from "../wire/codec.ts";
 import { createAnswers } from "./dispatch.ts";
 import { createEmit } from "./audit.ts";
 import { createLateVotes } from "./late-votes.ts";
+import { watchLosses } from "./losses.ts";
 import { followOwnIncarnation } from "./own-incarnation.ts";
 import { createChangeWatchdog } from "./change-watchdog.ts";
 
@@ -72,8 +74,10 @@ export interface NodeParts {
   readonly createLoading: typeof createLoading;
   readonly createLoadTurns: typeof createLoadTurns;
   readonly createQuestions: typeof createQuestions;
+  readonly createHotKeys: typeof createHotKeys;
   readonly createKeyedOperations: typeof createKeyedOperations;
   readonly createGenerations: typeof createGenerations;
+  readonly watchLosses: typeof watchLosses;
 }
 
 /** Those of a node as it should be. */
@@ -110,6 +114,8 @@ export const PARTS: NodeParts = {
   createLoading,
   createLoadTurns,
   createQuestions,
+  createHotKeys,
   createKeyedOperations,
   createGenerations,
+  watchLosses,
 };

@@ -1,18 +1,14 @@
 /** What the server needs to know of the records at its own node, for INFO and keyspace notifications. No part of the public API. */
 import { UnavailableError } from "../base/errors.ts";
-import { generationKeyOf, type NamedKey, namedKeyOf, prefixOf } from "../base/key-names.ts";
-import { isLockKey } from "../base/lock-record.ts";
-import type { CacheRecord } from "../base/record.ts";
-import { lastChange } from "../base/record-changes.ts";
+import { generationKeyOf, namedKeyOf, prefixOf } from "../base/key-names.ts";
 import { recordsOf } from "../base/state.ts";
-import { compareVersions, formatVersion } from "../base/version.ts";
+import { formatVersion } from "../base/version.ts";
 import type { KeyedParts } from "../operations/keyed-operations.ts";
-import { majorityOf } from "../replication/membership/placement.ts";
-import { isValue } from "../storage/store/stored-value.ts";
-import { isEndless } from "../storage/ttl/forever.ts";
 import type { Operations } from "../operations/operations.ts";
 import type { OrderedBatch } from "../replication/operation.ts";
 import type { CacheNode } from "./cache-node.ts";
+import type { LossListener } from "./losses.ts";
+import type { NodeParts } from "./parts.ts";
 
 export const REPLICA = Symbol("replica");
 
@@ -35,18 +31,14 @@ export interface Replica extends Pick<Operations, "atOnce" | "inBatch"> {
   bytes(): number;
   /** O(1). Counts expired values until they are freed. Null without keys, and while they are counted anew. */
   sizeOf(namespace: string | undefined): Promise<KeyspaceSize | null>;
-  /** Reports each value that this node loses to expiry or eviction, in the middle of that change. Returns how to end that. */
-  onLoss(listener: (cause: "expired" | "evicted", record: CacheRecord) => void): () => void;
-  /** The key, if this is the one replica that announces the loss of that value. */
-  announces(record: CacheRecord): Promise<NamedKey | null>;
+  /** Reports values that expire or are evicted: see `losses.ts`. Returns how to end that. */
+  watchLosses(listener: LossListener): () => void;
   /** Frees some expired values now, and returns whether there are more. */
   freeExpired(): boolean;
 }
 
 /** INFO must answer while the cluster does not. */
 const GENERATION_MS_MAX = 200;
-/** A node that finds an older expiry has been away, and may have missed a newer write. */
-const ANNOUNCED_MS_MAX = 30_000;
 /** Each of them may be published. */
 const FREED_MAX = 128;
 
@@ -56,10 +48,11 @@ export function replicaOf(cache: object): Replica | null {
 }
 
 export function createReplica(
+  { watchLosses }: Pick<NodeParts, "watchLosses">,
   node: CacheNode,
-  { generations, cleared }: Pick<KeyedParts, "generations" | "cleared">,
+  { generations, cleared, resolved }: Pick<KeyedParts, "generations" | "cleared" | "resolved">,
 ): Replica {
-  const { self, state, counts, membership, store, ttl } = node;
+  const { state, counts, store, ttl } = node;
 
   /** That of the present generation, or without a quorum that of the last one seen. */
   async function prefixFor(namespace: string | undefined): Promise<string> {
@@ -70,14 +63,6 @@ export function createReplica(
       throw error;
     });
     return prefixOf(namespace, generation === null ? "" : formatVersion(generation));
-  }
-
-  function causeOf(held: CacheRecord, next: CacheRecord): "expired" | "evicted" | null {
-    if (isEndless(held.expireAtMs) || ttl.remainingMs(held) > 0) {
-      return next.value === null && compareVersions(held.version, next.version) === 0 ? "evicted" : null;
-    }
-    const isAcceptedAgain = next.value !== null && compareVersions(lastChange(held), lastChange(next)) === 0;
-    return isAcceptedAgain ? null : "expired";
   }
 
   return {
@@ -99,23 +84,7 @@ export function createReplica(
       const keys = [...groups.values()].reduce((sum, [, count]) => sum + count, 0);
       return { keys, expiring, meanTtlMs: Math.max(0, Math.round(leftMs)) };
     },
-    onLoss(listener) {
-      node.onReplaced((held, next) => {
-        const cause = isValue(held.value) ? causeOf(held, next) : null;
-        if (cause !== null && !isLockKey(held.key)) listener(cause, held);
-      });
-      return () => node.onReplaced(null);
-    },
-    async announces(record) {
-      const named = namedKeyOf(record.key);
-      if (named === null || ttl.remainingMs(record) < -ANNOUNCED_MS_MAX) return null;
-      const replicas = membership.ownersOf(record.key);
-      const { nodes } = state.deref();
-      const present = replicas.filter((replica) => nodes.get(replica)?.isSuspected !== true);
-      if (present[0] !== self || present.length < majorityOf(replicas.length)) return null;
-      // The values of a cleared namespace are gone already.
-      return record.key.startsWith(await prefixFor(named.namespace)) ? named : null;
-    },
+    watchLosses: (listener) => watchLosses(node, { ...resolved, prefixFor }, listener),
     freeExpired: () => store.freeExpired(FREED_MAX),
   };
 }

@@ -86,7 +86,21 @@ export function createClientOperations(
   requireRunning: () => void,
   generationNow: Generations["now"],
 ): ClientOperations {
-  const { self, state, policy, operations, emit, isAudited, counted, hooks, clock, ttl, values, near } = host;
+  const {
+    self,
+    state,
+    policy,
+    operations,
+    emit,
+    isAudited,
+    counted,
+    hooks,
+    clock,
+    ttl,
+    values,
+    near,
+    noteHit,
+  } = host;
   /** What needs nobody else takes no time, so others get their turn now and then only. */
   let doneAlone = 0;
   function turnAlone(): Promise<void> | null {
@@ -133,6 +147,7 @@ export function createClientOperations(
     const { id, key } = operation;
     const { source, version, heldAs = operation.seen, expireAtMs } = found;
     const { json, staleMs, tags } = decodeStored(found.value);
+    noteHit?.(key);
     if (json === null) {
       state.swap((current) => countLoading(current, "negatives"));
       missed(operation);
@@ -236,6 +251,8 @@ export function createClientOperations(
     noteEnd(operation);
     if (effect === "conflict") state.swap(countConflict);
     else counted.writes++;
+    // It has only read the value, as scripts do.
+    if (effect !== "changed") noteHit?.(operation.key);
     if (isAudited()) emit(write.completed(result));
     onWritten(operation.key, true);
     return result;
@@ -303,7 +320,11 @@ export function createClientOperations(
 
     isFresh,
 
-    readNear: (key) => near?.read(key),
+    readNear<T>(key: string): Hit<T> | undefined {
+      const hit = near?.read<T>(key);
+      if (hit !== undefined) noteHit?.(key);
+      return hit;
+    },
 
     nearRemainingMs: (key) => (near?.peek(key)?.untilMs ?? 0) - clock.now().monoMs,
 

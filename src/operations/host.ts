@@ -7,6 +7,7 @@ import type { Store } from "../storage/store/store.ts";
 import type { Membership } from "../replication/membership/membership.ts";
 import type { NearCopies } from "../replication/near/near-copies.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
+import type { NoteHit } from "./hot-keys.ts";
 import type { LoadTurns } from "./load-turns.ts";
 import type { Operations } from "./operations.ts";
 import type { Questions } from "./questions.ts";
@@ -27,6 +28,8 @@ export interface OperationHost {
   readonly policyName: string;
   /** Null without the option. */
   readonly near: NearCopies | null;
+  /** Null unless values are evicted. */
+  readonly noteHit: NoteHit | null;
   readonly loadTurns: LoadTurns;
   readonly underWay: InFlight;
   readonly questions: Questions;

@@ -37,6 +37,7 @@ import type { ReadReply, ReadRequest, ReplyMessage, StoreReply, StoreRequest } f
 import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { QUORUM_REACH } from "./reach.ts";
+import { buryByFill } from "./bury.ts";
 import { fullError, noRoomError, requireFit } from "./capacity.ts";
 import { createTouches, type EndOf } from "./touches.ts";
 
@@ -161,7 +162,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
     operation: Operation,
     reason: "touch" | "fill",
     seen: Version | null,
-    value: string,
+    value: string | null,
     expireAtMs: number,
   ): Promise<void> {
     const { key, number } = operation;
@@ -212,7 +213,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
 
   async function fill(
     operation: Operation,
-    value: string,
+    value: string | null,
     ttlMs: number,
     seen: Version | null,
   ): Promise<boolean> {
@@ -309,6 +310,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
     set: (operation, value, ttlMs) => write(operation, value, ttl.endMs(operation, ttlMs)),
     delete: (operation) => write(operation, null, operation.startedMs),
     fill,
+    bury: buryByFill(get, fill),
     ...createTouches(ttl, retime),
     answer(from, request) {
       if (request.type === "read") return answerRead(request);

@@ -39,11 +39,12 @@ import { type Answer, type AskKind, isAsk, readAsk, readBase, readEpoch } from "
 import { createServing } from "./primary/serving.ts";
 import { createWriteStream } from "./primary/stream.ts";
 import type { CacheRecord } from "../base/record.ts";
-import { formatVersion } from "../base/version.ts";
+import { formatVersion, type Version } from "../base/version.ts";
 import type { Json, PolicyReply, PolicyRequest } from "../base/messages.ts";
 import { replyTo } from "../replication/policy-bodies.ts";
 import type { Found, Policy, PolicyNode, PolicyPromise } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
+import { buryByFill } from "./bury.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 import { keyText } from "../base/key-names.ts";
 import { isValue } from "../storage/store/stored-value.ts";
@@ -222,6 +223,17 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     return replyTo(kit, request, { outcome: isStored ? "follows" : "full" });
   }
 
+  async function fill(
+    operation: Operation,
+    value: string | null,
+    ttlMs: number,
+    seen: Version | null,
+  ): Promise<boolean> {
+    const expected = seen === null ? null : formatVersion(seen);
+    const answer = await write(operation, "fill", value, ttl.endMs(operation, ttlMs), expected);
+    return answer.outcome === "done";
+  }
+
   return {
     get,
     async set(operation, value, ttlMs) {
@@ -230,11 +242,8 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     async delete(operation) {
       await write(operation, "delete", null, operation.startedMs);
     },
-    async fill(operation, value, ttlMs, seen) {
-      const expected = seen === null ? null : formatVersion(seen);
-      const answer = await write(operation, "fill", value, ttl.endMs(operation, ttlMs), expected);
-      return answer.outcome === "done";
-    },
+    fill,
+    bury: buryByFill(get, fill),
     async touch(operation, ttlMs) {
       // The value is the one that the primary holds.
       const answer = await write(operation, "touch", null, ttl.endMs(operation, ttlMs));

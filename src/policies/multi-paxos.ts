@@ -92,7 +92,7 @@ function createMultiPaxos(kit: PolicyKit): PolicyNode {
   const leaseMs = parameters["reads"] === READS.indexOf("lease") ? (parameters["leaseMs"] ?? 0) : 0;
   const groups = new Groups(kit, leaseMs);
   const { read, put, change, openBatch, isCollecting } = createClient(kit, groups);
-  const { isLive, ending, updated, swapped, filled, touched } = createChanges(ttl);
+  const { isLive, ending, updated, swapped, filled, touched, buried } = createChanges(ttl);
 
   /** The live value, if this node may serve it without asking. */
   function leased(key: string): CacheRecord | null {
@@ -123,6 +123,7 @@ function createMultiPaxos(kit: PolicyKit): PolicyNode {
       const { result, version } = await change(operation, swapped(operation, expected, value, ttlMs));
       return version === null ? result : { ...result, version: formatVersion(version) };
     },
+    bury: async (operation, lost) => (await change(operation, buried(operation, lost))).result,
     openBatch,
     alone: {
       peek(key) {

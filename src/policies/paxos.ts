@@ -85,7 +85,7 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const alone = createAlone(kit, ballots, promises, register.isFree, parts);
   membership.onMove(() => promises.dropAll());
 
-  const { isLive, ending, updated, swapped, filled, touched } = createChanges(ttl);
+  const { isLive, ending, updated, swapped, filled, touched, buried } = createChanges(ttl);
 
   async function get(operation: Operation): Promise<Found | null> {
     for (;;) {
@@ -136,6 +136,7 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
     compareAndSet: (operation, expected, value, ttlMs) =>
       register.change(operation, swapped(operation, expected, value, ttlMs)),
     update: (operation, change) => register.change(operation, updated(operation, change)),
+    bury: (operation, lost) => register.change(operation, buried(operation, lost)),
     alone: {
       peek(key) {
         const record = alone.read(key) ?? null;

@@ -246,6 +246,11 @@ export interface PolicyNode {
    * it.
    */
   readonly update?: <Result>(operation: Operation, change: ChangeValue<Result>) => Promise<Result>;
+  /**
+   * Replaces the write of that record by a tombstone, if it is still the key's last write and a get would not find its value: it has expired or
+   * was evicted. Returns whether this call did. The server announces such a value only then; without this function, after a get that misses.
+   */
+  readonly bury?: (operation: Operation, lost: CacheRecord) => Promise<boolean>;
   readonly alone?: PolicyAlone;
   /** Lets a server start a client's commands without waiting for each. Null, or left out: it runs them one at a time. */
   readonly openBatch?: () => OrderedBatch | null;

@@ -19,6 +19,7 @@ import { wallNotSetBack } from "../storage/ttl/wall-watch.ts";
 import type { ReadReply, ReadRequest, ReplyMessage, StoreReply, StoreRequest } from "../base/messages.ts";
 import type { Found, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
+import { buryByFill } from "./bury.ts";
 import { fullError, noRoomError, requireFit } from "./capacity.ts";
 import { keyText } from "../base/key-names.ts";
 import { createTouches, type EndOf } from "./touches.ts";
@@ -120,7 +121,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     operation: Operation,
     reason: "touch" | "fill",
     seen: Version | null,
-    value: string,
+    value: string | null,
     expireAtMs: number,
   ): Promise<boolean> {
     const { key, number } = operation;
@@ -128,6 +129,15 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     const version = revisions.after(seen, reason, operation.forgotten);
     const record = { key, version, value, expireAtMs, operation: number };
     return newestHeld(await storeAtReplicas(operation, record)) === null;
+  }
+
+  function fill(
+    operation: Operation,
+    value: string | null,
+    ttlMs: number,
+    seen: Version | null,
+  ): Promise<boolean> {
+    return revise(operation, "fill", seen, value, ttl.endMs(operation, ttlMs));
   }
 
   async function retime(operation: Operation, endOf: EndOf): Promise<boolean> {
@@ -303,8 +313,8 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     get,
     set: (operation, value, ttlMs) => change(operation, value, ttl.endMs(operation, ttlMs)),
     delete: (operation) => change(operation, null, operation.startedMs),
-    fill: (operation, value, ttlMs, seen) =>
-      revise(operation, "fill", seen, value, ttl.endMs(operation, ttlMs)),
+    fill,
+    bury: buryByFill(get, fill),
     ...createTouches(ttl, retime),
     answer(from, request) {
       if (request.type === "read") return answerRead(request);

@@ -1,6 +1,5 @@
 /** Keyspace notifications. The node that ran a command publishes its events, so the setting is one for the whole cluster. */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
-import type { CacheRecord } from "../base/record.ts";
 import { after } from "../base/timers.ts";
 import type { Cache } from "../node/cache.ts";
 import { replicaOf } from "../node/replica.ts";
@@ -74,16 +73,12 @@ export function createNotifications(
     if (found !== undefined && !isSet) setFlags(found);
   }
 
-  async function announce(event: KeyEvent, record: CacheRecord): Promise<void> {
-    const named = (await replica?.announces(record)) ?? null;
-    const database = named && databaseOf(named.namespace);
-    if (named !== null && database !== null) publish(database, named.key, [event]);
-  }
-
-  const endLosses = replica?.onLoss((cause, record) => {
-    if (cause === "expired") expired++;
-    // It fails only if the node stops meanwhile.
-    if (wants(cause)) announce(cause, record).catch(() => {});
+  const endLosses = replica?.watchLosses({
+    onLoss({ cause, named }) {
+      if (cause === "expired") expired++;
+      return wants(cause) && databaseOf(named.namespace) !== null;
+    },
+    announce: ({ cause, named }) => publish(databaseOf(named.namespace) as number, named.key, [cause]),
   });
   const endAnswers = cache.onAsk(TOPIC, (body) => {
     if (typeof body === "string") setFlags(body);

@@ -6,8 +6,9 @@ import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { createRevisions } from "../../replication/quorum/revisions.ts";
 import { isValue } from "../../storage/store/stored-value.ts";
+import { buryByFill } from "../bury.ts";
 import { noRoomError, requireFit } from "../capacity.ts";
-import type { PolicyNode } from "../policy.ts";
+import type { Found, PolicyNode } from "../policy.ts";
 import { createTouches } from "../touches.ts";
 import type { Held } from "./messages.ts";
 import type { Choose, Requests } from "./requests.ts";
@@ -100,26 +101,36 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
     await put(operation, { counter: lastCounter, node: self, incarnation }, value, expireAtMs);
   }
 
+  async function get(operation: Operation): Promise<Found | null> {
+    const record = await readLive(operation);
+    if (record === null) return null;
+    const { key, value, version, expireAtMs } = record;
+    const isHeldHere = compareMaybeVersions(store.get(key)?.version ?? null, version) === 0;
+    return { value, source: isHeldHere ? "local" : "remote", version: formatVersion(version), expireAtMs };
+  }
+
+  async function fill(
+    operation: Operation,
+    value: string | null,
+    ttlMs: number,
+    seen: Version | null,
+  ): Promise<boolean> {
+    const { record, isCommitted } = newestOf(await prepare(operation, "get", value));
+    const version = revisions.after(seen, "fill", operation.forgotten);
+    if (record !== null && compareMaybeVersions(record.version, version) > 0) {
+      if (!isCommitted) await commit(operation, record);
+      return false;
+    }
+    await put(operation, version, value, ttl.endMs(operation, ttlMs));
+    return true;
+  }
+
   return {
-    async get(operation) {
-      const record = await readLive(operation);
-      if (record === null) return null;
-      const { key, value, version, expireAtMs } = record;
-      const isHeldHere = compareMaybeVersions(store.get(key)?.version ?? null, version) === 0;
-      return { value, source: isHeldHere ? "local" : "remote", version: formatVersion(version), expireAtMs };
-    },
+    get,
     set: (operation, value, ttlMs) => write(operation, value, ttl.endMs(operation, ttlMs)),
     delete: (operation) => write(operation, null, operation.startedMs),
-    async fill(operation, value, ttlMs, seen) {
-      const { record, isCommitted } = newestOf(await prepare(operation, "get", value));
-      const version = revisions.after(seen, "fill", operation.forgotten);
-      if (record !== null && compareMaybeVersions(record.version, version) > 0) {
-        if (!isCommitted) await commit(operation, record);
-        return false;
-      }
-      await put(operation, version, value, ttl.endMs(operation, ttlMs));
-      return true;
-    },
+    fill,
+    bury: buryByFill(get, fill),
     ...createTouches(ttl, async (operation, endOf) => {
       const record = await readLive(operation);
       if (record === null || !isValue(record.value)) return false;

@@ -213,8 +213,9 @@ export class Leader {
 
   /** An earlier leader may have left the refused write at some replica. An entry of this term keeps it from coming back. */
   private fence({ key, base }: Command, held: CacheRecord | null): CacheRecord | null {
-    // Nor may a duplicate of it match once this node has evicted the value too.
-    if (held !== null && this.log.owns(held) && base !== baseOf({ ...held, value: null })) return held;
+    // Nor may a duplicate of it match once this node has evicted the value too, or has got it back.
+    const mayMatch = (value: string | null): boolean => held !== null && base === baseOf({ ...held, value });
+    if (this.log.owns(held) && !mayMatch(null) && !mayMatch("")) return held;
     const { self, incarnation, ttl } = this.group.kit;
     const version = { counter: this.log.last + 1, node: self, incarnation };
     const record = this.renewed(held ?? { key, version, value: null, expireAtMs: ttl.nowMs(), operation: 0 });

@@ -120,6 +120,15 @@ export function createChanges(ttl: TtlClock) {
     };
   }
 
+  /** As a touch, it does not outdate what is being loaded in place of the value. */
+  function buried(operation: Operation, lost: CacheRecord): Decide<boolean> {
+    return (held) => {
+      const isSame = held !== null && compareVersions(lastChange(held), lastChange(lost)) === 0;
+      if (!isSame || isLive(held)) return { next: null, result: false };
+      return { next: { value: null, expireAtMs: operation.startedMs }, isTouch: true, result: true };
+    };
+  }
+
   function swapped(
     operation: Operation,
     expected: string | null,
@@ -130,7 +139,7 @@ export function createChanges(ttl: TtlClock) {
     return (held, version) => swap(held, expected, next, version);
   }
 
-  return { isLive, ending, updated, swapped, filled, touched };
+  return { isLive, ending, updated, swapped, filled, touched, buried };
 }
 
 export function foundIn(record: CacheRecord, source: HitSource): Found {

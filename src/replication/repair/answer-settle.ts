@@ -14,7 +14,7 @@ export function answerSettle(
 ): void {
   const { epoch } = membership;
   const isHeld = ({ key, version }: CacheRecord): boolean =>
-    compareMaybeVersions(store.get(key)?.version ?? null, version) >= 0;
+    compareMaybeVersions(store.peek(key)?.version ?? null, version) >= 0;
   const own = records.filter(({ key }) => membership.ownersOf(key).includes(self));
   if (!own.every(isHeld)) hooks.sometimes("settled-late");
   takeOver(own, () => {

@@ -129,7 +129,7 @@ export class TreeSession implements PendingCall {
     for (const { depth, bits, digests, held } of branches) {
       for (const { key, version } of held) {
         characters += RECORD_CHARACTERS + key.length;
-        const own = store.get(key);
+        const own = store.peek(key);
         const isNewer = own === undefined || compareVersions(version, own.version) > 0;
         if (isNewer) this.wanted.push(key);
         this.namedInVain = isNewer ? 0 : this.namedInVain + 1;
@@ -166,7 +166,7 @@ export class TreeSession implements PendingCall {
       const { store } = this.host;
       // Perhaps the same came from elsewhere meanwhile, or something newer.
       this.hasGained ||= records.some(({ key, version }) => {
-        const own = store.get(key);
+        const own = store.peek(key);
         return own !== undefined && compareVersions(own.version, version) >= 0;
       });
       if (!this.isOver) this.send();
@@ -221,7 +221,7 @@ export function answerFetch(host: PullHost, request: FetchRequest): PullReply {
   for (const key of request.keys) {
     if (characters >= charactersMax) break;
     coveredTo = key;
-    const record = host.store.get(key);
+    const record = host.store.peek(key);
     if (record === undefined) continue;
     records.push(record);
     characters += RECORD_CHARACTERS + key.length + (record.value?.length ?? 0);

@@ -53,6 +53,15 @@ export class LruEvictor {
     return undefined;
   }
 
+  /** The keys of values, the one used last first. O(skipped) before the first one. */
+  *recentKeys(records: RecordMap, skipped: number): Iterable<string> {
+    const { order } = this;
+    for (let slot = order.before(0), place = 0; slot !== 0; slot = order.before(slot), place++) {
+      const key = place < skipped ? undefined : records.keyInSlot(slot, order.labelOf(slot));
+      if (key !== undefined) yield key;
+    }
+  }
+
   /** How many keys are listed without a value, have one and are not listed, or are in the wrong place: 0, unless the list is wrong. */
   differencesFrom(records: RecordMap): number {
     const listed = records.page(VALUES).records.filter(({ key }) => records.slotOf(key) !== 0).length;

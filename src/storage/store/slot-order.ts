@@ -42,6 +42,11 @@ export class SlotOrder {
     return this.at(0, AFTER);
   }
 
+  /** The slot that was used just before this one. That of 0 is the newest; 0 for none. */
+  before(slot: number): number {
+    return this.at(slot, BEFORE);
+  }
+
   labelOf(slot: number): number {
     return this.at(slot, LABEL);
   }

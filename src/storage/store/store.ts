@@ -16,6 +16,12 @@ import type { Change, NoteChanges } from "./record-index.ts";
 export interface Store {
   /** What is held of the key, live or not, ending by the clock as it is set now; but not what is past its grace. */
   get(key: string): CacheRecord | undefined;
+  /** The same for background work: where values are evicted, this does not count as a use. */
+  peek(key: string): CacheRecord | undefined;
+  /** The keys of values in the order of their last use, the latest first. None without eviction. The store must not change meanwhile. */
+  recentKeys(skipped: number): Iterable<string>;
+  /** Gives evicted values back: those of which just this version is held without its value. Others may be evicted for them. */
+  restore(records: readonly CacheRecord[]): void;
   /** True while there is no room for another key; or for a larger value in the place of what is held. */
   isFull(held?: CacheRecord): boolean;
   /**
@@ -238,15 +244,33 @@ export function createStore(
     if (next !== state.deref()) state.reset(next);
   }
 
+  function peek(key: string): CacheRecord | undefined {
+    // The node notices a step back of its clock only when it looks. It must do so before it stores a new key, or that ends early.
+    const nowMs = ttl.nowMs();
+    const record = state.deref().records.get(key);
+    return record === undefined || isPast(record, nowMs) ? undefined : ttl.asSetNow(record);
+  }
+
   return {
     get(key) {
-      // The node notices a step back of its clock only when it looks. It must do so before it stores a new key, or that ends early.
-      const nowMs = ttl.nowMs();
-      const record = state.deref().records.get(key);
-      if (record === undefined || isPast(record, nowMs)) return undefined;
+      const record = peek(key);
+      if (record === undefined) return undefined;
       evictor?.noteUsed(recordsOf(state), key);
       hooks?.witness?.used?.(key);
-      return ttl.asSetNow(record);
+      return record;
+    },
+    peek,
+    recentKeys: (skipped) => evictor?.recentKeys(recordsOf(state), skipped) ?? [],
+    restore(records) {
+      const nowMs = ttl.nowMs();
+      const draft = begin();
+      for (const { key, version, value } of records) {
+        const held = draft.records.get(key);
+        if (value === null || held?.value !== null || held.expireAtMs <= nowMs) continue;
+        if (compareMaybeVersions(held.version, version) === 0 && room.fits({ key, value }))
+          put(draft, held, { ...held, value });
+      }
+      commitWrites(draft, [], nowMs);
     },
     isFull: (held) => room.isFull(withRoom(), held),
     fits: (record) => room.fits(record),

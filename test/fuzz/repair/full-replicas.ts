@@ -89,7 +89,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
       takeOver,
       hooks: { ...NO_HOOKS, sizes },
       trees: { with: treeOf },
-      store: { get: (key: string) => records.get(key), noteForgotten() {} },
+      store: { peek: (key: string) => records.get(key), noteForgotten() {} },
       shared: {
         isLarge: () => false,
         inOrder: (_: string, after?: string | null) =>

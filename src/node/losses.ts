@@ -1,0 +1,201 @@
+/**
+ * Announces values that have expired or were evicted.
+ *
+ * That a replica has lost a value says little: it may have missed a renewal, others may still serve the value, and its own log may bring
+ * it back. So the replica asks the policy to replace just that write by a tombstone (`PolicyNode.bury`), and announces it only if it did.
+ * The tombstone makes the event true and final, and no second replica finds the write any more.
+ *
+ * Every replica tries, so a failure loses no event. Each leaves those before it some time, and mostly finds their tombstone then.
+ */
+import { inBackground, type TimerHandle } from "@phyxius/clock";
+import { hashText } from "../base/hash.ts";
+import { type NamedKey, namedKeyOf } from "../base/key-names.ts";
+import { isLockKey } from "../base/lock-record.ts";
+import { lastChange } from "../base/record-changes.ts";
+import type { CacheRecord } from "../base/record.ts";
+import { after } from "../base/timers.ts";
+import { compareVersions } from "../base/version.ts";
+import type { OperationSettings } from "../operations/host.ts";
+import type { Operation } from "../replication/operation.ts";
+import { HEAP_BYTES } from "../storage/store/heap-room.ts";
+import { isValue } from "../storage/store/stored-value.ts";
+import type { CacheNode } from "./cache-node.ts";
+
+export type LossCause = "expired" | "evicted";
+
+export interface Loss {
+  readonly cause: LossCause;
+  readonly named: NamedKey;
+  /** Without its value. */
+  readonly record: CacheRecord;
+}
+
+export interface LossListener {
+  /** This node has lost the value. Called in the middle of that change. Returns whether to announce it, which costs a write. */
+  readonly onLoss: (loss: Loss) => boolean;
+  /** The cluster has lost it. */
+  readonly announce: (loss: Loss) => void;
+}
+
+export interface LossParts extends Pick<OperationSettings, "eviction" | "timing"> {
+  /** What the keys of a namespace begin with in its present generation. */
+  readonly prefixFor: (namespace: string | undefined) => Promise<string>;
+}
+
+interface Claim extends Loss {
+  attempts: number;
+}
+
+/** For each replica before this one, and before another attempt. */
+const TURN_MS = 500;
+/** By then the others have evicted the value too. Otherwise the claim would count as a use there, and a newer value would go. */
+const EVICTED_MS = 100;
+const ATTEMPTS_MAX = 20;
+const RUNNING_MAX = 64;
+/** A claim takes about 200 bytes, so all of them take up to a tenth of the heap. */
+const CLAIMS_MAX = HEAP_BYTES / 2048;
+/** Another node may find a value expired so much earlier. */
+const CLOCKS_APART_MS = 1000;
+
+const isSameWrite = (one: CacheRecord, other: CacheRecord): boolean =>
+  compareVersions(lastChange(one), lastChange(other)) === 0;
+
+/** Returns how to end it. A node has one listener at most. */
+export function watchLosses(node: CacheNode, parts: LossParts, listener: LossListener): () => void {
+  const { self, state, membership, operations, policy, store, ttl } = node;
+  const clock = inBackground(node.clock);
+  /** Those of this turn of the event loop, by how long they wait. */
+  const arrived = new Map<number, Claim[]>();
+  const timers = new Set<TimerHandle>();
+  const due: Claim[] = [];
+  let [claims, running] = [0, 0];
+  let isOver = false;
+
+  function causeOf(held: CacheRecord, next: CacheRecord): LossCause | null {
+    const leftMs = ttl.remainingMs(held);
+    if (!isSameWrite(held, next)) return leftMs <= 0 ? "expired" : null;
+    if (next.value !== null) return null;
+    // Under another version, a peer has found it gone.
+    const isOwn = compareVersions(held.version, next.version) === 0;
+    if (leftMs <= (isOwn ? 0 : CLOCKS_APART_MS)) return "expired";
+    return parts.eviction === "lru" ? "evicted" : null;
+  }
+
+  /** Whether the write that replaces an expired value began after its end, and so is no renewal. Only a node without peers knows. */
+  function beganAfter(held: CacheRecord): boolean {
+    const longestMs = Math.max(0, clock.now().monoMs - node.underWay.oldestMs());
+    return membership.others.length === 0 && longestMs + 1 < -ttl.remainingMs(held);
+  }
+
+  function onReplaced(held: CacheRecord, next: CacheRecord): void {
+    const cause = isValue(held.value) && !isLockKey(held.key) ? causeOf(held, next) : null;
+    const named = cause && namedKeyOf(held.key);
+    if (cause === null || named === null) return;
+    const claim: Claim = { cause, named, record: { ...held, value: null }, attempts: 0 };
+    if (!listener.onLoss(claim)) return;
+    if (!isSameWrite(held, next)) {
+      // It fails only if the node stops meanwhile.
+      if (beganAfter(held)) announceIf(claim, async () => true).catch(() => {});
+    } else if (claims < CLAIMS_MAX) {
+      claims++;
+      const evictedMs = membership.others.length === 0 ? 0 : EVICTED_MS;
+      wait(claim, cause === "expired" ? Math.max(0, Math.ceil(ttl.remainingMs(held))) : evictedMs);
+    }
+  }
+
+  /** How many replicas that seem to be up come before this one; -1 if it is none. */
+  function placeFor(key: string): number {
+    const { nodes } = state.deref();
+    const present = membership.ownersOf(key).filter((replica) => nodes.get(replica)?.isSuspected !== true);
+    return present.indexOf(self);
+  }
+
+  function wait(claim: Claim, atLeastMs: number): void {
+    if (arrived.size === 0) void Promise.resolve().then(startTimers);
+    const delayMs = atLeastMs + TURN_MS * Math.max(0, placeFor(claim.record.key));
+    const together = arrived.get(delayMs) ?? [];
+    arrived.set(delayMs, together);
+    together.push(claim);
+  }
+
+  function startTimers(): void {
+    const groups = isOver ? [] : [...arrived];
+    arrived.clear();
+    for (const [delayMs, together] of groups) {
+      if (delayMs === 0) begin(together);
+      else {
+        const timer: TimerHandle = after(clock, delayMs, () => {
+          timers.delete(timer);
+          begin(together);
+        });
+        timers.add(timer);
+      }
+    }
+  }
+
+  function begin(together: readonly Claim[]): void {
+    for (const claim of together) {
+      if (running < RUNNING_MAX) void run(claim);
+      else due.push(claim);
+    }
+  }
+
+  async function run(first: Claim): Promise<void> {
+    running++;
+    for (let claim: Claim | undefined = first; claim !== undefined; claim = takeDue()) {
+      try {
+        await attempt(claim);
+        claims--;
+      } catch {
+        if (++claim.attempts < ATTEMPTS_MAX) wait(claim, TURN_MS);
+        else claims--;
+      }
+    }
+    running--;
+  }
+
+  /** Replicas with a backlog take it in different orders, so they share the work and do not compete for a key. */
+  function takeDue(): Claim | undefined {
+    const last = due.pop();
+    if (last === undefined || due.length === 0) return last;
+    const place = hashText(`${self} ${claims}`) % due.length;
+    const taken = due[place];
+    due[place] = last;
+    return taken;
+  }
+
+  async function attempt(claim: Claim): Promise<void> {
+    const { record } = claim;
+    const held = store.peek(record.key);
+    const turn = node.clock.giveWay?.() ?? null;
+    if (turn !== null) await turn;
+    if (isOver || held?.value !== null || !isSameWrite(held, record)) return;
+    await announceIf(claim, () =>
+      operations.run(operations.begin("touch", record.key, parts.timing.deadlineMs), (operation) =>
+        policy.bury === undefined ? isMissing(operation) : policy.bury(operation, held),
+      ),
+    );
+  }
+
+  /** For a policy that cannot bury. */
+  async function isMissing(operation: Operation): Promise<boolean> {
+    return placeFor(operation.key) === 0 && (await policy.get(operation)) === null;
+  }
+
+  async function announceIf(loss: Loss, confirm: () => Promise<boolean>): Promise<void> {
+    // The values of a cleared namespace are gone already.
+    const isPresent = loss.record.key.startsWith(await parts.prefixFor(loss.named.namespace));
+    if (isPresent && (await confirm()) && !isOver) listener.announce(loss);
+  }
+
+  function end(): void {
+    if (!isOver) node.onReplaced(null);
+    isOver = true;
+    due.length = 0;
+    for (const timer of timers) timer.cancel();
+  }
+
+  node.onReplaced(onReplaced);
+  operations.onEnd(end);
+  return end;
+}
