@@ -3,6 +3,8 @@ import type { Invariant } from "../../sim/engine/contract/invariant.ts";
 import type { Bug } from "../../sim/cache/bugs/bug.ts";
 import { ageFromItsArrival } from "./age-from-its-arrival.ts";
 import { aliasedValues } from "./aliased-values.ts";
+import { announcesOwnLoss } from "./announces-own-loss.ts";
+import { announcesWithoutTombstone } from "./announces-without-tombstone.ts";
 import { answersOfAFormerLife } from "./answers-of-a-former-life.ts";
 import { clocksNeverCompared } from "./clocks-never-compared.ts";
 import { copyOutlivesItsValue } from "./copy-outlives-its-value.ts";
@@ -22,6 +24,7 @@ import { handlerWithoutMethods } from "./handler-without-methods.ts";
 import { healthWrittenBack } from "./health-written-back.ts";
 import { noLateHit } from "./invariants/no-late-hit.ts";
 import { heedsWhatIsOver } from "./heeds-what-is-over.ts";
+import { hitsNotReported } from "./hits-not-reported.ts";
 import { lastArrivalWins } from "./last-arrival-wins.ts";
 import { lateFill } from "./late-fill.ts";
 import { leaseFromItsArrival } from "./lease-from-its-arrival.ts";
@@ -474,6 +477,33 @@ export const bugs: readonly Bug[] = [
     scenario: "large-store",
     expected: ["bounds"],
     ...rebuildsAtOnce,
+  },
+  {
+    id: 54,
+    name: "hits-not-reported",
+    defect: "Only the leader counts a read as a use, so its followers evict the keys that are read most.",
+    schedule: "Other keys fill the nodes while one is only read, and then the leader fails.",
+    scenario: "hot-keys-failover",
+    expected: ["hot-keys-survive"],
+    ...hitsNotReported,
+  },
+  {
+    id: 55,
+    name: "announces-own-loss",
+    defect: "The first replica announces each value that it loses, without asking the others.",
+    schedule: "That replica misses a renewal, or reads a value from its journal whose end was announced.",
+    scenario: "announced-expiries",
+    expected: ["no-contradiction"],
+    ...announcesOwnLoss,
+  },
+  {
+    id: 56,
+    name: "announces-without-tombstone",
+    defect: "An evicted value is announced once a read misses, and nothing keeps it from coming back.",
+    schedule: "A replica outside of the read's quorum still has the value, or a journal brings it back.",
+    scenario: "announced-evictions",
+    expected: ["no-contradiction"],
+    ...announcesWithoutTombstone,
   },
 ];
 

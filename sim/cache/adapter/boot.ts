@@ -12,6 +12,7 @@ import { createValues } from "../../../src/storage/store/serializer.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { SystemNode } from "../../engine/contract/system.ts";
+import { watchAnnouncements } from "../monitors/announcements.ts";
 import { createHoldings } from "../monitors/holdings.ts";
 import { requireKept } from "../monitors/kept-records.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
@@ -28,7 +29,7 @@ import { sharedFiles } from "./shared-files.ts";
 import { createEnding } from "./ending.ts";
 import { wireFormatsOf } from "./cache-frames.ts";
 import { createPerformers } from "./performers.ts";
-import { forgetsEarly, nearCopiesOf } from "./cache-settings.ts";
+import { announces, forgetsEarly, nearCopiesOf } from "./cache-settings.ts";
 import {
   type Incarnation,
   incarnationOf,
@@ -62,8 +63,10 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     files: machine.release === PRESENT ? files : null,
     look: (key) => witness?.look(key),
   });
+  const listen = announces(plan) ? watchAnnouncements(machine, plan, policy) : null;
   const performerOf = (cache: Cache): SystemNode["perform"] => {
     watches.started(cache);
+    listen?.(cache);
     return performerFor(cache);
   };
   // The node does not know this, but its memory is lost whether it finds out or not.

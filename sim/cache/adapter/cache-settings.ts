@@ -98,6 +98,8 @@ const PROGRAM = {
     "The program turns values into text by itself: into short texts (1), longer ones (2), or such as fill several pages (3).",
   toldNew:
     "Any number: a node is told that it has never stored anything, and does not ask others whether that is so.",
+  announces:
+    "Any number: nodes announce expired and evicted values, as for keyspace notifications. A false announcement breaks no-contradiction.",
   laterMessages:
     "Machines after each that speaks a later version of messages too, as a release to come will. They do not.",
 };
@@ -256,6 +258,11 @@ export function keepingOf(
 /** Whether a full node evicts values. Then a read that finds nothing says nothing about the past. */
 export function evicts({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return thresholds?.["stubsMax"] !== undefined;
+}
+
+/** Whether nodes announce the values that they lose. A server does not: it listens to its node by itself. */
+export function announces({ thresholds, protocol }: Pick<Plan, "thresholds" | "protocol">): boolean {
+  return thresholds?.["announces"] !== undefined && protocol !== "redis";
 }
 
 /** Whether a full node refuses new keys, and the plan leaves little room. Then some replicas of a key may lack it for good. */

@@ -6,6 +6,7 @@ import { excuses } from "./excuses.ts";
 import { exclusiveLocks } from "./exclusive-locks.ts";
 import { judgingHits, unlessEvicted, unlessFull, unlessRefused } from "./with-eviction.ts";
 import { healthFollowsHistory } from "./health-follows-history.ts";
+import { hotKeysSurvive } from "./hot-keys-survive.ts";
 import { increments } from "./increments.ts";
 import { loadsAreStored } from "./loads-are-stored.ts";
 import { nearCopies, outsideCopies } from "./bounded-copies.ts";
@@ -43,6 +44,7 @@ export const invariants: readonly Invariant[] = [
   noResurrection,
   createNoExpiredHit({ copies: "near" }),
   judgingHits(acknowledgedWritesSurvive),
+  hotKeysSurvive,
   unlessEvicted(replicasConverge),
   unlessEvicted(replicationFactor),
   spreadOverZones,

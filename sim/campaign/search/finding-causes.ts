@@ -34,6 +34,7 @@ export const OWED_BY_ALL: ReadonlySet<string> = new Set([
   "increments",
   "exclusive-locks",
   "members-agree",
+  "hot-keys-survive",
   "spread-over-zones",
   "no-contradiction",
   "no-early-failures",

@@ -14,6 +14,7 @@ test("every invariant has its own name and says in one line what it demands", ()
     "no-resurrection",
     "no-expired-hit",
     "acknowledged-writes-survive",
+    "hot-keys-survive",
     "replicas-converge",
     "replication-factor",
     "spread-over-zones",

@@ -1,0 +1,116 @@
+import { DEFAULT_TIMING } from "../../../src/index.ts";
+import { REPORT_MS } from "../../../src/operations/hot-keys.ts";
+import { byKey } from "../../engine/check/by-key.ts";
+import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
+import { disturbancesOf } from "../../engine/check/disturbances.ts";
+import { counted, placed, quoted } from "../../engine/check/wording.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { TimeSpan } from "../../engine/kernel/time-span.ts";
+import { announces, evicts } from "../adapter/cache-settings.ts";
+import { hasApiOperations } from "../adapter/uses.ts";
+
+/** These keep a machine from the others, and leave its values as they are until it restarts. */
+const FAILOVERS: ReadonlySet<string> = new Set(["crash", "pause", "partition"]);
+
+/**
+ * A replica evicts a value only after `recordsMax` others were used. So a miss is wrong if all of this holds:
+ *
+ * - Two hits came while nothing disturbed the cluster, so far apart that every replica has heard of the first, and has the value.
+ * - Since the first one, clients have used fewer other keys than a node has room for.
+ * - Since then, machines have at most crashed, paused or been cut off, and none has restarted.
+ * - The key was not deleted since, and none of its values has a time to live.
+ */
+export const hotKeysSurvive = defineInvariant({
+  name: "hot-keys-survive",
+  isUnconditional: true,
+  isPrefixClosed: true,
+  looksInside: true,
+  summary: "Where values are evicted, one that was read recently is still there after a failover.",
+  check(run) {
+    if (!isPredictable(run.plan)) return [];
+    const unrest = [...disturbancesOf(run.plan), ...run.longJourneys];
+    return [...byKey(run.history)].flatMap(([key, operations]) => {
+      if (run.owners(key) === null || operations.some(({ ttlMs }) => ttlMs !== null)) return [];
+      const hits = operations.filter((operation) => isHit(operation, run));
+      const losses = operations.filter(isMiss).flatMap((miss) => lossAt(miss, hits, unrest, run) ?? []);
+      return losses.slice(0, 1);
+    });
+  },
+});
+
+/** Whether the history names all keys that nodes use, the plan says when faults happen, and room is counted in keys. */
+function isPredictable(plan: Plan): boolean {
+  const { recordsMax, bytesMax } = plan.thresholds ?? {};
+  return (
+    evicts(plan) &&
+    recordsMax !== undefined &&
+    bytesMax === undefined &&
+    plan.protocol === undefined &&
+    plan.changes === undefined &&
+    plan.deadlineMs <= DEFAULT_TIMING.deadlineMs &&
+    !announces(plan) &&
+    !hasApiOperations(plan) &&
+    plan.faults.every(({ when }) => when === undefined)
+  );
+}
+
+function overlaps({ fromUs, untilUs }: TimeSpan, startUs: number, endUs: number): boolean {
+  return fromUs <= endUs && untilUs >= startUs;
+}
+
+/** A load may also have found what the loader of another client gave. */
+function isHit({ kind, key, value, effect, callUs, returnUs }: Operation, { loads }: RunRecord): boolean {
+  if (kind === "get") return value !== null;
+  const isShared = loads.some((load) => load.key === key && overlaps(load, callUs, returnUs));
+  return kind === "getOrLoad" && effect === "found" && !isShared;
+}
+
+function isMiss({ kind, result, value, effect }: Operation): boolean {
+  return result === "ok" && (kind === "get" ? value === null : kind === "getOrLoad" && effect === "wrote");
+}
+
+function lossAt(
+  miss: Operation,
+  hits: readonly Operation[],
+  unrest: readonly TimeSpan[],
+  run: RunRecord,
+): Counterexample | null {
+  const { plan, history } = run;
+  // A report, a fetch and its answer. At rest, each message takes less than half of the deadline.
+  const spreadUs = 1000 * (REPORT_MS + 1.5 * plan.deadlineMs);
+  const earlier = hits.filter(({ returnUs }) => returnUs < miss.callUs);
+  for (const first of earlier.toReversed()) {
+    const second = earlier.find(({ callUs }) => callUs >= first.returnUs + spreadUs);
+    const sinceUs = first.callUs - spreadUs;
+    if (second === undefined || unrest.some((span) => overlaps(span, sinceUs, second.returnUs))) continue;
+    const since = history.filter(({ callUs, returnUs }) => callUs <= miss.returnUs && returnUs >= sinceUs);
+    const others = new Set(since.map(({ key }) => key)).size - 1;
+    const room = plan.thresholds?.["recordsMax"] ?? 0;
+    if (others >= room || mayBeDeleted(miss, sinceUs, run) || !hasOnlyFailovers(plan, sinceUs, miss.returnUs))
+      return null;
+    const summary =
+      `${placed(miss)} did not find ${quoted(miss.key)}, though clients had used only ${counted(others, "other key")} since ` +
+      `${placed(first)} found it, and a node has room for ${room}`;
+    return { key: miss.key, summary, operations: [first, second, miss] };
+  }
+  return null;
+}
+
+function mayBeDeleted(miss: Operation, sinceUs: number, { history }: RunRecord): boolean {
+  return history.some(
+    ({ kind, key, result, callUs, returnUs }) =>
+      kind === "delete" &&
+      key === miss.key &&
+      callUs <= miss.returnUs &&
+      (result === "indeterminate" || (result === "ok" && returnUs >= sinceUs)),
+  );
+}
+
+function hasOnlyFailovers({ faults }: Plan, sinceUs: number, untilUs: number): boolean {
+  return faults.every(({ kind, startMs, endMs }) => {
+    if (!overlaps({ fromUs: 1000 * startMs, untilUs: 1000 * endMs }, sinceUs, untilUs)) return true;
+    return FAILOVERS.has(kind) && (kind !== "crash" || 1000 * endMs > untilUs);
+  });
+}
