@@ -34,6 +34,7 @@ export function attachLog(
       policyState: durable.text,
     }),
     live: () => state.deref().records.values(),
+    liveOf: (key) => recordsOf(state).get(key),
     liveBytes: () => recordsOf(state).heapBytes,
     isVote: votes.has,
     epoch: () => membership.epoch,

@@ -14,6 +14,7 @@ import type { QuorumCallHost } from "../replication/quorum/quorum-call.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import type { ReplyMessage } from "../base/messages.ts";
 import type { Answer } from "./dispatch.ts";
+import { LONG_VALUES_CHARACTERS } from "../storage/store/heap-room.ts";
 import { frameBytesMax } from "../wire/frame-bytes.ts";
 import type { Knowledge } from "./knowledge.ts";
 import { createConfigurationSync } from "./configuration-sync.ts";
@@ -101,6 +102,13 @@ export function createMessaging(messaging: MessagingOptions): Messaging {
     incarnation,
     incarnations,
     membership,
+    longValues: {
+      clock,
+      charactersMax: LONG_VALUES_CHARACTERS,
+      retryMs: timing.retryMs / 2,
+      // A small part of the time for which a message may be under way: see `IN_FLIGHT`.
+      heldMsMax: Math.min(timing.deadlineMs, timing.graceMs / 32),
+    },
     slotsMax: sizeOf(hooks, "callSlots"),
     witness: hooks.witness,
     onWork: hooks.onWork,

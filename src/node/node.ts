@@ -406,6 +406,9 @@ export function createNode(
   async function stop(): Promise<void> {
     await operations.end();
     rpc.stop();
+    // After a contradiction, the store may be wrong.
+    const rewriting = failStop.problem === null ? log?.dropPatches?.() : null;
+    if (rewriting) await rewriting;
     log?.close();
   }
 }

@@ -151,6 +151,7 @@ export async function openNode(
       retryMsMax: timing.retryMsMax * MENDING_FACTOR,
       random: resolved.random,
       slackBytes: limits.logSlackBytes,
+      hasPatches: found.hasPatches,
       onWork: options.hooks?.onWork,
     },
     ownIncarnation,

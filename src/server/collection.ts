@@ -1,25 +1,23 @@
 /**
  * A hash or a set as one immutable value of the cache. A set is a hash whose values are empty.
  *
- * The cache decodes and encodes a whole value for each operation. So the entries are packed into one string, `|field^value|…|`,
- * which is copied and searched much faster than an object for each entry is built. Write-ahead logs hold this format.
+ * The entries are packed into one string, `|field^value|…|`, which is copied and searched much faster than an object for each entry is
+ * built. Write-ahead logs hold this format. Commands work on that string as it stands in the value's JSON, with its escapes.
  */
+import {
+  COLLECTION,
+  type Collection,
+  collectionOf,
+  type CollectionType,
+  escapedIn,
+} from "../storage/store/collection-text.ts";
 import { Failure } from "./protocol/reply.ts";
 import { bufferOf, type Text } from "./text.ts";
 
-export type CollectionType = "hash" | "set";
+export type { Collection, CollectionType };
 export type Field = readonly [name: Text, value: Text];
 
-/** Distinguishes a collection from the objects of a program that embeds the cache. */
-const TYPE = "\0redis";
-
-export interface Collection {
-  readonly [TYPE]: CollectionType;
-  readonly size: number;
-  readonly packed: string;
-}
-
-/** Every write replicates the whole collection, and the node does nothing else while it lists one. */
+/** Every write copies the whole collection in memory, and the node does nothing else while it lists one. */
 const SIZE_MAX = 65_536;
 const BYTES_MAX = 4_194_304;
 /** For more fields than this, unpacking everything is cheaper than a search for each. */
@@ -31,35 +29,38 @@ const BINARY = "`b";
 
 function pack(text: Text): string {
   if (typeof text !== "string") return BINARY + bufferOf(text).toString("base64");
-  return text.replaceAll(/[`|^]/g, (character) => `\`${SPECIAL.indexOf(character)}`);
+  const packed = text.replaceAll(/[`|^]/g, (character) => `\`${SPECIAL.indexOf(character)}`);
+  return JSON.stringify(packed).slice(1, -1);
 }
 
-function unpack(packed: string): Text {
+function unpack(escaped: string): Text {
+  const packed = escaped.includes("\\") ? (JSON.parse(`"${escaped}"`) as string) : escaped;
   if (!packed.includes("`")) return packed;
   if (packed.startsWith(BINARY)) return new Uint8Array(Buffer.from(packed.slice(BINARY.length), "base64"));
   return packed.replaceAll(/`(\d)/g, (_escape, digit: string) => SPECIAL.charAt(Number(digit)));
 }
 
 export function emptyCollection(type: CollectionType): Collection {
-  return { [TYPE]: type, size: 0, packed: "|" };
+  return collectionOf(type, 0, ["|"]);
 }
 
 export function isCollection(value: unknown): value is Collection {
-  return typeof value === "object" && value !== null && TYPE in value;
+  return typeof value === "object" && value !== null && COLLECTION in value;
 }
 
 /** As the command TYPE names it. */
 export function typeOf(value: unknown): CollectionType | "string" | "none" {
   if (value === undefined) return "none";
-  return isCollection(value) ? value[TYPE] : "string";
+  return isCollection(value) ? value[COLLECTION] : "string";
 }
 
-function mapPacked<Item>({ packed }: Collection, make: (name: string, value: string) => Item): Item[] {
+function mapPacked<Item>(collection: Collection, make: (name: string, value: string) => Item): Item[] {
+  const packed = escapedIn(collection);
   const items: Item[] = [];
   for (let start = 1; start < packed.length;) {
     const middle = packed.indexOf("^", start);
     const end = packed.indexOf("|", middle);
-    if (middle < 0 || end < 0) throw new Failure("ERR the value is no valid hash or set; delete the key");
+    if (middle < 0 || end < 0) throw invalid();
     items.push(make(packed.slice(start, middle), packed.slice(middle + 1, end)));
     start = end + 1;
   }
@@ -79,7 +80,25 @@ export function namesOf(collection: Collection): Text[] {
   return mapPacked(collection, unpack);
 }
 
-export function valueOf({ packed }: Collection, name: Text): Text | null {
+/** The entries at these places of the order of insertion. It unpacks no others. */
+export function fieldsAt(collection: Collection, places: readonly number[]): Field[] {
+  const packed = escapedIn(collection);
+  const found = new Map<number, Field>();
+  let [reached, start] = [0, 0];
+  for (const place of new Set(places.toSorted((a, b) => a - b))) {
+    for (; reached < place; reached++) start = packed.indexOf("|", start + 1);
+    const middle = packed.indexOf("^", start);
+    if (start < 0 || middle < 0) throw invalid();
+    found.set(place, [
+      unpack(packed.slice(start + 1, middle)),
+      unpack(packed.slice(middle + 1, packed.indexOf("|", middle))),
+    ]);
+  }
+  return places.map((place) => found.get(place) as Field);
+}
+
+export function valueOf(collection: Collection, name: Text): Text | null {
+  const packed = escapedIn(collection);
   const head = `|${pack(name)}^`;
   const at = packed.indexOf(head);
   return at < 0 ? null : unpack(packed.slice(at + head.length, packed.indexOf("|", at + 1)));
@@ -94,35 +113,64 @@ export function valuesOf(collection: Collection, names: readonly Text[]): (Text 
   });
 }
 
+type Changes = readonly (readonly [name: Text, value: Text | null])[];
+
 /** Sets fields, and deletes those whose value is null. @throws Failure if the result is over the limits */
-export function withFields(
-  collection: Collection,
-  changes: readonly (readonly [name: Text, value: Text | null])[],
-): Collection {
-  const type = collection[TYPE];
-  let { size, packed } = collection;
-  if (changes.length <= SEARCHES_MAX) {
-    for (const [name, value] of changes) {
-      const head = `|${pack(name)}^`;
-      const at = packed.indexOf(head);
-      const [start, end] = at < 0 ? [-1, -1] : [at, packed.indexOf("|", at + 1)];
-      packed = packed.slice(0, start) + (value === null ? "" : head + pack(value)) + packed.slice(end);
-      size += Number(value !== null) - Number(at >= 0);
-    }
-  } else {
-    const index = indexOf(collection);
-    for (const [name, value] of changes) {
-      if (value === null) index.delete(pack(name));
-      else index.set(pack(name), pack(value));
-      if (index.size > SIZE_MAX) throw tooLarge(type);
-    }
-    ({ size } = index);
-    packed = `|${Array.from(index, ([name, value]) => `${name}^${value}|`).join("")}`;
+export function withFields(collection: Collection, changes: Changes): Collection {
+  const next = changes.length <= SEARCHES_MAX ? spliced(collection, changes) : repacked(collection, changes);
+  if (next.size > SIZE_MAX || isTooLong(next)) throw tooLarge(collection[COLLECTION]);
+  return next;
+}
+
+/** Searches each field, and copies the rest once. */
+function spliced(collection: Collection, changes: Changes): Collection {
+  const packed = escapedIn(collection);
+  /** By where an entry starts: what takes its place. */
+  const replaced = new Map<number, string>();
+  const added = new Map<string, string>();
+  let { size } = collection;
+  for (const [name, value] of changes) {
+    const head = `|${pack(name)}^`;
+    const entry = value === null ? "" : head + pack(value);
+    const at = packed.indexOf(head);
+    if (at >= 0 && replaced.get(at) !== "") {
+      replaced.set(at, entry);
+      if (value === null) size--;
+    } else if (value === null) added.delete(head);
+    else added.set(head, entry);
   }
-  // No UTF-16 unit takes more than three bytes.
-  if (size > SIZE_MAX || (packed.length * 3 > BYTES_MAX && Buffer.byteLength(packed) > BYTES_MAX))
-    throw tooLarge(type);
-  return { [TYPE]: type, size, packed };
+  const parts: string[] = [];
+  let start = 0;
+  let isChanged = added.size > 0;
+  for (const [at, entry] of [...replaced].toSorted(([a], [b]) => a - b)) {
+    parts.push(packed.slice(start, at), entry);
+    start = packed.indexOf("|", at + 1);
+    isChanged ||= entry !== packed.slice(at, start);
+  }
+  if (!isChanged) return collection;
+  parts.push(packed.slice(start, -1), ...added.values(), "|");
+  return collectionOf(collection[COLLECTION], size + added.size, parts);
+}
+
+function repacked(collection: Collection, changes: Changes): Collection {
+  const type = collection[COLLECTION];
+  const index = indexOf(collection);
+  for (const [name, value] of changes) {
+    if (value === null) index.delete(pack(name));
+    else index.set(pack(name), pack(value));
+    if (index.size > SIZE_MAX) throw tooLarge(type);
+  }
+  return collectionOf(type, index.size, [
+    "|",
+    Array.from(index, ([name, value]) => `${name}^${value}|`).join(""),
+  ]);
+}
+
+/** The escapes of JSON do not count. No UTF-16 unit takes more than three bytes. */
+function isTooLong(collection: Collection): boolean {
+  const escaped = escapedIn(collection);
+  if (escaped.length * 3 <= BYTES_MAX || Buffer.byteLength(escaped) <= BYTES_MAX) return false;
+  return Buffer.byteLength(collection.packed) > BYTES_MAX;
 }
 
 /** @throws Failure */
@@ -138,6 +186,10 @@ export function without(collection: Collection, names: readonly Text[]): Collect
     collection,
     names.map((name) => [name, null]),
   );
+}
+
+function invalid(): Failure {
+  return new Failure("ERR the value is no valid hash or set; delete the key");
 }
 
 function tooLarge(type: CollectionType): Failure {

@@ -9,12 +9,20 @@ import { WireError } from "./wire-error.ts";
 /** What there is of it; never renumber. */
 const HAS_VALUE = 1;
 const HAS_CHANGES = 2;
+const HAS_REFERENCE = 4;
 
-export function writeRecord(writer: FrameWriter, record: CacheRecord): void {
+/** On the wire, a long value may have an id, or be left out for one: see `transport/long-values.ts`. */
+export interface ReferringRecord extends CacheRecord {
+  readonly reference?: string;
+}
+
+export function writeRecord(writer: FrameWriter, record: ReferringRecord): void {
   writer.text(record.key);
   writeVersion(writer, record.version);
-  const { value, changes } = record;
-  writer.byte((value === null ? 0 : HAS_VALUE) + (changes === undefined ? 0 : HAS_CHANGES));
+  const { value, changes, reference } = record;
+  const form = (value === null ? 0 : HAS_VALUE) + (changes === undefined ? 0 : HAS_CHANGES);
+  writer.byte(reference === undefined ? form : form + HAS_REFERENCE);
+  if (reference !== undefined) writer.text(reference);
   if (value !== null) writer.text(value);
   writer.float64(record.expireAtMs);
   writer.varint(record.operation);
@@ -23,11 +31,17 @@ export function writeRecord(writer: FrameWriter, record: CacheRecord): void {
   for (const change of changes) writeVersion(writer, change);
 }
 
-export function readRecord(reader: FrameReader): CacheRecord {
+export function readRecord(reader: FrameReader): ReferringRecord {
   const key = reader.text();
   const version = readVersion(reader);
   const form = reader.byte();
-  if (form > HAS_VALUE + HAS_CHANGES) throw new WireError("malformed", `a record of form ${form}`);
+  if (form >= 2 * HAS_REFERENCE) throw new WireError("malformed", `a record of form ${form}`);
+  if (form < HAS_REFERENCE) return readContent(reader, key, version, form);
+  const reference = reader.text();
+  return { ...readContent(reader, key, version, form), reference };
+}
+
+function readContent(reader: FrameReader, key: string, version: Version, form: number): CacheRecord {
   const value = (form & HAS_VALUE) === 0 ? null : reader.text();
   const expireAtMs = readFinite(reader, "an expiry");
   const operation = reader.varint();

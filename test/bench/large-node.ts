@@ -53,6 +53,11 @@ export class LargeNode {
     return Number.parseInt(readFileSync(`/proc/${this.child.pid}/schedstat`, "utf8"), 10) / 1e6;
   }
 
+  /** To files and sockets. */
+  writtenBytes(): number {
+    return Number(/wchar: (\d+)/.exec(readFileSync(`/proc/${this.child.pid}/io`, "utf8"))?.[1]);
+  }
+
   rssBytes(): number {
     return 1024 * Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${this.child.pid}/status`, "utf8"))?.[1]);
   }

@@ -56,7 +56,7 @@ export async function throughputFigures(print: Print, words: readonly string[]):
   }
 }
 
-async function withCluster(
+export async function withCluster(
   policy: string,
   folder: string | null,
   work: (nodes: readonly LargeNode[]) => Promise<void>,

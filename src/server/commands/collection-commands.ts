@@ -1,5 +1,12 @@
 /** What the commands on hashes and on sets have in common. */
-import { type Collection, type CollectionType, type Field, fieldsOf, without } from "../collection.ts";
+import {
+  type Collection,
+  type CollectionType,
+  type Field,
+  fieldsAt,
+  fieldsOf,
+  without,
+} from "../collection.ts";
 import { createGlob, type Matches } from "../glob.ts";
 import type { KeyEvent } from "../notification-flags.ts";
 import { Failure, type Reply } from "../protocol/reply.ts";
@@ -73,18 +80,18 @@ export function sampleCountOf(text: Text): number {
 
 /** Up to `count` distinct entries, or for a negative count exactly so many, with repetitions. @throws Failure */
 export function sample(collection: Collection, count: number, random: () => number): readonly Field[] {
-  const fields = fieldsOf(collection);
-  if (fields.length === 0 || count >= fields.length) return fields;
-  let length = 0;
-  return Array.from({ length: Math.abs(count) }, () => {
-    const at = Math.floor(random() * fields.length);
-    const field = fields[at] as Field;
-    if (count > 0) {
-      fields[at] = fields.at(-1) as Field;
-      fields.pop();
-    }
-    length += field[0].length + field[1].length;
-    if (length <= SAMPLE_LENGTH_MAX) return field;
-    throw new Failure(`ERR value is out of range, the sample would exceed ${SAMPLE_LENGTH_MAX} bytes`);
+  let left = collection.size;
+  if (left === 0 || count >= left) return fieldsOf(collection);
+  /** A place that was drawn stands for the last one that is left. */
+  const swapped = new Map<number, number>();
+  const places = Array.from({ length: Math.abs(count) }, () => {
+    const at = Math.floor(random() * left);
+    const place = swapped.get(at) ?? at;
+    if (count > 0) swapped.set(at, swapped.get(--left) ?? left);
+    return place;
   });
+  const fields = fieldsAt(collection, places);
+  if (fields.reduce((sum, [name, value]) => sum + name.length + value.length, 0) <= SAMPLE_LENGTH_MAX)
+    return fields;
+  throw new Failure(`ERR value is out of range, the sample would exceed ${SAMPLE_LENGTH_MAX} bytes`);
 }

@@ -19,6 +19,9 @@ export const HEAP_BYTES = Math.min(
 /** What each store of copies may take besides: near copies, those in the making, hints, and writes on their way to replicas. */
 export const COPIES_HEAP_BYTES = HEAP_BYTES / 16;
 
+/** Of the long values that a node remembers as the bases of patches, for its peers and for its log each. Mostly the store holds them anyway. */
+export const LONG_VALUES_CHARACTERS = HEAP_BYTES / 64;
+
 function oldGenerationBytes(): number {
   const limit = getHeapStatistics().heap_size_limit;
   const flags = [process.env["NODE_OPTIONS"], ...process.execArgv].join(" ");

@@ -11,6 +11,7 @@ import { LONE_SURROGATE } from "../../base/arguments.ts";
 import { InvalidArgumentError, messageOf, UnreadableValueError } from "../../base/errors.ts";
 import { describe } from "../../base/names.ts";
 import type { Limits } from "../../base/options.ts";
+import { collectionIn, jsonOfCollection } from "./collection-text.ts";
 import { jsonOf } from "./whole-json.ts";
 
 /** Turns values into text and back: `JSON` is one, and so are many packages for richer values. */
@@ -52,7 +53,7 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
   function textOf(value: unknown): string {
     if (serializer === undefined) {
       if (typeof value === "string") return MAY_BE_ESCAPED.test(value) ? JSON.stringify(value) : `"${value}"`;
-      return isUint8Array(value) ? BYTES + base64Of(value) : jsonOf(value);
+      return isUint8Array(value) ? BYTES + base64Of(value) : (jsonOfCollection(value) ?? jsonOf(value));
     }
     let text: unknown;
     try {
@@ -94,7 +95,7 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
     },
     decode<T>(text: string): T {
       if (isPlainString(text)) return text.slice(1, -1) as T;
-      if (!text.startsWith(MARK)) return JSON.parse(text) as T;
+      if (!text.startsWith(MARK)) return (collectionIn(text) ?? JSON.parse(text)) as T;
       if (text.startsWith(BYTES)) return bytesOf(text.slice(BYTES.length)) as T;
       if (serializer === undefined) {
         throw new UnreadableValueError(

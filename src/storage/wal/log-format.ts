@@ -9,6 +9,9 @@ import { mix32 } from "../../base/hash.ts";
 import { InvalidArgumentError } from "../../base/errors.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { MembershipState } from "../../base/state.ts";
+import { isPatch, type Patch } from "../../base/text-patch.ts";
+import type { Version } from "../../base/version.ts";
+import { readVersion, writeVersion } from "../../wire/fields.ts";
 import { readRecord, writeRecord } from "../../wire/record-codec.ts";
 import { readKnown } from "../../wire/known-incarnations.ts";
 import { createFrameReader, type FrameReader } from "../../wire/frame-reader.ts";
@@ -30,6 +33,12 @@ const LOG_VERSION_REVISIONS = 3;
 const LOG_VERSION_MEMBERS = 2;
 /** The last one without membership. */
 const LOG_VERSION_FIRST = 1;
+
+/**
+ * A patch is written as an incarnation of this version. So an earlier release refuses the log and says why, where it would take an entry
+ * of another type for damage.
+ */
+const LOG_VERSION_PATCH = 100;
 
 /** What a node must know of itself and of others after a crash. A log begins with it; a later one replaces it. */
 export interface IncarnationState {
@@ -53,7 +62,9 @@ export interface IncarnationState {
 
 export type LogEntry =
   | { readonly type: "life"; readonly life: IncarnationState }
-  | { readonly type: "record"; readonly record: CacheRecord };
+  | { readonly type: "record"; readonly record: CacheRecord }
+  /** A record without its value, which follows from that of an earlier version: see `patch-writer.ts`. */
+  | { readonly type: "patch"; readonly record: CacheRecord; readonly base: Version; readonly patch: Patch };
 
 /** Where an entry starts in a piece of the file: how long it is, or why that cannot be told. */
 export type EntrySize = number | "incomplete" | "damaged";
@@ -61,6 +72,7 @@ export type EntrySize = number | "incomplete" | "damaged";
 export interface LogFormat {
   life(incarnationState: IncarnationState): Uint8Array;
   record(record: CacheRecord): Uint8Array;
+  patch(record: CacheRecord, base: Version, patch: Patch): Uint8Array;
   /** How many bytes the entry at `start` takes, its prefix included. */
   sizeAt(bytes: Uint8Array, start: number): EntrySize;
   /**
@@ -105,7 +117,9 @@ export function createLogFormat(): LogFormat {
     const type = reader.byte();
     if (type === RECORD) return { type: "record", record: decodeRecord(frame) };
     if (type !== INCARNATION) throw new WireError("type", `log entry type ${type} is unknown`);
-    version = reader.varint();
+    const named = reader.varint();
+    if (named === LOG_VERSION_PATCH) return readPatch(reader);
+    version = named;
     if (version < LOG_VERSION_FIRST || version > LOG_VERSION) {
       throw new InvalidArgumentError(
         "invalid-options",
@@ -170,6 +184,15 @@ export function createLogFormat(): LogFormat {
       writeRecord(writer, record);
       return prefixed(writer);
     },
+    patch(record, base, patch) {
+      writer.begin();
+      writer.byte(INCARNATION);
+      writer.varint(LOG_VERSION_PATCH);
+      writeRecord(writer, { ...record, value: null });
+      writeVersion(writer, base);
+      writer.text(JSON.stringify(patch));
+      return prefixed(writer);
+    },
     sizeAt(bytes, start) {
       if (bytes.length - start < PREFIX_BYTES) return "incomplete";
       const length = word(bytes, start);
@@ -230,6 +253,17 @@ function withPromised(incarnationState: IncarnationState): IncarnationState {
   const votes = known.slice(start, -2).map(({ incarnation }) => incarnation);
   const apart = { forgotten: last.incarnation, promised: forgotten, ...(votes.length > 0 && { votes }) };
   return { ...incarnationState, known: known.slice(0, start), ...apart };
+}
+
+function readPatch(reader: FrameReader): LogEntry {
+  const [record, base, text] = [readRecord(reader), readVersion(reader), reader.text()];
+  reader.close();
+  let patch: unknown;
+  try {
+    patch = JSON.parse(text);
+  } catch {}
+  if (isPatch(patch)) return { type: "patch", record, base, patch };
+  throw new WireError("malformed", "a patch that no release wrote");
 }
 
 function readMembership(reader: FrameReader): MembershipState {

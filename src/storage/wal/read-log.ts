@@ -18,6 +18,7 @@ import type { KeptKeys } from "../../base/configuration.ts";
 import { SIZES } from "../../base/sizes.ts";
 import type { IncarnationState, LogFormat } from "./log-format.ts";
 import type { RecordMap } from "../../base/records/record-map.ts";
+import { type PatchChain, PatchReader } from "./patch-reader.ts";
 import { ReplayedRecords } from "./replayed-records.ts";
 
 export interface FoundLog {
@@ -31,6 +32,8 @@ export interface FoundLog {
   readonly votes: ReadonlySet<string>;
   /** Bytes after the last entry that is as it was written, as far as they were looked at. */
   readonly droppedBytes: number;
+  /** Earlier releases cannot read it then. */
+  readonly hasPatches?: boolean;
   /** What is wrong with a damaged one. */
   readonly problem: string | null;
 }
@@ -68,14 +71,37 @@ export async function readLog(
   /** What was read and not yet understood. */
   let rest: Uint8Array = NO_BYTES;
 
-  const result = async (
+  const patches = new PatchReader(disk, format);
+  let unpatched: string | null = null;
+
+  async function applyPatches(chain: PatchChain): Promise<void> {
+    const records = await replayed.all(giveWay);
+    try {
+      replayed.records = await patches.apply(chain, records);
+    } catch (error) {
+      if (error instanceof UnopenedError) throw error;
+      unpatched ??= error instanceof Error ? error.message : String(error);
+      replayed.records = records.remove(chain.last.key);
+    }
+    replayed.records = makeRoom(replayed.records);
+  }
+
+  async function result(
     status: FoundLog["status"],
     droppedBytes: number,
     problem: string | null,
-  ): Promise<FoundLog> => {
-    const found = { status, life, records: makeRoom(await replayed.all(giveWay)), droppedBytes, problem };
+  ): Promise<FoundLog> {
+    for (const chain of patches.open()) await applyPatches(chain);
+    const found = {
+      status: unpatched === null ? status : "damaged",
+      life,
+      records: makeRoom(await replayed.all(giveWay)),
+      droppedBytes,
+      ...(patches.hasPatches && { hasPatches: true }),
+      problem: problem ?? unpatched,
+    };
     return Object.defineProperty(found, "votes", VOTES) as FoundLog;
-  };
+  }
 
   async function moveOn(next: IncarnationState): Promise<void> {
     const [from, to] = [life?.membership?.configuration, next.membership?.configuration];
@@ -111,8 +137,14 @@ export async function readLog(
         const place = offset - bytes.length + position;
         return result("damaged", left.length, `the entry at byte ${place} is not as it was written`);
       }
-      if (entry.type === "record") replayed.add(entry.record, life?.promised !== undefined);
-      else {
+      if (entry.type === "record") {
+        const ended = patches.noteWhole(entry.record, offset - bytes.length + position, size);
+        if (ended !== null) await applyPatches(ended);
+        replayed.add(entry.record, life?.promised !== undefined);
+      } else if (entry.type === "patch") {
+        const record = patches.notePatch(entry);
+        if (record !== null) replayed.add(record, life?.promised !== undefined);
+      } else {
         const { votes: signed = [], ...rest } = entry.life;
         await moveOn(rest);
         for (const sign of signed) replayed.vote(sign);

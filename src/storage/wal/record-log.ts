@@ -19,6 +19,7 @@ import type { Hooks } from "../../base/hooks.ts";
 import { tapped } from "../../base/iterables.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { IncarnationState, LogFormat } from "./log-format.ts";
+import { type PatchedWrite, PatchWriter } from "./patch-writer.ts";
 import { signOf, VOTES_MAX } from "./vote-log.ts";
 
 /** What the log is kept for. */
@@ -26,6 +27,8 @@ export interface LogOwner {
   /** What must survive, at any time. */
   readonly life: () => IncarnationState;
   readonly live: () => Iterable<CacheRecord>;
+  /** What `live` has of a key. Without it, a long value is written whole after each rewrite. */
+  readonly liveOf?: (key: string) => CacheRecord | undefined;
   /** About how much room those take. A long log is not rewritten while it takes less. */
   readonly liveBytes?: () => number;
   /** Whether the node has voted for the record; never by default. */
@@ -60,6 +63,8 @@ export interface RecordLog {
   readonly startOver?: () => Promise<boolean>;
   /** Begins a rewrite, since much of the log is of no use any more. False while another one is under way. */
   readonly shrink?: () => boolean;
+  /** Rewrites the log if it has patches, which earlier releases cannot read. Null if it has none. Never rejects. */
+  readonly dropPatches?: () => Promise<unknown> | null;
   /** From now on it is kept for this owner. */
   follow(owner: LogOwner): void;
   /** Nothing more is written, and nobody called back. */
@@ -78,6 +83,8 @@ export interface RecordLogOptions {
   readonly random: () => number;
   /** How much longer than its live part the log may always be. */
   readonly slackBytes: number;
+  /** Whether the log that was found has patches. */
+  readonly hasPatches?: boolean | undefined;
   /** Notified of each append, since checksums cover all of it. */
   readonly onWork?: Hooks["onWork"];
 }
@@ -93,6 +100,7 @@ interface Write {
   readonly incarnationState: IncarnationState | null;
   readonly epoch: number;
   readonly records: readonly CacheRecord[];
+  readonly patched: PatchedWrite | null;
   readonly waiting: ((end: WriteEnd) => void)[];
 }
 
@@ -141,6 +149,10 @@ class DiskLog implements RecordLog {
   private owner: LogOwner;
   /** In the order in which they were asked for. */
   private readonly unsettled = new Set<Write>();
+  private readonly patches: PatchWriter;
+  /** How many writes have had patches, and how many of these a rewrite has replaced. */
+  private patchedWrites: number;
+  private unpatchedWrites = 0;
   private keptIncarnation: IncarnationState | null = null;
   private incarnationWrite: Write | null = null;
   private bytes = 0;
@@ -154,6 +166,8 @@ class DiskLog implements RecordLog {
   constructor(options: RecordLogOptions, owner: LogOwner) {
     this.options = options;
     this.owner = owner;
+    this.patches = new PatchWriter(options.format);
+    this.patchedWrites = options.hasPatches === true ? 1 : 0;
   }
 
   follow(owner: LogOwner): void {
@@ -164,17 +178,14 @@ class DiskLog implements RecordLog {
 
   write(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void {
     const { format } = this.options;
-    const entries = records.map((record) => format.record(record));
+    const { entries, write: patched } = this.patches.encode(records);
+    if (patched?.hasPatches === true) this.patchedWrites++;
     // Whoever reads the log must know in which configuration they came, and a full disk may have refused that.
     const epoch = this.owner.epoch?.();
     if (epoch !== undefined && epoch !== this.keptIncarnation?.membership?.configuration.epoch)
       entries.unshift(format.life(this.owner.life()));
-    this.start(
-      entries.length === 1 ? (entries[0] as Uint8Array) : Buffer.concat(entries),
-      null,
-      done,
-      records,
-    );
+    const bytes = entries.length === 1 ? (entries[0] as Uint8Array) : Buffer.concat(entries);
+    this.start(bytes, null, done, records, patched);
   }
 
   keepLife(done: (end: WriteEnd) => void): void {
@@ -205,6 +216,10 @@ class DiskLog implements RecordLog {
     }
   }
 
+  dropPatches(): Promise<unknown> | null {
+    return this.patchedWrites > this.unpatchedWrites ? this.startOver() : null;
+  }
+
   shrink(): boolean {
     if (this.isRewriting) return false;
     if (!this.isClosed && !this.isBroken)
@@ -233,6 +248,10 @@ class DiskLog implements RecordLog {
     const underWay = [...this.unsettled].flatMap((write) =>
       write.records.filter(({ key }) => mayHold(key, write.epoch)),
     );
+    const { patchedWrites } = this;
+    this.patches.moveOn(
+      (key) => underWay.findLast((record) => record.key === key) ?? this.owner.liveOf?.(key),
+    );
     this.isRewriting = true;
     this.bytes = 0;
     const parts = partsOf(format, incarnationState, records, isVote, underWay);
@@ -243,6 +262,7 @@ class DiskLog implements RecordLog {
       this.isRewriting = false;
     }
     if (this.isClosed) return;
+    this.unpatchedWrites = patchedWrites;
     // Otherwise a later incarnation may have been kept meanwhile, or a write may have failed.
     if (!isAside) {
       this.keptIncarnation = incarnationState;
@@ -269,9 +289,11 @@ class DiskLog implements RecordLog {
     incarnationState: IncarnationState | null,
     done: (end: WriteEnd) => void,
     records: readonly CacheRecord[] = [],
+    patched: PatchedWrite | null = null,
   ): Write | null {
     if (this.isClosed) return null;
     if (this.isBroken) {
+      if (patched !== null) this.patches.end(patched, false);
       done("failed");
       return null;
     }
@@ -280,6 +302,7 @@ class DiskLog implements RecordLog {
       incarnationState,
       epoch: this.owner.epoch?.() ?? 0,
       records,
+      patched,
       waiting: [done],
     };
     this.unsettled.add(write);
@@ -305,7 +328,7 @@ class DiskLog implements RecordLog {
     }
     if (notSynced !== null) this.fail(notSynced.reason);
     else if (notAppended === null) {
-      this.settle(write, "kept");
+      this.settle(write, write.patched?.hasBases() === false ? "failed" : "kept");
       if (this.bytes > this.rewriteAtBytes && !this.isRewriting && !this.isMostlyLive()) void this.compact();
     } else if (isDiskFull(notAppended.reason)) {
       this.bytes -= write.bytes.length;
@@ -319,6 +342,7 @@ class DiskLog implements RecordLog {
 
   private settle(write: Write, end: WriteEnd): void {
     this.unsettled.delete(write);
+    if (write.patched !== null) this.patches.end(write.patched, end === "kept");
     if (write === this.incarnationWrite) this.incarnationWrite = null;
     if (write.incarnationState !== null && end === "kept") this.keptIncarnation = write.incarnationState;
     for (const done of write.waiting) done(end);

@@ -9,6 +9,7 @@ export class Outgoing {
   declare private readonly epoch: number;
   declare private version: number | undefined;
   declare private frame: Uint8Array | null;
+  declare private other: { readonly form: string; readonly outgoing: Outgoing } | null;
 
   constructor(codec: Codec, message: Message, epoch: number) {
     this.codec = codec;
@@ -16,6 +17,14 @@ export class Outgoing {
     this.epoch = epoch;
     this.version = undefined;
     this.frame = null;
+    this.other = null;
+  }
+
+  /** The same in other words, such as without a long value: made once while peers get the same form. */
+  inForm(form: string, message: Message): Outgoing {
+    if (this.other?.form !== form)
+      this.other = { form, outgoing: new Outgoing(this.codec, message, this.epoch) };
+    return this.other.outgoing;
   }
 
   /** @param version that the receiver speaks; undefined while nothing was heard of it */

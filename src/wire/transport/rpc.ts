@@ -7,6 +7,7 @@ import {
   type ReplyMessage,
   type RequestMessage,
 } from "../../base/messages.ts";
+import { involvesLongValues, type LongValueOptions, LongValues } from "./long-values.ts";
 import { createPendingCalls } from "./pending-calls.ts";
 import { Outgoing } from "./outgoing.ts";
 import type { Transport } from "./transport.ts";
@@ -109,6 +110,8 @@ export interface RpcOptions {
   readonly onRejected: (from: string, problem: WireError | "unknown-node" | "former-life") => void;
   /** Notified of each frame, since its checksum covers all of it. */
   readonly onWork?: Hooks["onWork"];
+  /** Without it, long values are always sent whole. */
+  readonly longValues?: LongValueOptions | undefined;
   /** See `createPendingCalls`. */
   readonly slotsMax?: number | undefined;
   readonly witness?: Pick<Witness, "ignored" | "heard" | "answers"> | undefined;
@@ -124,6 +127,27 @@ export function createRpc(options: RpcOptions): Rpc {
   /** By peer: see `ignoreUpTo`. */
   const ignored = new Map<string, { readonly incarnation: number; readonly request: number }>();
   let isStopped = false;
+  /** Null until there is one. */
+  let longValues: LongValues | null = null;
+
+  function longValuesFor(message: Message): LongValues | null {
+    if (!involvesLongValues(message) || options.longValues === undefined) return null;
+    return (longValues ??= new LongValues(
+      {
+        self: transport.self,
+        incarnation: () => rpc.incarnation,
+        latestOf: (peer) => incarnations.latestOf(peer),
+        encode,
+        transmit,
+        handle(from, whole, epoch) {
+          // It may have been held back.
+          if (!isStopped && peers.has(from) && whole.incarnation >= incarnations.latestOf(from))
+            handle(from, whole, epoch);
+        },
+      },
+      options.longValues,
+    ));
+  }
 
   function receive(from: string, frame: Uint8Array): void {
     if (isStopped) return;
@@ -144,7 +168,13 @@ export function createRpc(options: RpcOptions): Rpc {
     }
     if (spoken.get(from) !== codec.spoken) spoken.set(from, codec.spoken);
     if (epoch > membership.epoch) onBehind(from);
-    if (isAnswer) settle(from, message);
+    const long = longValuesFor(message);
+    if (long === null) handle(from, message, epoch);
+    else long.receive(from, message, epoch);
+  }
+
+  function handle(from: string, message: Message, epoch: number): void {
+    if (isReply(message)) settle(from, message);
     else if (isIgnored(from, message)) witness?.ignored(from, message);
     else {
       const reply = epoch === membership.epoch ? answer(from, message) : answerAcross(from, message, epoch);
@@ -212,6 +242,10 @@ export function createRpc(options: RpcOptions): Rpc {
   function send(to: string, message: Outgoing): void {
     if (isStopped) return;
     if (witness?.answers !== undefined && isReply(message.message)) witness.answers(to, message.message);
+    transmit(to, longValuesFor(message.message)?.shorten(to, message) ?? message);
+  }
+
+  function transmit(to: string, message: Outgoing): void {
     const frame = message.frameIn(spoken.get(to));
     onWork?.(0, frame.length);
     transport.send(to, frame);
@@ -242,6 +276,7 @@ export function createRpc(options: RpcOptions): Rpc {
     if (isStopped) return;
     // It may come back as an earlier release.
     spoken.delete(peer);
+    longValues?.forget(peer);
     incarnations.noteDown(peer);
     for (const call of pending.all()) call.onReset(peer);
   });

@@ -48,7 +48,7 @@ async function expectWorking(ports: readonly number[]): Promise<RawClient> {
 describe.each(["chain", "abd", "quorum", "async-primary"])("under %s", (policy) => {
   test("unconditional commands work, and the others change nothing", async () => {
     const cluster = await serveCluster(3, { policy, limits: { ttlMsMax: END } });
-    onTestFinished(async () => void (await cluster.stop()));
+    onTestFinished(() => cluster.stop());
     const client = await expectWorking(cluster.ports);
     for (const commands of REFUSED)
       expect(await ask(client, commands), commands).toMatch(/-ERR the policy .* cannot update/);
@@ -58,6 +58,6 @@ describe.each(["chain", "abd", "quorum", "async-primary"])("under %s", (policy) 
 
 test.runIf(hasRedis)("Redis gives the same replies", async () => {
   const redis = await startRedis();
-  onTestFinished(async () => void (await redis.stop()));
+  onTestFinished(() => redis.stop());
   await expectWorking([redis.port]);
 });

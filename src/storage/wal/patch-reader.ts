@@ -1,0 +1,65 @@
+/**
+ * Gives patched records their values while a log is read. Until then they stand among the others with an empty one. So a value is built
+ * once, however many patches it has, and its base is read from the file again rather than kept in memory.
+ */
+import { type CacheRecord, isNewer } from "../../base/record.ts";
+import type { RecordMap } from "../../base/records/record-map.ts";
+import { isLong, type Patch, patched } from "../../base/text-patch.ts";
+import { compareVersions } from "../../base/version.ts";
+import type { Disk } from "./disk.ts";
+import type { LogEntry, LogFormat } from "./log-format.ts";
+
+/** The entry of a long value, and the patches that follow it. */
+export interface PatchChain {
+  readonly offset: number;
+  readonly size: number;
+  readonly patches: Patch[];
+  /** With an empty value. */
+  last: CacheRecord;
+}
+
+export class PatchReader {
+  hasPatches = false;
+  private readonly disk: Disk;
+  private readonly format: LogFormat;
+  private readonly chains = new Map<string, PatchChain>();
+
+  constructor(disk: Disk, format: LogFormat) {
+    this.disk = disk;
+    this.format = format;
+  }
+
+  /** Notes a whole record. Returns the chain that it ends, if that is newer and so must still be applied. */
+  noteWhole(record: CacheRecord, offset: number, size: number): PatchChain | null {
+    const { chains } = this;
+    const ended = chains.size === 0 ? undefined : chains.get(record.key);
+    if (isLong(record.value))
+      chains.set(record.key, { offset, size, patches: [], last: { ...record, value: "" } });
+    else if (ended !== undefined) chains.delete(record.key);
+    return ended !== undefined && ended.patches.length > 0 && isNewer(ended.last, record) ? ended : null;
+  }
+
+  /** The record that stands for the patch. Null if its base is missing: then it was never acknowledged. */
+  notePatch({ record, base, patch }: LogEntry & { readonly type: "patch" }): CacheRecord | null {
+    const chain = this.chains.get(record.key);
+    this.hasPatches = true;
+    if (chain === undefined || compareVersions(chain.last.version, base) !== 0) return null;
+    chain.patches.push(patch);
+    return (chain.last = { ...record, value: "" });
+  }
+
+  /** Those that are left at the end of the log. */
+  open(): PatchChain[] {
+    return [...this.chains.values()].filter(({ patches }) => patches.length > 0);
+  }
+
+  /** Gives the chain's record its value, unless that was dropped or replaced. @throws as the disk does, or if it has changed */
+  async apply({ offset, size, patches, last }: PatchChain, records: RecordMap): Promise<RecordMap> {
+    const held = records.get(last.key);
+    if (held?.value !== "" || compareVersions(held.version, last.version) !== 0) return records;
+    const entry = this.format.entryAt(await this.disk.read(offset, size), 0, size);
+    const value = entry?.type === "record" ? patched(entry.record.value ?? "", patches) : null;
+    if (value === null) throw new Error(`the patches of the entry at byte ${offset} do not fit it`);
+    return records.put({ ...held, value });
+  }
+}
