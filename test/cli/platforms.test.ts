@@ -5,6 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { replayCommand } from "../../sim/campaign/report/text/command-line.ts";
 import { hostPaths } from "../../sim/cli/container/host-paths.ts";
 import runInContainer from "../../sim/cli/container/run-in-container.ts";
+import { withHostPaths } from "../../sim/engine/files/container.ts";
 import { serverProblem } from "../../sim/services/backends/installed/software.ts";
 import { NEEDS } from "../../sim/services/backends/needs.ts";
 import { folderOf } from "../support/folder-of.ts";
@@ -38,6 +39,12 @@ describe("doctor", () => {
       ],
     });
     expect(await doctor("linux", { "redis-server": "", cc: "" })).toMatchObject({ code: 0 });
+  });
+
+  test("does not say that an engine works which it has only found", async () => {
+    const cwd = folderOf({ ...PROJECT, podman: "" });
+    const { stdout } = await cliInProcess(["doctor"], { cwd: () => cwd, env: { PATH: cwd } });
+    expect(stdout).toContain(`PATH has ${cwd}/podman. To see whether that works, add --container`);
   });
 
   test.each(["darwin", "win32"] as const)("on %s nothing advises to install a server", async (platform) => {
@@ -167,15 +174,25 @@ describe("--container", () => {
   });
 
   test("paths of Windows are converted both ways", () => {
-    const { argumentsInside, toHost } = hostPaths("C:\\My shop", "win32");
+    const { argumentsInside, variables } = hostPaths("C:\\My shop", "win32");
     const args = ["--system", ".\\a.sim.ts", "--reports=c:\\my shop\\out", "--account", "a:b\\c"];
     expect(argumentsInside(args, "C:\\My shop\\api").join(" ")).toBe(
-      "--system ./a.sim.ts --reports=/c/My shop/out --account a:b\\c",
+      "--system ./a.sim.ts --reports=../out --account a:b\\c",
     );
     expect(() => argumentsInside(["D:\\a.json"], "C:\\My shop")).toThrow("is outside of");
-    expect(toHost?.("/c/My shop/a.ts file:///c/My shop/a.html")).toBe(
-      "C:/My shop/a.ts file:///C:/My shop/a.html",
-    );
+    expect(variables).toEqual(["CACHE_SIM_HOST_ROOT=C:/My shop"]);
+  });
+
+  test.each([
+    ["/c/R&D shop/a.ts, in /c/R&D shop", "C:/R&D shop/a.ts, in C:/R&D shop"],
+    ["file:///c/R&D%20shop/a.html", "file:///C:/R&D%20shop/a.html"],
+    ["<code>/c/R&amp;D shop/a.ts", "<code>C:/R&amp;D shop/a.ts"],
+    ['"at\\n/c/R&D shop/a.ts"', '"at\\nC:/R&D shop/a.ts"'],
+    ["/c/R&D shops /abc/c/R&D shop GET /c/1", "/c/R&D shops /abc/c/R&D shop GET /c/1"],
+  ])("on Windows, %s is shown as %s", (text, shown) => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    vi.stubEnv("CACHE_SIM_HOST_ROOT", "C:/R&D shop");
+    expect(withHostPaths(text)).toBe(shown);
   });
 
   test("commands that are printed in the container have the flag", () => {

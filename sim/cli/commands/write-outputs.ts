@@ -3,6 +3,7 @@ import { dirname, isAbsolute, relative, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { BaselineComparison } from "../../campaign/search/document/baseline.ts";
 import type { CampaignDocument } from "../../campaign/search/document/document.ts";
+import { withHostPaths } from "../../engine/files/container.ts";
 import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { checkoutAt } from "../ci/checkout.ts";
 import { type CliContext, printLines } from "../context.ts";
@@ -47,10 +48,11 @@ async function textOf(
   { document, comparison, pageFolders }: OutputsOptions,
 ): Promise<string> {
   const { renderOutput } = await import("../../campaign/report/campaign/outputs.ts");
-  return renderOutput(format, document, comparison, {
+  const text = renderOutput(format, document, comparison, {
     linkOf: pageLinks(file, pageFolders),
     checkout: checkoutAt(process.cwd()),
   });
+  return withHostPaths(text);
 }
 
 /** Writes the report repeatedly during the campaign, in case a build server kills it or memory runs out. */

@@ -2,7 +2,6 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
-import { createInterface } from "node:readline";
 import { z } from "zod";
 import { type Computer, locate } from "../../services/backends/installed/software.ts";
 import type { CliProcess } from "../context.ts";
@@ -82,8 +81,6 @@ export interface Call {
   readonly env?: Readonly<Record<string, string>>;
   /** A step before the command reads nothing, and prints to stderr, since stdout may be JSON. */
   readonly mode: "step" | "streams" | "terminal";
-  /** Changes each line of its output. */
-  readonly rewrite?: ((line: string) => string) | undefined;
 }
 
 export interface Ended {
@@ -96,21 +93,15 @@ export interface Ended {
 export async function callEngine(
   process: CliProcess,
   { program }: Engine,
-  { args, env, mode, rewrite }: Call,
+  { args, env, mode }: Call,
 ): Promise<Ended> {
   const isWindows = process.platform === "win32";
-  const output = rewrite === undefined ? "inherit" : "pipe";
   const child = spawn(program, args, {
     env: { ...process.env, ...env },
-    stdio: mode === "step" ? ["ignore", 2, 2] : ["inherit", output, output],
+    stdio: mode === "step" ? ["ignore", 2, 2] : "inherit",
     // Otherwise the terminal would signal it too. With --tty, Ctrl-C is a byte of input.
     detached: !isWindows && mode !== "terminal",
   });
-  for (const name of ["stdout", "stderr"] as const) {
-    const input = child[name];
-    if (input !== null && rewrite !== undefined)
-      createInterface({ input }).on("line", (line) => process[name].write(`${rewrite(line)}\n`));
-  }
   let interruptCode: number | undefined;
   function passOn(signal: NodeJS.Signals): void {
     interruptCode = 128 + constants.signals[signal];

@@ -1,5 +1,6 @@
 /** The repository has the same path in the container as on the host, so that printed paths open. `C:\shop` is `/c/shop`. */
 import { posix, win32 } from "node:path";
+import { HOST_ROOT_VARIABLE, mountPointOf } from "../../engine/files/container.ts";
 import { UsageError } from "../usage-error.ts";
 
 export interface HostPaths {
@@ -7,12 +8,12 @@ export interface HostPaths {
   readonly inside: (path: string) => string;
   /** @throws UsageError for a path that the container cannot see */
   readonly argumentsInside: (args: readonly string[], cwd: string) => string[];
-  /** For a line of output. Undefined if paths are the same. */
-  readonly toHost: ((line: string) => string) | undefined;
+  /** As `NAME=VALUE`: what the command in the container needs to print the host's paths. */
+  readonly variables: readonly string[];
 }
 
 /** Flags whose values are no paths, and may be secret. */
-const TEXT_FLAG = /^--(?:account|header|curl|env|build|setup|key|initial)$/;
+const TEXT_FLAG = /^--(?:account|header|curl|env|build|setup|key|initial|story|column)$/;
 
 /** @param root of the repository */
 export function hostPaths(root: string, platform: NodeJS.Platform): HostPaths {
@@ -21,7 +22,7 @@ export function hostPaths(root: string, platform: NodeJS.Platform): HostPaths {
   if (isWindows && !/^[a-z]:/i.test(root))
     throw new UsageError(`--container cannot mount ${root}: move the project to a drive with a letter`);
   const slashed = (text: string): string => text.split(path.sep).join("/");
-  const top = isWindows ? `/${root.charAt(0).toLowerCase()}${slashed(root.slice(2))}` : root;
+  const top = isWindows ? mountPointOf(slashed(root)) : root;
   const inside = (file: string): string => posix.join(top, slashed(path.relative(root, file)));
 
   function valueInside(value: string, cwd: string): string {
@@ -31,7 +32,10 @@ export function hostPaths(root: string, platform: NodeJS.Platform): HostPaths {
       throw new UsageError(
         `--container: ${value} is outside of ${root}, which is all that the container sees`,
       );
-    return path.isAbsolute(value) ? inside(value) : slashed(value);
+    if (!isWindows || !path.isAbsolute(value)) return slashed(value);
+    // A plan may keep an argument, and only a relative path is right on both sides.
+    const fromCwd = slashed(path.relative(cwd, path.resolve(cwd, value)));
+    return fromCwd.startsWith("../") ? fromCwd : `./${fromCwd}`;
   }
 
   return {
@@ -43,12 +47,6 @@ export function hostPaths(root: string, platform: NodeJS.Platform): HostPaths {
         const flag = word.startsWith("--") ? word.split("=")[0] : args[at - 1];
         return TEXT_FLAG.test(flag ?? "") ? word : prefix + valueInside(word.slice(prefix.length), cwd);
       }),
-    // Windows opens paths with slashes, and they need no escape in JSON.
-    toHost: isWindows
-      ? (line) =>
-          line
-            .replaceAll(`file://${top}/`, () => `file:///${slashed(root)}/`)
-            .replaceAll(`${top}/`, () => `${slashed(root)}/`)
-      : undefined,
+    variables: isWindows ? [`${HOST_ROOT_VARIABLE}=${slashed(root)}`] : [],
   };
 }

@@ -28,7 +28,7 @@ const NOT_STARTED: ReadonlySet<number> = new Set([125, 126, 127]);
 async function runInContainer({ process, takeOver }: CliContext, args: readonly string[]): Promise<ExitCode> {
   const cwd = process.cwd();
   const root = repositoryRoot(cwd);
-  const { inside, argumentsInside, toHost } = hostPaths(root, process.platform);
+  const { inside, argumentsInside, variables: forPaths } = hostPaths(root, process.platform);
   const words = [...(cacheFolder() === null ? ["--no-cache"] : []), ...argumentsInside(args, cwd)];
   const engine = findEngine(process);
   const [uid = 0, gid = 0] = engine.isRootless ? [] : [process.getuid?.(), process.getgid?.()];
@@ -88,14 +88,16 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
       throw new UsageError(`--container could not ${what} (exit code ${code}): the cause is above`);
   }
 
-  const hasTerminal =
-    toHost === undefined && [process.stdin, process.stdout, process.stderr].every(({ isTTY }) => isTTY);
+  const hasTerminal = [process.stdin, process.stdout, process.stderr].every(({ isTTY }) => isTTY);
   const flags = ["--network=none", "--interactive", ...(hasTerminal ? ["--tty"] : [])];
   const { code } = await callEngine(process, engine, {
-    args: runArgs(flags, [`${CONTAINER_VARIABLE}=1`, ARGUMENTS_VARIABLE, ...present(FOR_RUN)], START),
+    args: runArgs(
+      flags,
+      [`${CONTAINER_VARIABLE}=1`, ARGUMENTS_VARIABLE, ...forPaths, ...present(FOR_RUN)],
+      START,
+    ),
     env: { [ARGUMENTS_VARIABLE]: JSON.stringify(words) },
     mode: hasTerminal ? "terminal" : "streams",
-    rewrite: toHost,
   });
   if (NOT_STARTED.has(code))
     throw new UsageError(`--container could not start the command (exit code ${code}): the cause is above`);

@@ -6,5 +6,35 @@ export const CONTAINER_VARIABLE = "CACHE_SIM_CONTAINER";
 /** The arguments as JSON. They may hold passwords, so they are not on the command line of Docker. */
 export const ARGUMENTS_VARIABLE = "CACHE_SIM_ARGUMENTS";
 
+/** Set on Windows only: the repository on the host, as `C:/shop`. Elsewhere it has the same path in the container. */
+export const HOST_ROOT_VARIABLE = "CACHE_SIM_HOST_ROOT";
+
+/** `C:/shop` is mounted at `/c/shop`. */
+export const mountPointOf = (hostRoot: string): string =>
+  `/${hostRoot.charAt(0).toLowerCase()}${hostRoot.slice(2)}`;
+
+/** How HTML and URLs may spell a character of a path. */
+const ESCAPED = "&#?\\w+;|(?:%[0-9A-F]{2})+";
+
+/**
+ * Makes the paths in a report or a message open on the host. Windows takes slashes, which need no escape in any format. It is not for
+ * plans and traces, which only the container reads.
+ */
+export function withHostPaths(text: string): string {
+  const root = process.env[HOST_ROOT_VARIABLE];
+  if (root === undefined) return text;
+  const drive = mountPointOf(root).slice(0, 2);
+  const folders = root
+    .slice(2)
+    .replaceAll(/[^\w/]/gu, (sign) => `(?:\\u{${sign.codePointAt(0)?.toString(16)}}|${ESCAPED})`);
+  // In JSON, a path may follow an escaped line break.
+  const start = "(?<=^|[^\\w.-]|\\\\[nt])";
+  const pattern = new RegExp(`(file://)?${start}${drive}(?=${folders}(?![\\w-]))`, "gu");
+  return text.replaceAll(
+    pattern,
+    (_, url?: string) => (url === undefined ? "" : `${url}/`) + root.slice(0, 2),
+  );
+}
+
 /** What a printed command needs in order to work on the host. */
 export const containerFlag = (): string[] => (CONTAINER_VARIABLE in process.env ? ["--container"] : []);

@@ -3,6 +3,7 @@ import { type Plan, PLAN_FORMAT } from "../contract/plan.ts";
 import { planText } from "../plan/plan-text.ts";
 import { withReferences } from "../plan/secret-references.ts";
 import { knownSecrets, mapLeaves } from "../text/secrets.ts";
+import { withHostPaths } from "./container.ts";
 
 /** The content policy of a page has the hashes of its script and style. Its payload was hidden before it was packed. */
 const FIXED_HTML = /(<style>.*?<\/style>|<script(?: type="text\/plain" id="payload")?>.*?<\/script>)/s;
@@ -29,15 +30,15 @@ export function* outputPieces(pieces: Iterable<string>): Generator<string> {
 
 const guarded = new WeakSet<object>();
 
-/** From now on, whatever anybody writes to the stream goes through {@link outputText}. */
+/** From now on, whatever anybody writes to the stream goes through {@link outputText} and {@link withHostPaths}. */
 export function guardStream(stream: NodeJS.WritableStream): void {
   if (guarded.has(stream)) return;
   guarded.add(stream);
   const write = stream.write.bind(stream) as (chunk: unknown, ...rest: unknown[]) => boolean;
   stream.write = (chunk: string | Uint8Array, ...rest: unknown[]) => {
-    if (!knownSecrets.isUsed) return write(chunk, ...rest);
+    if (!knownSecrets.isUsed && typeof chunk !== "string") return write(chunk, ...rest);
     const text = typeof chunk === "string" ? chunk : new TextDecoder().decode(chunk);
-    const shown = outputText(text);
+    const shown = withHostPaths(outputText(text));
     return write(shown === text ? chunk : shown, ...rest);
   };
 }

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { gzipSync } from "node:zlib";
+import { withHostPaths } from "../../../engine/files/container.ts";
 import { outputText } from "../../../engine/files/output.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
@@ -24,6 +25,6 @@ export function htmlPage(replay: Replay, options: PageOptions): string {
         ["plan", "secrets in its inputs are hidden: use the command to replay it"] as const,
       ];
   const data = outputText(JSON.stringify(pagePayload(shown, { ...options, facts, explanation })));
-  const payload = gzipSync(data, { level: 9 }).toString("base64");
+  const payload = gzipSync(withHostPaths(data), { level: 9 }).toString("base64");
   return skeleton(`${scenario}, ${policy}, seed ${seed}`, payload);
 }
