@@ -91,7 +91,8 @@ async function doctor({ process }: CliContext, { system = [], json }: DoctorFlag
     const facts = { platform, arch, node: versions.node, isInContainer, backends, engines, warnings };
     printLines(process.stdout, [JSON.stringify({ kind: "cache-sim-doctor", version: 1, ...facts }, null, 2)]);
   } else {
-    const engine = engines.length === 0 ? ENGINE_ADVICE : `--container can use ${engines.join(" or ")}`;
+    const found = `For --container, PATH has ${engines.join(" and ")}. To see whether that works, add --container to this command.`;
+    const engine = engines.length === 0 ? ENGINE_ADVICE : found;
     const lines = [
       `Node.js ${versions.node} on ${platform} ${arch}${isInContainer ? ", in the container" : ""}`,
       ...warnings,
