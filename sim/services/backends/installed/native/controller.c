@@ -50,7 +50,11 @@ static void drop_link(uint32_t index) {
 }
 
 static void kill_server(void) {
-  EACH_TASK(task) if (task->pid > 0) kill(task->pid, SIGKILL), kill(-task->pid, SIGKILL);
+  EACH_TASK(task) {
+    if (task->pid <= 0) continue;
+    kill(task->pid, SIGKILL);
+    kill(-task->pid, SIGKILL);
+  }
   if (server > 0) kill(-server, SIGKILL);
   /* Orphans become our children, so this waits for all of them. A server with a template has none. */
   while (template == 0 ? wait(NULL) > 0 : server > 0 && waitpid(server, NULL, 0) > 0) continue;
@@ -66,7 +70,10 @@ static int remove_entry(const char *path, const struct stat *status, int kind, s
 }
 
 static _Noreturn void finish(void) {
-  if (template > 0) kill(template, SIGKILL), template = 0;
+  if (template > 0) {
+    kill(template, SIGKILL);
+    template = 0;
+  }
   if (shared != MAP_FAILED) kill_server();
   nftw(folder, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
   exit(0);
@@ -153,7 +160,9 @@ static void start_server(uint32_t seed, char *texts) {
 }
 
 static pid_t await_answer(void) {
-  for (int count = 0; shared->bell = 0, shared->answer == 0; count++) {
+  for (int count = 0;; count++) {
+    shared->bell = 0;
+    if (shared->answer != 0) break;
     if (count == ANSWER_MS_MAX / CHECK_MS || waitpid(-1, NULL, WNOHANG) != 0) return -1;
     real_futex(&shared->bell, FUTEX_WAIT, 0, &(struct timespec){0, CHECK_MS * 1000000});
   }
@@ -163,8 +172,11 @@ static pid_t await_answer(void) {
 /* The main thread comes last, since it closes the files. */
 static void freeze_server(void) {
   bool is_frozen = shared->is_freezing = true;
-  for (Task *task = shared->tasks + shared->task_count; is_frozen && task-- > shared->tasks;)
-    if (task->state != FREE) ring(&task->bell), is_frozen = await_answer() == server;
+  for (Task *task = shared->tasks + shared->task_count; is_frozen && task-- > shared->tasks;) {
+    if (task->state == FREE) continue;
+    ring(&task->bell);
+    is_frozen = await_answer() == server;
+  }
   shared->is_freezing = false;
   if (is_frozen) {
     frozen = *shared;
@@ -238,10 +250,16 @@ static void send_to_server(void) {
     Link *link = &links[index];
     size_t left = link->unsent.length - link->sent_length;
     ssize_t count = left == 0 ? 0 : send(sockets[index].fd, link->unsent.bytes + link->sent_length, left, MSG_NOSIGNAL);
-    if (count > 0) link->sent_length += count, wake_on(link->events);
+    if (count > 0) {
+      link->sent_length += count;
+      wake_on(link->events);
+    }
     if (link->sent_length < link->unsent.length) continue;
     link->sent_length = link->unsent.length = 0;
-    if (link->is_ending) shutdown(sockets[index].fd, SHUT_WR), wake_on(link->events);
+    if (link->is_ending) {
+      shutdown(sockets[index].fd, SHUT_WR);
+      wake_on(link->events);
+    }
     link->is_ending = false;
   }
 }
@@ -285,7 +303,9 @@ static bool is_idle(void) {
 
 static void run_until_idle(void) {
   reported_ms = real_ms();
-  while (send_to_server(), !is_idle()) {
+  for (;;) {
+    send_to_server();
+    if (is_idle()) break;
     run_tasks();
     receive_from_server();
     report_if_busy(server);
@@ -312,9 +332,13 @@ static void obey(Header message, char *body) {
   else if (message.type == FREEZE) freeze_server();
   else if (message.type == FORK) fork_template(message.id);
   else if (message.type == OPEN) open_link(message.id);
-  else if (message.type == SIGNAL && server > 0) kill(server, message.id), wake_signalled(server);
-  else if (message.type == RUN) set_clock(((double *)body)[0], ((double *)body)[1]), run_until_idle();
-  else if (index == link_count) return;
+  else if (message.type == SIGNAL && server > 0) {
+    kill(server, message.id);
+    wake_signalled(server);
+  } else if (message.type == RUN) {
+    set_clock(((double *)body)[0], ((double *)body)[1]);
+    run_until_idle();
+  } else if (index == link_count) return;
   else if (message.type == DATA) memcpy(extend(&links[index].unsent, message.length), body, message.length);
   else if (message.type == END) links[index].is_ending = true;
   else if (message.type == CLOSE) drop_link(index);

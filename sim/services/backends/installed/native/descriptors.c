@@ -34,10 +34,22 @@ static bool save(int fd, const struct stat *status, Descriptor *to) {
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
   if (readlink(link, to->text, PATH_MAX - 1) < 0) return false;
   if (S_ISCHR(status->st_mode) || fd == atoi(getenv(SHARED_FD_VARIABLE))) return true;
-  if (strcmp(to->text, "anon_inode:[eventfd]") == 0) return to->kind = EVENT, read_info(fd, to->text);
-  if (strcmp(to->text, "anon_inode:[eventpoll]") == 0) return to->kind = EPOLL, read_info(fd, to->text);
-  if (S_ISFIFO(status->st_mode)) return to->kind = PIPE, REAL(poll)(&(struct pollfd){fd, POLLIN}, 1, 0) == 0;
-  if (to->text[0] == '/') return to->kind = status->st_nlink == 0 ? DELETED : NAMED, true;
+  if (strcmp(to->text, "anon_inode:[eventfd]") == 0) {
+    to->kind = EVENT;
+    return read_info(fd, to->text);
+  }
+  if (strcmp(to->text, "anon_inode:[eventpoll]") == 0) {
+    to->kind = EPOLL;
+    return read_info(fd, to->text);
+  }
+  if (S_ISFIFO(status->st_mode)) {
+    to->kind = PIPE;
+    return REAL(poll)(&(struct pollfd){fd, POLLIN}, 1, 0) == 0;
+  }
+  if (to->text[0] == '/') {
+    to->kind = status->st_nlink == 0 ? DELETED : NAMED;
+    return true;
+  }
   getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &(socklen_t){sizeof is_listening});
   /* An unused socket can stay, but no connection. */
   if (!is_listening) return getpeername(fd, &to->address, &(socklen_t){sizeof to->address}) != 0 && errno == ENOTCONN;

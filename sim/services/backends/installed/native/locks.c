@@ -111,6 +111,9 @@ HOOK long syscall(long number, ...) {
   for (int index = 0; index < 6; index++) args[index] = va_arg(list, long);
   va_end(list);
   if (number == SYS_futex && current()) return futex((int *)args[0], args[1], args[2], (struct timespec *)args[3]);
-  if (number == SYS_getrandom && current()) return fill_random((void *)args[0], args[1]), args[1];
+  if (number == SYS_getrandom && current()) {
+    fill_random((void *)args[0], args[1]);
+    return args[1];
+  }
   return REAL(syscall)(number, args[0], args[1], args[2], args[3], args[4], args[5]);
 }

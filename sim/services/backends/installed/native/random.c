@@ -18,19 +18,31 @@ bool is_random_device(const struct stat *status) {
   return S_ISCHR(status->st_mode) && (status->st_rdev == makedev(1, 8) || status->st_rdev == makedev(1, 9));
 }
 
-HOOK ssize_t getrandom(void *bytes, size_t length, unsigned flags) { return fill_random(bytes, length), length; }
-HOOK int getentropy(void *bytes, size_t length) { return fill_random(bytes, length), 0; }
+HOOK ssize_t getrandom(void *bytes, size_t length, unsigned flags) {
+  fill_random(bytes, length);
+  return length;
+}
+
+HOOK int getentropy(void *bytes, size_t length) {
+  fill_random(bytes, length);
+  return 0;
+}
+
 HOOK void arc4random_buf(void *bytes, size_t length) { fill_random(bytes, length); }
 HOOK uint32_t arc4random(void) {
   uint32_t bits;
-  return fill_random(&bits, sizeof bits), bits;
+  fill_random(&bits, sizeof bits);
+  return bits;
 }
 
 /* `std::random_device` would ask the CPU. */
 ALIAS(_ZNSt13random_device9_M_getvalEv, arc4random);
 
 /* OpenSSL would mix in addresses and the CPU's counter. */
-HOOK int RAND_bytes(unsigned char *bytes, int length) { return fill_random(bytes, length), 1; }
+HOOK int RAND_bytes(unsigned char *bytes, int length) {
+  fill_random(bytes, length);
+  return 1;
+}
 ALIAS(RAND_priv_bytes, RAND_bytes);
 
 /* stdio does not go through our `read`. A stream on a device has no buffer yet, since we never let it read. */
@@ -38,5 +50,6 @@ HOOK size_t fread(void *bytes, size_t size, size_t count, FILE *file) {
   struct stat status;
   if (file->_IO_read_end != file->_IO_read_base || fstat(fileno(file), &status) != 0 || !is_random_device(&status))
     return REAL(fread)(bytes, size, count, file);
-  return fill_random(bytes, size * count), count;
+  fill_random(bytes, size * count);
+  return count;
 }

@@ -114,7 +114,11 @@ static inline void wake_on(uint64_t events) {
 
 /* Tasks block all signals while they wait, so a handler runs only in its task's turn. */
 static inline void wake_signalled(pid_t pid) {
-  EACH_TASK(task) if (task->pid == pid) task->is_signalled = true, task->state = RUNNABLE;
+  EACH_TASK(task) {
+    if (task->pid != pid) continue;
+    task->is_signalled = true;
+    task->state = RUNNABLE;
+  }
 }
 
 /* The process has ended: its pipes are closed, and its parent has SIGCHLD. */

@@ -126,7 +126,10 @@ HOOK ssize_t read(int fd, void *bytes, size_t length) {
   UNLESS_TASK(read, fd, bytes, length);
   struct stat status;
   if (!known(fd) && fstat(fd, &status) == 0) {
-    if (is_random_device(&status)) return fill_random(bytes, length), length;
+    if (is_random_device(&status)) {
+      fill_random(bytes, length);
+      return length;
+    }
     if (S_ISREG(status.st_mode)) return REAL(read)(fd, bytes, length);
   }
   return await_ready(fd, POLLIN, 0) ? transferred(fd, REAL(read)(fd, bytes, length), ON_DRAINED) : -1;
@@ -230,7 +233,10 @@ HOOK int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t length) {
   bool is_open = REAL(connect)(local, is_self ? &own_address : &shared->dial_address, sizeof own_address) == 0 && dup2(local, fd) == fd;
   REAL(close)(local);
   if (!is_open) return fail(ECONNREFUSED);
-  if (is_self) return wake_on(ON_LISTENER), 0;
+  if (is_self) {
+    wake_on(ON_LISTENER);
+    return 0;
+  }
   set_known(fd, ON_DIALED);
   note(DIALED, FIRST_DIALED + shared->dialed_count++, target);
   return 0;

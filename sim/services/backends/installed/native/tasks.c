@@ -71,7 +71,10 @@ bool park(const void *object, uint64_t events, int64_t deadline_us) {
   self->state = is_past(deadline_us) ? RUNNABLE : WAITING;
   pass_turn();
   await_turn();
-  if (shared->is_freezing) freeze(self), await_turn();
+  if (shared->is_freezing) {
+    freeze(self);
+    await_turn();
+  }
   bool is_interrupted = self->is_signalled && has_signal_to_handle(&blocked);
   self->is_signalled = false;
   clock_read_count = unlock_count = spin_tick_count = 0;
@@ -157,12 +160,17 @@ HOOK int pthread_create(pthread_t *thread, const pthread_attr_t *attributes, voi
   UNLESS_TASK(pthread_create, thread, attributes, run, argument);
   ThreadStart *start = malloc(sizeof *start);
   Task *task = start ? add_task() : NULL;
-  if (!task) return free(start), EAGAIN;
+  if (!task) {
+    free(start);
+    return EAGAIN;
+  }
   sigset_t blocked = block_signals();
   *start = (ThreadStart){task, run, argument, blocked};
   int error = REAL(pthread_create)(thread, attributes, run_thread, start);
-  if (error) task->state = FREE, free(start);
-  else task->thread = (uintptr_t)*thread;
+  if (error) {
+    task->state = FREE;
+    free(start);
+  } else task->thread = (uintptr_t)*thread;
   pthread_sigmask(SIG_SETMASK, &blocked, NULL);
   return error;
 }
