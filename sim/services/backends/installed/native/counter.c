@@ -1,10 +1,12 @@
-/*
- * The CPU's time stamp counter, which `rdtsc` reads without libc. MongoDB times its journal and its allocator by it. Linux can make the
- * instruction fault, and the handler answers with a count of the reads. That counter is too slow for WiredTiger, which uses the clock instead.
- */
+/* The CPU's counter of real time, which an instruction reads without libc. */
 #include "preload.h"
 
-#ifdef __x86_64__
+#if defined(__x86_64__)
+
+/*
+ * MongoDB times its journal and its allocator by `rdtsc`. Linux can make the instruction fault, and the handler answers with a count of
+ * the reads. That counter is too slow for WiredTiger, which uses the clock instead.
+ */
 
 /* WiredTiger gives up on a counter that moves less than 10 in two reads. tcmalloc needs a frequency above zero. */
 #define TICKS_PER_READ 4
@@ -80,6 +82,51 @@ HOOK int pthread_sigmask(int how, const sigset_t *set, sigset_t *before) {
 HOOK int sigprocmask(int how, const sigset_t *set, sigset_t *before) {
   return REAL(sigprocmask)(how, without_fault(set, &(sigset_t){0}), before);
 }
+
+#elif defined(__aarch64__)
+
+/*
+ * Linux cannot make a read of CNTVCT_EL0 fault. Newer versions of Redis and Valkey run their timers by it, unless its frequency is zero:
+ * then they use `clock_gettime`. So the instructions that read the frequency are replaced, in the memory of the process.
+ */
+#include <link.h>
+
+/* `mrs xN, cntfrq_el0` and `mov xN, #0`. Both have N in their lowest bits. */
+#define READ_FREQUENCY 0xd53be000u
+#define SET_TO_ZERO 0xd2800000u
+#define REGISTER_BITS 0x1fu
+
+static void replace_instruction(uint32_t *place, uint32_t instruction) {
+  uintptr_t page_bytes = sysconf(_SC_PAGESIZE);
+  void *page = (void *)((uintptr_t)place & ~(page_bytes - 1));
+  if (mprotect(page, page_bytes, PROT_READ | PROT_WRITE | PROT_EXEC) != 0) {
+    perror("cache-sim: cannot hide the CPU's counter: mprotect");
+    _exit(126);
+  }
+  *place = instruction;
+  __builtin___clear_cache((char *)place, (char *)(place + 1));
+  mprotect(page, page_bytes, PROT_READ | PROT_EXEC);
+}
+
+static int hide_frequency(struct dl_phdr_info *program, size_t size, void *unused) {
+  for (int index = 0; index < program->dlpi_phnum; index++) {
+    const ElfW(Phdr) *segment = &program->dlpi_phdr[index];
+    if (segment->p_type != PT_LOAD || !(segment->p_flags & PF_X)) continue;
+    uint32_t *code = (uint32_t *)(program->dlpi_addr + segment->p_vaddr);
+    for (size_t at = 0; at < segment->p_filesz / sizeof *code; at++) {
+      if ((code[at] & ~REGISTER_BITS) != READ_FREQUENCY) continue;
+      replace_instruction(&code[at], SET_TO_ZERO | (code[at] & REGISTER_BITS));
+    }
+  }
+  /* The program comes first. This ends the walk before its libraries. */
+  return 1;
+}
+
+void trap_counter(void) {
+  if (getenv("CACHE_SIM_NO_FREQUENCY")) dl_iterate_phdr(hide_frequency, NULL);
+}
+
+void trap_counter_until_thread_ends(void) {}
 
 #else
 

@@ -19,6 +19,8 @@ const PERSISTENCE = {
 };
 /** Runs last seconds, so a replica does not wait for others before it gets its copy. */
 const CONFIG = { "repl-diskless-sync-delay": 0, "jemalloc-bg-thread": "no", "set-proc-title": "no" };
+/** On arm64 it tests the kernel through /proc, and would exit since that is empty. */
+const ARM64_CONFIG = { "ignore-warnings": "ARM64-COW-BUG" };
 /** The simulator sets these, or cannot work with them: I/O threads spin while they wait. */
 const RESERVED =
   /^(port|tls-port|unixsocket|dir|daemonize|logfile|loglevel|io-threads|cluster-enabled|replicaof|slaveof)$/i;
@@ -33,14 +35,19 @@ export function redisServer(settings: RedisSettings): InstalledServer {
     port: PORT,
     readyLine: /ready to accept connections/i,
     stopSignal: "SIGTERM",
-    // In /proc it finds its resident memory, and Valkey whether it can take its time from the CPU's counter.
-    env: { CACHE_SIM_EMPTY_PROC: "1" },
+    env: {
+      // In /proc it finds its resident memory, and on x86-64 whether it can take its time from the CPU's counter.
+      CACHE_SIM_EMPTY_PROC: "1",
+      // The same on arm64: see `native/counter.c`.
+      CACHE_SIM_NO_FREQUENCY: "1",
+    },
     args({ data, socket }, { isPreparing, primary }) {
       const reserved = Object.keys(config).find((name) => RESERVED.test(name));
       if (reserved !== undefined)
         throw new BackendError(`config: ${reserved} cannot be set in a simulation: leave it out`);
       const all = {
         ...CONFIG,
+        ...(process.arch === "arm64" && ARM64_CONFIG),
         ...PERSISTENCE[persistence],
         ...config,
         port: 0,
