@@ -358,14 +358,14 @@ export class QuorumCall implements PendingCall {
   private dropOutdated(): readonly string[] {
     const { incarnations } = this.host;
     if (incarnations.restarted.length === 0) return NONE;
-    let outdated = NONE;
+    const outdated: string[] = [];
     for (let place = 0; place < this.targets.length; place++) {
       const reply = this.replies[place] ?? null;
       const target = this.targets[place] as string;
       if (reply === null || reply.incarnation >= incarnations.latestOf(target)) continue;
       this.replies[place] = null;
       this.host.hooks.sometimes("outdated-quorum");
-      outdated = [...outdated, target];
+      outdated.push(target);
     }
     return outdated;
   }
