@@ -14,8 +14,10 @@ const FOLDER = fileURLToPath(new URL("../node_modules/.cache/node", import.meta.
  *
  * @param {string} major such as "22"
  */
-export function nodeBinary(major) {
-  const version = NODE_VERSIONS[major];
+export const nodeBinary = (major) => exactNodeBinary(NODE_VERSIONS[major]);
+
+/** @param {string} version such as "22.22.2" */
+export function exactNodeBinary(version) {
   if (process.versions.node === version) return process.execPath;
   const name = `node-linux-${process.arch}`;
   const prefix = join(FOLDER, version);

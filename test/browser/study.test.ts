@@ -70,7 +70,7 @@ describeInBrowser("the page of a study, from a file", () => {
     expect(await rows.count()).toBe(2);
     expect(await rows.first().textContent()).toMatch(/^naivenear, partitionsnot promised: linearizable in /);
     expect(await rows.first().locator("code").textContent()).toMatch(
-      /^npx cache-sim replay small\.yaml --policy naive --seed \d+ --under 'near, partitions'$/,
+      /^npx cache-sim replay small\.yaml --policy naive --seed \d+ --under "near, partitions"$/,
     );
     const link = await rows.first().locator("a").getAttribute("href");
     expect(readdirSync(join(folder, "out", "small-runs"))).toContain(link?.split("/").at(-1));

@@ -235,8 +235,8 @@ test.runIf(isFull)("a server for one user is set up with a password alone", asyn
 });
 
 test.each([
-  ["Could not locate the bindings file. Tried: node_modules/re2/build/re2.node", "--build 'npm rebuild re2'"],
-  ["Please install sqlite3 package manually", "--build 'npm install sqlite3'"],
+  ["Could not locate the bindings file. Tried: node_modules/re2/build/re2.node", '--build "npm rebuild re2"'],
+  ["Please install sqlite3 package manually", '--build "npm install sqlite3"'],
   ["ENOENT: no such file or directory, open 'web/index.html'", "mkdir -p web && touch web/index.html"],
 ])("the question says what lifts: %s", async (error, way) => {
   const { question } = await init(shop(`throw new Error(${JSON.stringify(error)});`));

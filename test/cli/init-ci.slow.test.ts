@@ -26,7 +26,7 @@ test("every system and policy gets a job, and so do scenarios that lie beside th
   writeFileSync(join(cwd, "ours.yaml"), "name: ours\nstory: Nothing happens.\npolicies: [abd]\n");
   const { stdout, ...ended } = await cli(["init", "ci", "github"], { cwd });
   expect(ended).toEqual({ code: 0, stderr: "" });
-  expect(stdout).toContain("npx cache-sim run --system './b c/store.sim.mts'");
+  expect(stdout).toContain('npx cache-sim run --system "./b c/store.sim.mts"');
   expect(targetsIn(cwd)).toEqual([
     { name: "store", args: "--system ./a/store.sim.ts", seeds: "1..4", services: false },
     { name: "store-2", args: "--system './b c/store.sim.mts'", seeds: "1..4", services: false },

@@ -13,7 +13,7 @@ import { gzipSync } from "node:zlib";
 import { transformSync } from "@swc/wasm-typescript";
 import { afterAll, describe, expect, test, vi } from "vitest";
 import { bin, cli, type CliOptions, type Ended, execute, root } from "../support/cli.ts";
-import { type Step, stepsOf } from "../support/doc-page.ts";
+import { comparable, type Step, stepsOf } from "../support/doc-page.ts";
 
 /**
  * Whoever goes through a page and pastes what it shows, gets what it shows. Each page is gone through from its beginning to
@@ -107,16 +107,6 @@ async function paste(command: string, cwd: string, columns: number): Promise<End
   }
   if (!command.includes(" > ")) expect(`${ended.stdout}${ended.stderr}`).not.toBe("");
   return ended;
-}
-
-/** Spaces, how fast it went, and where the package is differ from machine to machine. */
-function comparable(line: string): string {
-  return line
-    .replace(/\S+\/(?=scenarios\/)/, "")
-    .replace(/[\d,]+(?=\s+(?:expected|clean|FAILED)\b)/, "#")
-    .replace(/ in [\d.]+ m?s(?: \(.*|$)/, "")
-    .replaceAll(/\s+/g, " ")
-    .trim();
 }
 
 function expectShown(lines: readonly string[], { stdout }: Ended): void {

@@ -27,7 +27,7 @@ const FILE_NAME = /^(?:\/\/|#) ([\w.-]+\.(?:ts|mjs|yaml))$/;
 const NOT_OUTPUT = new Set(["mermaid", "jsonc"]);
 
 export function stepsOf(page: string): Step[] {
-  const text = readFileSync(join(root, page), "utf8");
+  const text = readFileSync(join(root, page), "utf8").replaceAll("\r\n", "\n");
   const steps: Step[] = [];
   let end = 0;
   for (const match of text.matchAll(BLOCK)) {
@@ -74,4 +74,14 @@ function linesIn(lines: readonly string[]): Step[] {
     steps.push({ kind: "command", text: command });
   }
   return shown.length > 0 ? [...steps, { kind: "output", lines: shown }] : steps;
+}
+
+/** Spaces, how fast it went, and where the package is differ from machine to machine. */
+export function comparable(line: string): string {
+  return line
+    .replace(/\S+\/(?=scenarios\/)/, "")
+    .replace(/[\d,]+(?=\s+(?:expected|clean|FAILED)\b)/, "#")
+    .replace(/ in [\d.]+ m?s(?: \(.*|$)/, "")
+    .replaceAll(/\s+/g, " ")
+    .trim();
 }

@@ -11,6 +11,7 @@ import { machinesOf } from "../../services/machine-file/service-machines.ts";
 import { servicesOf } from "../../services/machine-file/service-shape.ts";
 import { UsageError } from "../usage-error.ts";
 import { foldersAbove, repositoryRoot } from "./checkout.ts";
+import { hostPath } from "../../services/nodejs/host/paths.ts";
 
 /** Folders are paths from the root of the repository, which is "". */
 export interface Setup {
@@ -54,7 +55,7 @@ export async function setupOf(cwd: string, files: readonly string[], nodeMajor: 
   const paths = files.map((file) => resolve(cwd, file));
   const needs: Needs[] = [];
   for (const path of paths.filter(isServiceFile)) needs.push(await needsOf(path));
-  const code = [...paths, ...needs.flatMap(({ programs }) => programs)].filter(
+  const code = [...paths, ...needs.flatMap(({ programs }) => programs.map(hostPath))].filter(
     (path) => !path.split(sep).includes("node_modules"),
   );
   const starts = [cwd, ...code.map((path) => dirname(path))];

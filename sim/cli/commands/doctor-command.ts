@@ -85,17 +85,14 @@ async function doctor({ process }: CliContext, { system = [], json }: DoctorFlag
   const backends = [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()];
   const engines = installedEngines(process);
   const isInContainer = CONTAINER_VARIABLE in env;
-  const warnings =
-    platform === "win32" ? [`Services do not run natively on Windows yet: ${ADD_CONTAINER}.`] : [];
   if (json) {
-    const facts = { platform, arch, node: versions.node, isInContainer, backends, engines, warnings };
+    const facts = { platform, arch, node: versions.node, isInContainer, backends, engines, warnings: [] };
     printLines(process.stdout, [JSON.stringify({ kind: "cache-sim-doctor", version: 1, ...facts }, null, 2)]);
   } else {
     const found = `For --container, PATH has ${engines.join(" and ")}. To see whether that works, add --container to this command.`;
     const engine = engines.length === 0 ? ENGINE_ADVICE : found;
     const lines = [
       `Node.js ${versions.node} on ${platform} ${arch}${isInContainer ? ", in the container" : ""}`,
-      ...warnings,
       "",
       ...backends.flatMap(linesOf),
       ...(backends.length === 0 ? [] : [""]),
@@ -104,7 +101,7 @@ async function doctor({ process }: CliContext, { system = [], json }: DoctorFlag
     ];
     printLines(process.stdout, lines.map(visible));
   }
-  const isReady = warnings.length === 0 && backends.every(({ status }) => status === "ready");
+  const isReady = backends.every(({ status }) => status === "ready");
   return system.length === 0 || isReady ? EXIT.ok : EXIT.violation;
 }
 

@@ -10,7 +10,6 @@ import { repositoryRoot } from "../ci/checkout.ts";
 import { type ProjectFiles, projectFiles } from "../ci/project-files.ts";
 import type { CiServer } from "../ci/servers.ts";
 import { hasCacheSim, setupOf } from "../ci/setup.ts";
-import { shellWords } from "../ci/shell-words.ts";
 import { type LoadJobs, type Target, targetsOf, type Tested } from "../ci/targets.ts";
 import { type CiFile, ciFiles } from "../ci/templates.ts";
 import { type CliContext, type CliProcess, printLines, toAction } from "../context.ts";
@@ -20,6 +19,7 @@ import { UsageError } from "../usage-error.ts";
 import { pathFrom, subjectPath } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
 import { prepareCampaign } from "./prepare-campaign.ts";
+import { commandLine } from "../../campaign/report/text/command-line.ts";
 
 /** GitLab's limit for a matrix; GitHub's is 256. */
 const TARGETS_MAX = 200;
@@ -135,7 +135,10 @@ function testedIn({ systems, policies }: ProjectFiles): Tested[] {
 function targetLines({ name, args, jobs }: Target): string[] {
   const scenarios = counted(new Set(jobs.map(({ scenario }) => scenario.name)).size, "scenario");
   const subjects = [...new Set(jobs.map(({ policy }) => subjectName(policy)))].join(", ");
-  return [`  ${name}: ${scenarios} with ${subjects}`, `    npx cache-sim run ${shellWords(args)}`.trimEnd()];
+  return [
+    `  ${name}: ${scenarios} with ${subjects}`,
+    `    ${commandLine(["npx", "cache-sim", "run", ...args])}`,
+  ];
 }
 
 /** If one of the files exists, it writes none. */

@@ -1,11 +1,9 @@
 /** `init` and `init service`: writes or extends the machine file of the project in this folder, tries it, and asks for what blocks. */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { basename, dirname, extname, join, relative, resolve, sep } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { cache } from "../../cache/adapter/cache-machine.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { containerFlag } from "../../engine/files/container.ts";
 import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
 import { shippedFile } from "../../engine/files/shipped-files.ts";
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
@@ -31,6 +29,16 @@ import { writeProblem } from "../write-problem.ts";
 import { proposalLines, questionLines, summaryOf, trialLines } from "./init-text.ts";
 import { answersOf, type Terminal, terminalOf } from "./init-ways.ts";
 import { writeNew } from "./write-skeleton.ts";
+import {
+  basename,
+  dirname,
+  extname,
+  hostPath,
+  join,
+  relative,
+  resolve,
+} from "../../services/nodejs/host/paths.ts";
+import { commandLine } from "../../campaign/report/text/command-line.ts";
 
 const LINE_LENGTH_MAX = 1200;
 const BUILD_LINES_MAX = 30;
@@ -62,7 +70,7 @@ async function initService(
   const root = dirname(resolve(context.process.cwd(), flags.system ?? "any"));
   if (flags.system !== undefined && !/\.[cm]?[jt]s$/.test(flags.system))
     throw new UsageError(`--system ${flags.system}: expected a machine file, such as ./shop.sim.ts`);
-  const plain = (text: string): string => stripVTControlCharacters(text).replaceAll(root + sep, "");
+  const plain = (text: string): string => stripVTControlCharacters(text).replaceAll(`${root}/`, "");
   const shown = (line: string): string =>
     visible(shortened(plain(line).replaceAll(/\s*\n\s*/g, " "), LINE_LENGTH_MAX));
   const print = (lines: readonly string[]): void => printLines(stdout, flags.json ? [] : lines.map(shown));
@@ -163,7 +171,7 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
       ? `${command} --write`
       : isBlocked
         ? null
-        : [`npx cache-sim run --system ${quoted(path)} --time-budget 2m`, ...containerFlag()].join(" "),
+        : commandLine(["npx", "cache-sim", "run", "--system", path, "--time-budget", "2m"]),
   };
   print(trialLines(result));
   // With FILE, 0 has always meant that a new file is written.
@@ -181,7 +189,7 @@ function build({ context, root, print }: Conversation, command: string): void {
   const { env, stderr } = context.process;
   const ended = spawnSync(command, {
     shell: true,
-    cwd: root,
+    cwd: hostPath(root),
     env,
     encoding: "utf8",
     input: "",
@@ -230,9 +238,6 @@ async function write(
   if (before === undefined) await writeNew(context, relative(context.process.cwd(), path), text);
 }
 
-const quoted = (word: string): string =>
-  /^[\w./@:=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
-
 /** The command that comes to the same machine file. */
 function commandOf({ flags, program }: Conversation, answers: Answers, path = flags.system): string {
   const words = [
@@ -240,7 +245,7 @@ function commandOf({ flags, program }: Conversation, answers: Answers, path = fl
     ...(answers.package === undefined ? [] : ["--package", answers.package]),
     ...(flags.system === undefined || path === undefined ? [] : ["--system", path]),
   ];
-  return ["npx cache-sim init", ...words.map(quoted), ...containerFlag()].join(" ");
+  return commandLine(["npx", "cache-sim", "init", ...words]);
 }
 
 function questionOf({ problem, ways, choices = [] }: Question, command: string): InitResult["question"] {
@@ -249,7 +254,7 @@ function questionOf({ problem, ways, choices = [] }: Question, command: string):
     ways: ways.map((way, at) => {
       const { placeholder, brief } = INIT_WAYS[way];
       const value = at === 0 && choices.length === 1 ? choices.join() : placeholder;
-      return { flag: `--${way}`, command: `${command} --${way} ${quoted(value)}`, meaning: brief };
+      return { flag: `--${way}`, command: `${command} ${commandLine([`--${way}`, value])}`, meaning: brief };
     }),
     choices: [...choices],
   };
@@ -260,7 +265,7 @@ function nextLines({ file, next }: InitResult): string[] {
   if (next === null)
     return [
       "Or edit the file, and run init again: it keeps your edits. To see a run:",
-      [`  npx cache-sim run calm --system ${quoted(file)} --seed 1`, ...containerFlag()].join(" "),
+      `  ${commandLine(["npx", "cache-sim", "run", "calm", "--system", file, "--seed", "1"])}`,
     ];
   return [
     next.endsWith(" --write")

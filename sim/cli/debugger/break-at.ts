@@ -83,7 +83,8 @@ function createLineBreakpoints(): { set(): void; clear(): void; areSet(): boolea
   session.connect();
   session.on("Debugger.scriptParsed", ({ params: script }) => {
     const { url } = script;
-    if (!url.startsWith("file:") || url.includes("/node_modules/")) return;
+    // On Windows, Node makes no URL of the path that a program has on its machine.
+    if (!/^(?:file:|\/)/.test(url) || url.includes("/node_modules/")) return;
     if (!ours.some((folder) => url.startsWith(folder))) scripts.push(script);
   });
   session.on("Debugger.paused", clear);

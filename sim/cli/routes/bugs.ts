@@ -17,7 +17,7 @@ With --strategy more than once, each strategy hunts in the same ranges, and a
 table compares how much time they took to find the bugs.`,
   outro: `EXAMPLES
   cache-sim bugs --ranges 5
-  cache-sim bugs --bug votes-at-once --bug 'never-*'
+  cache-sim bugs --bug votes-at-once --bug "never-*"
   cache-sim bugs --bug 35 --json
   cache-sim bugs --ranges 5 --strategy random --strategy guided
   cache-sim bugs --scenario small-worlds --ranges 1 --max-seeds 300

@@ -108,9 +108,9 @@ file is new.`,
   cache-sim init
   cache-sim init service ./src/orders.ts
   cache-sim init --account ann@example.com:example
-  cache-sim init --header 'x-api-key: example' --env DB_CLIENT=pg
+  cache-sim init --header "x-api-key: example" --env DB_CLIENT=pg
   cache-sim init --from ./session.har
-  cache-sim init --setup 'npm run migrate' --setup 'node cli.js add-admin'
+  cache-sim init --setup "npm run migrate" --setup "node cli.js add-admin"
   cache-sim init --write --json
   cache-sim run --system ./orders.sim.ts`,
   flags: {

@@ -33,7 +33,7 @@ export const run = {
   cache-sim run          runs your folder scenarios/, or if there is none all
                          scenarios of cache-sim, which takes several minutes on
                          two idle cores
-  cache-sim run '*'      runs both
+  cache-sim run "*"      runs both
   --system FILE          tests your system: in your scenarios, or if there are
                          none in those tagged general (for programs: dense,
                          and replicas if several machines run one)
@@ -120,7 +120,7 @@ VERDICTS
   cache-sim run my-scenarios/ --policy abd --strict --workers 8
   cache-sim run partition-heal --policy abd --seeds 1..500 --shrink
   cache-sim run partition-heal --html
-  cache-sim run 'clock-*' --seeds random:500 --time-budget 60s
+  cache-sim run "clock-*" --seeds random:500 --time-budget 60s
   cache-sim run rolling-upgrade --release old=../my-old-release
   cache-sim run partition-heal --real --times 10
   cache-sim run --tag network --shard 1/4 --output json=shard-1.json

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { pathToFileURL } from "node:url";
 
 /**
  * The folder of this package. It is found by the package's name, so that it is the same for source files,
@@ -34,9 +34,4 @@ export type ThreadModule =
 
 export function builtModule(name: ThreadModule): URL {
   return packageFile(`dist/bundle/${name}.js`);
-}
-
-/** Whether a file that a machine runs is ours, such as the server of `cache()`. */
-export function isOfSimulator(file: string): boolean {
-  return ["bin/", "dist/bundle/"].some((folder) => file.startsWith(fileURLToPath(packageFile(folder))));
 }

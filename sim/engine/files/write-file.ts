@@ -84,11 +84,28 @@ function draftOf(path: string): { path: string; publish(): void; discard(): void
   const draft = join(dirname(target), `.${basename(target)}.${process.pid}.tmp`);
   return {
     path: draft,
-    publish: () => renameSync(draft, target),
+    publish: () => replaceFile(draft, target),
     discard() {
       if (existsSync(draft)) rmSync(draft);
     },
   };
+}
+
+/** What Windows answers while an editor, a virus scanner or another command has one of the files open. */
+const IN_USE: ReadonlySet<string | undefined> = new Set(["EPERM", "EACCES", "EBUSY"]);
+const RETRY_MS = 50;
+const RETRIES_MAX = 40;
+
+function replaceFile(draft: string, target: string): void {
+  for (let retries = 0; ; retries++) {
+    try {
+      return renameSync(draft, target);
+    } catch (error) {
+      const isInUse = process.platform === "win32" && IN_USE.has((error as NodeJS.ErrnoException).code);
+      if (!isInUse || retries === RETRIES_MAX) throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
+    }
+  }
 }
 
 /**
@@ -100,7 +117,8 @@ export function makeFolder(path: string): void {
     mkdirSync(path);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === "EEXIST") return;
+    // For the root of a disk, Windows and macOS have other codes.
+    if (code === "EEXIST" || (dirname(path) === path && existsSync(path))) return;
     if (code !== "ENOENT" || dirname(path) === path) throw error;
     makeFolder(dirname(path));
     try {

@@ -1,12 +1,11 @@
 /** A machine that is no program of the user's own, ready for all runs of this process. */
-import { fileURLToPath } from "node:url";
 import type { BackendContents } from "../../engine/contract/invariant.ts";
-import { packageFile } from "../../engine/files/package-files.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import type { Names } from "../../engine/world/sockets/names.ts";
 import type { ServerFiles } from "./installed/data-folder.ts";
 import type { StoreAccess } from "./store-access.ts";
 import type { TroubleSource } from "./trouble.ts";
+import { simulatorFile } from "../nodejs/host/paths.ts";
 
 export interface BackendRun extends TroubleSource {
   /** The host names of the run, once it has begun. */
@@ -58,5 +57,5 @@ export type BackendMachine = ((run: BackendRun) => BackendProgram) & {
 export function loadBackendProgram(
   name: "http-server" | "s3-server" | "smtp-server" | "postgres-server",
 ): Promise<Program> {
-  return loadProgram(fileURLToPath(packageFile(`dist/bundle/${name}.js`)), { isHarness: true });
+  return loadProgram(simulatorFile(`dist/bundle/${name}.js`), { isHarness: true });
 }

@@ -1,9 +1,9 @@
 /** Packages that only some backends need, and that users install themselves. */
 import { createRequire } from "node:module";
-import { dirname } from "node:path";
 import { projectFiles } from "../nodejs/program/resolve/module-files.ts";
 import { packageAround } from "../nodejs/program/resolve/packages.ts";
 import { BackendError } from "./backend-error.ts";
+import { dirname, hostPath, simulatedPath } from "../nodejs/host/paths.ts";
 
 /**
  * The main file of each package, looked up from the machine file and then from this package.
@@ -28,9 +28,9 @@ export function findPackages<const Packages extends readonly string[]>(
 /** @param wanted `name` or `name@version` */
 export function findPackage(wanted: string, from: string): string | null {
   const name = wanted.replace(/(?<=.)@.*/, "");
-  for (const place of [from, import.meta.url]) {
+  for (const place of [hostPath(from), import.meta.url]) {
     try {
-      return createRequire(place).resolve(name);
+      return simulatedPath(createRequire(place).resolve(name));
     } catch {}
   }
   return null;

@@ -1,10 +1,9 @@
 /** Finds the changes of files that a crash has undone, with the lines that made them. */
-import { isAbsolute, relative } from "node:path";
 import type { CallMoment, LostWrite } from "../../engine/contract/call.ts";
 import { type Entry, type FileTree, GONE, type Renaming } from "../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../engine/world/disks/stored-file.ts";
-import { commandFolder } from "../nodejs/process/process-replacements.ts";
 import { operationOf, type Origin } from "./live-call.ts";
+import { commandFolder, isAbsolute, relative } from "../nodejs/host/paths.ts";
 
 interface Change {
   readonly origin: Origin;

@@ -1,8 +1,8 @@
 /** Leads from JavaScript that the user's own build has written back to its sources. */
 import { readFileSync } from "node:fs";
 import { SourceMap, type SourceMapping, type SourceMapPayload } from "node:module";
-import { dirname, resolve } from "node:path";
 import type { SourceLine } from "../../engine/contract/call.ts";
+import { dirname, resolve } from "../nodejs/host/paths.ts";
 
 type Place = Omit<SourceLine, "function">;
 

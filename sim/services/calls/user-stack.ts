@@ -1,8 +1,7 @@
-import { relative } from "node:path";
 import type { SourceLine } from "../../engine/contract/call.ts";
-import { commandFolder } from "../nodejs/process/process-replacements.ts";
 import { framesIn, placesByFile, writtenPosition } from "../nodejs/program/places.ts";
 import { originalPlaces } from "./source-maps.ts";
+import { commandFolder, relative } from "../nodejs/host/paths.ts";
 
 /** Deep enough to get through an ORM and Node's streams. */
 const FRAMES_MAX = 48;

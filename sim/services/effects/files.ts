@@ -1,15 +1,14 @@
 /** The effects on the disk of a program's machine. It shows the files of the project until they are changed. */
-import { dirname, relative } from "node:path";
 import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../engine/world/disks/stored-file.ts";
 import { UnavailableError } from "../backends/store-access.ts";
 import { Device } from "../nodejs/files/devices.ts";
-import { createProjectFiles, ProjectFile } from "../nodejs/files/project-files.ts";
+import { createProjectFiles, ProjectFile, readProjectFile } from "../nodejs/files/project-files.ts";
 import { type ProgramInstance, runningInstance } from "../nodejs/program-instance.ts";
 import { sqliteOn } from "../nodejs/sqlite/gate.ts";
 import { fsOf } from "../nodejs/sqlite/vfs.ts";
 import { contentOf, patternOf, type Rows, Snapshot, type Store, undoSteps } from "./store.ts";
-import { readInput } from "../nodejs/files/inputs.ts";
+import { dirname, relative } from "../nodejs/host/paths.ts";
 
 export interface ProgramDisk {
   readonly tree: FileTree;
@@ -68,10 +67,11 @@ export function openFiles({ tree, homes, version }: ProgramDisk): Store {
   function projectFilesAt(path: string): readonly string[] {
     if (!listed.has(path)) {
       const found = project.find(path);
-      const below = found?.isDirectory()
-        ? project.list(path).flatMap((name) => projectFilesAt(`${path}/${name}`))
-        : [];
-      listed.set(path, found?.isFile() ? [path] : below);
+      const below =
+        found?.kind === "folder"
+          ? project.list(path).flatMap((name) => projectFilesAt(`${path}/${name}`))
+          : [];
+      listed.set(path, found?.kind === "file" ? [path] : below);
     }
     return listed.get(path) as readonly string[];
   }
@@ -88,10 +88,10 @@ export function openFiles({ tree, homes, version }: ProgramDisk): Store {
 
   /** @param file undefined for what the project has */
   function rowsOf(path: string, file: StoredFile | null | undefined): Rows | null {
-    if (file === null || (file === undefined && project.find(path)?.isFile() !== true)) return null;
+    if (file === null || (file === undefined && project.find(path)?.kind !== "file")) return null;
     const name = path.startsWith(`${homes[1]}/`) ? relative(homes[1], path) : path;
     return {
-      stored: [Buffer.from(file?.read(0, Infinity) ?? readInput(path)).toString("latin1")],
+      stored: [Buffer.from(file?.read(0, Infinity) ?? readProjectFile(path)).toString("latin1")],
       describe: (stored) => ({
         table: `${patternOf(dirname(name))}/`,
         row: { path: name, content: contentOf(Buffer.from(stored, "latin1")) },

@@ -1,5 +1,4 @@
 /** The effects on the SQLite databases of a machine. One that has changed is read again, through the binding of its program. */
-import { basename } from "node:path";
 import type { Data } from "../../engine/contract/history.ts";
 import { numberIfExact } from "../backends/final-state/numbers.ts";
 import { type ClientHook, UnavailableError } from "../backends/store-access.ts";
@@ -8,6 +7,7 @@ import { type Connection, IN_MEMORY, sqliteOn } from "../nodejs/sqlite/gate.ts";
 import { fsOf } from "../nodejs/sqlite/vfs.ts";
 import { type ProgramDisk, runningOn } from "./files.ts";
 import { contentOf, jsonOrText, type Rows, Snapshot, type Store, undoSteps } from "./store.ts";
+import { basename } from "../nodejs/host/paths.ts";
 
 type Query = (sql: string) => string[][];
 

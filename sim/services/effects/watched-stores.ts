@@ -1,5 +1,4 @@
 /** The stores of a system: one for each backend, and the files and SQLite databases of each machine that runs a program. */
-import { dirname } from "node:path";
 import type { BuiltWorld } from "../../engine/world/world.ts";
 import type { BackendProgram } from "../backends/backend-machine.ts";
 import type { ClientHook, ServerAccess, StoreAccess } from "../backends/store-access.ts";
@@ -11,6 +10,7 @@ import { openMails, openObjects, openRoutes } from "./providers.ts";
 import { openRedis } from "./redis.ts";
 import { openSqlite } from "./sqlite.ts";
 import type { Store } from "./store.ts";
+import { dirname } from "../nodejs/host/paths.ts";
 
 export interface WatchedMachine {
   readonly name: string;

@@ -1,6 +1,5 @@
 /** Corrects a draft by what a boot has shown. Each table has the rules for one thing, and applies them in order. */
 import { existsSync } from "node:fs";
-import { basename, dirname, extname, resolve } from "node:path";
 import type { Call } from "../../engine/contract/call.ts";
 import { isLoopback } from "../nodejs/net/addressing.ts";
 import { connectTarget, connectVariables, publicValues } from "./addresses.ts";
@@ -15,6 +14,7 @@ import { CHOICE_VARIABLE, HOME, HOST_VARIABLE, placeholder } from "./placeholder
 import { likelyDatabase, variablesInProducts } from "./project/products.ts";
 import { fillPublicUrl } from "./public-url.ts";
 import { fillVariables } from "./variable-rules.ts";
+import { basename, dirname, extname, resolve } from "../nodejs/host/paths.ts";
 
 interface Rule<Subject> {
   readonly name: string;

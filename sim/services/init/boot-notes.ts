@@ -1,5 +1,4 @@
 /** What the user should know of a boot, in sentences. */
-import { basename } from "node:path";
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import { serverProblem } from "../backends/installed/software.ts";
@@ -12,6 +11,7 @@ import type { Boot } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
 import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
 import { readManifest } from "./project/manifest.ts";
+import { basename } from "../nodejs/host/paths.ts";
 
 const ERRORS_MAX = 3;
 const ERROR_LENGTH_MAX = 250;

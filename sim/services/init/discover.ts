@@ -1,5 +1,4 @@
 /** Boots a draft and corrects it, until a boot shows nothing new. */
-import { basename, isAbsolute } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { textsIn, usesGraphql } from "../nodejs/program/sources.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
@@ -36,6 +35,7 @@ import { type Description, descriptionFiles, tryDescription } from "./observe/de
 import { type Api, exploreApi, type Leads, waitUntilReady } from "./observe/explore-api.ts";
 import type { Frameworks } from "./observe/frameworks.ts";
 import { wantedBy } from "./variable-rules.ts";
+import { basename, isAbsolute } from "../nodejs/host/paths.ts";
 
 export interface Discovery {
   readonly draft: Draft;

@@ -1,8 +1,8 @@
 /** What `init` knows of a system so far. It starts from the project's files, and each boot corrects it. */
 import { statSync } from "node:fs";
-import { relative, sep } from "node:path";
 import { readEnvFile } from "../../engine/files/env-file.ts";
 import type { Question } from "./questions.ts";
+import { relative } from "../nodejs/host/paths.ts";
 
 /** The message says what is wrong with the project, and what to do. */
 export class InitError extends Error {
@@ -143,7 +143,7 @@ export function isFile(path: string): boolean {
 
 /** As the machine file writes it: `./src/server.ts`. */
 export function pathFrom(root: string, path: string): string {
-  const parts = relative(root, path).split(sep).filter(Boolean);
+  const parts = relative(root, path).split("/").filter(Boolean);
   return (parts[0] === ".." ? parts : [".", ...parts]).join("/");
 }
 

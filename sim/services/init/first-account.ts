@@ -1,11 +1,11 @@
 /** Many programs create their first administrator from variables. These get an account that `init` can sign in with. */
 import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { type App, isFile, isFixed, isSecret, type Variables, variablesOf } from "./draft.ts";
 import { accountsInSeeds, OF_OTHERS } from "./known-accounts.ts";
 import { PASSWORD } from "./observe/learn-body.ts";
 import { variablesInCode, variablesInProducts } from "./project/products.ts";
 import type { Account } from "./questions.ts";
+import { join } from "../nodejs/host/paths.ts";
 
 export const FIRST_ACCOUNT =
   /(?:ADMIN|ROOT|SUPER_?USER|OWNER|SEED|INITIAL|(?:DEFAULT|FIRST|INIT)_USER)\w*?_(?:EMAIL|USER(?:NAME)?|LOGIN|PASS(?:WORD)?)$/;

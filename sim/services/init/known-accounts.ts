@@ -1,10 +1,10 @@
 /** The accounts and keys that a project's examples, seeds and migrations name. Files that git ignores are not read. */
 import { readFileSync, statSync } from "node:fs";
-import { relative } from "node:path";
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
 import { forEachChild, type Node, oxc } from "../nodejs/program/transform/syntax.ts";
 import { type App, isFile, isSecret, variablesOf } from "./draft.ts";
 import { findNamed } from "./project/own-files.ts";
+import { relative } from "../nodejs/host/paths.ts";
 
 export interface KnownAccount {
   readonly email?: string | undefined;

@@ -1,5 +1,4 @@
 /** The machines of a draft, as the arguments of `program()`, `postgres()` and the others. Boots and the machine file both use these. */
-import { dirname, isAbsolute } from "node:path";
 import { serverProblem } from "../backends/installed/software.ts";
 import { NEEDS } from "../backends/needs.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
@@ -13,6 +12,7 @@ import {
   variablesOf,
 } from "./draft.ts";
 import { isDatabase } from "./kinds.ts";
+import { dirname, isAbsolute } from "../nodejs/host/paths.ts";
 
 /** What all programs of an app have in common. */
 export function settingsOf(

@@ -1,6 +1,5 @@
 /** Explores a project, from its machine file if it has one, and returns what that file would become. Nothing is written. */
 import { readdirSync } from "node:fs";
-import { join, resolve } from "node:path";
 import { readUserText } from "../../engine/files/env-file.ts";
 import { givenSecrets } from "../../engine/text/secrets.ts";
 import { forgetOwnCode } from "../nodejs/program/module-code.ts";
@@ -18,6 +17,7 @@ import { readProject } from "./project/read-project.ts";
 import { type Answers, BlockedError } from "./questions.ts";
 import { keptSecrets, secretVariables, withoutSecrets } from "./secret-answers.ts";
 import { accountVariables, setupOf } from "./setup-answer.ts";
+import { join, resolve } from "../nodejs/host/paths.ts";
 
 export interface Request {
   /** The folder of the machine file. */

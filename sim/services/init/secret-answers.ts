@@ -1,5 +1,4 @@
 /** Keeps the secrets among the user's answers out of the machine file, in a file beside it that git ignores. */
-import { join } from "node:path";
 import { parseEnv } from "node:util";
 import { readUserText } from "../../engine/files/env-file.ts";
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
@@ -16,6 +15,7 @@ import { IDENTITY } from "./observe/account-routes.ts";
 import type { Login } from "./observe/find-login.ts";
 import type { Answers } from "./questions.ts";
 import { isSecretArgument } from "./setup-answer.ts";
+import { join } from "../nodejs/host/paths.ts";
 
 /** Such as `admin`, which is nobody's own name. */
 const isGeneric = (user: string): boolean => GENERIC.test(user.replace(/@example\.com$/, ""));

@@ -1,5 +1,4 @@
 /** Turns the commands of `--setup` into programs that run in the simulator. No message repeats their arguments. */
-import { isAbsolute, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { givenSecrets } from "../../engine/text/secrets.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
@@ -18,6 +17,7 @@ import { follow } from "./project/commands.ts";
 import { hasSql } from "./project/migrations.ts";
 import { UNKNOWN } from "./project/shell.ts";
 import type { Answers } from "./questions.ts";
+import { isAbsolute, resolve } from "../nodejs/host/paths.ts";
 
 const ACCOUNT = /CACHE_SIM_(?:USER|PASSWORD)\b/g;
 const SECRET_OPTION = /^-(?:p|-?[\w-]*(?:pass(?:word|wd)?|pwd|secret|token|key))(?:=|$)/i;

@@ -1,5 +1,4 @@
 /** The question for a program that does not start. Each names the command or the variable that lifts it, as far as it is known. */
-import { basename, dirname, join, relative, resolve } from "node:path";
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
 import { type Draft, isFile } from "./draft.ts";
 import { MISSING_TABLE, UNLOADED_SQLITE3 } from "./kinds.ts";
@@ -9,6 +8,7 @@ import { buildCommands } from "./project/preparations.ts";
 import { nodeMajorMin } from "./project/products.ts";
 import { commandIn } from "./project/workspace.ts";
 import type { Question } from "./questions.ts";
+import { basename, dirname, join, relative, resolve } from "../nodejs/host/paths.ts";
 
 /** @param problem with the last words of the program */
 type Cause = (draft: Draft, problem: string) => Question | undefined;

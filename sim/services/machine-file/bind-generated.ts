@@ -1,5 +1,4 @@
 /** Binds services whose operations are generated. Only such systems load this module. */
-import { resolve } from "node:path";
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
@@ -25,6 +24,7 @@ import { type Assemble, clientOf, runWithoutFaults } from "./without-faults.ts";
 import { withPairFinder } from "./pair-finder.ts";
 import { cachedRuns } from "./cached-runs.ts";
 import { withFirstStart } from "./first-start.ts";
+import { resolve } from "../nodejs/host/paths.ts";
 
 export interface BindListeners {
   /** Gets the runs without faults of a generated workload, with what they have tested. */

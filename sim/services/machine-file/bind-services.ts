@@ -1,5 +1,4 @@
 /** Binds services, as they run in production, to the simulator. What all systems of a user's own have is bound by `own/`. */
-import { resolve } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts";
@@ -35,6 +34,7 @@ import { createStartupTimer } from "./startup.ts";
 import { failingChecks } from "../../engine/contract/built-in-checks.ts";
 import { withPairFinder } from "./pair-finder.ts";
 import { withFirstStart } from "./first-start.ts";
+import { resolve } from "../nodejs/host/paths.ts";
 
 /** Loading programs takes as long as hundreds of runs, and several commands and tests of a process may want the same. */
 const loaded = new Map<string, Promise<System>>();

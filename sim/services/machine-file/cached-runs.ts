@@ -1,9 +1,9 @@
 /** Keeps on disk what runs without faults have found out about a system. */
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { cachedResult, type ResultOptions } from "../nodejs/files/cached-result.ts";
-import { commandFolder } from "../nodejs/process/process-replacements.ts";
 import { noteFileSecrets } from "./given-secrets.ts";
 import type { Deployment } from "./service-host.ts";
+import { commandFolder } from "../nodejs/host/paths.ts";
 
 /** @param key what the result depends on, besides the system and the files that have been read for it */
 export async function cachedRuns<T>(

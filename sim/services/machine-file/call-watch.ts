@@ -6,12 +6,12 @@ import { type CallTap, recordCalls, type Traffic } from "../calls/record-calls.t
 import type { CallCheckName } from "../../engine/contract/built-in-checks.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import type { RunRecord, Violation } from "../../engine/contract/invariant.ts";
-import { isOfSimulator } from "../../engine/files/package-files.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { usesGraphql } from "../nodejs/program/sources.ts";
 import type { Deployment } from "./service-host.ts";
 import { unknownOperations } from "./tested/operation-names.ts";
 import { type Intent, testedIn } from "./tested/tested.ts";
+import { isOfSimulator } from "../nodejs/host/paths.ts";
 
 export interface CallWatch {
   /** Null without checks. */

@@ -1,9 +1,9 @@
 /** Where the programs of a run without faults store or send something. It only listens, so the run is the same with and without it. */
-import { relative } from "node:path";
 import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { type LiveCall, NO_CHANGE } from "../calls/live-call.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import type { Client } from "../workloads/generated-workload.ts";
+import { relative } from "../nodejs/host/paths.ts";
 
 /** @param programs the user's, by their machines */
 export function createChangeLog(

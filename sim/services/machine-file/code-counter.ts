@@ -1,5 +1,4 @@
 /** Counts what one run executes of the user's code, by the places in its source files. Only a run that asks for coverage loads this. */
-import { relative } from "node:path";
 import { originalPlaces } from "../calls/source-maps.ts";
 import {
   type CodePoint,
@@ -7,8 +6,6 @@ import {
   type FileCoverage,
   mergeCoverage,
 } from "../../engine/contract/code-coverage.ts";
-import { isOfSimulator } from "../../engine/files/package-files.ts";
-import { commandFolder } from "../nodejs/process/process-replacements.ts";
 import { counting } from "../nodejs/program/counting.ts";
 import { inTypeScript } from "../nodejs/program/places.ts";
 import { projectFiles } from "../nodejs/program/resolve/module-files.ts";
@@ -16,6 +13,7 @@ import { isInstalled } from "../nodejs/program/resolve/packages.ts";
 import { addCounters, type Instrumented, withoutCounters } from "../nodejs/program/transform/counters.ts";
 import { cached } from "../../engine/files/disk-cache.ts";
 import { replaceMethod } from "../nodejs/replacement.ts";
+import { commandFolder, isOfSimulator, relative } from "../nodejs/host/paths.ts";
 
 interface Source extends Omit<FileCoverage, "counts"> {
   /** The counter of each point. */

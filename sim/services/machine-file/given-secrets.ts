@@ -1,10 +1,8 @@
 /** Notes the secrets that programs are given: in their variables, and in the files that they read. */
 import { statSync } from "node:fs";
-import { basename, dirname, join, relative, resolve } from "node:path";
 import { parse } from "yaml";
 import { readEnvFile, readUserText } from "../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
-import { isOfSimulator } from "../../engine/files/package-files.ts";
 import { namedSecrets } from "../../engine/plan/secret-references.ts";
 import { isRandom, isSecret, isSetting } from "../../engine/text/secret-names.ts";
 import { findSecrets } from "../../engine/text/secret-patterns.ts";
@@ -12,6 +10,7 @@ import { givenSecrets, mapLeaves } from "../../engine/text/secrets.ts";
 import { noteRead, readFiles } from "../nodejs/files/inputs.ts";
 import type { ServiceMachine } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
+import { basename, dirname, isOfSimulator, join, relative, resolve } from "../nodejs/host/paths.ts";
 
 type Named = readonly [name: string, value: string];
 

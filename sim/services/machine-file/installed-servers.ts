@@ -1,5 +1,4 @@
 /** Which machines run a server that is installed on this computer. */
-import { resolve } from "node:path";
 import type { InstalledServer } from "../backends/installed/installed-server.ts";
 import type { SetupStep } from "../backends/installed/prepare-files.ts";
 import { mongodbServer } from "../backends/installed/servers/mongodb.ts";
@@ -9,6 +8,7 @@ import { redisServer } from "../backends/installed/servers/redis.ts";
 import type { Setup } from "../backends/installed/setup.ts";
 import { addressingOf, environmentOf, loadSettingsOf, locateProgram, textsOf } from "./service-machines.ts";
 import type { Machine } from "./service-system.ts";
+import { resolve } from "../nodejs/host/paths.ts";
 
 /**
  * @param file of the system

@@ -2,7 +2,6 @@
  * Reads the file of a system of services. It is a program like those of the machines: it may import clients from npm, and make one of
  * them when it is loaded. So it is never run by itself, but on a simulated machine, where it reaches nobody.
  */
-import { resolve } from "node:path";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { suspendGuards } from "../../engine/kernel/guards.ts";
@@ -11,6 +10,7 @@ import { ownPlace } from "../nodejs/program/places.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import { takeTurn } from "../../engine/run/turn.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
+import { resolve } from "../nodejs/host/paths.ts";
 
 /** What such a file may import of this package, and where that is built. */
 const GIVEN = { "cache-sim/node": "node", "cache-sim/system": "system" };

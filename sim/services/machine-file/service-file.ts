@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
 import type { SystemLoader } from "../../engine/registry/registry.ts";
+import { dirname, resolve } from "../nodejs/host/paths.ts";
 
 const SERVICES = /["']cache-sim\/node["']/;
 const OWN_SYSTEM = /["']cache-sim\/system["']/;

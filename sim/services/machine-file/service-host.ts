@@ -14,7 +14,6 @@ import { createEventLoopQuiescence } from "../nodejs/event-loop.ts";
 import type { Ending } from "../nodejs/process/end-of-program.ts";
 import { saveCode } from "../nodejs/program/code-cache.ts";
 import { ownPlace } from "../nodejs/program/places.ts";
-import { commandFolder } from "../nodejs/process/process-replacements.ts";
 import type { Program } from "../nodejs/program/program.ts";
 import { nextTurn } from "../nodejs/program-instance.ts";
 import { createSharedRuntime } from "../nodejs/shared-runtime.ts";
@@ -47,6 +46,7 @@ import type { TrialReport } from "../trials/run-trials.ts";
 import type { TrialSettings } from "../trials/settings.ts";
 import type { Role, Site } from "../trials/site.ts";
 import { isTrialCheck } from "../../engine/contract/trials.ts";
+import { fromHere, portablePath } from "../nodejs/host/paths.ts";
 
 /** All that is loaded before a run. */
 export interface Deployment {
@@ -385,7 +385,7 @@ function errorText(error: unknown): string {
   const [message = ""] = stack.split(/\n\s+at /);
   const text = message.replaceAll(/\s+/g, " ") + causeOf(error);
   const place = ownPlace(stack);
-  return place === undefined || text.includes(place) ? text : `${text} at ${place}`;
+  return place === undefined || text.includes(place) ? text : `${text} at ${portablePath(place)}`;
 }
 
 /** What `fetch` says of an error is only that there was one. */
@@ -395,9 +395,4 @@ function causeOf(error: Error): string {
   if (!(cause instanceof Error)) return "";
   const { message, code = cause.name } = cause as NodeJS.ErrnoException;
   return `: ${message === "" ? code : message}`;
-}
-
-/** Paths begin where the command was started, so that a run is the same in every checkout. */
-function fromHere(text: string): string {
-  return text.replaceAll(`${commandFolder()}/`, "");
 }

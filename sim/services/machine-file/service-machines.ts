@@ -1,11 +1,8 @@
 /** Which machines there are, and which program each runs. */
-import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { basename, dirname, isAbsolute, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { readEnvFile } from "../../engine/files/env-file.ts";
 import { type Addressing, createAddressing } from "../nodejs/net/addressing.ts";
-import { packageFile } from "../../engine/files/package-files.ts";
 import { commandsOf } from "../nodejs/process/commands.ts";
 import type { LoadSettings } from "../nodejs/program/modules.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
@@ -15,6 +12,16 @@ import { firstOf, resolveInProject } from "../nodejs/program/resolve/resolve.ts"
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { Environment, Machine, ServiceProgram, ServiceSystem } from "./service-system.ts";
 import { noteInput } from "../nodejs/files/inputs.ts";
+import {
+  basename,
+  dirname,
+  hostPath,
+  isAbsolute,
+  join,
+  realPath,
+  resolve,
+  simulatorFile,
+} from "../nodejs/host/paths.ts";
 
 export interface ServiceMachine {
   readonly name: string;
@@ -181,7 +188,7 @@ function installedCommand(command: string, folder: string): string | null {
   const link = join(folder, "node_modules", ".bin", command);
   if (existsSync(link))
     return lstatSync(link).isSymbolicLink()
-      ? realpathSync(link)
+      ? realPath(link)
       : declaredCommand(command, join(folder, "node_modules"));
   const parent = dirname(folder);
   return parent === folder ? null : installedCommand(command, parent);
@@ -196,7 +203,7 @@ function declaredCommand(command: string, packages: string): string | null {
 
 /** @param folder of a package */
 function commandOf(command: string, folder: string): string | null {
-  const manifest = join(folder, "package.json");
+  const manifest = hostPath(join(folder, "package.json"));
   if (!existsSync(manifest)) return null;
   const { bin = {} } = JSON.parse(readFileSync(manifest, "utf8")) as {
     readonly bin?: string | Readonly<Record<string, string>>;
@@ -204,8 +211,8 @@ function commandOf(command: string, folder: string): string | null {
   const path = new Map(typeof bin === "string" ? [[basename(folder), bin]] : Object.entries(bin)).get(
     command,
   );
-  return path === undefined ? null : realpathSync(join(folder, path));
+  return path === undefined ? null : realPath(join(folder, path));
 }
 
 const ownCommand = (command: string): string | null =>
-  commandOf(command, dirname(fileURLToPath(packageFile("package.json"))));
+  commandOf(command, dirname(simulatorFile("package.json")));

@@ -1,7 +1,6 @@
 /** Runs services as processes of this computer, each with the network of its machine. */
 import { existsSync } from "node:fs";
 import process from "node:process";
-import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
@@ -13,6 +12,7 @@ import { findProgram } from "../backends/installed/software.ts";
 import type { Deployment } from "./service-host.ts";
 import { addressingOf, foldersOf, loadSettingsOf } from "./service-machines.ts";
 import type { Environment } from "./service-system.ts";
+import { resolve } from "../nodejs/host/paths.ts";
 
 /** @param servers those that the machines need */
 export function createServicePrograms(

@@ -36,6 +36,8 @@ import { createTls } from "./tls/tls.ts";
 import { refusal, UnsimulatedError } from "./unsimulated-error.ts";
 import { createCluster } from "./workers/cluster.ts";
 import { createWorkerThreads } from "./workers/worker-threads.ts";
+import { withLinuxConstants } from "./host/constants.ts";
+import { isWindows } from "./host/paths.ts";
 
 export interface BuiltInParts {
   readonly timers: InstanceTimers;
@@ -51,8 +53,8 @@ const realRequire = createRequire(import.meta.url);
 
 /** Only compute, or work on what the program gives them. */
 const SAME: ReadonlySet<string> = new Set(
-  `assert assert/strict buffer constants events punycode
-  querystring readline stream stream/consumers stream/promises stream/web string_decoder tty url zlib
+  `assert assert/strict buffer events punycode
+  querystring readline stream stream/consumers stream/promises stream/web string_decoder tty zlib
   _http_client _http_common _http_incoming _http_outgoing _http_server _stream_duplex _stream_passthrough _stream_readable
   _stream_transform _stream_wrap _stream_writable _tls_common _tls_wrap`.split(/\s+/),
 );
@@ -81,6 +83,7 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
     worker_threads: () => createWorkerThreads(instance),
     child_process: () =>
       createCommands(instance, refusedOnUse("child_process", realRequire("node:child_process") as object)),
+    constants: () => changedModule(withLinuxConstants(realRequire("node:constants") as object), {}),
     crypto: () => parts.randomness.crypto,
     dgram: () => createDgram(instance),
     dns: () => createDns(instance),
@@ -108,6 +111,7 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
     path: createPath,
     "path/posix": () => (load("path") as typeof path).posix,
     "path/win32": () => (load("path") as typeof path).win32,
+    url: createUrl,
     util() {
       // Without arguments it takes those of the process, which are the simulator's.
       const parseArgs = (given: util.ParseArgsConfig = {}): unknown =>
@@ -161,12 +165,25 @@ function createInspector(name: string): object {
   return changedModule(refused, { Session, url: () => undefined });
 }
 
-/** The module for this system is also that of its own kind, as in `path.posix.posix`. */
+/** On Windows, Node's functions convert the paths of Windows unless they get an option. */
+function createUrl(): object {
+  const url = realRequire("node:url") as Readonly<
+    Record<string, (from: unknown, options: object) => unknown>
+  >;
+  const names = isWindows
+    ? Object.keys(url).filter((name) => /^(?:fileURLToPath|pathToFileURL)/.test(name))
+    : [];
+  const asOnLinux = (name: string) => (from: unknown, options?: { readonly windows?: boolean }) =>
+    url[name]?.(from, { windows: options?.windows ?? false });
+  return changedModule(url, Object.fromEntries(names.map((name) => [name, asOnLinux(name)])));
+}
+
+/** The module for Linux is also that of its own kind, as in `path.posix.posix`. */
 function createPath(): object {
   const posix = changedModule(path.posix, {});
   const win32 = changedModule(path.win32, {});
   for (const each of [posix, win32]) Object.assign(each, { posix, win32 });
-  return path.sep === "/" ? posix : win32;
+  return posix;
 }
 
 /** Constants and classes may be looked at; whoever calls a function learns that it cannot be simulated. */

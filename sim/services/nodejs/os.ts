@@ -2,6 +2,8 @@
 import os from "node:os";
 import { changedModule } from "./changed-module.ts";
 import type { ProgramInstance } from "./program-instance.ts";
+import { MACHINE } from "./host/binaries.ts";
+import { osConstants } from "./host/constants.ts";
 
 const MEMORY_BYTES = 4_294_967_296;
 const CORE = {
@@ -30,10 +32,26 @@ const LOOPBACK_6 = {
   scopeid: 0,
 };
 
+/** Old packages use these functions as if they were texts, which Node's allow. */
+const constant = (text: string): (() => string) =>
+  Object.assign(() => text, { [Symbol.toPrimitive]: () => text });
+
+/** Clients of S3 and MongoDB send them to the server. */
+const SYSTEM = {
+  platform: constant(MACHINE.platform),
+  arch: constant(MACHINE.arch),
+  machine: constant("x86_64"),
+  type: constant("Linux"),
+  release: constant("6.1.0"),
+  version: constant("#1 SMP"),
+};
+
 export function createOs(instance: ProgramInstance, uptimeMs: () => number): typeof os {
   let priority = 0;
   const homedir = (): string => instance.env["HOME"] ?? "/home/node";
   return changedModule(os, {
+    ...(osConstants !== os.constants && { EOL: "\n", devNull: "/dev/null", constants: osConstants }),
+    ...SYSTEM,
     hostname: () => instance.machine.id,
     uptime: () => uptimeMs() / 1000,
     tmpdir() {

@@ -20,8 +20,12 @@ import { lineEndReplacements } from "./time/line-ends.ts";
 import { localTimeReplacements } from "./time/local-time.ts";
 import { tickReplacements } from "./ticks.ts";
 import type { StartedInstance } from "./start-instance.ts";
+import { errorNumberReplacements } from "./host/error-numbers.ts";
+import { localeReplacements } from "./host/locale.ts";
 
 const replacements = [
+  ...errorNumberReplacements,
+  ...localeReplacements,
   ...netReplacements,
   ...tlsReplacements,
   ...httpReplacements,

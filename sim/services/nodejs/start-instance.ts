@@ -1,6 +1,6 @@
 /** Starts an instance of a program on a machine. */
 import { AsyncResource } from "node:async_hooks";
-import { dirname } from "node:path";
+import { dirname } from "node:path/posix";
 import { MachineStopped } from "../../engine/world/machines/hooks.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { Reporter } from "./assertions/reporter.ts";
@@ -12,11 +12,11 @@ import { createEnvironment } from "./process/environment.ts";
 import { createEndOfProgram, type EndOfProgram, type Ending } from "./process/end-of-program.ts";
 import { createOutput, type Output } from "./process/output.ts";
 import { createProcess, type ProgramProcess } from "./process/process.ts";
-import { commandFolder } from "./process/process-replacements.ts";
 import { ownPlace } from "./program/places.ts";
 import type { Program } from "./program/program.ts";
 import { useDateClass } from "./time/date.ts";
 import { createWatch } from "./time/watch.ts";
+import { withoutPortablePaths } from "./host/paths.ts";
 
 /** What others may not do with new files, unless a program says something else. */
 const UMASK = 0o022;
@@ -65,7 +65,7 @@ export function startInstance(
     startChild: (next) =>
       startInstance(next.machine, optionsOfChild(instance, options, next), { ...next, parent: instance }),
     watch: child?.parent.watch ?? createWatch(machine),
-    reporter: new Reporter((note) => void (isOver || machine.journal(note)), commandFolder),
+    reporter: new Reporter((note) => void (isOver || machine.journal(note))),
     env: child?.env ?? createEnvironment(env),
     addressing: child?.parent.addressing ?? program.addressing,
     homes: child?.parent.homes ?? [dirname(program.file), folder],
@@ -128,7 +128,7 @@ export function startInstance(
     },
   });
   const output = createOutput(instance, (stream, text) => {
-    if (!isOver) options.output(stream, text);
+    if (!isOver) options.output(stream, withoutPortablePaths(text));
   });
   const process: ProgramProcess = createProcess(instance, {
     file: program.file,

@@ -1,8 +1,8 @@
 /** The calls and the values of a trial as a finding shows them. */
-import { basename } from "node:path";
 import { counted } from "../../engine/check/wording.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import { shortened } from "../../engine/text/shortened.ts";
+import { basename } from "../nodejs/host/paths.ts";
 
 export const STEPS_MAX = 12;
 export const VALUE_LENGTH_MAX = 80;

@@ -1,9 +1,9 @@
 /** Looks into the packages of a simulated program, to learn what it serves. No plan runs with a watch. */
-import { pathToFileURL } from "node:url";
 import type { ModuleClass } from "../nodejs/program/common-modules.ts";
 import type { Modules } from "../nodejs/program/modules.ts";
 import { findModule, usualSearch, type Way } from "../nodejs/program/resolve/resolve.ts";
 import { wrapMethod } from "../nodejs/replacement.ts";
+import { urlOfPath } from "../nodejs/host/paths.ts";
 
 export interface Watch {
   /** Called before each start of the program, which waits for a promise. */
@@ -53,7 +53,7 @@ export function watchPackage(
   const [imported, required] = [pathOf("import"), pathOf("require")];
   const Module = modules.builtIn("module") as ModuleClass;
   const loads = [
-    imported === null ? undefined : modules.import(pathToFileURL(imported).href),
+    imported === null ? undefined : modules.import(urlOfPath(imported)),
     required === null || required === imported
       ? undefined
       : Promise.resolve().then((): unknown => Module.createRequire(file)(required)),

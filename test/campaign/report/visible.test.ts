@@ -38,7 +38,11 @@ describe("a command to copy", () => {
   });
 
   test("means to the shell what it means to us", () => {
-    expect(commandLine(["my file's.yaml", "$HOME", "a;b", ""])).toBe("'my file'\\''s.yaml' '$HOME' 'a;b' ''");
+    // PowerShell and cmd.exe read double quotes too.
+    expect(commandLine(["my file's.yaml", "a;b", "", "1,2", "@a", "a@b", String.raw`a\b`])).toBe(
+      String.raw`"my file's.yaml" "a;b" "" "1,2" "@a" a@b "a\b"`,
+    );
+    expect(commandLine(["$HOME's", 'a"b', "a!", "`a`", "a\\"])).toBe("'$HOME'\\''s' 'a\"b' 'a!' '`a`' 'a\\'");
     expect(commandLine(["a\u001b'b"])).toBe("$'a\\x1b\\'b'");
   });
 });

@@ -8,10 +8,7 @@ function listening() {
   const notes: unknown[] = [];
   return {
     notes,
-    reporter: new Reporter(
-      ({ data }) => void notes.push(data),
-      () => "/app",
-    ),
+    reporter: new Reporter(({ data }) => void notes.push(data)),
   };
 }
 

@@ -4,14 +4,20 @@ import type { ReleasePaths } from "../../../engine/contract/release.ts";
 import { type Subject, subjectName } from "../../../engine/contract/subject.ts";
 import { containerFlag } from "../../../engine/files/container.ts";
 
-/** A command that can be copied and pasted into a shell. */
+/** A command that can be pasted into sh, PowerShell and cmd.exe, since it may be printed in CI and run on a laptop. */
 export function commandLine(words: readonly string[]): string {
   const isOwn = words[0] === "npx" && words[1] === "cache-sim";
   return [...words, ...(isOwn ? containerFlag() : [])].map(shellQuoted).join(" ");
 }
 
 function shellQuoted(word: string): string {
-  if (/^[\w@%+=:,./-]+$/.test(word)) return word;
+  // PowerShell reads a comma as a list, and a leading @ as a variable.
+  if (/^(?!@)[\w@%+=:./-]+$/.test(word)) return word;
+  // All three shells have double quotes, within which these signs mean something to one of them.
+  if (!/["$`!\p{C}\p{Zl}\p{Zp}“”„]|\\(?:\\|$)/u.test(word)) return `"${word}"`;
+  // No spelling serves them all. This is PowerShell's.
+  if (globalThis.process?.platform === "win32" && !/\p{C}/u.test(word))
+    return `'${word.replaceAll(/['‘’‚‛]/g, "$&$&")}'`;
   // A control character cannot be printed; $'...' says it in letters.
   if (/[\p{C}\p{Zl}\p{Zp}]/u.test(word)) {
     const escaped = word.replaceAll(/[\\'\p{C}\p{Zl}\p{Zp}]/gu, (character) =>

@@ -38,10 +38,7 @@ const given = isHarness
   ? Object.fromEntries(await Promise.all(GIVEN.map(async (name) => [name, await loadGiven(name)] as const)))
   : {};
 const link = await joinNetwork(address);
-const reporter = new Reporter(
-  (note) => link.send({ kind: "note", note, waits: false }),
-  () => process.cwd(),
-);
+const reporter = new Reporter((note) => link.send({ kind: "note", note, waits: false }));
 Object.defineProperty(globalThis, SINK_KEY, { value: reporter });
 const modules = createModules({
   scope: createRealScope(),

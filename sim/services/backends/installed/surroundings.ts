@@ -1,10 +1,9 @@
 /** The two places in which a gateway can work. */
 import net from "node:net";
-import { fileURLToPath } from "node:url";
-import { packageFile } from "../../../engine/files/package-files.ts";
 import type { Program } from "../../nodejs/program/program.ts";
 import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
 import type { Surroundings } from "./gateway.ts";
+import { simulatorFile } from "../../nodejs/host/paths.ts";
 
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
@@ -22,7 +21,7 @@ export function serverProgram(
   begin: (surroundings: Surroundings, instance: ProgramInstance) => void,
 ): Program {
   return {
-    file: fileURLToPath(packageFile("dist/bundle/node.js")),
+    file: simulatorFile("dist/bundle/node.js"),
     start() {
       const instance = runningInstance() as ProgramInstance;
       const { timers } = instance.machine;

@@ -7,11 +7,12 @@
  * own heap is the same whether a run is the first to load the library or not.
  */
 import { createRequire } from "node:module";
-import { dirname, join, posix } from "node:path";
+import posix from "node:path/posix";
 import { gunzipSync } from "node:zlib";
 import { parseTar } from "nanotar";
 import type { EmscriptenModule, Entry } from "./wasm-snapshot.ts";
 import { inputExists, listInput, readInput } from "../../nodejs/files/inputs.ts";
+import { dirname, hostPath, join } from "../../nodejs/host/paths.ts";
 
 /** Extensions in packages of their own, which are used if they are installed. */
 const PACKAGES = ["@electric-sql/pglite-pgvector"];
@@ -136,7 +137,7 @@ export function offerExtensions({ FS, WASM_PREFIX }: EmscriptenModule, main: str
 }
 
 function unpack(main: string): { readonly name: string; readonly data: Uint8Array }[] {
-  const searched = createRequire(main).resolve.paths(PACKAGES[0] as string) ?? [];
+  const searched = createRequire(hostPath(main)).resolve.paths(PACKAGES[0] as string) ?? [];
   const others = PACKAGES.flatMap(
     (name) =>
       searched.map((folder) => join(folder, name, "dist")).find((folder) => inputExists(folder)) ?? [],

@@ -1,7 +1,6 @@
 /** Loads PGlite, the package, in a way that it asks us for the time and for random numbers. */
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
 import { compileFunction } from "node:vm";
 import { readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
 import { createDate } from "../../nodejs/time/date.ts";
@@ -9,6 +8,7 @@ import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { NEEDS } from "../needs.ts";
 import { findPackages } from "../optional-packages.ts";
 import type { EmscriptenModule } from "./wasm-snapshot.ts";
+import { dirname, hostPath, join } from "../../nodejs/host/paths.ts";
 
 /** The database's clock and source of randomness. */
 export interface Surroundings {
@@ -45,13 +45,14 @@ export const findPGlite = (from: string): string =>
 
 /** @param main where the package begins */
 export function versionOf(main: string): string {
-  const manifest = readFileSync(join(dirname(dirname(main)), "package.json"), "utf8");
+  const manifest = readFileSync(hostPath(join(dirname(dirname(main)), "package.json")), "utf8");
   return (JSON.parse(manifest) as { readonly version: string }).version;
 }
 
 /** @param from the file that asks for it */
 export function loadPGlite(from: string, present: () => Surroundings): LoadedPGlite {
-  const file = findPGlite(from);
+  const main = findPGlite(from);
+  const file = hostPath(main);
   const realRequire = createRequire(file);
   const fill = <T extends ArrayBufferView>(view: T): T => {
     const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
@@ -68,7 +69,7 @@ export function loadPGlite(from: string, present: () => Surroundings): LoadedPGl
     exports: module.exports,
     require,
     __filename: file,
-    __dirname: dirname(file),
+    __dirname: hostPath(dirname(main)),
     importLate: async (id: string) => require(id),
     Date: createDate({ watch: { look: () => ({ wallMs: present().nowMs() }) }, env: {} }),
     performance: { now: () => present().nowMs() - WALL_START_MS },
@@ -80,7 +81,7 @@ export function loadPGlite(from: string, present: () => Surroundings): LoadedPGl
   const text = readFileSync(file, "utf8").replaceAll(/\bimport\(/g, "importLate(");
   const body = compileFunction(text, ["module", ...Object.keys(names)], { filename: file }) as Body;
   body(module, ...Object.values(names));
-  return { PGlite: (module.exports as LoadedPGlite).PGlite, file };
+  return { PGlite: (module.exports as LoadedPGlite).PGlite, file: main };
 }
 
 /**

@@ -1,10 +1,10 @@
 /** What `postgres({ schema })` names, as scripts in the order in which they run. */
 import { existsSync, statSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
 import { BackendError } from "../backend-error.ts";
 import { findMigrations, type Reason } from "./migration-folder.ts";
 import { binaryDump, readScript, readText, type Script, toScript } from "./script.ts";
 import { needsSupabase } from "./supabase.ts";
+import { dirname, join, resolve } from "../../nodejs/host/paths.ts";
 
 export interface Schema {
   readonly scripts: readonly Script[];

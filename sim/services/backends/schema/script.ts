@@ -1,9 +1,9 @@
 /** One file of a schema as statements, with psql's commands resolved. */
 import { existsSync, readFileSync } from "node:fs";
-import { dirname, isAbsolute, join, resolve } from "node:path";
 import { decodeText, TextError } from "@phyxius/text";
 import { BackendError } from "../backend-error.ts";
 import { splitSql, type Statement } from "./split-sql.ts";
+import { dirname, isAbsolute, join, resolve } from "../../nodejs/host/paths.ts";
 
 export interface Script {
   /** What messages call it. */

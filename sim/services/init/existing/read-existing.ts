@@ -1,5 +1,4 @@
 /** A machine file that is there already, as a draft to go on from. It is evaluated, so it may be written in any way. */
-import { dirname, join, resolve } from "node:path";
 import { readEnvFile, readUserText } from "../../../engine/files/env-file.ts";
 import { readDefinition } from "../../machine-file/service-definition.ts";
 import { environmentOf, foldersOf, locateProgram, textsOf } from "../../machine-file/service-machines.ts";
@@ -14,6 +13,7 @@ import { placeholder } from "../placeholders.ts";
 import { envFilesOf } from "../project/env-files.ts";
 import { findMigrations } from "../project/migrations.ts";
 import { isPublicUrl } from "../public-url.ts";
+import { dirname, join, resolve } from "../../nodejs/host/paths.ts";
 
 /** What a machine file says about its generated operations. */
 export interface GivenOperations {

@@ -1,5 +1,4 @@
 /** Starts the machines of a draft in the simulator, without faults, and calls the first program. */
-import { isAbsolute, join, relative } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import type { BackendMachine } from "../../backends/backend-machine.ts";
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
@@ -23,6 +22,7 @@ import { backendCall, firstDatabase, programOf } from "../machines.ts";
 import { isPartOf, productsOf } from "../project/products.ts";
 import { STAND_IN_FIELD, withStandInReads } from "./stand-in-reads.ts";
 import { type Seen, watchProgram } from "./watch-program.ts";
+import { isAbsolute, join, relative } from "../../nodejs/host/paths.ts";
 
 export interface Boot<T> {
   readonly seen: ReadonlyMap<App, Seen>;

@@ -1,5 +1,4 @@
 /** Looks for a GraphQL endpoint or a tRPC router in a running program. Both are mounted as middleware, so no framework lists them. */
-import { dirname } from "node:path";
 import { WorkloadError } from "../../workloads/generated-workload.ts";
 import { type Procedure, procedureRoutes } from "../../workloads/openapi/procedures.ts";
 import type { Route } from "../../workloads/openapi/routes.ts";
@@ -8,6 +7,7 @@ import { isMountedAt, trpcProcedures } from "../../workloads/trpc/trpc-procedure
 import { pathFrom } from "../draft.ts";
 import { findNamed } from "../project/own-files.ts";
 import type { Frameworks } from "./frameworks.ts";
+import { dirname } from "../../nodejs/host/paths.ts";
 
 export interface ProcedureApi {
   /** The function of the machine file. */

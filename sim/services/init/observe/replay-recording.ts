@@ -1,5 +1,4 @@
 /** Sends a recording to a booted program, so that it shows whom it calls, and whether the recorded account exists. */
-import { dirname, resolve } from "node:path";
 import {
   type Client,
   type GeneratedWorkload,
@@ -14,6 +13,7 @@ import type { Caller } from "./caller.ts";
 import type { Api } from "./explore-api.ts";
 import type { Login, LoginLeads } from "./find-login.ts";
 import { PASSWORD } from "./learn-body.ts";
+import { dirname, resolve } from "../../nodejs/host/paths.ts";
 
 export interface Recording {
   /** The arguments of `recorded()`. */

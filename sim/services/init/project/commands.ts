@@ -1,6 +1,5 @@
 /** Finds the Node.js programs that a shell command starts, through npm scripts, shell scripts, watchers and process managers. */
 import { existsSync } from "node:fs";
-import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { parseNodeOptions } from "../../nodejs/program/node-options.ts";
 import { fieldsOf, textOf } from "../../workloads/openapi/json.ts";
@@ -11,6 +10,7 @@ import { readJson, readManifest } from "./manifest.ts";
 import { isPm2File, readPm2 } from "./pm2.ts";
 import { type Commands, matches, runScript, setVariable, type Shell, UNKNOWN, wordsOf } from "./shell.ts";
 import { selectPackages, workspaceOf } from "./workspace.ts";
+import { basename, dirname, isAbsolute, join, relative, resolve } from "../../nodejs/host/paths.ts";
 
 /** A line for a shell, or its words. */
 export type Command = string | readonly string[];

@@ -1,6 +1,6 @@
 /** Reads the services of a Compose file: https://compose-spec.io. */
 import { existsSync, readdirSync } from "node:fs";
-import { dirname, join, posix, relative, resolve } from "node:path";
+import posix from "node:path/posix";
 import { isNode, parseDocument, visit } from "yaml";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
@@ -9,6 +9,7 @@ import { InitError, isFile, type Variables } from "../draft.ts";
 import type { Build, Mount } from "./dockerfile.ts";
 import type { MadeUpValues } from "./made-up-values.ts";
 import { wordsOf } from "./shell.ts";
+import { dirname, join, relative, resolve } from "../../nodejs/host/paths.ts";
 
 /** Paths of this computer are absolute. */
 export interface ComposeService {

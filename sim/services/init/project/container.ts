@@ -1,6 +1,6 @@
 /** What a container of the project starts, and which of its paths are which on this computer. */
 import { existsSync } from "node:fs";
-import { basename, dirname, join, posix, relative } from "node:path";
+import posix from "node:path/posix";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { isFile, type Kind, pathFrom, type Variables } from "../draft.ts";
 import { kindBy } from "../kinds.ts";
@@ -8,6 +8,7 @@ import { follow, type Place, type Started } from "./commands.ts";
 import type { ComposeService } from "./compose.ts";
 import { hostPathOf, type Image, type Mount, readDockerfile } from "./dockerfile.ts";
 import { packageOf, pathInBuild } from "./locate.ts";
+import { basename, dirname, join, relative } from "../../nodejs/host/paths.ts";
 
 export interface Container {
   /** Undefined without Compose. */

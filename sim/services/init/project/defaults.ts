@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { type Node, oxc, walk } from "../../nodejs/program/transform/syntax.ts";
 import { isFile } from "../draft.ts";
+import { hostPath } from "../../nodejs/host/paths.ts";
 
 /** An empty text is no value, and another variable may be unset too. */
 const isValue = (node: Node): boolean =>
@@ -9,7 +10,8 @@ const isValue = (node: Node): boolean =>
 
 /** @param frame of a stack trace, where the variable was read */
 export function hasDefault(name: string, frame: string): boolean {
-  const [, file = ""] = /((?:\b\w:)?\/[^()]*):\d+:\d+\)?$/.exec(frame.replace("file://", "")) ?? [];
+  const [, shown = ""] = /((?:\b\w:)?\/[^()]*):\d+:\d+\)?$/.exec(frame.replace("file://", "")) ?? [];
+  const file = hostPath(shown);
   if (!isFile(file)) return false;
   const text = readFileSync(file, "utf8");
   const mention = new RegExp(`\\b${name}\\b`);

@@ -1,9 +1,10 @@
 /** The image that a Dockerfile builds: its command, its variables, and where its files come from. */
 import { existsSync, readdirSync } from "node:fs";
-import { basename, dirname, join, posix } from "node:path";
+import posix from "node:path/posix";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { isFile, type Variables } from "../draft.ts";
 import { expandedWords, matches, runScript, UNKNOWN } from "./shell.ts";
+import { basename, dirname, join } from "../../nodejs/host/paths.ts";
 
 /** A file or folder of this computer, and its path in a container. */
 export interface Mount {

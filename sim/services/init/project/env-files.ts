@@ -1,10 +1,10 @@
 /** Chooses a program's files of variables. Only a committed example is public: any other file may hold real secrets. */
 import { readdirSync } from "node:fs";
-import { basename, join, relative } from "node:path";
 import { readEnvFile } from "../../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { type App, isFile, type Variables } from "../draft.ts";
 import { KEY_PAIR_VARIABLE } from "../placeholders.ts";
+import { basename, join, relative } from "../../nodejs/host/paths.ts";
 
 const isExample = (name: string): boolean =>
   /(?:^|[._-])env(?:$|[._-])/.test(name) &&

@@ -1,8 +1,8 @@
 /** Finds the file that a command names. A source is preferred to its build, which may be missing or out of date. */
-import { basename, dirname, join, relative, resolve } from "node:path";
 import { tsconfigOf } from "../../nodejs/program/resolve/tsconfig.ts";
 import { isFile } from "../draft.ts";
 import { readManifest } from "./manifest.ts";
+import { basename, dirname, join, relative, resolve } from "../../nodejs/host/paths.ts";
 
 export interface Located {
   readonly program: string;

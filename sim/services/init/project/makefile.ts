@@ -1,7 +1,7 @@
 /** The plain rules of a Makefile. Of its variables, only those with a literal value are expanded. */
-import { join } from "node:path";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { isFile } from "../draft.ts";
+import { join } from "../../nodejs/host/paths.ts";
 
 interface Rule {
   readonly prerequisites: readonly string[];

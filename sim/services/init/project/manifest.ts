@@ -1,12 +1,12 @@
 /** What `package.json` says. */
 import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { parse } from "yaml";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { packageFolders } from "../../nodejs/program/resolve/packages.ts";
 import { fieldsOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
 import { InitError, isFile, type Kind } from "../draft.ts";
 import { isDatabase, kindBy } from "../kinds.ts";
+import { join } from "../../nodejs/host/paths.ts";
 
 export interface Manifest {
   /** Without its scope. */

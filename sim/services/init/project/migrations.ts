@@ -1,6 +1,5 @@
 /** How a project creates and fills its tables. These are candidates: a boot shows which one works. */
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { join, relative } from "node:path";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { readSchema } from "../../backends/schema/read-schema.ts";
 import { BackendError } from "../../backends/backend-error.ts";
@@ -10,6 +9,7 @@ import { readMakefile } from "./makefile.ts";
 import { readManifest } from "./manifest.ts";
 import { findNamed } from "./own-files.ts";
 import { siblingsOf } from "./workspace.ts";
+import { join, relative } from "../../nodejs/host/paths.ts";
 
 /** Migrations come first: a dump beside them may be out of date, and lacks the rows that they insert. */
 const PLACES = [/^supabase$/, /^migrations?$/, /^drizzle$/, /^(?:schema|structure|init|database|db)\.sql$/];

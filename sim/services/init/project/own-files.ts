@@ -1,6 +1,6 @@
 /** Lists what a project has written itself. */
 import { readdirSync } from "node:fs";
-import { join } from "node:path";
+import { join } from "../../nodejs/host/paths.ts";
 
 const SKIPPED = /^\.|^(?:node_modules|dist|build|coverage|tests?|examples?|fixtures|vendor)$/;
 const DEPTH_MAX = 5;

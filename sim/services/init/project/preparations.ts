@@ -1,6 +1,5 @@
 /** What has to be built or generated before a program can start, with the command that does it. */
 import { existsSync, readdirSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
 import { checkProgram } from "../../nodejs/program/check-program.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
 import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
@@ -11,6 +10,7 @@ import { packageOf } from "./locate.ts";
 import { installedFolder, readJson, readManifest } from "./manifest.ts";
 import { prismaQuestion } from "./prisma.ts";
 import { commandIn, scriptCommand, siblingsOf } from "./workspace.ts";
+import { dirname, join, relative } from "../../nodejs/host/paths.ts";
 
 const BUILD_SCRIPTS = [/^build$/, /^compile$/, /^build:(?:server|backend|api|prod|ts)$/];
 const GENERATING_SCRIPT = /^(?!.*migrat)(?:.*[:-])?(?:gen|generate|codegen|tsoa)(?:[:-].*)?$/;

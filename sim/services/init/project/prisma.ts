@@ -1,6 +1,5 @@
 /** What a project with Prisma has to do before it runs in the simulator: generate its client, add an adapter, or write its SQL. */
 import { existsSync } from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { adviceOnPrisma, isOfVersion, packagesForPrisma } from "../../nodejs/addons/prisma.ts";
 import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
@@ -10,6 +9,7 @@ import type { Question } from "../questions.ts";
 import { installedFolder, readJson, readManifest } from "./manifest.ts";
 import { findNamed } from "./own-files.ts";
 import { commandIn, installCommand, siblingsOf } from "./workspace.ts";
+import { dirname, join, relative, resolve } from "../../nodejs/host/paths.ts";
 
 interface Prisma {
   /** The package that has the schema. */

@@ -1,12 +1,12 @@
 /** A project may only configure and start a server that it installs as a package. These are called products here. */
-import { readFileSync, realpathSync, statSync } from "node:fs";
-import { basename, join, relative } from "node:path";
+import { readFileSync, statSync } from "node:fs";
 import { fieldsOf, textOf } from "../../workloads/openapi/json.ts";
 import { type App, isFile, type Kind } from "../draft.ts";
 import { isDatabase, kindBy } from "../kinds.ts";
 import { installedFolder, readJson, readManifest } from "./manifest.ts";
 import { sqlDialectIn } from "./migrations.ts";
 import { findNamed } from "./own-files.ts";
+import { basename, join, realPath, relative } from "../../nodejs/host/paths.ts";
 
 const FRAMEWORKS = /^(?:express|fastify|koa|hono|restify|@hapi\/hapi|@nestjs\/core)$/;
 /** Of a product that has the clients of several. */
@@ -47,7 +47,7 @@ export const isPartOf = (products: readonly string[], name: string): boolean =>
 function foldersOf(app: App): string[] {
   const products = productsOf(app);
   return products.flatMap((name) => {
-    const folder = realpathSync(installedFolder(app.folder, name) as string);
+    const folder = realPath(installedFolder(app.folder, name) as string);
     const parts = needsOf(folder).filter((each) => isPartOf(products, each));
     return [folder, ...parts.flatMap((each) => installedFolder(folder, each) ?? [])];
   });

@@ -1,6 +1,5 @@
 /** The first draft, from Compose, the Dockerfile, `package.json` and env files. What it does not take over, it lists in the notes. */
 import { existsSync } from "node:fs";
-import { basename, dirname, join, relative } from "node:path";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { addBackend, connectVariables } from "../addresses.ts";
 import { type App, type Draft, freeName, isFile, pathFrom, variablesOf } from "../draft.ts";
@@ -18,6 +17,7 @@ import { applyServerFlags } from "./server-flags.ts";
 import { readServices } from "./services.ts";
 import { UNKNOWN } from "./shell.ts";
 import { findStarts, namesOf, placeIn, type Search, type Start } from "./starts.ts";
+import { basename, dirname, join, relative } from "../../nodejs/host/paths.ts";
 
 /** More machines find no other races, and each makes runs slower. */
 const COUNT_MAX = 5;

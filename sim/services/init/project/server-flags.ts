@@ -1,11 +1,11 @@
 /** The settings that Compose gives a database or Redis: by its command, by a mounted file, or by variables of its image. */
-import { basename } from "node:path";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { type Backend, isFile, type Kind, type Variables } from "../draft.ts";
 import type { ComposeService } from "./compose.ts";
 import { hostPathOf } from "./dockerfile.ts";
 import { runScript, UNKNOWN, wordsOf } from "./shell.ts";
+import { basename } from "../../nodejs/host/paths.ts";
 
 type Setting = readonly [name: string, value: string];
 

@@ -1,5 +1,4 @@
 /** The services that `docker compose up` starts in a project. */
-import { basename, dirname, join, relative } from "node:path";
 import { isFile } from "../draft.ts";
 import { placeholder } from "../placeholders.ts";
 import type { Answers } from "../questions.ts";
@@ -9,6 +8,7 @@ import { envFilesOf } from "./env-files.ts";
 import { MadeUpValues } from "./made-up-values.ts";
 import { readManifest } from "./manifest.ts";
 import { workspaceOf } from "./workspace.ts";
+import { basename, dirname, join, relative } from "../../nodejs/host/paths.ts";
 
 export interface Services {
   /** Those of Compose that were read. */

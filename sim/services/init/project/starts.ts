@@ -1,5 +1,4 @@
 /** Chooses the programs of the system: those that Compose builds, or else those that the project's own start leads to. */
-import { basename, dirname, join, relative } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
@@ -14,6 +13,7 @@ import { readMakefile } from "./makefile.ts";
 import { readManifest } from "./manifest.ts";
 import { buildQuestion } from "./preparations.ts";
 import { packagesBelow, selectPackages } from "./workspace.ts";
+import { basename, dirname, join, relative } from "../../nodejs/host/paths.ts";
 
 /** A program of the project, before it has a name and variables. */
 export interface Start {

@@ -1,10 +1,10 @@
 /** The packages of a workspace of npm, pnpm, Yarn or Lerna, and the commands of its package manager. */
 import { readdirSync } from "node:fs";
-import { basename, dirname, join, relative, resolve } from "node:path";
 import { fieldsOf, listOf, textOf } from "../../workloads/openapi/json.ts";
 import { isFile } from "../draft.ts";
 import { readJson, readManifest, readYaml } from "./manifest.ts";
 import { matches } from "./shell.ts";
+import { basename, dirname, join, relative, resolve } from "../../nodejs/host/paths.ts";
 
 export interface Workspace {
   readonly root: string;

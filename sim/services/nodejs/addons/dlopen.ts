@@ -1,7 +1,7 @@
 /** `process.dlopen` of one instance. An addon is loaded once, for real. One that does more than compute is refused at its first call. */
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeSync } from "node:fs";
-import { resolve } from "node:path";
+import { resolve } from "node:path/posix";
 import type { ProgramInstance } from "../program-instance.ts";
 import { createBetterSqlite, isBetterSqlite } from "../sqlite/bindings.ts";
 import { createSqlite3, isSqlite3 } from "../sqlite/sqlite3.ts";
@@ -11,6 +11,8 @@ import { callNative } from "./native-call.ts";
 import { withMemo } from "./password-hashes.ts";
 import { isSharp, useMachineFiles } from "./sharp.ts";
 import { noteInput } from "../files/inputs.ts";
+import { addonForHost } from "../host/binaries.ts";
+import { hostPath } from "../host/paths.ts";
 
 /** Databases, network clients, watchers and the like. */
 const INPUT_OUTPUT =
@@ -40,7 +42,10 @@ function crashOf(file: string): string | undefined {
   const script = `try { process.dlopen({ exports: {} }, process.argv[1]); }
     finally { require("fs").writeSync(1, "survived"); process.exit(); }`;
   const env = { ...process.env, NODE_OPTIONS: "" };
-  const { signal, stdout } = spawnSync(process.execPath, ["-e", script, file], { env, encoding: "utf8" });
+  const { signal, stdout } = spawnSync(process.execPath, ["-e", script, hostPath(file)], {
+    env,
+    encoding: "utf8",
+  });
   return /^SIG(?:SEGV|BUS|ILL|ABRT)$/.test(signal ?? "") && !stdout.includes("survived")
     ? String(signal)
     : undefined;
@@ -50,7 +55,8 @@ function load(file: string, flags: readonly number[]): Addon {
   const addon: Addon = addons.get(file) ?? { exports: {}, imports: null };
   if (addons.has(file)) return addon;
   noteInput(file);
-  process.dlopen(addon, file, ...flags);
+  // The flags are those of Linux.
+  process.dlopen(addon, hostPath(file), ...(process.platform === "linux" ? flags : []));
   addons.set(file, addon);
   return addon;
 }
@@ -70,7 +76,7 @@ function inspect(file: string, name: string): AddonImports {
 
 export function createDlopen(instance: ProgramInstance) {
   return function dlopen(module: { exports: unknown }, path: string, ...flags: readonly number[]): void {
-    const file = resolve(instance.folder, path);
+    const file = addonForHost(resolve(instance.folder, path));
     const name = file.split("/node_modules/").at(-1) as string;
     if (!crashes.has(file)) crashes.set(file, crashOf(file));
     if (crashes.get(file) !== undefined) {
@@ -100,7 +106,7 @@ export function createDlopen(instance: ProgramInstance) {
  * ELF and Mach-O files alike. This is no sandbox: it misses raw system calls, and calls made by the addon's own libraries.
  */
 function importsOf(file: string): AddonImports {
-  const bytes = readFileSync(file);
+  const bytes = readFileSync(hostPath(file));
   const has = (name: string): boolean => bytes.includes(`\0${name}\0`) || bytes.includes(`\0_${name}\0`);
   return { inputOutput: INPUT_OUTPUT.find(has), randomness: RANDOMNESS.find(has) };
 }

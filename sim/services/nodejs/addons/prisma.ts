@@ -3,7 +3,7 @@
  * WebAssembly, for edge runtimes, where it sends its SQL through a driver adapter. So each `PrismaClient` is given these two.
  */
 import type { existsSync, readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path/posix";
 import { parse } from "dotenv";
 import { type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { packageFolders } from "../program/resolve/packages.ts";

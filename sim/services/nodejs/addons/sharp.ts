@@ -1,6 +1,6 @@
 /** sharp computes, but libvips opens files by their paths. It gets bytes instead, so that it uses the machine's disk and not the real one. */
 import type fs from "node:fs";
-import { extname } from "node:path";
+import { extname } from "node:path/posix";
 import type { ProgramInstance } from "../program-instance.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 

@@ -9,6 +9,7 @@ import type {
 import { shortened } from "../../../engine/text/shortened.ts";
 import type { JournalNote } from "../../../engine/world/machines/machine-env.ts";
 import { ownPlace } from "../program/places.ts";
+import { portablePath, withoutPortablePaths } from "../host/paths.ts";
 
 export const SINK_KEY = Symbol.for("cache-sim.assert");
 
@@ -17,13 +18,10 @@ const DETAILS_LENGTH_MAX = 2000;
 
 export class Reporter implements AssertionSink {
   private readonly journal: (note: JournalNote) => void;
-  private readonly folder: () => string;
   private readonly reported = new Set<string>();
 
-  /** @param folder where the paths in reports begin */
-  constructor(journal: (note: JournalNote) => void, folder: () => string) {
+  constructor(journal: (note: JournalNote) => void) {
     this.journal = journal;
-    this.folder = folder;
   }
 
   assert(kind: AssertionKind, condition: unknown, message: unknown, details: unknown, callee: Callee): void {
@@ -58,7 +56,8 @@ export class Reporter implements AssertionSink {
     const key = `${kind} ${status} ${message}`;
     if (this.reported.has(key)) return;
     this.reported.add(key);
-    const place = status === "failed" ? locate?.()?.replace(`${this.folder()}/`, "") : undefined;
+    const found = status === "failed" ? locate?.() : undefined;
+    const place = found === undefined ? undefined : withoutPortablePaths(portablePath(found));
     this.note("assertion", {
       kind,
       message: shortened(message, MESSAGE_LENGTH_MAX),

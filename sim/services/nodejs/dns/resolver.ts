@@ -4,8 +4,8 @@
  */
 import dns from "node:dns";
 import { isIP } from "node:net";
-import { constants } from "node:os";
 import type { SocketProblem } from "../../../engine/world/sockets/port.ts";
+import { osConstants } from "../host/constants.ts";
 
 export type Ask = (
   host: string,
@@ -68,7 +68,7 @@ class Channel {
   }
 
   getHostByAddr(question: Question, address: string): number {
-    if (isIP(address) === 0) return -constants.errno.EINVAL;
+    if (isIP(address) === 0) return -osConstants.errno.EINVAL;
     process.nextTick(() => {
       const name = this.nameOf(address);
       if (name === null) question.oncomplete("ENOTFOUND");

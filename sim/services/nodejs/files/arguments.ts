@@ -1,14 +1,15 @@
 /** What programs may give to functions of `node:fs`. With all else Node says what is wrong, in its own words. */
 import fs from "node:fs";
-import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
+import { pathOfUrl } from "../host/paths.ts";
+import { fsConstants } from "../host/constants.ts";
 
-const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC } = fs.constants;
+const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC } = fsConstants;
 
 export function pathOf(value: unknown): string {
   if (typeof value === "string" && !value.includes("\0")) return value;
   if (value instanceof Uint8Array) return Buffer.from(value).toString();
-  if (value instanceof URL) return fileURLToPath(value);
+  if (value instanceof URL) return pathOfUrl(value);
   fs.accessSync(value as string);
   return String(value);
 }

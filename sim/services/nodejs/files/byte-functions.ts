@@ -1,5 +1,4 @@
 /** The functions of `node:fs` that read and write files, as they do it at once. */
-import { constants } from "node:fs";
 import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { bytesOf, flagsOf, modeOf, optionsOf, pathOf, timeOf } from "./arguments.ts";
@@ -7,6 +6,7 @@ import { Device } from "./devices.ts";
 import { fileError } from "./file-error.ts";
 import type { OpenFiles } from "./open-files.ts";
 import { statsOf } from "./stats.ts";
+import { fsConstants } from "../host/constants.ts";
 
 /** Loggers write to their standard output and error by number. */
 export type StandardStreams = Readonly<
@@ -138,7 +138,7 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
     ftruncate: (fd: number, length = 0): void => files.truncate(fd, length),
 
     truncate(file: unknown, length = 0): void {
-      withFile(file, constants.O_RDWR, undefined, (fd) => files.truncate(fd, length));
+      withFile(file, fsConstants.O_RDWR, undefined, (fd) => files.truncate(fd, length));
     },
 
     futimes(fd: number, accessed: unknown, modified: unknown): void {

@@ -3,7 +3,7 @@
  * do nothing else.
  */
 import fs from "node:fs";
-import { fileURLToPath } from "node:url";
+import { pathOfUrl } from "../host/paths.ts";
 
 type Work = (...args: readonly unknown[]) => unknown;
 
@@ -31,7 +31,7 @@ const isNumber = (value: unknown): boolean =>
 
 function isPath(value: unknown): boolean {
   if (typeof value === "string") return !value.includes("\0");
-  if (value instanceof URL) return !fileURLToPath(value).includes("\0");
+  if (value instanceof URL) return !pathOfUrl(value).includes("\0");
   return value instanceof Uint8Array && !value.includes(0);
 }
 

@@ -1,6 +1,5 @@
 /** `fs.cp`: copies files and folders with all that is in them. A filter may say of each whether it is wanted, also later, as a promise. */
-import { constants } from "node:os";
-import { dirname, join, resolve, sep } from "node:path";
+import { dirname, join, resolve, sep } from "node:path/posix";
 import { isPromise } from "node:util/types";
 import { Folder } from "../../../engine/world/disks/file-tree.ts";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -8,6 +7,7 @@ import { pathOf } from "./arguments.ts";
 import { folderError } from "./file-error.ts";
 import type { createNameFunctions } from "./name-functions.ts";
 import type { TreeWalk } from "./tree-walk.ts";
+import { osConstants } from "../host/constants.ts";
 
 interface CopyOptions {
   readonly recursive?: boolean;
@@ -29,7 +29,7 @@ function copyError(kind: keyof typeof PROBLEMS, why: string, path: string): Erro
   const [what, problem] = PROBLEMS[kind];
   const code = `ERR_FS_CP_${kind}`;
   const error = new Error(`${what}: cp returned ${problem} (${why}) ${path}`);
-  return Object.assign(error, { code, errno: constants.errno[problem], syscall: "cp", path });
+  return Object.assign(error, { code, errno: osConstants.errno[problem], syscall: "cp", path });
 }
 
 export function createCopying(

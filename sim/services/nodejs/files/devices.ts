@@ -1,6 +1,6 @@
 /** The devices in `/dev` that programs use as files. This computer's own are never read: some of them have no end. */
-import { constants } from "node:fs";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
+import { fsConstants } from "../host/constants.ts";
 
 /** @param random gives a number in [0, 1) */
 type Source = (count: number, random: () => number) => Uint8Array;
@@ -15,7 +15,7 @@ export const DEVICES: ReadonlyMap<string, Source> = new Map<string, Source>([
   ["/dev/urandom", randomBytes],
 ]);
 
-export const DEVICE_MODE = constants.S_IFCHR | 0o666;
+export const DEVICE_MODE = fsConstants.S_IFCHR | 0o666;
 
 /** It keeps nothing of what it is given. */
 export class Device extends StoredFile {

@@ -1,6 +1,6 @@
 /** The synchronous functions of `node:fs` that read and change metadata. */
 import fs from "node:fs";
-import { join, resolve } from "node:path";
+import { join, resolve } from "node:path/posix";
 import { type Entry, Folder } from "../../../engine/world/disks/file-tree.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { modeOf, optionsOf, pathOf, timeOf } from "./arguments.ts";
@@ -9,6 +9,7 @@ import { ProjectFile } from "./project-files.ts";
 import { direntOf, statsOf } from "./stats.ts";
 import { isNothing, type TreeWalk } from "./tree-walk.ts";
 import { inputExists, realInputPath } from "./inputs.ts";
+import { fsConstants } from "../host/constants.ts";
 
 interface StatOptions {
   readonly bigint?: boolean;
@@ -40,7 +41,7 @@ export function createEntryFunctions(instance: ProgramInstance, walk: TreeWalk) 
   };
   const chmod = (path: unknown, mode: number | string): void => {
     const entry = walk.entryAt(pathOf(path), "chmod");
-    walk.tree.modify(entry, { mode: (entry.attributes.mode & fs.constants.S_IFMT) | modeOf(mode, 0) });
+    walk.tree.modify(entry, { mode: (entry.attributes.mode & fsConstants.S_IFMT) | modeOf(mode, 0) });
   };
   const chown = (path: unknown): void => void walk.entryAt(pathOf(path), "chown");
 
@@ -58,7 +59,7 @@ export function createEntryFunctions(instance: ProgramInstance, walk: TreeWalk) 
 
     lstat: (path: unknown, options?: StatOptions): unknown => stat(path, options, "lstat"),
 
-    access(path: unknown, wanted = fs.constants.F_OK): void {
+    access(path: unknown, wanted = fsConstants.F_OK): void {
       const name = pathOf(path);
       const { mode } = walk.entryAt(name, "access").attributes;
       const owned = mode >> OWNER_BITS;

@@ -1,5 +1,5 @@
-import { constants } from "node:os";
-import { getSystemErrorMap } from "node:util";
+import { osConstants } from "../host/constants.ts";
+import { SYSTEM_ERRORS } from "../host/error-numbers.ts";
 
 export type FileProblem =
   | "EACCES"
@@ -19,13 +19,13 @@ export function folderError(syscall: "rm" | "cp", path: string): Error {
   const what =
     syscall === "rm" ? "Path is a directory" : "Recursive option not enabled, cannot copy a directory";
   const error = new Error(`${what}: ${syscall} returned EISDIR (is a directory) ${path}`);
-  return Object.assign(error, { code: "ERR_FS_EISDIR", errno: constants.errno.EISDIR, syscall, path });
+  return Object.assign(error, { code: "ERR_FS_EISDIR", errno: osConstants.errno.EISDIR, syscall, path });
 }
 
 /** What an operating system says of files, in Node's format. */
 export function fileError(code: FileProblem, syscall: string, path?: string, dest?: string): Error {
-  const errno = -constants.errno[code];
-  const what = getSystemErrorMap().get(errno)?.[1] ?? "";
+  const errno = -osConstants.errno[code];
+  const what = SYSTEM_ERRORS.get(errno)?.[1] ?? "";
   const where = (path === undefined ? "" : ` '${path}'`) + (dest === undefined ? "" : ` -> '${dest}'`);
   const error = new Error(`${code}: ${what}, ${syscall}${where}`);
   return Object.assign(error, {

@@ -21,6 +21,7 @@ import { OpenFolder } from "./open-folder.ts";
 import { createTreeWalk } from "./tree-walk.ts";
 import { createPolling } from "./watch-file.ts";
 import { createWatching } from "./watch.ts";
+import { fsConstants } from "../host/constants.ts";
 
 const WITH_TEXT: ReadonlySet<string> = new Set(["readdir", "readlink", "realpath", "mkdtemp"]);
 
@@ -193,6 +194,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     readFile: (file: unknown, options: unknown) => promised["readFile"]?.(numberOf(file), options),
     open,
     watch: changes,
+    constants: fsConstants,
   });
   const atOnce = Object.fromEntries(
     Object.entries(now).map(([name, work]) => {
@@ -221,6 +223,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     openAsBlob: async (path: unknown, { type = "" } = {}) =>
       new Blob([bytes.now.readFile(pathOf(path))], { type }),
     promises,
+    ...(fsConstants !== fs.constants && { constants: fsConstants }),
   });
   return module;
 }
@@ -245,7 +248,7 @@ function streamOf(Stream: StreamClass, own: () => object): StreamClass {
     }
     const { fd } = Object(all) as { readonly fd?: unknown };
     const used = fd instanceof FileHandle ? { ...all, ...fd.forStream() } : all;
-    Reflect.apply(Stream as unknown as Work, this, [path, used]);
+    Reflect.apply(Stream as unknown as Work, this, [path instanceof URL ? pathOf(path) : path, used]);
     if (fd instanceof FileHandle) fd.adopt(this as fs.ReadStream | fs.WriteStream);
     return undefined;
   }

@@ -4,11 +4,12 @@
  *
  * The notes are for the whole thread, since modules and their paths are looked up only once in it.
  */
-import { readdirSync, readFileSync, realpathSync, type Stats, statSync } from "node:fs";
-import { sep } from "node:path";
+import { readdirSync, readFileSync, type Stats, statSync } from "node:fs";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { TEMPORARY_FOLDER } from "../../../engine/files/disk-cache-settings.ts";
 import { withoutPool } from "../../../engine/files/without-pool.ts";
+import { hostPath, realPath } from "../host/paths.ts";
+import { isSpelledExactly } from "../host/spelling.ts";
 
 /** By the kind of look, a space, and the path: what it has shown. */
 export type Inputs = ReadonlyMap<string, string>;
@@ -25,7 +26,7 @@ const CHANGED = "changed meanwhile";
 const UNKNOWN = "process ";
 
 export function noteRead(path: string): void {
-  if (!path.includes(`${sep}node_modules${sep}`)) readFiles.add(path);
+  if (!path.includes("/node_modules/")) readFiles.add(path);
 }
 
 function note(input: string, shown: string): void {
@@ -39,14 +40,20 @@ interface Look<T> {
   readonly textOf: (found: T) => string;
 }
 
-const FILE: Look<Buffer> = { at: (path) => readFileSync(path), textOf: hashOf };
+const FILE: Look<Buffer> = { at: (path) => readFileSync(hostPath(path)), textOf: hashOf };
 /** Programs see no times of the project's files. */
 const STAT: Look<Stats | undefined> = {
-  at: (path) => statSync(path, { throwIfNoEntry: false }),
+  at(path) {
+    const found = statSync(hostPath(path), { throwIfNoEntry: false });
+    return found !== undefined && isSpelledExactly(path) ? found : undefined;
+  },
   textOf: (found) => (found === undefined ? "" : `${found.mode} ${found.isFile() ? found.size : ""}`),
 };
-const LIST: Look<string[]> = { at: (path) => readdirSync(path), textOf: (names) => hashOf(names.join("/")) };
-const REAL: Look<string> = { at: (path) => realpathSync.native(path), textOf: (path) => path };
+const LIST: Look<string[]> = {
+  at: (path) => readdirSync(hostPath(path)).sort(),
+  textOf: (names) => hashOf(names.join("/")),
+};
+const REAL: Look<string> = { at: realPath, textOf: (path) => path };
 const PROCESS: Look<string> = { at: () => TEMPORARY_FOLDER, textOf: (name) => name };
 const LOOKS = { file: FILE, stat: STAT, list: LIST, real: REAL, process: PROCESS };
 

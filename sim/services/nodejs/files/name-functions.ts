@@ -1,6 +1,6 @@
 /** The functions of `node:fs` that make, move and remove files and folders, as they do it at once. */
 import fs from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path/posix";
 import { type Entry, Folder, GONE, type Renaming } from "../../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../../engine/world/disks/stored-file.ts";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -8,6 +8,7 @@ import { modeOf, pathOf } from "./arguments.ts";
 import { Device } from "./devices.ts";
 import { fileError, folderError } from "./file-error.ts";
 import { isNothing, namesFolder, type Place, type TreeWalk } from "./tree-walk.ts";
+import { fsConstants } from "../host/constants.ts";
 
 interface FolderOptions {
   readonly recursive?: boolean;
@@ -160,7 +161,7 @@ export function createNameFunctions(instance: ProgramInstance, walk: TreeWalk) {
       if (typeof into === "string") throw fileError(into, "copyfile", source, target);
       const { folder, name, entry: old } = into;
       if (old instanceof Folder || namesFolder(target)) throw fileError("EISDIR", "copyfile", source, target);
-      if (old !== null && (mode & fs.constants.COPYFILE_EXCL) !== 0) {
+      if (old !== null && (mode & fsConstants.COPYFILE_EXCL) !== 0) {
         throw fileError("EEXIST", "copyfile", source, target);
       }
       if (old === entry || old instanceof Device || instance.isOver) return;

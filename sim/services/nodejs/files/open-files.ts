@@ -1,5 +1,4 @@
 /** The files that a program has open, by number. */
-import { constants } from "node:fs";
 import type { DiskPort } from "../../../engine/world/disks/disk-port.ts";
 import { type Entry, Folder } from "../../../engine/world/disks/file-tree.ts";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
@@ -9,9 +8,10 @@ import type { ProgramInstance } from "../program-instance.ts";
 import { CaptureFile, Device } from "./devices.ts";
 import { fileError, type FileProblem } from "./file-error.ts";
 import { namesFolder, type TreeWalk } from "./tree-walk.ts";
+import { fsConstants } from "../host/constants.ts";
 
 const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DIRECTORY, O_SYNC, O_DSYNC } =
-  constants;
+  fsConstants;
 
 /** Below it are those that Node itself has open. */
 const FIRST = 20;

@@ -2,12 +2,15 @@
  * The files that are there before a machine has written any: those of this computer, which are the same in each run. What others have put
  * into its folder for temporary files is not.
  */
-import type fs from "node:fs";
+import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, sep } from "node:path";
+import { dirname, join, sep } from "node:path/posix";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
 import { inputExists, listInput, noteRead, readInput, realInputPath, statInput } from "./inputs.ts";
+import { withoutPool } from "../../../engine/files/without-pool.ts";
+import { isConvertedByGit } from "../host/autocrlf.ts";
+import { hostPath, isWindows, realPath, simulatedPath } from "../host/paths.ts";
 
 /** They are as old as each other wherever the project was copied to. */
 export const PROJECT_MS = Date.UTC(2025, 0, 1);
@@ -45,15 +48,42 @@ export class ProjectFile extends StoredFile {
   private load(): void {
     if (this.path === null) return;
     noteRead(this.path);
-    this.bytes = readInput(this.path);
+    this.bytes = readProjectFile(this.path);
     this.length = this.bytes.length;
     this.safeLength = this.length;
     this.path = null;
   }
 }
 
+/** Its bytes in a checkout on Linux. */
+export function readProjectFile(path: string): Buffer {
+  const bytes = readInput(path);
+  if (!isConvertedByGit(path)) return bytes;
+  return withoutPool(() => Buffer.from(bytes.toString("latin1").replaceAll("\r\n", "\n"), "latin1"));
+}
+
+export interface ProjectEntry {
+  readonly kind: "file" | "folder" | "other";
+  readonly mode: number;
+  readonly size: number;
+}
+
+/** Every Linux machine has these folders, though this computer may not. */
+const STANDARD: ReadonlySet<string> = new Set(
+  "/dev /dev/shm /etc /home /opt /run /srv /tmp /usr /var /var/lib /var/log /var/run /var/tmp".split(" "),
+);
+
+function entryAt(path: string): ProjectEntry | null {
+  const found = statInput(path);
+  if (found === undefined) return STANDARD.has(path) ? { kind: "folder", mode: 0o777, size: 0 } : null;
+  const kind = found.isDirectory() ? "folder" : found.isFile() ? "file" : "other";
+  const mode = isWindows ? (kind === "folder" ? 0o755 : 0o644) : found.mode & 0o777;
+  const size = kind === "file" && isConvertedByGit(path) ? readProjectFile(path).length : found.size;
+  return { kind, mode, size };
+}
+
 export interface ProjectFiles {
-  find(path: string): fs.Stats | null;
+  find(path: string): ProjectEntry | null;
   /** The names in a folder. */
   list(path: string): readonly string[];
 }
@@ -68,19 +98,30 @@ const packagesOf = (folder: string): readonly string[] =>
     return inputExists(own) ? [realInputPath(own), ...above] : above;
   });
 
+let temporaryFolders: readonly string[] | undefined;
+
+/** Under both of their names, if they are links: on macOS `/tmp` leads to `/private/tmp`. */
+function findTemporaryFolders(): readonly string[] {
+  const named = [simulatedPath(tmpdir()), "/tmp"];
+  return [...new Set([...named, ...named.filter((each) => existsSync(hostPath(each))).map(realPath)])];
+}
+
 /** @param homes where the program is, and where it was started */
 export function createProjectFiles(homes: readonly string[]): ProjectFiles {
   const folders = [...homes, ...homes.flatMap(packagesOf)];
-  const hidden = new Set([tmpdir(), "/tmp"]);
+  const hidden = (temporaryFolders ??= findTemporaryFolders());
   const isSeen = (path: string): boolean =>
-    [...hidden].every((temporary) => {
+    hidden.every((temporary) => {
       const inside = partsBelow(temporary, path);
       // A program may stand there itself, with what belongs to it.
       return inside.length === 0 || folders.some((folder) => partsBelow(temporary, folder)[0] === inside[0]);
     });
   return {
-    find: (path) => (isSeen(path) ? (statInput(path) ?? null) : null),
-    list: (path) => listInput(path).filter((name) => isSeen(`${path === "/" ? "" : path}/${name}`)),
+    find: (path) => (isSeen(path) ? entryAt(path) : null),
+    list: (path) =>
+      (STANDARD.has(path) && !inputExists(path) ? [] : listInput(path)).filter((name) =>
+        isSeen(`${path === "/" ? "" : path}/${name}`),
+      ),
   };
 }
 

@@ -1,8 +1,9 @@
 import fs from "node:fs";
 import type { Entry } from "../../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../../engine/world/disks/stored-file.ts";
+import { fsConstants } from "../host/constants.ts";
 
-const { S_IFMT, S_IFREG, S_IFDIR, S_IFSOCK, S_IFCHR } = fs.constants;
+const { S_IFMT, S_IFREG, S_IFDIR, S_IFSOCK, S_IFCHR } = fsConstants;
 const BLOCK_BYTES = 4096;
 const UNIT_BYTES = 512;
 const NS_PER_MS = 1_000_000n;

@@ -1,5 +1,5 @@
 /** Finds files and folders by their path: those on the machine's disk, and below them those of the project. */
-import { isAbsolute, join, resolve, sep } from "node:path";
+import { isAbsolute, join, resolve, sep } from "node:path/posix";
 import { type Entry, type FileTree, Folder, GONE } from "../../../engine/world/disks/file-tree.ts";
 import { CAPTURE_FILE, OUTPUT_VARIABLE } from "../assertions/antithesis.ts";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -63,8 +63,10 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
     if (source !== undefined) return new Device(source, tree.attributes(DEVICE_MODE, PROJECT_MS));
     const found = project.find(path);
     if (found === null) return null;
-    const attributes = tree.attributes(found.mode & 0o777, PROJECT_MS);
-    return found.isDirectory() ? new Folder(true, attributes) : new ProjectFile(path, found.size, attributes);
+    const attributes = tree.attributes(found.mode, PROJECT_MS);
+    return found.kind === "folder"
+      ? new Folder(true, attributes)
+      : new ProjectFile(path, found.size, attributes);
   }
 
   function find(given: string): Place | FileProblem {

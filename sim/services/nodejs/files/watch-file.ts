@@ -1,7 +1,7 @@
 /** `fs.watchFile` and `fs.unwatchFile`, which poll by the machine's clock. */
 import { EventEmitter } from "node:events";
 import fs from "node:fs";
-import { resolve } from "node:path";
+import { resolve } from "node:path/posix";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 import { Timeout } from "../time/timeout.ts";
 import { optionsOf, pathOf } from "./arguments.ts";

@@ -1,7 +1,7 @@
 /** `fs.watch` and `fs.promises.watch`. As with inotify, a watcher follows the file or folder itself, not its path. */
 import { AsyncResource } from "node:async_hooks";
 import { EventEmitter, on } from "node:events";
-import { basename, join } from "node:path";
+import { basename, join } from "node:path/posix";
 import { type Entry, type FileObserver, Folder } from "../../../engine/world/disks/file-tree.ts";
 import { Hold } from "../hold.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";

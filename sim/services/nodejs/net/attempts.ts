@@ -4,10 +4,10 @@
  */
 import dns, { type LookupAddress } from "node:dns";
 import net from "node:net";
-import { getSystemErrorMap } from "node:util";
 import type { ProgramInstance } from "../program-instance.ts";
 import { familyChoiceOf } from "./net.ts";
 import { statusOf, type SystemProblem } from "./system-errors.ts";
+import { SYSTEM_ERRORS } from "../host/error-numbers.ts";
 
 type Callback = (error: Error | null, found?: unknown, family?: number) => void;
 type Lookup = (host: string, options: object, callback: Callback) => void;
@@ -144,7 +144,7 @@ export function tryAddresses(first: string, { instance, socket, port, connect, f
 /** What Node says of one address of several. */
 function attemptError(problem: SystemProblem, address: string, port: number): Error {
   const errno = statusOf(problem);
-  const code = getSystemErrorMap().get(errno)?.[0] ?? problem;
+  const code = SYSTEM_ERRORS.get(errno)?.[0] ?? problem;
   const error = new Error(`connect ${code} ${address}:${port}`);
   return Object.assign(error, { errno, code, syscall: "connect", address, port });
 }

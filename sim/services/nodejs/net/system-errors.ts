@@ -1,5 +1,5 @@
-import { constants } from "node:os";
 import type { SocketProblem } from "../../../engine/world/sockets/port.ts";
+import { osConstants } from "../host/constants.ts";
 
 /** libuv's own numbers, for what no operating system has one. */
 const LOOKUP_ERRORS: Readonly<Record<string, number>> = { EAI_AGAIN: -3001, ENOTFOUND: -3008 };
@@ -19,5 +19,5 @@ export type SystemProblem =
 
 /** A problem as Node's handles report it: a negative number. */
 export function statusOf(problem: SystemProblem): number {
-  return LOOKUP_ERRORS[problem] ?? -constants.errno[problem as keyof typeof constants.errno];
+  return LOOKUP_ERRORS[problem] ?? -osConstants.errno[problem as keyof typeof osConstants.errno];
 }

@@ -36,6 +36,7 @@ import { statusOf, type SystemProblem } from "./system-errors.ts";
 import { portAt } from "./unix-sockets.ts";
 import { activeWiretap, type SocketTap } from "./wiretap.ts";
 import { WritingStream } from "./writing-stream.ts";
+import { HOST_ENOTCONN } from "../host/error-numbers.ts";
 
 /** How much Node reads at a time. */
 const BYTES_AT_ONCE = 65_536;
@@ -210,7 +211,7 @@ export class TcpHandle extends WritingStream {
 
   shutdown(request: Request): number {
     const { connection } = this;
-    if (connection === null) return statusOf("ENOTCONN");
+    if (connection === null) return HOST_ENOTCONN;
     this.tap?.ended();
     connection.end();
     if (connection.waitingBytes > 0) this.wait(request);

@@ -2,15 +2,15 @@
  * Sockets that have a path in place of a port. Only programs on the same machine reach them, so each stands for a port on which that listens
  * to itself. As on a real system, the file outlives a program that is killed, and the next one finds its path taken.
  */
-import { constants } from "node:fs";
 import { type Entry, GONE } from "../../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../../engine/world/disks/stored-file.ts";
 import type { Listening, Socket } from "../../../engine/world/sockets/port.ts";
 import { createTreeWalk } from "../files/tree-walk.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import type { SystemProblem } from "./system-errors.ts";
+import { fsConstants } from "../host/constants.ts";
 
-const MODE = constants.S_IFSOCK | 0o755;
+const MODE = fsConstants.S_IFSOCK | 0o755;
 const LOOPBACK = "127.0.0.1";
 
 interface Owner {
@@ -88,7 +88,7 @@ export function portAt(instance: ProgramInstance, path: string): number | System
   const place = createTreeWalk(instance).find(path);
   if (typeof place === "string") return place === "ENOTDIR" ? place : "ENOENT";
   if (place.entry === null) return "ENOENT";
-  if ((place.entry.attributes.mode & constants.S_IWUSR) === 0) return "EACCES";
+  if ((place.entry.attributes.mode & fsConstants.S_IWUSR) === 0) return "EACCES";
   const owner = owners.get(place.entry);
   return owner?.instance.isOver === false ? owner.port : "ECONNREFUSED";
 }

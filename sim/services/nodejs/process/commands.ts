@@ -4,11 +4,11 @@
  * warning in the trace says so.
  */
 import { EventEmitter } from "node:events";
-import { constants } from "node:os";
 import { PassThrough } from "node:stream";
 import { promisify } from "node:util";
 import { changedModule } from "../changed-module.ts";
 import { type ProgramInstance, emitClosed } from "../program-instance.ts";
+import { osConstants } from "../host/constants.ts";
 
 type Callback = (error: Error | null, stdout: string | Buffer, stderr: string | Buffer) => void;
 
@@ -21,7 +21,7 @@ export function commandsOf(outputs: Readonly<Record<string, string>>): Commands 
   return (line) => entries.find(([start]) => `${line} `.startsWith(`${start} `))?.[1];
 }
 
-const ERRNO = -constants.errno.ENOENT;
+const ERRNO = -osConstants.errno.ENOENT;
 const NO_RESULT = { status: null, signal: null, output: null, pid: 0, stdout: null, stderr: null };
 const PID = 1000;
 const NODE = /(?:^|[\\/])node(?:js|\.exe)?(?: |$)/;

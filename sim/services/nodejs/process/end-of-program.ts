@@ -1,10 +1,10 @@
 /** How a program ends: by itself, by `process.exit`, by a signal, or by an error that nobody has caught. As Node does it. */
-import { constants } from "node:os";
 import { inspect } from "node:util";
 import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import { runTicks } from "../internals.ts";
 import { type ProgramInstance, nextTurn } from "../program-instance.ts";
 import { captureOf, type ProgramProcess } from "./process.ts";
+import { osConstants } from "../host/constants.ts";
 
 /** How a program has ended. */
 export interface Ending {
@@ -33,7 +33,7 @@ export interface EndOfProgram {
   idle(): void;
 }
 
-const SIGNAL_NUMBERS: Readonly<Record<string, number>> = constants.signals;
+const SIGNAL_NUMBERS: Readonly<Record<string, number>> = osConstants.signals;
 /** An operating system keeps one byte of an exit code. */
 const CODE_BITS = 0xff;
 const UNCAUGHT = 1;

@@ -1,5 +1,5 @@
 /** As whom a program runs: `node`, as in the images of Node.js. It may become nobody else, since it is not `root`. */
-import { join } from "node:path";
+import { join } from "node:path/posix";
 
 const USERS: Readonly<Record<string, number>> = {
   root: 0,

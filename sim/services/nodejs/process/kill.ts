@@ -1,14 +1,13 @@
 /** `process.kill` of one instance. There is no other process on its machine. */
-import { constants } from "node:os";
-import { getSystemErrorMap } from "node:util";
+import { osConstants } from "../host/constants.ts";
+import { codedError } from "../coded-error.ts";
 
-const NUMBERS: Readonly<Record<string, number>> = constants.signals;
+const NUMBERS: Readonly<Record<string, number>> = osConstants.signals;
 const refuse = process.kill.bind(process);
 
 function systemError(code: "ESRCH" | "EINVAL"): Error {
   const error = new Error(`kill ${code}`);
-  const [errno] = [...getSystemErrorMap()].find(([, [name]]) => name === code) ?? [];
-  return Object.assign(error, { errno, code, syscall: "kill" });
+  return Object.assign(error, { errno: -osConstants.errno[code], code, syscall: "kill" });
 }
 
 function signalOf(signal: string | number | undefined): NodeJS.Signals | 0 {
@@ -19,8 +18,8 @@ function signalOf(signal: string | number | undefined): NodeJS.Signals | 0 {
     if (name === undefined) throw systemError("EINVAL");
     return name as NodeJS.Signals;
   }
-  // Node says what is wrong, in its own words, and has not looked for the process yet.
-  if (!Object.hasOwn(NUMBERS, given)) refuse(process.pid, given);
+  if (!Object.hasOwn(NUMBERS, given))
+    throw codedError("ERR_UNKNOWN_SIGNAL", `Unknown signal: ${given}`, TypeError);
   return given as NodeJS.Signals;
 }
 

@@ -6,9 +6,6 @@ import { type Replacement, replaceMethod } from "../replacement.ts";
 /** All others come once a process, which many instances share. */
 const EACH_TIME = /^(?:Possible EventEmitter memory leak|Count for )/;
 
-/** Where the command was started, also while programs run. */
-export const commandFolder = process.cwd.bind(process);
-
 type EmitWarning = (warning: string | Error, ...rest: readonly unknown[]) => void;
 
 type Pipe = (this: Readable, to: { readonly _isStdio?: boolean } | undefined, options?: object) => unknown;

@@ -2,7 +2,7 @@
 import { EventEmitter } from "node:events";
 import fs from "node:fs";
 import { isBuiltin } from "node:module";
-import { resolve } from "node:path";
+import { resolve } from "node:path/posix";
 import { Readable, type Writable } from "node:stream";
 import { Folder } from "../../../engine/world/disks/file-tree.ts";
 import { createDlopen } from "../addons/dlopen.ts";
@@ -18,6 +18,8 @@ import { createKill } from "./kill.ts";
 import type { ProgramOutput } from "./output.ts";
 import { createReport, usage } from "./usage.ts";
 import { createEmitWarning, createWarningWriter } from "./warnings.ts";
+import { MACHINE } from "../host/binaries.ts";
+import { simulatedPath } from "../host/paths.ts";
 
 export interface ProcessOptions {
   readonly file: string;
@@ -60,17 +62,7 @@ export interface ProgramProcess extends EventEmitter {
 const PIDS = { first: 300, count: 32_000 };
 
 /** What is the same for every program on this version of Node. */
-const SAME = [
-  "version",
-  "versions",
-  "release",
-  "config",
-  "features",
-  "arch",
-  "platform",
-  "execPath",
-  "allowedNodeEnvironmentFlags",
-] as const;
+const SAME = ["version", "versions", "release", "config", "features", "allowedNodeEnvironmentFlags"] as const;
 
 /** It gets uncaught errors in place of the listeners. */
 const captures = new WeakMap<ProgramProcess, Capture>();
@@ -79,6 +71,7 @@ export const captureOf = (owner: ProgramProcess): Capture | undefined => capture
 
 export function createProcess(instance: ProgramInstance, options: ProcessOptions): ProgramProcess {
   const { file, args, output, exit, abort, kill, builtIn } = options;
+  const execPath = simulatedPath(process.execPath);
   const bornMs = instance.watch.now().monoMs;
   const pid = PIDS.first + Math.floor(instance.machine.random() * PIDS.count);
   const own = new (class process extends EventEmitter {})() as ProgramProcess;
@@ -87,12 +80,14 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
   Object.defineProperty(own, Symbol.toStringTag, { value: "process", configurable: true });
   Object.assign(own, {
     ...Object.fromEntries(SAME.map((name) => [name, process[name]])),
+    ...MACHINE,
+    execPath,
     ...usage,
     ...createPlace(instance),
     title: "node",
     pid,
     ppid: 1,
-    argv: [process.execPath, file, ...args],
+    argv: [execPath, file, ...args],
     argv0: "node",
     execArgv: [],
     env: instance.env,

@@ -1,4 +1,6 @@
 /** What a program learns of its own use of the machine. It is the same at any time: a real one's depends on the garbage collector. */
+import { MACHINE } from "../host/binaries.ts";
+
 const MEMORY = {
   rss: 67_108_864,
   heapTotal: 33_554_432,
@@ -49,8 +51,8 @@ export function createReport(): object {
   const header = {
     reportVersion: 3,
     nodejsVersion: process.version,
-    arch: process.arch,
-    platform: process.platform,
+    arch: MACHINE.arch,
+    platform: MACHINE.platform,
     glibcVersionRuntime: "2.36",
     glibcVersionCompiler: "2.36",
   };

@@ -3,8 +3,7 @@
  * Node's names and call each other in Node's order: `require`, `_load`, `_resolveFilename`, `load`, `_extensions`, `_compile`.
  */
 import { createRequire } from "node:module";
-import { basename, delimiter, dirname, join, resolve } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { basename, delimiter, dirname, join, resolve } from "node:path/posix";
 import { isPrismaRuntime, withoutNativeEngine } from "../addons/prisma.ts";
 import { codedError, errorCode, unknownBuiltIn } from "../coded-error.ts";
 import { nameOfUrl, sourceText, urlOfName } from "./hooks.ts";
@@ -14,6 +13,7 @@ import { packageFolders } from "./resolve/packages.ts";
 import { CONDITIONS, firstOf, isPath } from "./resolve/resolve.ts";
 import { tsconfigOf } from "./resolve/tsconfig.ts";
 import { runTranspiled } from "./transpiled.ts";
+import { pathOfUrl, urlOfPath } from "../host/paths.ts";
 
 export interface CommonModule {
   id: string;
@@ -138,8 +138,8 @@ export function createModuleClass(loader: Loader): ModuleClass {
 
     static createRequire = (from: string | URL): ((id: string) => unknown) => {
       // Node says what is wrong, in its own words.
-      createRequire(from);
-      const path = typeof from === "string" && from.startsWith("/") ? from : fileURLToPath(from);
+      if (!/^(?:\/|file:\/\/\/)/i.test(String(from))) createRequire(from);
+      const path = typeof from === "string" && from.startsWith("/") ? from : pathOfUrl(from);
       const module = new Module(path.endsWith("/") ? join(path, NO_FILE) : path);
       module.filename = module.id;
       module.paths = Module._nodeModulePaths(module.path);
@@ -184,7 +184,7 @@ function resolveWithHooks(
   isMain: boolean,
 ): string {
   if (!hooks.hasSync) return Module._resolveFilename(request, parent, isMain);
-  const context = { parentURL: pathToFileURL(fileOf(parent)).href, conditions: CONDITIONS.require };
+  const context = { parentURL: urlOfPath(fileOf(parent)), conditions: CONDITIONS.require };
   return nameOfUrl(
     hooks.sync("resolve", request, context, (name) => ({
       url: urlOfName(Module._resolveFilename(name, parent, isMain)),
@@ -312,7 +312,7 @@ function evaluate(
 
 /** An `import` statement also finds a package that has nothing for `require`. */
 function requirable(loader: Loader, specifier: string, from: string): string {
-  if (specifier.startsWith("file:")) return fileURLToPath(specifier);
+  if (specifier.startsWith("file:")) return pathOfUrl(specifier);
   try {
     if (!loader.isProvided(specifier)) loader.resolver.find(specifier, from, "require");
   } catch (error) {

@@ -1,5 +1,5 @@
 /** The ES modules of one start of a program, by their URLs: resolves and loads all that an import needs. */
-import { dirname, extname } from "node:path";
+import { dirname, extname } from "node:path/posix";
 import { codedError, errorCode, unknownBuiltIn } from "../coded-error.ts";
 import type { ModuleClass } from "./common-modules.ts";
 import { type HookContext, type Loaded, nameOfUrl, sourceText, urlOfName } from "./hooks.ts";

@@ -1,7 +1,7 @@
 /** The chains of `module.register` and `module.registerHooks`. The hook that was added last is asked first. */
 import { isBuiltin } from "node:module";
-import { fileURLToPath, pathToFileURL } from "node:url";
 import { memoized } from "../../../engine/kernel/collections.ts";
+import { pathOfUrl, urlOfPath } from "../host/paths.ts";
 
 export interface HookContext {
   readonly conditions: readonly string[];
@@ -88,7 +88,7 @@ const URLS_MAX = 50_000;
 export function urlOfName(name: string): string {
   if (!name.startsWith("/")) return isBuiltin(name) && !name.startsWith("node:") ? `node:${name}` : name;
   if (urls.size > URLS_MAX) urls.clear();
-  return memoized(urls, name, () => pathToFileURL(name).href);
+  return memoized(urls, name, () => urlOfPath(name));
 }
 
-export const nameOfUrl = (url: string): string => (url.startsWith("file:") ? fileURLToPath(url) : url);
+export const nameOfUrl = (url: string): string => (url.startsWith("file:") ? pathOfUrl(url) : url);

@@ -1,7 +1,7 @@
 /** Reads, transforms and compiles a file once for the process. Each start of a program calls the compiled function again. */
 import { decode, encode, type SourceMapSegment } from "@jridgewell/sourcemap-codec";
 import inspector from "node:inspector";
-import { dirname, isAbsolute } from "node:path";
+import { dirname, isAbsolute } from "node:path/posix";
 import { pathToFileURL } from "node:url";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { withRememberedRounds } from "../work/bcryptjs.ts";
@@ -19,6 +19,7 @@ import { mayImport, transformScript } from "./transform/script.ts";
 import { parse } from "./transform/syntax.ts";
 import { compileTypeScript } from "./transform/typescript.ts";
 import { counting } from "./counting.ts";
+import { hostPath } from "../host/paths.ts";
 
 export type Format = "commonjs" | "module";
 
@@ -215,7 +216,7 @@ function sourceMapComment({ file, written, mappings }: Source, shifts: Edited["s
   }
   const map = {
     version: 3,
-    sources: [pathToFileURL(file).href],
+    sources: [pathToFileURL(hostPath(file)).href],
     sourcesContent: [written],
     names: [],
     mappings: encode(lines.map((line) => line.map((segment) => segment.slice(0, 4) as SourceMapSegment))),

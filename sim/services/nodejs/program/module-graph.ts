@@ -4,6 +4,7 @@ import { ownPlace, writtenPlace } from "./places.ts";
 import { isInstalled } from "./resolve/packages.ts";
 import { isTypeScript } from "./resolve/tsconfig.ts";
 import type { Binding, Imported, ModuleFunction, ModuleShape } from "./transform/es-module.ts";
+import { portablePath } from "../host/paths.ts";
 
 type Exports = Readonly<Record<string, unknown>> | null | undefined;
 
@@ -159,7 +160,11 @@ export class SourceRecord {
     const place = ownPlace(String(error.stack));
     if (place !== undefined && !isInstalled(place)) return error;
     const [line = 1] = this.shape.requests[request]?.position ?? [];
-    Reflect.set(error, "stack", `${error.stack}\n    at import (${writtenPlace(this.file, [line, 1])})`);
+    Reflect.set(
+      error,
+      "stack",
+      `${error.stack}\n    at import (${portablePath(writtenPlace(this.file, [line, 1]))})`,
+    );
     return error;
   }
 

@@ -1,6 +1,6 @@
 /** The modules of one start of a program, or of one of its threads. Nothing that they hold is shared with another. */
 import RealModule, { isBuiltin } from "node:module";
-import { join } from "node:path";
+import { join } from "node:path/posix";
 import { createModuleClass } from "./common-modules.ts";
 import { EsModules } from "./es-modules.ts";
 import { createHooks, type Hooks, type HookSet, urlOfName } from "./hooks.ts";

@@ -3,6 +3,8 @@ import { SourceMap, type SourceMapping, type SourceMapPayload } from "node:modul
 import { type Replacement, replaceMethod } from "../replacement.ts";
 import { type Edited, originalColumn } from "./transform/edits.ts";
 import type { Position } from "./transform/syntax.ts";
+import { fromPortable, portableFrame, portablePath } from "../host/paths.ts";
+import { runningInstance } from "../program-instance.ts";
 
 interface Places {
   readonly shifts: Edited["shifts"];
@@ -65,12 +67,19 @@ function entryAt(file: string, [line, column]: Position): Partial<SourceMapping>
 
 type Prepare = (error: Error, frames: readonly NodeJS.CallSite[]) => string;
 
+const EVAL_ORIGIN = /(?<=\()\/.+?(?=:\d+:\d+\))/;
+
 function describeFrame(frame: NodeJS.CallSite): string {
   const text = (frame as { toString(): string }).toString();
   const file = frame.getFileName() ?? "";
-  if (!placesByFile.has(file)) return text;
+  const isOfRun = runningInstance() !== null;
+  if (!placesByFile.has(file)) {
+    if (!isOfRun) return text;
+    return frame.isEval() ? text.replace(EVAL_ORIGIN, portablePath) : portableFrame(text);
+  }
+  const shown = isOfRun ? portablePath(file) : file;
   const [line, column] = [frame.getLineNumber() ?? 1, frame.getColumnNumber() ?? 1];
-  return text.replace(`${file}:${line}:${column}`, () => [file, ...writtenPosition(frame)].join(":"));
+  return text.replace(`${file}:${line}:${column}`, () => [shown, ...writtenPosition(frame)].join(":"));
 }
 
 export const stackReplacement: Replacement = replaceMethod<Prepare>(
@@ -86,9 +95,10 @@ const IN_STACK = /\n\s+at (?:async )?(?:[^\n]*? \()?(\/[^\n]+?):(\d+):(\d+)/g;
 
 /** The frames of a printed stack that are in files of programs, innermost first. */
 export function framesIn(stack: string): [file: string, ...Position][] {
-  return [...stack.matchAll(IN_STACK)].flatMap(([, file = "", line, column]) =>
-    placesByFile.has(file) ? [[file, Number(line), Number(column)]] : [],
-  );
+  return [...stack.matchAll(IN_STACK)].flatMap(([, shown = "", line, column]) => {
+    const file = fromPortable(shown);
+    return placesByFile.has(file) ? [[file, Number(line), Number(column)]] : [];
+  });
 }
 
 /** The first place of the program's own in a stack; that of a package if there is no other. */

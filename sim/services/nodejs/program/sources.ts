@@ -1,11 +1,11 @@
-import { isAbsolute } from "node:path";
-import { isOfSimulator } from "../../../engine/files/package-files.ts";
+import { isAbsolute } from "node:path/posix";
 import { explainLoading } from "./check-program.ts";
 import { requireFile } from "./program-error.ts";
 import { projectFiles } from "./resolve/module-files.ts";
 import { isInstalled } from "./resolve/packages.ts";
 import { resolveInProject } from "./resolve/resolve.ts";
 import { type Node, oxc, parse, walk } from "./transform/syntax.ts";
+import { isOfSimulator } from "../host/paths.ts";
 
 export interface OwnSource {
   readonly path: string;

@@ -2,8 +2,7 @@
  * Every call of a SQLite binding passes through here. Connections open on the simulated file system, and are kept until their
  * program ends: if the garbage collector closed one, it would write files at a moment that no seed decides.
  */
-import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { resolve } from "node:path/posix";
 import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import type { Gate } from "../addons/membrane.ts";
@@ -12,6 +11,7 @@ import { type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { buildVfs } from "./build-vfs.ts";
 import type { NativeCalls } from "./library.ts";
 import { createVfs, type Vfs } from "./vfs.ts";
+import { pathOfUrl } from "../host/paths.ts";
 
 export interface Connection {
   loadExtension(file: string): void;
@@ -41,7 +41,7 @@ export function sqliteOn(disk: FileTree): OpenedDatabases {
 
 /** @param name as a program has given it: a path, a URL, or a URI of SQLite */
 function pathOf(name: unknown, folder: string): string {
-  const text = name instanceof URL ? fileURLToPath(name) : String(name);
+  const text = name instanceof URL ? pathOfUrl(name) : String(name);
   const path = /^file:(?:\/\/)?([^?]*)/.exec(text)?.[1] ?? text;
   return path === "" || path === IN_MEMORY || text.includes("mode=memory")
     ? IN_MEMORY

@@ -4,11 +4,11 @@
  */
 import type crypto from "node:crypto";
 import type fs from "node:fs";
-import { constants } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { dirname, resolve } from "node:path/posix";
 import { type ProgramInstance, rootOf } from "../program-instance.ts";
 import { createAtomics } from "../workers/atomics.ts";
 import { FileLocks } from "./locks.ts";
+import { fsConstants } from "../host/constants.ts";
 
 /** SQLite's result codes, negated. */
 const [BUSY, IOERR, FULL, CANTOPEN, SHORT_READ] = [-5, -10, -13, -14, -522];
@@ -109,7 +109,7 @@ export function createVfs(): Vfs {
   function open(instance: ProgramInstance, path: string, flags: number): number {
     const { openSync, fstatSync, unlinkSync } = fsOf(instance);
     const has = (flag: number): boolean => (flags & flag) !== 0;
-    const { O_RDWR, O_CREAT, O_EXCL } = constants;
+    const { O_RDWR, O_CREAT, O_EXCL } = fsConstants;
     const mode =
       (has(OPEN.readWrite) ? O_RDWR : 0) |
       (has(OPEN.create) ? O_CREAT : 0) |

@@ -6,6 +6,7 @@ import { runningInstance } from "../program-instance.ts";
 import type { Replacement } from "../replacement.ts";
 import { replaceMethod } from "../replacement.ts";
 import { describeZone, momentOf, offsetMs, zoneOf } from "./zone.ts";
+import { withLocale } from "../host/locale.ts";
 
 type Method = (this: Date, ...args: never[]) => unknown;
 
@@ -58,7 +59,7 @@ const timeOf = (shown: Date, zone: string, date: Date): string =>
 
 /** Whoever names no zone, or `undefined`, means that of the program. */
 function withZone(args: readonly unknown[]): unknown[] {
-  const [locales, given] = args;
+  const [locales, given] = withLocale(args);
   const zone = ownZone();
   if (zone === null) return [...args];
   const options = given as { readonly timeZone?: unknown } | undefined;

@@ -1,4 +1,4 @@
-import { resolve } from "node:path";
+import { resolve } from "node:path/posix";
 import type { SecureContextOptions } from "node:tls";
 import type { ProgramInstance } from "../program-instance.ts";
 import { publicAuthority, usualAuthorities } from "./public-authority.ts";

@@ -2,7 +2,7 @@
 import type { ClusterSettings } from "node:cluster";
 import { EventEmitter } from "node:events";
 import type { Server } from "node:net";
-import { resolve } from "node:path";
+import { resolve } from "node:path/posix";
 import { Hold } from "../hold.ts";
 import { clusterWorkers, createSharedPorts } from "../net/shared-ports.ts";
 import { createEnvironment } from "../process/environment.ts";

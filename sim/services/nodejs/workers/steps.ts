@@ -1,6 +1,6 @@
 /** `migrate && start`: programs that run on a machine, one after the other, before its own program starts. */
 import type fs from "node:fs";
-import { basename, dirname } from "node:path";
+import { basename, dirname } from "node:path/posix";
 import { Readable } from "node:stream";
 import { createEnvironment } from "../process/environment.ts";
 import type { Program } from "../program/program.ts";

@@ -1,8 +1,7 @@
 /** The class `Worker` of `node:worker_threads`. A thread is an instance of its own, whose turns the kernel schedules like any other. */
 import { EventEmitter } from "node:events";
-import { isAbsolute, resolve } from "node:path";
+import { isAbsolute, resolve } from "node:path/posix";
 import { Readable, Writable } from "node:stream";
-import { fileURLToPath } from "node:url";
 import { type MessagePort, SHARE_ENV, type WorkerOptions } from "node:worker_threads";
 import { codedError } from "../coded-error.ts";
 import { Hold } from "../hold.ts";
@@ -13,6 +12,7 @@ import { refusal } from "../unsimulated-error.ts";
 import { type Child, createOutputPipes, startChild } from "./child.ts";
 import { createChannel, pack, receiveMessageOnPort, unpack } from "./ports.ts";
 import { createThreadMachine } from "./thread-timers.ts";
+import { pathOfUrl } from "../host/paths.ts";
 
 /** What a thread knows of itself. */
 interface Thread {
@@ -140,7 +140,7 @@ function codeOf(
   if (typeof source !== "string") {
     return source.protocol === "data:"
       ? { file, text: `import(${JSON.stringify(source.href)})` }
-      : { file: fileURLToPath(source) };
+      : { file: pathOfUrl(source) };
   }
   if (isAbsolute(source) || /^\.\.?\//.test(source)) return { file: resolve(folder, source) };
   const message = `The worker script or module filename must be an absolute path or a relative path starting with './' or '../'. Received "${source}"`;

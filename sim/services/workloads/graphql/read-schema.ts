@@ -1,5 +1,4 @@
 /** Gets the schema of a GraphQL API: from files, by introspection, or from the program that serves it. */
-import { dirname, resolve } from "node:path";
 import { decodeText } from "@phyxius/text";
 import {
   buildASTSchema,
@@ -21,6 +20,7 @@ import { fieldsOf, jsonOf } from "../openapi/json.ts";
 import type { Ask } from "../openapi/served-description.ts";
 import type { SchemaWatch } from "./watch-schema.ts";
 import { readInput } from "../../nodejs/files/inputs.ts";
+import { dirname, resolve } from "../../nodejs/host/paths.ts";
 
 const ANSWER_LENGTH_MAX = 150;
 

@@ -1,5 +1,4 @@
 /** Reads a description and resolves its references. Only files are read: a reference to a URL stands for any value. */
-import { dirname, relative, resolve } from "node:path";
 import { unescape } from "node:querystring";
 import { pathToFileURL } from "node:url";
 import { decodeText, TextError } from "@phyxius/text";
@@ -9,6 +8,7 @@ import { type Fields, fieldsOf } from "./json.ts";
 import { type Description, REMOTE, resolveReferences } from "./references.ts";
 import { fromSwagger, withKeywordsOf3 } from "./swagger.ts";
 import { inputExists, readInput } from "../../nodejs/files/inputs.ts";
+import { dirname, relative, resolve } from "../../nodejs/host/paths.ts";
 
 /**
  * @param source a path, the description itself, or the bytes that a service has sent

@@ -1,5 +1,4 @@
 /** Makes the workload and the invariants of `recorded()`. Only systems that use it load this module. */
-import { dirname, resolve } from "node:path";
 import { z } from "zod";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -45,6 +44,7 @@ import {
 import { placeholdersIn, type Step, VISITOR } from "./script/script.ts";
 import { PASSWORD } from "./script/stand-ins.ts";
 import { formOf, type Script } from "./script/to-script.ts";
+import { dirname, resolve } from "../../nodejs/host/paths.ts";
 
 const settingsSchema = z.strictObject({
   source: z.union(

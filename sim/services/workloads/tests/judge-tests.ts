@@ -1,5 +1,4 @@
 /** Finds the tests that can decide a run, and runs them after its faults. */
-import { basename } from "node:path";
 import { type Client, listed, noteOf, WorkloadError } from "../generated-workload.ts";
 import {
   configured,
@@ -9,6 +8,7 @@ import {
   type TestFile,
   type TestResult,
 } from "./run-file.ts";
+import { basename } from "../../nodejs/host/paths.ts";
 
 export interface Target extends Pick<FileOptions, "service" | "env" | "signal"> {
   readonly serviceEnv: FileOptions["env"];

@@ -1,5 +1,4 @@
 /** Makes the workload and the invariant of `tests()`. Only systems that use it load this module. */
-import { dirname, resolve } from "node:path";
 import { z } from "zod";
 import type { Invariant } from "../../../engine/contract/invariant.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
@@ -20,6 +19,7 @@ import { type Baseline, type Failure, finalTests, measureBaseline, type Target }
 import { runFile, type TestFile } from "./run-file.ts";
 import { findConfig, NO_CONFIG } from "./runner-config.ts";
 import type { Runner } from "./suite.ts";
+import { dirname, resolve } from "../../nodejs/host/paths.ts";
 
 const settingsSchema = z.strictObject({
   files: z.array(z.string().min(1)).min(1),

@@ -1,7 +1,6 @@
 /** Runs a test file once, in a new thread on the machine of the clients. So its modules and connections are new each time. */
 import { stripVTControlCharacters } from "node:util";
 import { createEnvironment, type Environment } from "../../nodejs/process/environment.ts";
-import { commandFolder } from "../../nodejs/process/process-replacements.ts";
 import type { LoadSettings, Modules } from "../../nodejs/program/modules.ts";
 import { ownPlace } from "../../nodejs/program/places.ts";
 import { startChild } from "../../nodejs/workers/child.ts";
@@ -13,6 +12,7 @@ import { runSuite } from "./run-suite.ts";
 import { projectOf, readConfig, type RunnerConfig } from "./runner-config.ts";
 import { addCommonNames, runnerModules } from "./runner-modules.ts";
 import { createCollector, type Runner } from "./suite.ts";
+import { fromHere, portablePath } from "../../nodejs/host/paths.ts";
 
 export interface TestFile {
   /** As the user has written it. */
@@ -222,7 +222,8 @@ function errorText(error: unknown): string {
   const { message = String(error), stack = "" } = Object(error) as Partial<Error>;
   const place =
     error instanceof TestTimeout ? undefined : ownPlace(stack.replaceAll(/\n +at .*\/node_modules\/.*/g, ""));
-  const here = (text: string): string => text.replaceAll(`${commandFolder()}/`, "");
-  const line = stripVTControlCharacters(here(message)).replaceAll(/\s+/g, " ").trim();
-  return shortened(line, ERROR_LENGTH_MAX) + (place === undefined ? "" : ` at ${here(place)}`);
+  const line = stripVTControlCharacters(fromHere(message)).replaceAll(/\s+/g, " ").trim();
+  return (
+    shortened(line, ERROR_LENGTH_MAX) + (place === undefined ? "" : ` at ${fromHere(portablePath(place))}`)
+  );
 }

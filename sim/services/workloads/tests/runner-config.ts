@@ -2,8 +2,6 @@
  * Reads what tests need of the configuration of Vitest or Jest. A configuration is a program, so it runs on the simulated machine
  * of the clients, where it cannot change this computer. Its plugins are not loaded.
  */
-import { basename, dirname, join, relative, resolve } from "node:path";
-import { pathToFileURL } from "node:url";
 import { readEnvFile } from "../../../engine/files/env-file.ts";
 import type { LoadSettings, Modules } from "../../nodejs/program/modules.ts";
 import { projectFiles } from "../../nodejs/program/resolve/module-files.ts";
@@ -12,6 +10,7 @@ import { firstOf, isPath, resolveInProject } from "../../nodejs/program/resolve/
 import { type Fields, fieldsOf, isObject, mapFields, textOf } from "../openapi/json.ts";
 import type { Runner } from "./suite.ts";
 import { listInput } from "../../nodejs/files/inputs.ts";
+import { basename, dirname, join, relative, resolve, urlOfPath } from "../../nodejs/host/paths.ts";
 
 export interface RunnerConfig {
   readonly setup: readonly string[];
@@ -136,7 +135,7 @@ function standIns(project: string): Readonly<Record<string, object>> {
 export async function readConfig(modules: Modules, file: string, runner: Runner): Promise<RunnerConfig> {
   const project = projectOf(file);
   await modules.runMain(file, { given: standIns(project), isHarness: true }, "");
-  const { default: exported } = (await modules.import(pathToFileURL(file).href)) as Fields;
+  const { default: exported } = (await modules.import(urlOfPath(file))) as Fields;
   const made: unknown = await (typeof exported === "function"
     ? exported({ mode: "test", command: "serve" })
     : exported);

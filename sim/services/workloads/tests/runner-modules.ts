@@ -1,7 +1,5 @@
 /** What a test file gets for `vitest`, `@jest/globals` and `node:test`. `expect` and spies are those that the project has installed. */
 import type * as Module from "node:module";
-import { dirname } from "node:path";
-import { pathToFileURL } from "node:url";
 import { lazily } from "../../nodejs/global-object.ts";
 import type { Modules } from "../../nodejs/program/modules.ts";
 import { ownPlace } from "../../nodejs/program/places.ts";
@@ -9,6 +7,7 @@ import { isInstalled } from "../../nodejs/program/resolve/packages.ts";
 import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
 import { type Fields, mapFields } from "../openapi/json.ts";
 import { type Body, type Runner, unsupported } from "./suite.ts";
+import { dirname, urlOfPath } from "../../nodejs/host/paths.ts";
 
 export interface RunnerModules {
   readonly given: Readonly<Record<string, object>>;
@@ -88,7 +87,7 @@ async function vitestModules(
   const metaEnv = new Proxy(env, { get: (_, name: string) => env[name] ?? ofVite[name] });
   // Helpers look up their settings in the state of a worker.
   modules.global["__vitest_worker__"] = { config: {}, metaEnv };
-  const real = (await modules.import(pathToFileURL(main).href)) as Fields;
+  const real = (await modules.import(urlOfPath(main))) as Fields;
   /** `expect.soft` and `expect.poll` write to the running test. */
   const task: { result?: { errors?: unknown[] }; onFinished?: Body[] } = {};
   const expect = withoutSnapshots(

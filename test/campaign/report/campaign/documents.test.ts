@@ -261,7 +261,7 @@ describe("what is made of a report", () => {
     expect(xml).toMatch(/<testsuites name="cache-sim" tests="\d+" failures="2" errors="0"/);
     const tap = readTap(tapText(failing, compared));
     expect(tap).toMatchObject({ ok: false, fail: 2, count: casesOf(clean, compared).length + 2 });
-    expect(tap.failures[0]?.diag?.replay).toBe("npx cache-sim replay 'scenarios/regressions/a b.json'");
+    expect(tap.failures[0]?.diag?.replay).toBe('npx cache-sim replay "scenarios/regressions/a b.json"');
     const annotations = githubAnnotations(placedFindings(failing, compared, checkout))
       .trimEnd()
       .split("\n");

@@ -1,5 +1,5 @@
 /** Says what to do about a specifier that leads to no file. npm reads `a/b` as a GitHub repository, so it is given only names of packages. */
-import { dirname, join } from "node:path";
+import { dirname, join } from "node:path/posix";
 import { projectFiles } from "./module-files.ts";
 import { packageAround, packageFolders, packageNameOf } from "./packages.ts";
 import { isTypeScript, tsconfigOf } from "./tsconfig.ts";

@@ -24,7 +24,9 @@ export const projectFiles: ModuleFiles = {
   },
   read(path) {
     noteRead(path);
-    return readInputText(path).replace(/^\uFEFF/, "");
+    const text = readInputText(path).replace(/^\uFEFF/, "");
+    // JavaScript reads both line ends alike, but a program can see the text of its functions.
+    return path.includes("/node_modules/") ? text : text.replaceAll("\r\n", "\n");
   },
   realPath: realInputPath,
 };

@@ -1,5 +1,5 @@
 /** Where packages are, and what their package.json says about loading them. */
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path/posix";
 import type { PathConditions, PathConditionsMap } from "resolve-pkg-maps";
 import { memoized } from "../../../../engine/kernel/collections.ts";
 import { codedError } from "../../coded-error.ts";

@@ -3,7 +3,7 @@
  * neither the files that a machine has written nor that machine's conditions.
  */
 import { createRequire, isBuiltin } from "node:module";
-import { dirname, extname, join, resolve } from "node:path";
+import { dirname, extname, join, resolve } from "node:path/posix";
 import { resolveExports, resolveImports } from "resolve-pkg-maps";
 import { codedError, errorCode } from "../../coded-error.ts";
 import { type ModuleFiles, projectFiles } from "./module-files.ts";
@@ -16,6 +16,8 @@ import {
   packageNameOf,
 } from "./packages.ts";
 import { isTypeScript, tsconfigOf } from "./tsconfig.ts";
+import { namesForHost } from "../../host/binaries.ts";
+import { simulatedPath } from "../../host/paths.ts";
 
 export type Way = "require" | "import";
 
@@ -64,10 +66,15 @@ export function usualSearch(from: string, way: Way): Search {
  */
 export function findModule(specifier: string, search: Search): string | null {
   if (isBuiltin(specifier)) return specifier;
+  return findNamed(specifier, search) ?? firstOf(namesForHost(specifier), (name) => findNamed(name, search));
+}
+
+function findNamed(specifier: string, search: Search): string | null {
   const { from } = search;
   if (isPath(specifier)) return findPath(dirname(from), specifier, search);
   if (isTypeScript(from)) {
-    if (specifier.startsWith(HELPERS)) return createRequire(import.meta.url).resolve(specifier);
+    if (specifier.startsWith(HELPERS))
+      return simulatedPath(createRequire(import.meta.url).resolve(specifier));
     return findAlias(specifier, search) ?? findInPackages(specifier, search);
   }
   return findInPackages(specifier, search) ?? (allowsJs(from) ? findAlias(specifier, search) : null);

@@ -10,6 +10,7 @@ import {
 } from "get-tsconfig";
 import { isInstalled } from "./packages.ts";
 import { noteInput } from "../../files/inputs.ts";
+import { hostPath, simulatedPath } from "../../host/paths.ts";
 
 export interface Tsconfig {
   readonly options: TsConfigJson.CompilerOptions;
@@ -28,18 +29,23 @@ export function tsconfigOf(file: string): Tsconfig {
   let found = isInstalled(file) ? NONE : byFile.get(file);
   if (found !== undefined) return found;
   const readCount = reads.size;
-  byFile.set(file, (found = readTsconfig(file)));
+  byFile.set(file, (found = readTsconfig(hostPath(file))));
   // The library's keys are such as `readFileSync:PATH:utf8`.
   for (const key of [...reads.keys()].slice(readCount)) noteInput(key.replace(/^\w+:|:utf-?8$/g, ""));
   return found;
 }
 
+/** The library works with paths of this computer. */
 function readTsconfig(file: string): Tsconfig {
   const nearest = getTsconfig(dirname(file), "tsconfig.json", reads);
   if (nearest === null) return NONE;
   const own =
     referencedBy(nearest).find((each) => createFilesMatcher(each, true)(file) !== undefined) ?? nearest;
-  return { options: own.config.compilerOptions ?? {}, pathsOf: createPathsMatcher(own) ?? NONE.pathsOf };
+  const match = createPathsMatcher(own) ?? NONE.pathsOf;
+  return {
+    options: own.config.compilerOptions ?? {},
+    pathsOf: (specifier) => match(specifier).map(simulatedPath),
+  };
 }
 
 /** A solution has no files of its own, and leaves the options to such as `tsconfig.app.json`. */

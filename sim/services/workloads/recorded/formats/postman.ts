@@ -4,7 +4,6 @@
  */
 import { METHODS } from "node:http";
 import { createRequire } from "node:module";
-import { resolve } from "node:path";
 import { BackendError } from "../../../backends/backend-error.ts";
 import { findPackages } from "../../../backends/optional-packages.ts";
 import { type Node, oxc, walk } from "../../../nodejs/program/transform/syntax.ts";
@@ -17,6 +16,7 @@ import {
   type FormField,
   type RecordedRequest,
 } from "./recorded-request.ts";
+import { hostPath, resolve } from "../../../nodejs/host/paths.ts";
 
 /** The part of `postman-collection` that is used here. Its own declarations lack most of it. */
 interface Library {
@@ -57,7 +57,7 @@ function loadLibrary(): Library {
     const [file] = findPackages("the library for Postman collections", resolve("package.json"), [
       "postman-collection@5",
     ]);
-    return createRequire(file)(file) as Library;
+    return createRequire(hostPath(file))(hostPath(file)) as Library;
   } catch (error) {
     throw error instanceof BackendError ? new WorkloadError(error.message) : error;
   }

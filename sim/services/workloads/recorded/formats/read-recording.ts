@@ -1,12 +1,12 @@
 /** Reads a recording, whatever its format and its name. */
 import { createReadStream, readFileSync, statSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
 import { decodeStream, TextError } from "@phyxius/text";
 import { unpack } from "../../../../engine/files/unpack.ts";
 import { WorkloadError } from "../../generated-workload.ts";
 import { parsedJson } from "../../openapi/json.ts";
 import { type Attachments, BODY_BYTES_MAX, readHar } from "./har.ts";
 import type { RecordedRequest } from "./recorded-request.ts";
+import { basename, dirname, join } from "../../../nodejs/host/paths.ts";
 
 const MB = 1_000_000;
 const HAR_BYTES_MAX = 500 * MB;

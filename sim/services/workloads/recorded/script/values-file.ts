@@ -1,9 +1,9 @@
 /** The file beside a file of requests that has the recorded values of its placeholders. Git ignores it, so it may be missing. */
 import { existsSync, readFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
 import { WorkloadError } from "../../generated-workload.ts";
 import { isId, isObject, parsedJson } from "../../openapi/json.ts";
 import type { RecordedValues } from "./script.ts";
+import { basename, dirname, join } from "../../../nodejs/host/paths.ts";
 
 const isValues = (list: unknown): list is RecordedValues =>
   Array.isArray(list) && list.every((each) => each === null || each === "" || isId(each));

@@ -1,0 +1,156 @@
+// Tries the packed package with Node.js for Windows, under Wine: the tutorial, the hashes of plans against those on Linux, and Ctrl-C.
+//
+//   node .ci/wine.js [tutorial] [hashes] [interrupt]
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  watch,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { exactNodeBinary } from "./node-binary.js";
+
+/** conda-forge has it for Windows. */
+const NODE_VERSION = "22.22.2";
+const FIXTURE = resolve("test/fixtures/portable");
+const TOOLS = resolve("node_modules/.cache/wine");
+const WINDOWS_NODE = join(TOOLS, `node-${NODE_VERSION}`);
+
+const manifestOf = (folder) => JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+const versions = Object.assign(
+  {},
+  ...["test/clients", "."].map(manifestOf).flatMap((each) => [each.dependencies, each.devDependencies]),
+);
+const pinned = (name) => `${name}@${versions[name]}`;
+
+/** Wine shows the root of Linux as Z:. */
+const onWindows = (path) => `Z:${path.replaceAll("/", "\\")}`;
+const run = (command, args, options) => execFileSync(command, args, { encoding: "utf8", ...options });
+const npmInstall = (folder, ...args) => run("npm", ["install", "--silent", "--prefix", folder, ...args]);
+
+const scratch = mkdtempSync(join(tmpdir(), "wine-"));
+const env = {
+  ...process.env,
+  WINEPREFIX: join(TOOLS, "prefix"),
+  WINEDEBUG: "-all",
+  WINEPATH: onWindows(WINDOWS_NODE),
+  // Rolldown's addon needs a DLL that Wine 8 lacks. It then takes its WebAssembly build, which it finds here.
+  NODE_PATH: onWindows(join(TOOLS, "node_modules")),
+  npm_config_userconfig: run("npm", ["config", "get", "userconfig"]).trim(),
+};
+
+function install() {
+  mkdirSync(TOOLS, { recursive: true });
+  if (!existsSync(join(WINDOWS_NODE, "node.exe"))) {
+    const source = ["--platform", "win-64", "-c", "conda-forge", `nodejs=${NODE_VERSION}`];
+    run("micromamba", ["create", "-y", "-q", "-p", WINDOWS_NODE, ...source]);
+  }
+  npmInstall(TOOLS, "--force", `@rolldown/binding-wasm32-wasi@${versions.rolldown}`);
+  // Node.js refuses the version of Windows that Wine claims by default.
+  run("wine", ["winecfg", "-v", "win10"], { env, stdio: "ignore" });
+}
+
+let outputCount = 0;
+
+/** Node.js cannot use the pipes of Linux there, so it writes to a file. */
+function startUnderWine(args, cwd) {
+  const file = join(scratch, `output-${++outputCount}`);
+  const output = openSync(file, "a");
+  const stdio = ["ignore", output, output];
+  const child = spawn("wine", [join(WINDOWS_NODE, "node.exe"), ...args], { cwd, env, stdio });
+  const text = () => readFileSync(file, "utf8");
+  return { child, file, text, ended: once(child, "exit").then(([code]) => ({ code, text: text() })) };
+}
+
+async function tutorial(tarball) {
+  const args = [resolve(".ci/tutorial.js"), tarball, join(scratch, "my shop")].map(onWindows);
+  const { code, text } = await startUnderWine(args, scratch).ended;
+  assert.equal(code, 0, text);
+  return text.trim().split("\n").at(-1);
+}
+
+const BIN = "node_modules/cache-sim/bin/cache-sim.js";
+const CLIENTS = `@20minutes/s3rver @electric-sql/pglite bcrypt ioredis nodemailer pg postal-mime smtp-server`;
+
+async function hashes(tarball) {
+  const linux = join(scratch, "ci");
+  cpSync(FIXTURE, linux, { recursive: true });
+  npmInstall(linux, tarball, ...CLIENTS.split(" ").map(pinned));
+  const laptop = join(env.WINEPREFIX, "drive_c/Ann's work/My Shop");
+  rmSync(laptop, { recursive: true, force: true });
+  cpSync(linux, laptop, { recursive: true, verbatimSymlinks: true });
+  // Only git can say that it has converted a file that is no source, and Wine has no git.
+  for (const name of readdirSync(FIXTURE).filter((each) => each !== "page.txt"))
+    writeFileSync(join(laptop, name), readFileSync(join(FIXTURE, name), "utf8").replaceAll("\n", "\r\n"));
+
+  const hashIn = (text) => /^trace hash +(\w+)$/m.exec(text)?.[1] ?? assert.fail(text);
+  const onLinux = (...args) => run(exactNodeBinary(NODE_VERSION), [BIN, ...args], { cwd: linux });
+  const drawn = (system) => ["outage.yaml", "--system", system, "--seed", "1"];
+  writeFileSync(join(laptop, "plan.json"), onLinux("plan", ...drawn("./backends.sim.ts")));
+  const trace = join(scratch, "trace.jsonl.gz");
+  const withBackends = hashIn(onLinux("replay", ...drawn("./backends.sim.ts"), "--trace", trace));
+  assert.match(
+    String(gunzipSync(readFileSync(trace))),
+    /"text":"order \[.*paid.*,200,.*ann@example/,
+    "no order succeeded",
+  );
+  const alone = hashIn(onLinux("replay", ...drawn("./alone.sim.ts")));
+  for (const [args, expected] of [
+    [[BIN, "replay", "plan.json"], withBackends],
+    [[BIN, "replay", ...drawn(".\\alone.sim.ts")], alone],
+    // The simulator is on another drive than the project.
+    [
+      [onWindows(join(linux, BIN)), "replay", ...drawn("C:\\Ann's work\\My Shop\\backends.sim.ts")],
+      withBackends,
+    ],
+  ]) {
+    const { text } = await startUnderWine(args, laptop).ended;
+    assert.equal(hashIn(text), expected, `${args.join(" ")}\n${text}`);
+  }
+  rmSync(laptop, { recursive: true });
+  return `the same as on Linux: ${withBackends.slice(0, 16)} with backends, ${alone.slice(0, 16)} without`;
+}
+
+/** Wine turns SIGINT into Ctrl-C. */
+async function interrupt(tarball) {
+  const project = join(scratch, "hunt");
+  npmInstall(project, tarball);
+  const args = [BIN, "hunt", "calm", "--policy", "abd", "--workers", "2", "--time-budget", "2m"];
+  const { child, file, ended } = startUnderWine(args, project);
+  const watcher = watch(file);
+  await Promise.race([once(watcher, "change"), ended]);
+  watcher.close();
+  child.kill("SIGINT");
+  const { code, text } = await ended;
+  assert.equal(code, 130, text);
+  const left = readdirSync(project, { recursive: true }).filter((name) =>
+    /^reports.*(?:lock|\.tmp)$/.test(name),
+  );
+  assert.deepEqual(left, []);
+  return text.trim().split("\n").at(-1);
+}
+
+const TRIALS = { tutorial, hashes, interrupt };
+try {
+  install();
+  const [{ filename }] = JSON.parse(
+    run("npm", ["pack", "--json", "--ignore-scripts", "--pack-destination", scratch]),
+  );
+  for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(TRIALS))
+    console.log(`${name}: ${await TRIALS[name](join(scratch, filename))}`);
+  rmSync(scratch, { recursive: true, force: true });
+} catch (error) {
+  console.error(`${error.message}\nIts files are in ${scratch}`);
+  process.exitCode = 1;
+}

@@ -1,0 +1,34 @@
+/** A package asks for its native addon for Linux on x86-64, since that is what a machine is. It gets the one for this computer. */
+import { basename, dirname, join } from "node:path/posix";
+import { inputExists, listInput } from "../files/inputs.ts";
+
+export const MACHINE = { platform: "linux", arch: "x64" } as const;
+
+type Computer = Pick<NodeJS.Process, "platform" | "arch">;
+
+/** As napi-rs, prebuildify, node-pre-gyp and sharp write it. */
+const TARGET = /linux(?:musl)?([-_])(?:(?:glibc|musl)-)?x64(?:-(?:gnu|glibc|musl))?/g;
+
+/** What a specifier or a path may be called for this computer. Empty if it names no platform, or the right one. */
+export function namesForHost(name: string, { platform, arch }: Computer = process): readonly string[] {
+  if (platform === MACHINE.platform && arch === MACHINE.arch) return [];
+  const start = Math.max(name.lastIndexOf("/node_modules/"), 0);
+  const [above, inside] = [name.slice(0, start), name.slice(start)];
+  if (inside.search(TARGET) < 0) return [];
+  if (platform === MACHINE.platform)
+    return [above + inside.replace(TARGET, (target) => target.replace(MACHINE.arch, arch))];
+  return [arch, `${arch}-msvc`, `unknown-${arch}`, "universal", "x64+arm64"].map(
+    (ending) => above + inside.replace(TARGET, `${platform}$1${ending}`),
+  );
+}
+
+/** For a package that has the addons of all platforms. The name of the file may differ too, as in `bcrypt.glibc.node`. */
+export function addonForHost(file: string, computer: Computer = process): string {
+  const same = namesForHost(file, computer).find((each) => inputExists(each));
+  if (same !== undefined) return same;
+  const folder = namesForHost(dirname(file), computer).find((each) => inputExists(each));
+  if (folder === undefined) return file;
+  const names = listInput(folder).filter((name) => name.endsWith(".node"));
+  const wanted = basename(file).replace(/\.(?:glibc|musl)\b/, "");
+  return join(folder, names.includes(wanted) ? wanted : (names[0] ?? wanted));
+}

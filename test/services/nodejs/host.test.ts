@@ -1,0 +1,112 @@
+import fs, { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import os, { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { addonForHost, namesForHost } from "../../../sim/services/nodejs/host/binaries.ts";
+import { linuxConstants } from "../../../sim/services/nodejs/host/constants.ts";
+import { fromWindows, toWindows } from "../../../sim/services/nodejs/host/drives.ts";
+import { fromHere, hostPath, portablePath } from "../../../sim/services/nodejs/host/paths.ts";
+
+test.each([
+  [String.raw`C:\shop`, String.raw`C:\My Shop\app.js`, "/My Shop/app.js"],
+  [String.raw`C:\shop`, "C:\\", "/"],
+  [String.raw`C:\shop`, String.raw`D:\tools\a.js`, "/D:/tools/a.js"],
+  [String.raw`C:\shop`, "D:\\", "/D:"],
+  [String.raw`C:\shop`, String.raw`\\server\share\a.js`, "/UNC:/server/share/a.js"],
+  [String.raw`\\server\share\shop`, String.raw`\\server\share\shop\a.js`, "/shop/a.js"],
+  [String.raw`\\server\share\shop`, String.raw`C:\a.js`, "/C:/a.js"],
+])("in %s, the path %s of Windows is %s, and back", (cwd, windows, simulated) => {
+  expect(fromWindows(windows, cwd).replace(/(?<=:)\/$/, "")).toBe(simulated);
+  expect(fromWindows(simulated, cwd)).toBe(simulated);
+  expect(toWindows(simulated, cwd)).toBe(windows);
+});
+
+test.each([
+  [String.raw`c:\shop\a.js`, "/shop/a.js"],
+  ["C:/shop/a.js", "/shop/a.js"],
+  [String.raw`\\?\C:\shop\a.js`, "/shop/a.js"],
+  [String.raw`\\?\UNC\server\share\a.js`, "/UNC:/server/share/a.js"],
+  [String.raw`.\src\a.js`, "./src/a.js"],
+])("another spelling, %s, is %s", (windows, simulated) => {
+  expect(fromWindows(windows, String.raw`C:\shop`)).toBe(simulated);
+});
+
+test("services get paths only through the border", () => {
+  const root = join(import.meta.dirname, "../../../sim/services");
+  const direct = readdirSync(root, { recursive: true, encoding: "utf8" }).filter(
+    (file) =>
+      file.endsWith(".ts") &&
+      // These run only on Linux.
+      !file.startsWith("backends/installed/") &&
+      readFileSync(join(root, file), "utf8").includes('from "node:path"'),
+  );
+  expect(direct.toSorted()).toEqual([
+    // It runs on a simulated machine.
+    "backends/s3/s3rver.ts",
+    "nodejs/built-ins.ts",
+    // They call a library and a compiler.
+    "nodejs/program/resolve/tsconfig.ts",
+    "nodejs/sqlite/build-vfs.ts",
+  ]);
+});
+
+test.runIf(process.arch === "x64")(
+  "the constants for other computers are those that Node has on Linux",
+  () => {
+    const { files, ...others } = linuxConstants();
+    const { errno, signals, dlopen } = os.constants;
+    expect(others).toEqual({ errno, signals, dlopen });
+    expect(Object.keys(files)).toContain("O_APPEND");
+    expect(fs.constants).toMatchObject(files);
+  },
+);
+
+test("a portable path leads back to its file, and is printed from the folder of the command", () => {
+  const [own, hoisted] = [join(process.cwd(), "src/a.js"), join(process.cwd(), "../node_modules/b.js")];
+  expect(portablePath(own)).toBe("/@app/src/a.js");
+  expect([own, hoisted].map((path) => hostPath(portablePath(path)))).toEqual([own, hoisted]);
+  expect(fromHere("at /@app/src/a.js:1:2, at /@app-2/node_modules/b.js:3:4")).toBe(
+    "at src/a.js:1:2, at ../../node_modules/b.js:3:4",
+  );
+});
+
+test("only the whole name of that folder is taken out of a text", () => {
+  const cwd = process.cwd();
+  expect(fromHere(`in ${cwd}, and ${cwd}/a.js`)).toBe("in ., and a.js");
+  const others = `${cwd}-2/a.js ${cwd}.bak /api${cwd}/a /@apple/a /@app`;
+  expect(fromHere(others)).toBe(others);
+});
+
+const MAC = { platform: "darwin", arch: "arm64" } as const;
+const WINDOWS = { platform: "win32", arch: "x64" } as const;
+
+test.each([
+  ["@node-rs/argon2-linux-x64-gnu", WINDOWS, "@node-rs/argon2-win32-x64-msvc"],
+  ["@node-rs/argon2-linux-x64-gnu", MAC, "@node-rs/argon2-darwin-arm64"],
+  ["@node-rs/argon2-linux-x64-gnu", { platform: "linux", arch: "arm64" }, "@node-rs/argon2-linux-arm64-gnu"],
+  ["@img/sharp-linux-x64/sharp.node", MAC, "@img/sharp-darwin-arm64/sharp.node"],
+  ["@parcel/watcher-linux-x64-glibc", WINDOWS, "@parcel/watcher-win32-x64"],
+  [
+    "/linux-x64/node_modules/a/napi-v6-linux-glibc-x64/a.node",
+    MAC,
+    "/linux-x64/node_modules/a/napi-v6-darwin-unknown-arm64/a.node",
+  ],
+] as const)("the addon %s has another name on %o", (asked, computer, installed) => {
+  expect(namesForHost(asked, computer)).toContain(installed);
+  expect(namesForHost(asked, { platform: "linux", arch: "x64" })).toEqual([]);
+});
+
+test("of a package with addons for all platforms, that of this computer is loaded", () => {
+  const folder = mkdtempSync(join(tmpdir(), "addons-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [linux = "", ...others] = [
+    "linux-x64/a.glibc.node",
+    "win32-x64/a.node",
+    "darwin-x64+arm64/b.node",
+  ].map((name) => join(folder, "node_modules/a/prebuilds", name));
+  for (const file of [linux, ...others]) {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, "");
+  }
+  expect([WINDOWS, MAC].map((computer) => addonForHost(linux, computer))).toEqual(others);
+});
