@@ -2,14 +2,17 @@
 // page shows. It needs Node.js 22.18 or later, which reads TypeScript.
 //
 //   node .ci/tutorial.js TARBALL FOLDER
+//
+// If the folder has its packages already, the commands of npm are left out.
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { comparable, stepsOf } from "../test/support/doc-page.ts";
 
 const [tarball, folder] = process.argv.slice(2).map((path) => resolve(path));
-if (folder === undefined) throw new Error("expected a tarball of the package, and a new folder");
-mkdirSync(folder);
+if (folder === undefined) throw new Error("expected a tarball of the package, and a folder");
+const isInstalled = existsSync(join(folder, "node_modules"));
+mkdirSync(folder, { recursive: true });
 
 /** @returns the lines that it has printed, with the slashes of the page */
 function paste(command) {
@@ -26,6 +29,7 @@ function paste(command) {
 
 let printed = [];
 for (const step of stepsOf("docs/tutorial.md")) {
+  if (step.kind === "command" && isInstalled && step.text.startsWith("npm ")) continue;
   if (step.kind === "file") writeFileSync(join(folder, step.name), step.text);
   else if (step.kind === "command") printed = paste(step.text);
   else if (step.kind === "edit") {

@@ -13,6 +13,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   watch,
   writeFileSync,
 } from "node:fs";
@@ -47,7 +48,7 @@ const env = {
   WINEPATH: onWindows(WINDOWS_NODE),
   // Rolldown's addon needs a DLL that Wine 8 lacks. It then takes its WebAssembly build, which it finds here.
   NODE_PATH: onWindows(join(TOOLS, "node_modules")),
-  npm_config_userconfig: run("npm", ["config", "get", "userconfig"]).trim(),
+  npm_config_offline: "true",
 };
 
 function install() {
@@ -59,6 +60,21 @@ function install() {
   npmInstall(TOOLS, "--force", `@rolldown/binding-wasm32-wasi@${versions.rolldown}`);
   // Node.js refuses the version of Windows that Wine claims by default.
   run("wine", ["winecfg", "-v", "win10"], { env, stdio: "ignore" });
+}
+
+const PACKAGES = `@20minutes/s3rver @electric-sql/pglite bcrypt express ioredis nodemailer pg postal-mime smtp-server`;
+
+/** A folder with the package and those that the trials use. npm reaches no registry under Wine, so that of Linux installs them, once. */
+function createProject(folder, tarball) {
+  const installed = join(scratch, "installed");
+  if (!existsSync(installed))
+    npmInstall(installed, "--no-bin-links", "--ignore-scripts", tarball, ...PACKAGES.split(" ").map(pinned));
+  mkdirSync(folder, { recursive: true });
+  cpSync(join(installed, "package.json"), join(folder, "package.json"));
+  // Hard links, where both are on one disk.
+  const [from, to] = [installed, folder].map((each) => join(each, "node_modules"));
+  run("cp", [statSync(from).dev === statSync(folder).dev ? "-al" : "-a", from, to]);
+  return folder;
 }
 
 let outputCount = 0;
@@ -74,22 +90,25 @@ function startUnderWine(args, cwd) {
 }
 
 async function tutorial(tarball) {
-  const args = [resolve(".ci/tutorial.js"), tarball, join(scratch, "my shop")].map(onWindows);
+  const project = createProject(join(scratch, "my shop"), tarball);
+  // This writes the command for cmd.exe.
+  const npm = onWindows(join(WINDOWS_NODE, "node_modules/npm/bin/npm-cli.js"));
+  const linked = await startUnderWine([npm, "rebuild", "cache-sim", "--ignore-scripts"], project).ended;
+  assert.equal(linked.code, 0, linked.text);
+  const args = [resolve(".ci/tutorial.js"), tarball, project].map(onWindows);
   const { code, text } = await startUnderWine(args, scratch).ended;
   assert.equal(code, 0, text);
   return text.trim().split("\n").at(-1);
 }
 
 const BIN = "node_modules/cache-sim/bin/cache-sim.js";
-const CLIENTS = `@20minutes/s3rver @electric-sql/pglite bcrypt ioredis nodemailer pg postal-mime smtp-server`;
 
 async function hashes(tarball) {
-  const linux = join(scratch, "ci");
-  cpSync(FIXTURE, linux, { recursive: true });
-  npmInstall(linux, tarball, ...CLIENTS.split(" ").map(pinned));
+  const linux = createProject(join(scratch, "ci"), tarball);
   const laptop = join(env.WINEPREFIX, "drive_c/Ann's work/My Shop");
   rmSync(laptop, { recursive: true, force: true });
-  cpSync(linux, laptop, { recursive: true, verbatimSymlinks: true });
+  createProject(laptop, tarball);
+  for (const folder of [linux, laptop]) cpSync(FIXTURE, folder, { recursive: true });
   // Only git can say that it has converted a file that is no source, and Wine has no git.
   for (const name of readdirSync(FIXTURE).filter((each) => each !== "page.txt"))
     writeFileSync(join(laptop, name), readFileSync(join(FIXTURE, name), "utf8").replaceAll("\n", "\r\n"));
@@ -124,8 +143,7 @@ async function hashes(tarball) {
 
 /** Wine turns SIGINT into Ctrl-C. */
 async function interrupt(tarball) {
-  const project = join(scratch, "hunt");
-  npmInstall(project, tarball);
+  const project = createProject(join(scratch, "hunt"), tarball);
   const args = [BIN, "hunt", "calm", "--policy", "abd", "--workers", "2", "--time-budget", "2m"];
   const { child, file, ended } = startUnderWine(args, project);
   const watcher = watch(file);

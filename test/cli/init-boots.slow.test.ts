@@ -240,7 +240,7 @@ test.each([
   ["ENOENT: no such file or directory, open 'web/index.html'", "mkdir -p web && touch web/index.html"],
 ])("the question says what lifts: %s", async (error, way) => {
   const { question } = await init(shop(`throw new Error(${JSON.stringify(error)});`));
-  expect(JSON.stringify(question)).toContain(way);
+  expect(JSON.stringify(question)).toContain(JSON.stringify(way).slice(1, -1));
 });
 
 test.runIf(isFull)("an addon that crashes as it loads is named", async () => {
