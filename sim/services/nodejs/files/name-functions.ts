@@ -1,5 +1,4 @@
 /** The functions of `node:fs` that make, move and remove files and folders, as they do it at once. */
-import fs from "node:fs";
 import { dirname, join, resolve } from "node:path/posix";
 import { type Entry, Folder, GONE, type Renaming } from "../../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../../engine/world/disks/stored-file.ts";

@@ -1,7 +1,7 @@
 /**
  * The border between the paths of this computer and those of simulated machines, which are Linux everywhere. All of `sim/services`
  * works with the latter. Code that only sees paths of programs uses `node:path/posix`. Code that gets paths from the user or from
- * Node uses the functions of the same names here, which convert their arguments. On Linux and macOS they are Node's own.
+ * Node uses the functions of the same names here, which convert their arguments. On Linux and macOS they change nothing.
  */
 import { realpathSync } from "node:fs";
 import posix from "node:path/posix";
@@ -25,17 +25,14 @@ export function hostPath(path: string): string {
   return isWindows ? toWindows(plain, hostFolder()) : plain;
 }
 
-const converting = <T>(work: (...paths: string[]) => T): ((...paths: string[]) => T) =>
-  isWindows ? (...paths) => work(...paths.map(simulatedPath)) : work;
-
-export const basename = converting(posix.basename);
-export const dirname = converting(posix.dirname);
-export const extname = converting(posix.extname);
-export const isAbsolute = converting(posix.isAbsolute);
-export const join = converting(posix.join);
-export const resolve = converting((...paths) =>
-  isWindows ? posix.resolve(simulatedPath(process.cwd()), ...paths) : posix.resolve(...paths),
-);
+export const basename = (path: string, ending?: string): string =>
+  posix.basename(simulatedPath(path), ending);
+export const dirname = (path: string): string => posix.dirname(simulatedPath(path));
+export const extname = (path: string): string => posix.extname(simulatedPath(path));
+export const isAbsolute = (path: string): boolean => posix.isAbsolute(simulatedPath(path));
+export const join = (...paths: string[]): string => posix.join(...paths.map(simulatedPath));
+export const resolve = (...paths: string[]): string =>
+  posix.resolve(...(isWindows ? [process.cwd(), ...paths].map(simulatedPath) : paths));
 export const relative = (from: string, to: string): string => posix.relative(resolve(from), resolve(to));
 
 export const isInside = (folder: string, path: string): boolean =>
