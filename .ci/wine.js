@@ -77,6 +77,7 @@ function createProject(folder, tarball) {
   return folder;
 }
 
+const LIMIT_MS = 1_800_000;
 let outputCount = 0;
 
 /** Node.js cannot use the pipes of Linux there, so it writes to a file. */
@@ -84,7 +85,13 @@ function startUnderWine(args, cwd) {
   const file = join(scratch, `output-${++outputCount}`);
   const output = openSync(file, "a");
   const stdio = ["ignore", output, output];
-  const child = spawn("wine", [join(WINDOWS_NODE, "node.exe"), ...args], { cwd, env, stdio });
+  const child = spawn("wine", [join(WINDOWS_NODE, "node.exe"), ...args], {
+    cwd,
+    env,
+    stdio,
+    timeout: LIMIT_MS,
+    killSignal: "SIGKILL",
+  });
   const text = () => readFileSync(file, "utf8");
   return { child, file, text, ended: once(child, "exit").then(([code]) => ({ code, text: text() })) };
 }
@@ -144,7 +151,7 @@ async function hashes(tarball) {
 /** Wine turns SIGINT into Ctrl-C. */
 async function interrupt(tarball) {
   const project = createProject(join(scratch, "hunt"), tarball);
-  const args = [BIN, "hunt", "calm", "--policy", "abd", "--workers", "2", "--time-budget", "2m"];
+  const args = [BIN, "hunt", "calm", "--policy", "abd", "--workers", "2"];
   const { child, file, ended } = startUnderWine(args, project);
   const watcher = watch(file);
   await Promise.race([once(watcher, "change"), ended]);
@@ -160,15 +167,16 @@ async function interrupt(tarball) {
 }
 
 const TRIALS = { tutorial, hashes, interrupt };
-try {
-  install();
-  const [{ filename }] = JSON.parse(
-    run("npm", ["pack", "--json", "--ignore-scripts", "--pack-destination", scratch]),
-  );
-  for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(TRIALS))
+install();
+const [{ filename }] = JSON.parse(
+  run("npm", ["pack", "--json", "--ignore-scripts", "--pack-destination", scratch]),
+);
+for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(TRIALS)) {
+  try {
     console.log(`${name}: ${await TRIALS[name](join(scratch, filename))}`);
-  rmSync(scratch, { recursive: true, force: true });
-} catch (error) {
-  console.error(`${error.message}\nIts files are in ${scratch}`);
-  process.exitCode = 1;
+  } catch (error) {
+    console.error(`${name}: ${error.message}\nIts files are in ${scratch}`);
+    process.exitCode = 1;
+  }
 }
+if (process.exitCode !== 1) rmSync(scratch, { recursive: true, force: true });
