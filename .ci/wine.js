@@ -25,6 +25,7 @@ import { exactNodeBinary } from "./node-binary.js";
 /** conda-forge has it for Windows. */
 const NODE_VERSION = "22.22.2";
 const FIXTURE = resolve("test/fixtures/portable");
+const BIN = "node_modules/cache-sim/bin/cache-sim.js";
 const TOOLS = resolve("node_modules/.cache/wine");
 const WINDOWS_NODE = join(TOOLS, `node-${NODE_VERSION}`);
 
@@ -98,17 +99,17 @@ function startUnderWine(args, cwd) {
 
 async function tutorial(tarball) {
   const project = createProject(join(scratch, "my shop"), tarball);
-  // This writes the command for cmd.exe.
-  const npm = onWindows(join(WINDOWS_NODE, "node_modules/npm/bin/npm-cli.js"));
-  const linked = await startUnderWine([npm, "rebuild", "cache-sim", "--ignore-scripts"], project).ended;
-  assert.equal(linked.code, 0, linked.text);
+  // The cmd.exe of Wine 8 cannot run the file that npm would write here.
+  mkdirSync(join(project, "node_modules/.bin"));
+  writeFileSync(
+    join(project, "node_modules/.bin/cache-sim.cmd"),
+    `@node "${onWindows(join(project, BIN))}" %*\r\n`,
+  );
   const args = [resolve(".ci/tutorial.js"), tarball, project].map(onWindows);
   const { code, text } = await startUnderWine(args, scratch).ended;
   assert.equal(code, 0, text);
   return text.trim().split("\n").at(-1);
 }
-
-const BIN = "node_modules/cache-sim/bin/cache-sim.js";
 
 async function hashes(tarball) {
   const linux = createProject(join(scratch, "ci"), tarball);
@@ -159,9 +160,8 @@ async function interrupt(tarball) {
   child.kill("SIGINT");
   const { code, text } = await ended;
   assert.equal(code, 130, text);
-  const left = readdirSync(project, { recursive: true }).filter((name) =>
-    /^reports.*(?:lock|\.tmp)$/.test(name),
-  );
+  assert.match(text, /the same command resumes the hunt/);
+  const left = readdirSync(join(project, "hunt")).filter((name) => /lock|\.tmp$/.test(name));
   assert.deepEqual(left, []);
   return text.trim().split("\n").at(-1);
 }

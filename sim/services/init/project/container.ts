@@ -179,6 +179,6 @@ export function diskOf(
           !OF_SYSTEM.test(each.target) &&
           hostPathOf(image.copies, each.target) !== each.source,
       )
-      .map(({ source, target }) => `the mount of ${relative(cwd, source)} at ${target}`),
+      .map(({ source, target }) => `the mount of ${relative(cwd, source) || "."} at ${target}`),
   };
 }
