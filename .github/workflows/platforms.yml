@@ -45,4 +45,4 @@ jobs:
       - uses: actions/download-artifact@v6
         with:
           name: package
-      - run: node .ci/tutorial.js cache-sim.tgz "${{ runner.temp }}/my shop"
+      - run: node .ci/platforms/tutorial.js cache-sim.tgz "${{ runner.temp }}/my shop"

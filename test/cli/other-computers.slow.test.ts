@@ -6,7 +6,7 @@ import { gunzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { root, spawnCli } from "../support/cli.ts";
 
-/** What Linux can show of a laptop. `.ci/wine.js` has Windows, and a disk that ignores case. */
+/** What Linux can show of a laptop. `.ci/platforms/wine.js` has Windows, and a disk that ignores case. */
 
 const git = (cwd: string, ...args: string[]): unknown =>
   execFileSync("git", ["-c", "user.name=Ann", "-c", "user.email=ann@example.com", ...args], { cwd });

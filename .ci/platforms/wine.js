@@ -1,6 +1,6 @@
 // Tries the packed package with Node.js for Windows, under Wine: the tutorial, the hashes of plans against those on Linux, and Ctrl-C.
 //
-//   node .ci/wine.js [tutorial] [hashes] [interrupt]
+//   node .ci/platforms/wine.js [tutorial] [hashes] [interrupt]
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -20,7 +20,7 @@ import {
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { exactNodeBinary } from "./node-binary.js";
+import { exactNodeBinary } from "../node-binary.js";
 
 /** conda-forge has it for Windows. */
 const NODE_VERSION = "22.22.2";
@@ -105,7 +105,7 @@ async function tutorial(tarball) {
     join(project, "node_modules/.bin/cache-sim.cmd"),
     `@node "${onWindows(join(project, BIN))}" %*\r\n`,
   );
-  const args = [resolve(".ci/tutorial.js"), tarball, project].map(onWindows);
+  const args = [resolve(".ci/platforms/tutorial.js"), tarball, project].map(onWindows);
   const { code, text } = await startUnderWine(args, scratch).ended;
   assert.equal(code, 0, text);
   return text.trim().split("\n").at(-1);

@@ -1,13 +1,13 @@
 // Goes through docs/tutorial.md as its reader does, with the shell of this computer, and fails unless each command prints what the
 // page shows. It needs Node.js 22.18 or later, which reads TypeScript.
 //
-//   node .ci/tutorial.js TARBALL FOLDER
+//   node .ci/platforms/tutorial.js TARBALL FOLDER
 //
 // If the folder has its packages already, the commands of npm are left out.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { comparable, stepsOf } from "../test/support/doc-page.ts";
+import { comparable, stepsOf } from "../../test/support/doc-page.ts";
 
 const [tarball, folder] = process.argv.slice(2).map((path) => resolve(path));
 if (folder === undefined) throw new Error("expected a tarball of the package, and a folder");
