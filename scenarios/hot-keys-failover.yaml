@@ -24,9 +24,11 @@ workload:
   popularity: { kind: hot, keys: 1, share: 60% }
   mix: { get: 1, getOrLoad: 6 }
   gap: 260ms..340ms
-  deadline: 200ms
+  loads: 1ms..10ms
+  deadline: 250ms
 
-timing: { repairMs: 200ms, healthMs: 200ms }
+# The short deadline must leave time for a retry in each step of a load.
+timing: { retryMs: 20ms, repairMs: 200ms, healthMs: 200ms }
 thresholds: { recordsMax: 6, stubsMax: 100 }
 
 faults:
