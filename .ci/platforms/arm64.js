@@ -77,7 +77,8 @@ const folder = workFolder(values.keep);
 const project = createPlans();
 for (const suite of positionals.length > 0 ? positionals : Object.keys(SUITES)) {
   const traces = SUITES[suite].systems.map((system) => `${system}.jsonl.gz`);
-  const script = `cd /project && node replay-twice.mjs ${traces.join(" ")}`;
+  // Redis shows the limit of open files in INFO, and this is the guest's.
+  const script = `ulimit -n 4096 && cd /project && node replay-twice.mjs ${traces.join(" ")}`;
   const onArm64 = resultsIn(boot(createRoot(suite, ARM64), script));
   // The packages of sid are not built for all CPUs at once.
   const onX64 = suite === "sid" ? null : resultsIn(runInRoot(createRoot(suite, X64), script));
@@ -158,10 +159,10 @@ function boot(root, script) {
   run("sh", ["-c", `find . ${prune} -print | cpio --quiet --create --format=newc > "$0"`, initramfs], {
     cwd: root,
   });
-  const kernel = readdirSync(join(root, "boot")).find((name) => name.startsWith("vmlinuz"));
+  const kernel = execFileSync("find", [root, "-name", "vmlinuz*", "-type", "f"], { encoding: "utf8" }).trim();
   const computer = ["-machine", "virt", "-cpu", "neoverse-n1", "-m", "4G", "-nic", "none", "-no-reboot"];
   const output = ["-display", "none", "-monitor", "none", "-serial", `file:${root}.log`];
-  const system = ["-kernel", join(root, "boot", kernel), "-initrd", initramfs, "-append", "quiet panic=-1"];
+  const system = ["-kernel", kernel, "-initrd", initramfs, "-append", "quiet panic=-1"];
   run("qemu-system-aarch64", [...computer, ...output, ...system], { timeout: PATIENCE_MS });
   return readFileSync(`${root}.log`, "utf8");
 }
