@@ -274,8 +274,9 @@ export class Replica {
       round.agree();
     };
     // First, so that a node with a broken disk deposes nobody.
-    campaign.keepTerm = () => keepPromise(startOf(term), askForVotes);
-    campaign.keepTerm();
+    const keepTerm = (): void => keepPromise(startOf(term), askForVotes);
+    campaign.keepTerm = keepTerm;
+    keepTerm();
   }
 
   private lead(election: Round, isComplete: boolean): void {
