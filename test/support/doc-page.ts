@@ -81,7 +81,7 @@ export function comparable(line: string): string {
   return line
     .replace(/\S+\/(?=scenarios\/)/, "")
     .replace(/[\d,]+(?=\s+(?:expected|clean|FAILED)\b)/, "#")
-    .replace(/ in [\d.]+ m?s(?: \(.*|$)/, "")
+    .replace(/ in (?:\d+ m )?[\d.]+ m?s(?: \(.*|$)/, "")
     .replaceAll(/\s+/g, " ")
     .trim();
 }
