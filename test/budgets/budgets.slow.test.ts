@@ -7,7 +7,7 @@ import { cli, emptyFolder, execute, root } from "../support/cli.ts";
 /** By golden plan and monitors. */
 const PLANS = {
   "partition-heal-abd basic": { events: 1700, allocatedKb: 15_000 },
-  "partition-heal-abd all": { events: 1700, allocatedKb: 28_500 },
+  "partition-heal-abd all": { events: 1700, allocatedKb: 24_500 },
   "everything-quorum basic": { events: 2400, allocatedKb: 28_500 },
   "first-start-paxos basic": { events: 5250, allocatedKb: 78_000 },
 };
@@ -28,7 +28,7 @@ const SERVICE_RUNS = {
 };
 /** `run` with one seed that has a finding. */
 const COMMAND = { workerThreads: 1, boots: 14 };
-const LOADED_KB = 3850;
+const LOADED_KB = 3300;
 
 /** Other versions of V8 have objects of other sizes. */
 const hasKnownSizes = process.versions.node.startsWith("20.");
