@@ -21,6 +21,7 @@ export interface KeyspaceSize {
 
 export interface Replica extends Pick<Operations, "atOnce" | "inBatch"> {
   readonly policy: string;
+  readonly clock: CacheNode["clock"];
   /** Whether the policy can read and write a key in one step. */
   readonly canUpdate: boolean;
   /** See `PolicyNode.openBatch`. */
@@ -67,6 +68,7 @@ export function createReplica(
 
   return {
     policy: node.policyName,
+    clock: node.clock,
     canUpdate: node.policy.update !== undefined,
     atOnce: node.operations.atOnce,
     inBatch: node.operations.inBatch,

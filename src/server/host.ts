@@ -43,6 +43,8 @@ export interface Host {
   /** Null for an object that only imitates a cache. */
   readonly replica: Replica | null;
   readonly clock: Clock;
+  /** The node's own, from which times to live count. It may stand still during a turn of the event loop. */
+  readonly expiryClock: Pick<Clock, "now">;
   readonly turns: Turns;
   /** This node's name. */
   readonly self: string;

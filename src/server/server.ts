@@ -118,6 +118,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     cache,
     replica,
     clock,
+    expiryClock: replica?.clock ?? clock,
     turns: new Turns(clock, replica),
     self,
     endpoint: listener.endpoint,

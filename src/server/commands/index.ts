@@ -98,7 +98,7 @@ export function createCommands(host: Host): Commands {
 
   function runNow(client: Client, words: readonly Text[]): Reply | Promise<Reply> {
     const { key, name, plain } = commandOf(words) as Command;
-    const { monoMs, wallMs } = host.turns.now();
+    const { monoMs } = host.turns.now();
     const use = host.uses.of(name);
     use.calls++;
     let startedMs: number;
@@ -107,7 +107,7 @@ export function createCommands(host: Host): Commands {
       reply =
         key === null
           ? plain.run(host, client, words)
-          : runKeyCommand(host.databaseOf(client), key, words, wallMs, host.random);
+          : runKeyCommand(host.databaseOf(client), key, words, host.expiryClock.now().wallMs, host.random);
     } catch (error) {
       use.failures++;
       throw error;

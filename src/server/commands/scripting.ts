@@ -82,7 +82,7 @@ export function createScripting(
       if (mustRead && script.access === "writes") {
         throw new Failure("ERR Can not execute a script with write flag using *_ro command.");
       }
-      const { wallMs } = host.clock.now();
+      const { wallMs } = host.expiryClock.now();
       const isReader = mustRead || script.access === "reads";
       let hasRead = false;
       const runOn = (slot: Slot | null): Reply => {

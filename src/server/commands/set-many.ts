@@ -28,7 +28,7 @@ export const SET_MANY: PlainCommands = {
           "CROSSSLOT Keys in request don't hash to the same slot: MSETEX can set one key with NX or XX here, so set each with SET",
         );
       }
-      const { wallMs } = host.clock.now();
+      const { wallMs } = host.expiryClock.now();
       const planned = Array.from({ length: count }, (_, at) =>
         planOf(set, ["SET", ...words.slice(2 * at, 2 * at + 2), ...options], wallMs, host.random),
       );

@@ -85,7 +85,7 @@ async function runAll(
   runKeys = (planned: readonly Planned[]) => runTogether(host.databaseOf(client), planned),
 ): Promise<Reply> {
   const replies: Reply[] = [];
-  const { wallMs } = host.clock.now();
+  const { wallMs } = host.expiryClock.now();
   const planned: Planned[] = [];
   /** Runs the commands before that place that have no reply yet: first those on keys, together. */
   const runBefore = async (end: number): Promise<void> => {

@@ -1,3 +1,4 @@
+import { createSystemClock, type Millis } from "@phyxius/clock";
 import { afterEach, expect, test } from "vitest";
 import { payloadOf } from "../../../src/server/dumps/payload.ts";
 import { connectRaw, type RawClient } from "../../support/raw-client.ts";
@@ -61,6 +62,16 @@ test.each([
   const cluster = await serveCluster(nodes, { policy, limits: { ttlMsMax: END } });
   started.push(cluster);
   await expectExactTimes([cluster.ports[0], cluster.ports.at(-1)] as number[], steps);
+});
+
+// A node's clock stands still during a turn of the event loop, and the server's does not.
+test("expiry times are exact when the server's clock is ahead of the node's", async () => {
+  const system = createSystemClock();
+  const now = () => ({ ...system.now(), wallMs: (Date.now() + 500) as Millis });
+  const cluster = await serveCluster(1, { clock: { ...system, now }, limits: { ttlMsMax: END } });
+  started.push(cluster);
+  const steps = [...STEPS, [`MSETEX 1 k 1 PXAT ${END}`, ":1"] as const];
+  await expectExactTimes([cluster.ports[0], cluster.ports[0]] as number[], steps);
 });
 
 test.runIf(hasRedis)("so does Redis", async () => {
