@@ -26,7 +26,7 @@ export interface Operations {
   readonly giveWay: () => Promise<void> | null;
   /** The operations that `start` begins do not give way: their caller limits its turns by itself. */
   readonly atOnce: (start: () => void) => void;
-  /** The first operation that `start` begins is added to the batch. Call it within `atOnce`. */
+  /** The first operation that `start` begins is added to the batch, unless operations are held. Call it within `atOnce`. */
   readonly inBatch: <Started>(
     batch: OrderedBatch,
     start: () => Started,
@@ -193,6 +193,8 @@ export function createOperations(options: OperationsOptions): Operations {
       }
     },
     inBatch(batch, start) {
+      // It would run after the batch was sent, which gives it its order and its deadline.
+      if (held !== null) return { started: start(), hasBegun: false };
       joining = batch;
       try {
         const started = start();

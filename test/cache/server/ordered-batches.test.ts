@@ -148,6 +148,27 @@ test("without a quorum, a batch fails after one deadline", async () => {
   expect(cluster.clock.now().monoMs - monoMs).toBeLessThan(1100);
 });
 
+test("pipelines that arrive while a flush holds operations back have a deadline too", async () => {
+  const { connect, faults } = await start();
+  const flusher = await connect(1);
+  const clients: Client[] = [];
+  while (clients.length < 8) clients.push(await connect(2));
+  await cluster.await(
+    Promise.all(Array.from({ length: 600 }, (_, at) => cluster.node("n1").set(`f${at}`, 0))),
+  );
+  faults.delays = ({ kind }) => (kind === "commands" || kind === "pre-vote" ? [] : [0]);
+  const flushed = flusher("FLUSHALL");
+  const replies: Promise<string[]>[] = [];
+  for (const [at, client] of clients.entries()) {
+    replies.push(client(`SET a${at} 1`, `SET b${at} 1`));
+    await cluster.pass(10);
+  }
+  expect(await cluster.await(flushed)).toEqual(["+OK"]);
+  expect((await cluster.await(Promise.all(replies))).flat()).toEqual(
+    Array<unknown>(16).fill(expect.stringMatching(/^-(UNCERTAIN|CLUSTERDOWN)/)),
+  );
+});
+
 test("a read that is repeated does not show what happened after a later write", async () => {
   const { connect, faults } = await start();
   const [client, other] = [await connect(2), await connect(1)];
