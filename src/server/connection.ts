@@ -91,9 +91,7 @@ export class ClientConnection implements Client, Turner {
     this.reader = new RequestReader(limits, (request) => {
       this.requests.push(request);
       // It may be the password, on which depends how long the next command may be.
-      if (this.isTrusted) return;
-      this.advance();
-      host.turns.run();
+      if (!this.isTrusted) host.turns.demand(this);
     });
     this.reader.isTrusted = !host.isGuarded;
     connection.open({

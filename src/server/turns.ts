@@ -62,8 +62,13 @@ export class Turns {
     });
   }
 
-  /** Runs a turn now for all that have asked, unless one is running. */
-  run(): void {
+  /** Gives it a turn of its own now, unless one is running. */
+  demand(turner: Turner): void {
+    if (this.last === null) this.run([turner]);
+    else this.request(turner);
+  }
+
+  private run(turners: Iterable<Turner> = this.waiting): void {
     if (this.last !== null) return;
     const { waiting } = this;
     const served: Turner[] = [];
@@ -71,7 +76,7 @@ export class Turns {
     this.untilMs = this.last.monoMs + TURN_MS;
     try {
       this.atOnce(() => {
-        for (const turner of waiting) {
+        for (const turner of turners) {
           waiting.delete(turner);
           served.push(turner);
           turner.runTurn();

@@ -1,11 +1,12 @@
-import { createControlledClock } from "@phyxius/clock";
-import { expect, test } from "vitest";
+import { createControlledClock, createSystemClock, type Millis } from "@phyxius/clock";
+import { expect, onTestFinished, test } from "vitest";
 import type { ConnectionHandlers } from "../../../src/server/index.ts";
 import { CommandWindow } from "../../../src/server/command-window.ts";
 import { ClientConnection, type ConnectionParts } from "../../../src/server/connection.ts";
 import { OK, type Reply } from "../../../src/server/protocol/reply.ts";
 import { collectGarbage } from "../../support/collect-garbage.ts";
-import { requestOf } from "../../support/raw-client.ts";
+import { connectRaw, requestOf } from "../../support/raw-client.ts";
+import { serveCluster } from "../../support/served-cluster.ts";
 import { Turns } from "../../../src/server/turns.ts";
 
 const ENDPOINT = { host: "127.0.0.1", port: 1 };
@@ -62,4 +63,19 @@ test("a client that never waits for its replies costs no more memory the longer 
   }
   expect(client.buffers.replies).toBe(1);
   expect(heapBytes() - before).toBeLessThan(100 * VALUE_BYTES);
+});
+
+test("a long command may follow AUTH at once, also when other clients use up the turn", async () => {
+  const system = createSystemClock();
+  let monoMs = 0;
+  const now = () => ({ ...system.now(), monoMs: (monoMs += 10) as Millis });
+  const cluster = await serveCluster(1, { password: "secret", clock: { ...system, now } });
+  onTestFinished(() => cluster.stop());
+  const port = cluster.ports[0] as number;
+  const [busy, client] = [await connectRaw(port), await connectRaw(port)];
+  await busy.ask("AUTH", "secret");
+  const keys = Array.from({ length: 20 }, (_, at) => `k${at}`);
+  const pong = busy.ask("PING");
+  client.write(Buffer.concat([requestOf(["AUTH", "secret"]), requestOf(["EXISTS", ...keys])]));
+  expect([await pong, await client.next(), await client.next()]).toEqual(["+PONG\r\n", "+OK\r\n", ":0\r\n"]);
 });
