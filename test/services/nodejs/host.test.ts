@@ -1,11 +1,14 @@
 import fs, { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import os, { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { useMachineFiles } from "../../../sim/services/nodejs/addons/sharp.ts";
 import { addonForHost, namesForHost } from "../../../sim/services/nodejs/host/binaries.ts";
 import { linuxConstants } from "../../../sim/services/nodejs/host/constants.ts";
 import { fromWindows, toWindows } from "../../../sim/services/nodejs/host/drives.ts";
 import { fromHere, hostPath, portablePath } from "../../../sim/services/nodejs/host/paths.ts";
+import { fixture } from "../../support/node-fixture.ts";
+import { printedBy } from "../../support/project.ts";
 
 test.each([
   [String.raw`C:\shop`, String.raw`C:\My Shop\app.js`, "/My Shop/app.js"],
@@ -75,6 +78,32 @@ test("only the whole name of that folder is taken out of a text", () => {
   expect(fromHere(`in ${cwd}, and ${cwd}/a.js`)).toBe("in ., and a.js");
   const others = `${cwd}-2/a.js ${cwd}.bak /api${cwd}/a /@apple/a /@app`;
   expect(fromHere(others)).toBe(others);
+});
+
+test("a scope of packages named @app is no portable path", () => {
+  expect(fromHere("at /@app/node_modules/@app/db/a.js:1:2, from ./@app/b.js")).toBe(
+    "at node_modules/@app/db/a.js:1:2, from ./@app/b.js",
+  );
+});
+
+test.each(["\u001b[32m", String.raw`\u001b[1;32m`, String.raw`in\n`])("a path may follow %j", (before) => {
+  for (const folder of [process.cwd(), "/@app"])
+    expect(fromHere(`${before}${folder}/a.js`)).toBe(`${before}a.js`);
+});
+
+test("a path from a stack trace leads to the files that the program has written", async () => {
+  expect(await printedBy({ n1: await fixture("own-frame.cjs") })).toBe("true same true 7 7\n");
+});
+
+test.each([
+  ["x64", false],
+  ["arm64", true],
+])("on %s, whether sharp keeps an addon that finds no SSE 4.2 is %s", (arch, answer) => {
+  vi.stubGlobal("process", Object.create(process, { arch: { value: arch } }));
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const addon = { _isUsingX64V2: () => false };
+  useMachineFiles({ builtIn: () => fs } as never, addon);
+  expect(addon["_isUsingX64V2"]()).toBe(answer);
 });
 
 const MAC = { platform: "darwin", arch: "arm64" } as const;

@@ -1,6 +1,7 @@
 /** sharp computes, but libvips opens files by their paths. It gets bytes instead, so that it uses the machine's disk and not the real one. */
 import type fs from "node:fs";
 import { extname } from "node:path/posix";
+import { isLikeMachine } from "../host/binaries.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 
@@ -80,5 +81,7 @@ export function useMachineFiles(instance: ProgramInstance, sharp: object): void 
     metadata: reading(metadata),
     stats: reading(stats),
     pipeline: writing(reading(pipeline)),
+    // On Linux x86-64, sharp drops its addon unless this is true. Those for other computers always say false.
+    ...(!isLikeMachine() && { _isUsingX64V2: () => true }),
   });
 }

@@ -2,6 +2,7 @@
 import { isAbsolute, join, resolve, sep } from "node:path/posix";
 import { type Entry, type FileTree, Folder, GONE } from "../../../engine/world/disks/file-tree.ts";
 import { CAPTURE_FILE, OUTPUT_VARIABLE } from "../assertions/antithesis.ts";
+import { fromPortable } from "../host/paths.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { CaptureFile, Device, DEVICE_MODE, DEVICES } from "./devices.ts";
 import { type FileProblem, fileError } from "./file-error.ts";
@@ -72,7 +73,7 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
   function find(given: string): Place | FileProblem {
     // It would resolve to the working folder.
     if (given === "") return "ENOENT";
-    const names = (isAbsolute(given) ? given : instance.folder + sep + given).split(sep);
+    const names = (isAbsolute(given) ? fromPortable(given) : instance.folder + sep + given).split(sep);
     const above: Place[] = [];
     let place: Place = { folder: tree.root, name: "", entry: tree.root };
     let at = "/";
@@ -102,7 +103,7 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
       return place.entry;
     },
     list(folder, path) {
-      const below = folder.isOpen ? project.list(resolve(instance.folder, path)) : [];
+      const below = folder.isOpen ? project.list(fromPortable(resolve(instance.folder, path))) : [];
       const names = new Set(below.filter((name) => folder.entries.get(name) !== GONE));
       for (const [name, entry] of folder.entries) if (entry !== GONE) names.add(name);
       return [...names].sort();

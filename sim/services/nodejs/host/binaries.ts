@@ -9,9 +9,12 @@ type Computer = Pick<NodeJS.Process, "platform" | "arch">;
 /** As napi-rs, prebuildify, node-pre-gyp and sharp write it. */
 const TARGET = /linux(?:musl)?([-_])(?:(?:glibc|musl)-)?x64(?:-(?:gnu|glibc|musl))?/g;
 
+export const isLikeMachine = ({ platform, arch }: Computer = process): boolean =>
+  platform === MACHINE.platform && arch === MACHINE.arch;
+
 /** What a specifier or a path may be called for this computer. Empty if it names no platform, or the right one. */
 export function namesForHost(name: string, { platform, arch }: Computer = process): readonly string[] {
-  if (platform === MACHINE.platform && arch === MACHINE.arch) return [];
+  if (isLikeMachine({ platform, arch })) return [];
   const start = Math.max(name.lastIndexOf("/node_modules/"), 0);
   const [above, inside] = [name.slice(0, start), name.slice(start)];
   if (inside.search(TARGET) < 0) return [];

@@ -60,12 +60,14 @@ export const isOfSimulator = (file: string): boolean =>
 
 const BUNDLE = "/@cache-sim";
 const BUNDLE_URL = packageFile("dist/bundle").href;
-const PORTABLE = /(?:file:\/\/)?\/@(?:cache-sim|app(?:-(\d+))?)\//g;
+/** Not within another path, such as `node_modules/@app/db`. The code of a colour, or `\n` in JSON, may come before it. */
+const PATH_START = String.raw`(?<![\w.~-](?<!\\[nrt]|\[[\d;]*m))`;
+const PORTABLE = new RegExp(String.raw`${PATH_START}(?:file://)?/@(?:cache-sim|app(?:-(\d+))?)/`, "g");
 
 /**
  * A path that is the same in every checkout, for stack traces. Programs send these in their answers, so their length is part of a run.
- * `/@app` is the folder of the command, `/@app-2` the one two levels above it, and `/@cache-sim` the simulator's code. Programs can read
- * files by these paths, since some packages find their caller by its frame.
+ * `/@app` is the folder of the command, `/@app-2` the one two levels above it, and `/@cache-sim` the simulator's code. Programs can use
+ * these paths like links, since some packages find their caller by its frame.
  */
 export function portablePath(path: string): string {
   const bundle = simulatorFile("dist/bundle");
@@ -102,7 +104,7 @@ export function fromHere(text: string): string {
   let plain = withoutPortablePaths(text);
   const spellings = plain.includes("file:") ? [urlOfPath(folder).slice("file://".length), folder] : [folder];
   for (const each of spellings.filter((spelling) => plain.includes(spelling))) {
-    const whole = new RegExp(`(?<![\\w.~-])${each.replaceAll(/\W/g, "\\$&")}(?:(/)|(?![\\w~-]|\\.\\w))`, "g");
+    const whole = new RegExp(`${PATH_START}${each.replaceAll(/\W/g, "\\$&")}(?:(/)|(?![\\w~-]|\\.\\w))`, "g");
     plain = plain.replace(whole, (_, slash?: string) => (slash === undefined ? "." : ""));
   }
   return plain;

@@ -1,6 +1,7 @@
 /** Resolution for one start of a program: its settings and its disk, on top of what earlier starts have found. */
 import { isBuiltin } from "node:module";
 import { codedError } from "../../coded-error.ts";
+import { fromPortable } from "../../host/paths.ts";
 import type { ModuleFiles } from "./module-files.ts";
 import { CONDITIONS, findModule, firstOf, type Search, usualSearch, type Way } from "./resolve.ts";
 
@@ -37,7 +38,9 @@ function findInProject(specifier: string, from: string, way: Way): string | null
 }
 
 export function createResolver(files: ModuleFiles): Resolver {
-  function find(specifier: string, from: string, way: Way, changes?: Partial<Search>): string | null {
+  function find(asked: string, asker: string, way: Way, changes?: Partial<Search>): string | null {
+    // Either may come from a stack trace.
+    const [specifier, from] = [fromPortable(asked), fromPortable(asker)];
     if (changes === undefined && own.conditions.length === 0) {
       const found = findInProject(specifier, from, way);
       if (found !== null && (isBuiltin(found) || !files.isChanged(found))) return found;
