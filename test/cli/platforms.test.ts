@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { replayCommand } from "../../sim/campaign/report/text/command-line.ts";
+import { environmentOf } from "../../sim/cli/container/environment.ts";
 import { hostPaths } from "../../sim/cli/container/host-paths.ts";
 import runInContainer from "../../sim/cli/container/run-in-container.ts";
 import { withHostPaths } from "../../sim/engine/files/container.ts";
@@ -45,6 +46,12 @@ describe("doctor", () => {
     const cwd = folderOf({ ...PROJECT, podman: "" });
     const { stdout } = await cliInProcess(["doctor"], { cwd: () => cwd, env: { PATH: cwd } });
     expect(stdout).toContain(`PATH has ${cwd}/podman. To see whether that works, add --container`);
+  });
+
+  test("offers the container in place of a missing server", async () => {
+    const cwd = folderOf(PROJECT);
+    const { stdout } = await cliInProcess(["doctor"], { cwd: () => cwd, env: { PATH: cwd } });
+    expect(stdout).toContain("In place of installing a server or a compiler, you can add --container");
   });
 
   test.each(["darwin", "win32"] as const)("on %s nothing advises to install a server", async (platform) => {
@@ -181,6 +188,15 @@ describe("--container", () => {
     );
     expect(() => argumentsInside(["D:\\a.json"], "C:\\My shop")).toThrow("is outside of");
     expect(variables).toEqual(["CACHE_SIM_HOST_ROOT=C:/My shop"]);
+  });
+
+  test("on Windows too, the script in the container is quoted for sh", () => {
+    const cwd = folderOf(PROJECT);
+    vi.stubGlobal("process", Object.create(process, { platform: { value: "win32" } }));
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const wishes = { cwd, systems: ["shop.sim.ts"], nodeVersion: "22.0.0", isX64: true, uid: 0 };
+    const { install } = environmentOf({ ...wishes, servers: "used", inside: () => "/c/Ann's shop!" });
+    expect(install).toBe(String.raw`cd '/c/Ann'\''s shop!' && npm ci`);
   });
 
   test.each([

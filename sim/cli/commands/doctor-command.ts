@@ -36,6 +36,11 @@ interface Examined {
   readonly cannotShow: string | null;
 }
 
+const SOFTWARE: ReadonlySet<string> = new Set(
+  [COMPILER, ...Object.values<Need>(NEEDS).flatMap(({ server }) => server ?? [])].map(({ name }) => name),
+);
+const CONTAINER_HAS = `In place of installing a server or a compiler, you can ${ADD_CONTAINER}.`;
+
 /** @param from the file from which packages are looked up */
 function examine(name: BackendName, from: string, computer: Computer): Examined {
   const { title, server, packages = [] }: Need = NEEDS[name];
@@ -91,13 +96,14 @@ async function doctor({ process }: CliContext, { system = [], json }: DoctorFlag
   } else {
     const found = `For --container, PATH has ${engines.join(" and ")}. To see whether that works, add --container to this command.`;
     const engine = engines.length === 0 ? ENGINE_ADVICE : found;
+    const lacksSoftware = backends.some(({ missing }) => missing.some((name) => SOFTWARE.has(name)));
     const lines = [
       `Node.js ${versions.node} on ${platform} ${arch}${isInContainer ? ", in the container" : ""}`,
       "",
       ...backends.flatMap(linesOf),
       ...(backends.length === 0 ? [] : [""]),
       "program(), http() and cache() need only Node.js.",
-      ...(isInContainer ? [] : [engine]),
+      ...(isInContainer ? [] : [...(lacksSoftware ? [CONTAINER_HAS] : []), engine]),
     ];
     printLines(process.stdout, lines.map(visible));
   }

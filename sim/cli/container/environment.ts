@@ -1,7 +1,6 @@
 /** What a project needs in a container: an image, volumes, and its packages. `--container` and `init devcontainer` both use it. */
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { hashOf } from "../../engine/files/disk-cache.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { BACKEND_NAMES, type BackendName, type Need, NEEDS } from "../../services/backends/needs.ts";
@@ -17,6 +16,7 @@ import {
   systemPackages,
   toolCommands,
 } from "../ci/setup.ts";
+import { shellWords } from "../ci/shell-words.ts";
 import { systemCommands } from "../ci/templates.ts";
 import { UsageError } from "../usage-error.ts";
 import { readMachineFiles } from "./read-machine-files.ts";
@@ -74,7 +74,7 @@ export function environmentOf(wishes: Wishes): Environment {
     FOLDERS: JSON.stringify(["install", "-d", "-m", "777", HOME, ...covered.map(inside)]),
   };
   const inEach = (commandOf: (project: Project) => string): string =>
-    projects.map((each) => `${commandLine(["cd", inside(each.folder)])} && ${commandOf(each)}`).join(" && ");
+    projects.map((each) => `${shellWords(["cd", inside(each.folder)])} && ${commandOf(each)}`).join(" && ");
   const template = readFileSync(packageFile("templates/container/Dockerfile"), "utf8");
   return {
     dockerfile: template.replaceAll(/__([A-Z]+)__/g, (_, name: string) => values[name] as string),

@@ -43,6 +43,7 @@ describe("a command to copy", () => {
       String.raw`"my file's.yaml" "a;b" "" "1,2" "@a" a@b "a\b"`,
     );
     expect(commandLine(["$HOME's", 'a"b', "a!", "`a`", "a\\"])).toBe("'$HOME'\\''s' 'a\"b' 'a!' '`a`' 'a\\'");
+    expect(commandLine(["=ls", "a=b"])).toBe('"=ls" a=b');
     expect(commandLine(["a\u001b'b"])).toBe("$'a\\x1b\\'b'");
   });
 });

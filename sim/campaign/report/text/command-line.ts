@@ -11,8 +11,8 @@ export function commandLine(words: readonly string[]): string {
 }
 
 function shellQuoted(word: string): string {
-  // PowerShell reads a comma as a list, and a leading @ as a variable.
-  if (/^(?!@)[\w@%+=:./-]+$/.test(word)) return word;
+  // PowerShell reads a comma as a list, and a leading @ as a variable. zsh reads a leading = as the path of a command.
+  if (/^(?![@=])[\w@%+=:./-]+$/.test(word)) return word;
   // All three shells have double quotes, within which these signs mean something to one of them.
   if (!/["$`!\p{C}\p{Zl}\p{Zp}“”„]|\\(?:\\|$)/u.test(word)) return `"${word}"`;
   // No spelling serves them all. This is PowerShell's.
