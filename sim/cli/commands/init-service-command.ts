@@ -37,6 +37,7 @@ import {
   join,
   relative,
   resolve,
+  withoutPortablePaths,
 } from "../../services/nodejs/host/paths.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 
@@ -70,7 +71,8 @@ async function initService(
   const root = dirname(resolve(context.process.cwd(), flags.system ?? "any"));
   if (flags.system !== undefined && !/\.[cm]?[jt]s$/.test(flags.system))
     throw new UsageError(`--system ${flags.system}: expected a machine file, such as ./shop.sim.ts`);
-  const plain = (text: string): string => stripVTControlCharacters(text).replaceAll(`${root}/`, "");
+  const plain = (text: string): string =>
+    withoutPortablePaths(stripVTControlCharacters(text)).replaceAll(`${root}/`, "");
   const shown = (line: string): string =>
     visible(shortened(plain(line).replaceAll(/\s*\n\s*/g, " "), LINE_LENGTH_MAX));
   const print = (lines: readonly string[]): void => printLines(stdout, flags.json ? [] : lines.map(shown));

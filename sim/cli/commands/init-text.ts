@@ -2,7 +2,7 @@
 import { counted } from "../../campaign/report/text/units.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import type { Change } from "../../services/init/existing/merge.ts";
-import { backendCall, programOf } from "../../services/init/machines.ts";
+import { runsOnCache, programOf } from "../../services/init/machines.ts";
 import type { Proposal } from "../../services/init/propose.ts";
 import type { InitResult } from "../../services/init/result.ts";
 
@@ -24,10 +24,7 @@ export function summaryOf({ file, read, discovery: { draft, api } }: Proposal): 
     ...others.map((app) => `${app.name} (${programOf(draft, app).program})`),
     ...draft.backends
       .filter(({ leftOut }) => leftOut === undefined)
-      .map(
-        (backend) =>
-          `${backend.name} (${backend.isGiven === true ? backend.kind : backendCall(draft, backend).maker})`,
-      ),
+      .map((backend) => `${backend.name} (${runsOnCache(backend) ? "cache" : backend.kind})`),
   ];
   const from =
     api?.recorded === undefined ? api?.description?.source : (api.recorded.source ?? "its recording");

@@ -6,7 +6,7 @@ import { HIDDEN_BY, NEEDS } from "../backends/needs.ts";
 import { lastWordsOf } from "../machine-file/last-words.ts";
 import { variablesOf } from "./draft.ts";
 import { MISSING_TABLE } from "./kinds.ts";
-import { backendCall, runsOnPglite } from "./machines.ts";
+import { runsOnCache, runsOnPglite } from "./machines.ts";
 import type { Boot } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
 import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
@@ -52,8 +52,10 @@ export function* endingsIn({ working, record, result, seen }: Boot<Api>): Genera
   }
 }
 
-const howToUse = (kind: "postgres" | "redis"): string =>
-  `You can change it to ${NEEDS[kind].title}, but ${serverProblem(NEEDS[kind].server)}`;
+function howToUse(kind: "postgres" | "redis"): string {
+  const problem = serverProblem(NEEDS[kind].server);
+  return `You can change it to ${NEEDS[kind].title}${problem === undefined ? "" : `, but ${problem}`}`;
+}
 
 export function* notesOn(booted: Boot<Api>): Generator<string> {
   const { working, logs, result } = booted;
@@ -63,10 +65,11 @@ export function* notesOn(booted: Boot<Api>): Generator<string> {
       yield `${name} is commented out${standsFor === undefined ? "" : ` (${standsFor} cannot be simulated)`}: ${leftOut}`;
     else if (standsFor !== undefined)
       yield `${name} is a stand-in for ${standsFor}: write the answers that your program needs`;
-    if (backend.isGiven === true || leftOut !== undefined) continue;
-    if (backendCall(working, backend).maker === "cache")
+    if (leftOut !== undefined && !leftOut.includes(NEEDS.pglite.packages[0])) continue;
+    // Also if the file has it already: an earlier `init` may have written it where Redis could not run.
+    if (runsOnCache(backend))
       yield `${name} is cache(), which cannot show ${HIDDEN_BY["cache()"]}. ${howToUse("redis")}`;
-    else if (runsOnPglite(backend))
+    else if (backend.isGiven !== true && runsOnPglite(backend))
       yield `${name} is PGlite, which cannot show ${HIDDEN_BY.pglite}. ${howToUse("postgres")}`;
   }
   const missing = missingTablesIn(booted);

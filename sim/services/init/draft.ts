@@ -80,6 +80,8 @@ export interface Backend {
   readonly isGiven?: boolean;
   /** Set if that file has it as PGlite. */
   readonly isPglite?: true;
+  /** Set if that file has it as `cache()`. */
+  readonly isCache?: true;
   readonly fixed?: Readonly<Backend["settings"]>;
   /** Ways to create its tables: a path of SQL, or programs. The first is used, and dropped if it fails. */
   migrations: (string | readonly Launch[])[];

@@ -86,6 +86,9 @@ export const firstDatabase = ({ backends }: Draft): Backend | undefined =>
 export const runsOnPglite = ({ kind, isPglite }: Backend): boolean =>
   isPglite ?? (kind === "postgres" && !canRun(kind));
 
+export const runsOnCache = ({ kind, isGiven, isCache }: Backend): boolean =>
+  isGiven === true ? isCache === true : kind === "redis" && !canRun(kind);
+
 /** The machine file gets its code from `fields`. */
 const standInRoute = (fields: Backend["answer"] = {}) =>
   Object.assign(() => ({ id: crypto.randomUUID(), ...fields }), { fields });

@@ -1,5 +1,7 @@
 /** The draft is the project's system, or its notes say how it differs. */
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { notesOn } from "../../../sim/services/init/boot-notes.ts";
+import type { Backend } from "../../../sim/services/init/draft.ts";
 import { backendCall, programOf } from "../../../sim/services/init/machines.ts";
 import { readProject } from "../../../sim/services/init/project/read-project.ts";
 import { type Answers, BlockedError } from "../../../sim/services/init/questions.ts";
@@ -36,6 +38,29 @@ function questionOf(files: Files, answers: Answers = {}) {
     throw error;
   }
 }
+
+describe("the notes on fallbacks", () => {
+  function notesWith(image: string, changes: Partial<Backend>): string {
+    const compose = `services:\n  api: { build: ., depends_on: [db] }\n  db: { image: ${image} }`;
+    const { draft } = readProject(projectOf({ ...APP, "compose.yaml": compose }), undefined, {});
+    Object.assign(draft.backends[0] as Backend, changes);
+    return [...notesOn({ working: draft, logs: [], record: {}, seen: new Map() } as never)].join("\n");
+  }
+
+  test("name a cache() that the machine file has already", () => {
+    expect(notesWith("redis", { isGiven: true, isCache: true })).toMatch(
+      /db is cache\(\).*change it to redis\(\)/,
+    );
+    expect(notesWith("redis", { isGiven: true })).toBe("");
+  });
+
+  test("lead to the container also while PGlite is missing", () => {
+    vi.stubEnv("PATH", "");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const leftOut = "PGlite is not installed: npm install --save-dev @electric-sql/pglite";
+    expect(notesWith("postgres", { leftOut })).toMatch(/db is PGlite.*a C compiler.*add --container/);
+  });
+});
 
 describe("Compose", () => {
   test("replicas, profiles, volumes and secrets", () => {
@@ -86,6 +111,16 @@ secrets: { key: { file: ./key.txt } }
       "jobs",
     ]);
   });
+
+  test.each(["node /app/api.js", "sh -c 'cd /app && node api.js'"])(
+    "the mount from which %s runs is not left out",
+    (command) => {
+      const service = { image: "node:22", volumes: [".:/app", ".:/backup"], command };
+      const compose = JSON.stringify({ services: { api: service } });
+      const { notes } = read({ "package.json": {}, "api.js": SERVER, "compose.yaml": compose });
+      expect(notes).toMatch(/^left out of api: the mount of \. at \/backup$/m);
+    },
+  );
 
   test("an override resets and replaces", () => {
     const { programs, backends } = read({

@@ -40,8 +40,7 @@ export interface LoadedPGlite {
 type Body = (module: object, ...names: readonly unknown[]) => void;
 
 /** @param from the file that asks for it @returns where the package begins @throws BackendError */
-export const findPGlite = (from: string): string =>
-  findPackages("PostgreSQL", from, NEEDS.pglite.packages)[0];
+export const findPGlite = (from: string): string => findPackages("PGlite", from, NEEDS.pglite.packages)[0];
 
 /** @param main where the package begins */
 export function versionOf(main: string): string {

@@ -147,6 +147,7 @@ function backendOf(name: string, machine: Machine, project: Draft | undefined): 
     fixed: structuredClone(settings),
     isGiven: true,
     ...(kind === "postgres" && fieldsOf(given)["server"] !== "installed" && { isPglite: true }),
+    ...("named" in machine && { isCache: true }),
     migrations: [],
     seeds: [],
     routes: new Set(Object.keys(fieldsOf(routes))),

@@ -115,11 +115,8 @@ export interface Disk {
 }
 
 /** @param cwd where its program starts on this computer */
-export function diskOf(
-  { service, image, workdir, mounts }: Container,
-  cwd: string,
-  variables: Variables,
-): Disk {
+export function diskOf(container: Container, cwd: string, variables: Variables): Disk {
+  const { service, image, workdir, mounts } = container;
   const isInWorkdir = (path: string): boolean => workdir !== "/" && isIn(workdir, path);
   const above = mounts.filter(({ target }) => isIn(target, workdir));
   const inProject = (path: string): string =>
@@ -159,6 +156,9 @@ export function diskOf(
   );
   const isInPlace = ({ source, target }: Mount): boolean =>
     [inProject(target), join(cwd, posix.relative(workdir, target))].includes(source);
+  const words = commandOf(container).flatMap((part) => part.split(/[\s;&"']+/));
+  const hasProgram = ({ source, target }: Mount): boolean =>
+    isIn(source, cwd) && words.some((word) => isIn(target, word));
   const renamed = [...new Map(mounts.map(({ source, target }) => [target, source]))]
     .filter(([target, source]) => isInWorkdir(target) && SETTINGS.test(target) && isFile(source))
     .filter(([target, source]) => basename(target) !== basename(source))
@@ -176,6 +176,7 @@ export function diskOf(
         (each) =>
           !used.has(each) &&
           !isInPlace(each) &&
+          !hasProgram(each) &&
           !OF_SYSTEM.test(each.target) &&
           hostPathOf(image.copies, each.target) !== each.source,
       )
