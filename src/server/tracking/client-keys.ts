@@ -156,6 +156,6 @@ export function trackedKeysOf(
     peek: () => undefined,
     get: async <T>(key: string) => (await read<T>(key)).value,
     read,
-    readUntracked: keyed.read,
+    readUntracked: (key, options) => keyed.read(key, options),
   };
 }
