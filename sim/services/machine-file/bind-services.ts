@@ -131,7 +131,7 @@ export function assemble(
       level === "off" ? name : [],
     ),
     idleChecks: () => [],
-    hiddenKinds: Object.values(services.machines).flatMap(hiddenBy),
+    hiddenKinds: Object.entries(services.machines).flatMap(hiddenBy),
     ...deployment.generatedIntent,
   };
   const programMachines = namesOf(machines.filter((machine) => machine.file !== null));
@@ -180,7 +180,8 @@ export function assemble(
   };
 }
 
-function hiddenBy(machine: Machine): string[] {
+function hiddenBy([service, machine]: readonly [string, Machine]): string[] {
+  if ("named" in machine) return hiddenBy([service, machine.named(service)]);
   if ("postgres" in machine && machine.postgres.server !== "installed") return [HIDDEN_BY.pglite];
   return "program" in machine && machine.program === "phyxius-cache" ? [HIDDEN_BY["cache()"]] : [];
 }

@@ -111,6 +111,8 @@ function causeOf(refused: readonly ClientRequest[], { ofPrograms, serviceOf, hid
   const name = serviceOf(backend.to);
   const advice = isHttp(backend)
     ? `Make ${name} answer as it does in production`
-    : `Give ${name} the schema and the data that this needs`;
+    : /^got (?:CROSSSLOT|ERR unknown command)/.test(got(backend))
+      ? `If ${name} is \`cache()\`, change it to redis(). Where that cannot run, add --container to the command`
+      : `Give ${name} the schema and the data that this needs`;
   return `${answers}; ${serviceOf(backend.from)} sent ${shortened(backend.request.kind, ANSWER_LENGTH_MAX)} to ${name}, and ${got(backend)}. ${advice}`;
 }
