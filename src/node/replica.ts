@@ -24,6 +24,8 @@ export interface Replica extends Pick<Operations, "atOnce" | "inBatch"> {
   readonly clock: CacheNode["clock"];
   /** Whether the policy can read and write a key in one step. */
   readonly canUpdate: boolean;
+  /** Within `atOnce`, this must come before whatever reads more than single keys: see `Store.together`. */
+  commit(): void;
   /** See `PolicyNode.openBatch`. */
   openBatch(): OrderedBatch | null;
   /** See `PolicyNode.groupsLed`. */
@@ -70,7 +72,10 @@ export function createReplica(
     policy: node.policyName,
     clock: node.clock,
     canUpdate: node.policy.update !== undefined,
-    atOnce: node.operations.atOnce,
+    // With peers, the writes of a turn become one change when their append is stored.
+    atOnce: (start) =>
+      node.operations.atOnce(node.membership.others.length > 0 ? start : () => store.together(start)),
+    commit: () => store.commit(),
     inBatch: node.operations.inBatch,
     // A near copy would answer before the commands ahead of it are sent.
     openBatch: () => (node.near === null ? (node.policy.openBatch?.() ?? null) : null),

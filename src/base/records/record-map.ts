@@ -156,6 +156,15 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
    * @param packed the same record as `packer` has packed it
    */
   put(record: CacheRecord, packed?: Entry): this {
+    return this.#put(record, packed, this.#with(this.#trie));
+  }
+
+  /** The same without a new map, for whoever has made this one and has not given it away. */
+  putInPlace(record: CacheRecord): this {
+    return this.#put(record, undefined, this);
+  }
+
+  #put(record: CacheRecord, packed: Entry | undefined, next: this): this {
     const { key, version } = record;
     const before = this.#find(key);
     const hash = this.#hash;
@@ -164,7 +173,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     if ((mark & VOTED) !== 0 && (isHidden || compareVersions((before as CacheRecord).version, version) !== 0))
       mark -= VOTED;
     const entry = packed ?? (this.size < PACKED_FROM ? record : this.packer.pack(record));
-    const next = this.#changed(key, entry, mark);
+    next.#trie = this.#changed(key, entry, mark);
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
     next.#counterMax = Math.max(this.#counterMax, version.counter);
@@ -176,6 +185,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
         from,
       };
     }
+    next.#root = null;
     next.#key = key;
     next.#hash = hash;
     next.#record = record;
@@ -191,7 +201,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   override remove(key: string): this {
     const before = this.#find(key);
     if (before === undefined) return this;
-    const next = this.#changed(key, null, 0);
+    const next = this.#with(this.#changed(key, null, 0));
     next.#count(before, -1);
     return next;
   }
@@ -348,11 +358,11 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     this.#heapBytes += sign * heapBytes;
   }
 
-  /** With another entry for the key, and the same totals. */
-  #changed(key: string, entry: Entry | null, mark: number): this {
+  /** The trie with another entry for the key. */
+  #changed(key: string, entry: Entry | null, mark: number): TrieVersion {
     this.#seek(key);
     const undoBytesMax = this.size < PACKED_FROM ? 0 : Math.min(UNDO_BYTES_MAX, UNDO_SHARE * this.#heapBytes);
-    return this.#with(this.#trie.with(this.#hash, this.#place, entry, mark, undoBytesMax));
+    return this.#trie.with(this.#hash, this.#place, entry, mark, undoBytesMax);
   }
 
   #with(trie: TrieVersion, lineage = this.#lineage): this {

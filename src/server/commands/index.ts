@@ -101,6 +101,7 @@ export function createCommands(host: Host): Commands {
     const { monoMs } = host.turns.now();
     const use = host.uses.of(name);
     use.calls++;
+    if (key === null) host.replica?.commit();
     let startedMs: number;
     let reply: Reply | Promise<Reply>;
     try {

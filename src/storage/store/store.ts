@@ -48,6 +48,12 @@ export interface Store {
   apply(record: CacheRecord): boolean;
   /** The same for many, in one change, leaving out what is past its grace. True when there was room for all. */
   applyAll(records: readonly CacheRecord[]): boolean;
+  /**
+   * Makes one change of the state of all that `work` applies. Meanwhile only the store has these records, so whoever reads the state
+   * must `commit` first.
+   */
+  together(work: () => void): void;
+  commit(): void;
   /** Whether `apply` would change anything. */
   wants(record: CacheRecord): boolean;
   /** The records that `applyAll` would keep, or would if there were room. */
@@ -116,6 +122,10 @@ export function createStore(
   const room = new Room(options);
   const recoveredUpTo = recordsOf(state).counterMax;
   let evictor = options.eviction === "lru" ? new LruEvictor() : null;
+  let isCollecting = false;
+  /** What `apply` was given, and the state does not have yet. */
+  let pending: (Draft & { readonly arrived: CacheRecord[] }) | null = null;
+  const latest = (): RecordMap => pending?.records ?? recordsOf(state);
   hooks?.holds?.("bytes of records that are gone", () => {
     const records = recordsOf(state).observed();
     const values = records.page(VALUES).records;
@@ -136,12 +146,20 @@ export function createStore(
     return held === undefined || isNewer(record, held) || isPast(held, nowMs);
   }
 
+  function commitPending(): void {
+    const draft = pending;
+    pending = null;
+    if (draft !== null) commitWrites(draft, draft.arrived, ttl.nowMs());
+  }
+
   function begin(): Draft {
+    commitPending();
     return { records: recordsOf(state), changes: [] };
   }
 
   function put(draft: Draft, held: CacheRecord | undefined, record: CacheRecord): void {
-    draft.records = draft.records.put(record);
+    // After its first change, the draft has a map of its own.
+    draft.records = draft.changes.length > 0 ? draft.records.putInPlace(record) : draft.records.put(record);
     draft.changes.push([held, record]);
     evictor?.noteHeld(draft.records, record);
   }
@@ -202,7 +220,7 @@ export function createStore(
 
   /** The records, after expired values have made way if a write would be refused otherwise. */
   function withRoom(): RecordMap {
-    const records = recordsOf(state);
+    const records = latest();
     if (!room.isHeapShort(records) || !room.isFull(records)) return records;
     const draft = begin();
     freeExpired(draft, ttl.nowMs(), FREED_PER_WRITE);
@@ -247,7 +265,7 @@ export function createStore(
   function peek(key: string): CacheRecord | undefined {
     // The node notices a step back of its clock only when it looks. It must do so before it stores a new key, or that ends early.
     const nowMs = ttl.nowMs();
-    const record = state.deref().records.get(key);
+    const record = (pending ?? state.deref()).records.get(key);
     return record === undefined || isPast(record, nowMs) ? undefined : ttl.asSetNow(record);
   }
 
@@ -255,7 +273,7 @@ export function createStore(
     get(key) {
       const record = peek(key);
       if (record === undefined) return undefined;
-      evictor?.noteUsed(recordsOf(state), key);
+      evictor?.noteUsed(latest(), key);
       hooks?.witness?.used?.(key);
       return record;
     },
@@ -288,15 +306,26 @@ export function createStore(
     freeStubShare: () => room.freeStubShare(recordsOf(state)),
     isHeapShort: () => room.isHeapShort(recordsOf(state)),
     apply(record) {
-      const nowMs = ttl.nowMs();
-      const draft = begin();
-      const held = draft.records.get(record.key);
-      if (!isWanted(record, held, nowMs)) return true;
-      if (!room.takes(draft.records, record, held)) return false;
-      put(draft, held, record);
-      commitWrites(draft, [record], nowMs);
+      const records = latest();
+      const held = records.get(record.key);
+      if (!isWanted(record, held, ttl.nowMs())) return true;
+      if (!room.takes(records, record, held)) return false;
+      pending ??= { records, changes: [], arrived: [] };
+      pending.arrived.push(record);
+      put(pending, held, record);
+      if (!isCollecting || room.mustEvict(pending.records)) commitPending();
       return true;
     },
+    together(work) {
+      isCollecting = true;
+      try {
+        work();
+      } finally {
+        isCollecting = false;
+        commitPending();
+      }
+    },
+    commit: commitPending,
     applyAll(records) {
       const nowMs = ttl.nowMs();
       const { membership, catchUp } = state.deref();
@@ -318,7 +347,7 @@ export function createStore(
       return hadRoom;
     },
     wants(record) {
-      const records = recordsOf(state);
+      const records = latest();
       const held = records.get(record.key);
       return isWanted(record, held, ttl.nowMs()) && room.takes(records, record, held);
     },
