@@ -53,7 +53,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const ending = createEnding(machine, plan.cluster.transport === "connections");
   const files = sharedFiles(plan, machine);
   const given = optionsOf(incarnation, watches, ending, files);
-  const { options, contents } = withLargeStore(
+  const { options, contents, metered } = withLargeStore(
     incarnation,
     given,
     contentsOf(incarnation, watches, ending, given),
@@ -75,7 +75,8 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   }
   if (isJoining(plan, policy)) {
     let joined: ClusterCache | null = null;
-    const start = async () => (joined = await join(machine, options, plan, journal?.disk));
+    const start = async () =>
+      (joined = await join(machine, options, plan, journal ? metered(journal.disk) : undefined));
     const performerWhenReady = (cache: Cache) => {
       witness?.ready(cache.members().members.map(({ id }) => id));
       return performerOf(cache);
@@ -94,7 +95,8 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
       void journal.folder?.requireOwn();
       return performerOf(cache);
     };
-    const open = (): Promise<Cache> => openFromDisk(journal.disk, machine.disk.number, options, starts);
+    const open = (): Promise<Cache> =>
+      openFromDisk(metered(journal.disk), machine.disk.number, options, starts);
     return lateNode(machine, plan, contents, performerAfter, () => journal.fullStarts?.tried(open) ?? open());
   }
   const isStartedAsNew = plan.thresholds?.["toldNew"] !== undefined && machine.incarnation === 1;

@@ -3,7 +3,7 @@
  * seconds delays nobody here. Instead a run can start with many keys, and bound what a node touches and hashes at one instant.
  */
 import { prefixOf } from "../../../src/base/key-names.ts";
-import type { CacheOptions, Policy, PolicyKit } from "../../../src/index.ts";
+import type { CacheOptions, Disk, Policy, PolicyKit } from "../../../src/index.ts";
 import { API_NAMESPACE } from "../workload/api/api-call.ts";
 import type { Contents } from "./cache-node.ts";
 import type { Incarnation } from "./incarnation.ts";
@@ -17,10 +17,10 @@ export function withLargeStore(
   { machine, plan }: Incarnation,
   options: CacheOptions,
   contents: Contents,
-): { readonly options: CacheOptions; readonly contents: Contents } {
+): { readonly options: CacheOptions; readonly contents: Contents; readonly metered: (disk: Disk) => Disk } {
   const { keysAtStart = 0, recordsPerEvent = Infinity, bytesPerEvent = Infinity } = plan.thresholds ?? {};
   if (keysAtStart === 0 && recordsPerEvent === Infinity && bytesPerEvent === Infinity)
-    return { options, contents };
+    return { options, contents, metered: (disk) => disk };
   const work = { atUs: 0, records: 0, peak: 0, bytes: 0, peakBytes: 0, isPaused: false };
 
   function onWork(records: number, bytes = 0): void {
@@ -45,9 +45,16 @@ export function withLargeStore(
     };
   }
 
+  function beginEvent(): void {
+    work.records = work.bytes = 0;
+  }
+
   const policy = options.policy as Policy;
   const create = unmetered((kit: PolicyKit) => {
-    fill(kit, keysAtStart, plan.phases.healMs / 2);
+    // With a journal they are stored after one sync, which is the simulator's doing too.
+    fill(kit, keysAtStart, plan.phases.healMs / 2, () => {
+      work.records = work.peak = work.bytes = work.peakBytes = 0;
+    });
     return policy.create(kit);
   });
   const isFilled = keysAtStart > 0 && machine.incarnation === 1;
@@ -58,6 +65,7 @@ export function withLargeStore(
       hooks: options.hooks && { ...options.hooks, onWork },
       ...(isFilled && { start: "new", policy: { ...policy, create } }),
     },
+    metered: (disk) => partByPart(disk, beginEvent),
     contents: {
       ...contents,
       replicas: unmetered(contents.replicas),
@@ -71,14 +79,31 @@ export function withLargeStore(
   };
 }
 
+/** A real disk waits between the parts of a rewritten journal. The simulated one may take them all at one instant. */
+function partByPart(disk: Disk, onPart: () => void): Disk {
+  const compact = disk.compact?.bind(disk);
+  return {
+    ...disk,
+    replace: (parts) => disk.replace(announced(parts, onPart)),
+    ...(compact && { compact: (parts) => compact(announced(parts, onPart)) }),
+  };
+}
+
+function* announced(parts: Iterable<Uint8Array>, onPart: () => void): Generator<Uint8Array> {
+  for (const part of parts) {
+    yield part;
+    onPart();
+  }
+}
+
 /** As if a former member had written them. */
-function fill({ keep, membership, ttl }: PolicyKit, count: number, ttlMs: number): void {
+function fill({ keep, membership, ttl }: PolicyKit, count: number, ttlMs: number, onKept: () => void): void {
   const prefix = prefixOf(`${API_NAMESPACE}stored`, "");
   for (let number = 1; number <= count; number++) {
     const key = `${prefix}${number}`;
     if (!membership.mayHold(key)) continue;
     const version = { counter: 1, node: "founder", incarnation: 1 };
     const expireAtMs = ttl.nowMs() + (number % EXPIRING_EVERY === 0 ? ttlMs : YEAR_MS);
-    keep({ key, version, value: `${number}`, expireAtMs, operation: number }, () => {});
+    keep({ key, version, value: `${number}`, expireAtMs, operation: number }, onKept);
   }
 }
