@@ -25,3 +25,26 @@ test("a service that needs lists on cache() is led to redis(), and the verdict n
   expect(text).toContain("change it to redis(). Where that cannot run, add --container");
   expect(text).toMatch(/Not looked for: .*bugs in job queues/);
 });
+
+test("a loop of commands that cache() refuses ends the run, and leads to redis()", async () => {
+  const cwd = folderOf({
+    "api.mjs": `import { createServer } from "node:http";
+      import Redis from "ioredis";
+      const redis = new Redis("redis://queue").on("error", () => {});
+      createServer((request, response) => response.end()).listen(80);
+      // It has an end, so that this test fails and does not hang if the loop goes unnoticed.
+      for (let count = 0; count < 1000; count++) await redis.brpop("jobs", 0).catch(() => {});`,
+    "api.sim.ts": `import { cache, defineSystem, program, routes } from "cache-sim/node";
+      export const system = defineSystem({
+        machines: { api: program("./api.mjs"), queue: cache() },
+        operations: routes({ "POST /jobs": { name: "string" } }, { port: 80 }),
+      });`,
+  });
+  symlinkSync(join(root, "node_modules"), join(cwd, "node_modules"));
+  const args = ["run", "calm", "--system", "./api.sim.ts", "--seed", "1", "--workers", "1"];
+  const { code, stdout, stderr } = await spawnCli(args, { cwd, env: { NO_COLOR: "1" } });
+  expect((stdout + stderr).replaceAll(/\s+/g, " ")).toMatch(
+    /api needs what `cache\(\)` lacks.* BRPOP to queue.* change it to redis\(\)/,
+  );
+  expect(code).toBe(2);
+});

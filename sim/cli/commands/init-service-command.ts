@@ -150,7 +150,8 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   const isPending = isChanged && !isAllowed;
 
   status.show("A run without faults");
-  const proof = discovery.problem === undefined ? await prove(path) : failedProof(discovery.problem);
+  const problem = discovery.refusalLoop ?? discovery.problem;
+  const proof = problem === undefined ? await prove(path) : failedProof(problem);
   status.clear();
   const writes = writesOf(proof.outcomes);
   const verdict = verdictOf(discovery, proof, writes);

@@ -1,6 +1,6 @@
 /** What each backend needs on a computer. `init`, `doctor`, `--container` and the errors of machine files all ask here. */
 import { existsSync, readdirSync } from "node:fs";
-import type { Software } from "./installed/software.ts";
+import { serverProblem, type Software } from "./installed/software.ts";
 
 export interface Need {
   /** As a machine file writes it. */
@@ -73,3 +73,9 @@ export const HIDDEN_BY = {
   pglite: "races between transactions (PGlite runs one at a time)",
   "cache()": "bugs in job queues (`cache()` has no lists or streams, and cannot run BullMQ)",
 } as const;
+
+/** The advice for a machine that runs in place of this server. */
+export function howToUse(kind: "postgres" | "redis"): string {
+  const problem = serverProblem(NEEDS[kind].server);
+  return `You can change it to ${NEEDS[kind].title}${problem === undefined ? "" : `, but ${problem}`}`;
+}

@@ -1,8 +1,7 @@
 /** What the user should know of a boot, in sentences. */
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import { shortened } from "../../engine/text/shortened.ts";
-import { serverProblem } from "../backends/installed/software.ts";
-import { HIDDEN_BY, NEEDS } from "../backends/needs.ts";
+import { HIDDEN_BY, howToUse, NEEDS } from "../backends/needs.ts";
 import { lastWordsOf } from "../machine-file/last-words.ts";
 import { variablesOf } from "./draft.ts";
 import { MISSING_TABLE } from "./kinds.ts";
@@ -50,11 +49,6 @@ export function* endingsIn({ working, record, result, seen }: Boot<Api>): Genera
     if (names.size > 0)
       yield `left out of ${name}: running ${[...names].join(", ")}, since a machine has no commands. If a fixed output will do, give it in the option commands`;
   }
-}
-
-function howToUse(kind: "postgres" | "redis"): string {
-  const problem = serverProblem(NEEDS[kind].server);
-  return `You can change it to ${NEEDS[kind].title}${problem === undefined ? "" : `, but ${problem}`}`;
 }
 
 export function* notesOn(booted: Boot<Api>): Generator<string> {

@@ -44,6 +44,8 @@ export interface Discovery {
   readonly otherPorts?: readonly number[];
   /** Which database has refused a query for want of a table. */
   readonly missingTables?: string | undefined;
+  /** See `Boot`. */
+  readonly refusalLoop?: string | undefined;
   /** Why it did not. */
   readonly problem: string | undefined;
   /** Whether a program could not even be loaded. */
@@ -198,6 +200,7 @@ async function bootUntilSettled(
         return {
           draft: { ...working, apps, notes: all, ...failedSetupIn(booted) },
           missingTables: missingTablesIn(booted),
+          refusalLoop: booted.refusalLoop,
           api: result,
           otherPorts: otherPortsIn(booted),
           problem: undefined,

@@ -29,7 +29,7 @@ const ANSWER_LENGTH_MAX = 200;
 const WORKING_SHARE_MIN = 1 / 3;
 
 export function verdictOf(
-  { draft, api, problem, unset = [], otherPorts = [], missingTables }: Discovery,
+  { draft, api, problem, unset = [], otherPorts = [], missingTables, refusalLoop }: Discovery,
   proof: Proof,
   writes: Writes,
 ): Verdict {
@@ -38,6 +38,11 @@ export function verdictOf(
     return blocked({
       problem: `The setup fails, and is left out: ${draft.setupProblem}`,
       ways: ["setup", "env"],
+    });
+  if (refusalLoop !== undefined)
+    return blocked({
+      problem: "The program needs redis() in place of cache(), unless a variable turns that part of it off",
+      ways: ["env"],
     });
   if (problem !== undefined) return blocked(whyNotStarted(draft, problem, unset));
   // No account helps then.

@@ -30,7 +30,9 @@ import {
   createClientMachine,
   type Generated,
 } from "./client-machine.ts";
-import { type ServiceMachine, textsOf } from "./service-machines.ts";
+import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
+import type { RefusalLoops } from "./refusal-loops.ts";
+import { isCache, type ServiceMachine, textsOf } from "./service-machines.ts";
 import type { KeptDatabase, BackendMachine, BackendRun } from "../backends/backend-machine.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { createEndings } from "./endings.ts";
@@ -69,6 +71,8 @@ export interface Deployment {
   readonly backends: ReadonlyMap<string, BackendMachine>;
   /** What only a generated workload knows. */
   readonly generatedIntent?: Partial<Intent>;
+  /** If it is given, a loop of commands that `cache()` refuses does not end the run: its connection gets no more answers. */
+  readonly onRefusalLoop?: (problem: string) => void;
   readonly recordsCalls: boolean;
   readonly recordsEffects?: boolean;
   readonly checks: CheckLevels;
@@ -121,6 +125,7 @@ export function createServiceHost(
   let endCounting: (() => FileCoverage[]) | undefined;
   let code: FileCoverage[] | undefined;
   let watch: CallWatch | undefined;
+  let refusals: RefusalLoops | undefined;
   let trials: TrialReport | undefined;
   // They also change the names of steps, so until the end they must not depend on files, or on other runs.
   const secrets = new Secrets(
@@ -181,6 +186,12 @@ export function createServiceHost(
       args,
       ...(folder !== null && { folder }),
       env: textsOf({ HOSTNAME: env.id, ...antithesis, ...variables, ...variant?.env }),
+      onWrite:
+        machine === undefined
+          ? refusals?.requested
+          : isCache(machine)
+            ? refusals?.repliesOf(env, machine.service)
+            : undefined,
       output(stream, text) {
         const printed = fromHere(text).replace(/\n$/, "");
         note(env, stream, { text: printed });
@@ -218,6 +229,13 @@ export function createServiceHost(
           group.map(({ name }) => name),
         );
       }
+      if (machines.some(isCache))
+        refusals = (await import("./refusal-loops.ts")).watchRefusals((problem, connection) => {
+          if (deployment.onRefusalLoop === undefined)
+            return backendRun.abort(new SystemFileError(`${file}: ${problem}`));
+          deployment.onRefusalLoop(problem);
+          connection.pause();
+        });
       if (deployment.recordsEffects === true) (await loadEffects()).record();
       if (extras.covers === true)
         endCounting = (await import("./code-counter.ts")).countCode(clientProgram.file);

@@ -146,6 +146,10 @@ export async function loadMachineProgram(
 export const foldersOf = (file: string, { folders = [] }: ServiceMachine["settings"]): string[] =>
   folders.map((each) => resolve(dirname(file), each));
 
+/** Whether it is a machine of `cache()`. */
+export const isCache = ({ settings }: ServiceMachine): boolean =>
+  "program" in settings && settings.program === "phyxius-cache";
+
 export function addressingOf({ forward, expose }: ServiceMachine["settings"]): Addressing | undefined {
   return forward === undefined && expose !== true ? undefined : createAddressing(forward, expose);
 }

@@ -8,10 +8,14 @@ import { AsyncResource } from "node:async_hooks";
 import type { Program } from "./program/program.ts";
 import type { Socket } from "node:net";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import type { Socket as Connection } from "../../engine/world/sockets/port.ts";
 import type { Addressing } from "./net/addressing.ts";
 import type { Reporter } from "./assertions/reporter.ts";
 import type { EndOfProgram, Ending } from "./process/end-of-program.ts";
 import type { Watch } from "./time/watch.ts";
+
+/** Sees what a program writes to its TCP connections. */
+export type WriteListener = (bytes: Uint8Array, connection: Connection) => void;
 
 export interface ProgramInstance {
   readonly machine: MachineEnv;
@@ -32,6 +36,7 @@ export interface ProgramInstance {
   /** Folders that the machine has from the start, though this computer may not. */
   readonly folders: readonly string[];
   readonly commands?: ((line: string) => string | undefined) | undefined;
+  readonly onWrite?: WriteListener | undefined;
   /** Where it works: paths begin here. It may go elsewhere. */
   folder: string;
   /** What others may not do with the files that it makes. */

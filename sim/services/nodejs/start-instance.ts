@@ -28,6 +28,7 @@ export interface StartOptions {
   /** Where it is started; by default where it is. */
   readonly folder?: string;
   readonly output: Output;
+  readonly onWrite?: ProgramInstance["onWrite"];
   /** Called once. The machine is to end this instance at once. */
   readonly ended: (ending: Ending) => void;
   /** A worker of its cluster has died of an uncaught error. The primary runs on. */
@@ -71,6 +72,7 @@ export function startInstance(
     homes: child?.parent.homes ?? [dirname(program.file), folder],
     folders: child?.parent.folders ?? program.folders ?? [],
     commands: child?.parent.commands ?? program.commands,
+    onWrite: options.onWrite,
     folder,
     umask: UMASK,
     warn: (warning, ...rest) => process.emitWarning(warning, ...rest),

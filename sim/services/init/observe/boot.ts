@@ -11,7 +11,7 @@ import { runWithoutFaults } from "../../machine-file/without-faults.ts";
 import { assemble, loadPrograms, loadBackends } from "../../machine-file/bind-services.ts";
 import { noteSystemSecrets } from "../../machine-file/given-secrets.ts";
 import { lastWordsOf } from "../../machine-file/last-words.ts";
-import { machinesOf } from "../../machine-file/service-machines.ts";
+import { isCache, machinesOf } from "../../machine-file/service-machines.ts";
 import type { Machine, ServiceProgram, ServiceSystem } from "../../machine-file/service-system.ts";
 import type { Client } from "../../workloads/generated-workload.ts";
 import { STARTUP_MS } from "../../workloads/listening.ts";
@@ -33,6 +33,8 @@ export interface Boot<T> {
   readonly working: Draft;
   /** The fields that programs have missed in the answers of each stand-in. */
   readonly missed: ReadonlyMap<string, ReadonlySet<string>>;
+  /** What to say of a program that keeps repeating a command which `cache()` refuses. */
+  readonly refusalLoop: string | undefined;
   /** Undefined if clients could not reach the program. */
   readonly result: T | undefined;
 }
@@ -47,6 +49,8 @@ const STARTS_MAX = 2;
 const STEP_MS = 50;
 /** For connections that a program makes after it listens, and for its background work. */
 const SETTLE_MS = 1000;
+/** Long enough for a loop of commands that `cache()` refuses to show. */
+const LOOP_MS = 10_000;
 
 /** Preparing a database takes seconds, so it is kept while its settings stay the same. */
 const prepared = new Map<string, Promise<BackendMachine | undefined>>();
@@ -201,6 +205,7 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
     programs.set(app.name, watched.program);
     seen.set(app, watched.seen);
   }
+  let refusalLoop: string | undefined;
   const deployment = {
     file,
     machines,
@@ -210,6 +215,7 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
     checks: {},
     trials: {},
     audit: undefined,
+    onRefusalLoop: (problem: string) => void (refusalLoop ??= problem),
     recordsCalls: true,
     variants: {},
   };
@@ -236,13 +242,13 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
     first.needsExposing = isLoopback(first.listening.get(port) ?? "");
     if (first.needsExposing) return;
     result = await visit(client, first, port).catch((error: unknown) => void errors.push(error));
-    await client.sleep(SETTLE_MS);
+    await client.sleep(machines.some(isCache) ? LOOP_MS : SETTLE_MS);
   }
   const { value: record, reads: missed } = await withStandInReads(() =>
     runWithoutFaults(services, deployment, assemble, "", call),
   );
   if (errors.length > 0) throw errors[0];
-  return { seen, record, logs: logsOf(record), working, missed, result };
+  return { seen, record, logs: logsOf(record), working, missed, refusalLoop, result };
 }
 
 /** The first program may well work without another that cannot be loaded. */

@@ -284,6 +284,7 @@ export class TcpHandle extends WritingStream {
     noteWritten(bytes.length, false);
     if (connection === null) return statusOf(this.isClosed ? "EBADF" : "EPIPE");
     this.written += bytes.length;
+    this.instance.onWrite?.(bytes, connection);
     connection.write(this.tap?.wrote(bytes) ?? bytes);
     if (connection.waitingBytes === 0) return 0;
     noteWritten(bytes.length, true);
