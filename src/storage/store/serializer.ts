@@ -42,8 +42,6 @@ class KeptValue {
 }
 
 const QUOTE = 0x22;
-/** Looking for these takes half the time of `JSON.stringify`. */
-const MAY_BE_ESCAPED = /[^ !#-[\]-\ud7ff]/;
 /** No JSON begins so. */
 const MARK = "=";
 /** Then follows Base64. */
@@ -52,7 +50,7 @@ const BYTES = "=\u0000bytes:";
 export function createValues(serializer: Serializer | undefined, limits: Limits): Values {
   function textOf(value: unknown): string {
     if (serializer === undefined) {
-      if (typeof value === "string") return MAY_BE_ESCAPED.test(value) ? JSON.stringify(value) : `"${value}"`;
+      if (typeof value === "string") return JSON.stringify(value);
       return isUint8Array(value) ? BYTES + base64Of(value) : (jsonOfCollection(value) ?? jsonOf(value));
     }
     let text: unknown;
