@@ -189,6 +189,8 @@ export abstract class Operation implements Waiter {
   }
 
   private timerFor(clock: Clock, nowMs: number, timeoutMs: number): SharedTimer {
+    // A simulator's clock has no event loop. It attributes each timer to one cause, and saved plans rely on that.
+    if (clock.nextTurn === undefined) return new SharedTimer(clock, nowMs, timeoutMs);
     const family = (this.owner ?? this).own;
     if (family.childTimer?.fits(clock, nowMs, timeoutMs) !== true)
       family.childTimer = new SharedTimer(clock, nowMs, timeoutMs);
