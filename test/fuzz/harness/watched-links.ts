@@ -21,7 +21,9 @@ export function createLinks(oneWayMs: number): Links {
       ...transport,
       send(to, frame) {
         const [from, atMs] = [transport.self, clock.now().monoMs];
-        if (OF_OPERATIONS.test(messageTypeOf(frame) ?? "")) links.sent.push({ from, to, atMs });
+        // Where values are evicted, a node reports its hits to the replicas. That is no request of the read.
+        const isHitReport = Buffer.from(frame).includes("cache.hits");
+        if (!isHitReport && OF_OPERATIONS.test(messageTypeOf(frame) ?? "")) links.sent.push({ from, to, atMs });
         const delayMs = links.delayOf(from, to);
         if (delayMs < Infinity) void clock.sleep(ms(delayMs)).then(() => transport.send(to, frame));
       },
