@@ -110,6 +110,7 @@ describe("in a plan whose clocks are wrong by more than it says", () => {
     });
     expect(owed.map(({ name }) => name)).toEqual([
       "no-thin-air",
+      "hot-keys-survive",
       "spread-over-zones",
       "members-agree",
       "loads-are-stored",

@@ -21,7 +21,7 @@ test("a scenario runs on real processes, with a partition and a crash, and is ju
   const { code, stdout, stderr } = await cli(["run", "short.yaml", "--real", "--html"], { cwd });
   expect(stderr).toBe("");
   expect(stdout).toMatch(/^short, policy paxos, seed 1$/m);
-  expect(stdout).toMatch(/^not checked +replicas-converge/m);
+  expect(stdout).toMatch(/^not checked +hot-keys-survive, replicas-converge/m);
   expect(stdout).toMatch(/^\d+ ok, \d+ fail, \d+ indeterminate, 1 killed; (no violation|operations-end)$/m);
   expect(stdout).toMatch(/^HTML report of a run: reports\/short-paxos-1\.real\.html$/m);
   expect(code).toBe(0);

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import { portablePath } from "../../../sim/services/nodejs/host/paths.ts";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import { ownPlace } from "../../../sim/services/nodejs/program/places.ts";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
@@ -86,7 +87,7 @@ test("an error of a package that is imported is told with the file that imports 
   await kernel.run(1_000_000);
   const error = endings[0]?.error as Error | undefined;
   const stack = error?.stack ?? "";
-  expect(stack).toContain(`${join(folder, "index.js")}:2:`);
+  expect(stack).toContain(`${portablePath(join(folder, "index.js"))}:2:`);
   expect(ownPlace(stack)).toBe(`${file}:1:1`);
 });
 
