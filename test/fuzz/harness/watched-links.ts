@@ -23,7 +23,8 @@ export function createLinks(oneWayMs: number): Links {
         const [from, atMs] = [transport.self, clock.now().monoMs];
         // Where values are evicted, a node reports its hits to the replicas. That is no request of the read.
         const isHitReport = Buffer.from(frame).includes("cache.hits");
-        if (!isHitReport && OF_OPERATIONS.test(messageTypeOf(frame) ?? "")) links.sent.push({ from, to, atMs });
+        if (!isHitReport && OF_OPERATIONS.test(messageTypeOf(frame) ?? ""))
+          links.sent.push({ from, to, atMs });
         const delayMs = links.delayOf(from, to);
         if (delayMs < Infinity) void clock.sleep(ms(delayMs)).then(() => transport.send(to, frame));
       },
