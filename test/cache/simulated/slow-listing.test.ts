@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { API_NAMESPACE, FOREVER_MS } from "../../../sim/cache/workload/api/api-call.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import type { KeyPage } from "../../../src/index.ts";
 import { outcomeOf, repeatedly } from "../../support/api-runs.ts";
 
 /** Pages of two keys would take longer than the client waits. */
@@ -9,12 +10,14 @@ const FILLER = Array.from({ length: 100 }, (_, index) => [`filler ${index}`, ind
 const base = repeatedly("list", 1);
 const plan: Plan = { ...base, network: { ...base.network, latency: { kind: "constant", ms: 10 } } };
 
-async function listWithout(lost: string | null) {
-  const { violations, record } = await outcomeOf(plan, (cache) => ({
+const listWithout = (lost: string | null) =>
+  listWith(plan, (page) => ({ ...page, keys: page.keys.filter((key) => key !== lost) }));
+
+async function listWith(given: Plan, change: (page: KeyPage, from: number) => KeyPage) {
+  const { violations, record } = await outcomeOf(given, (cache) => ({
     async listKeys(options) {
       if (options?.from === 0) await cache.namespace(API_NAMESPACE).setMany(FILLER, FOREVER_MS);
-      const page = await cache.listKeys(options);
-      return { ...page, keys: page.keys.filter((key) => key !== lost) };
+      return change(await cache.listKeys(options), options?.from ?? 0);
     },
   }));
   return {
@@ -30,4 +33,20 @@ test("a listing that runs short of time is finished", async () => {
 test("a listing that runs short of time still notices a missing key", async () => {
   const { problems } = await listWithout("listed k");
   expect(problems).toEqual([expect.stringContaining("is on no page of the keys")]);
+});
+
+const tinyPages: Plan = {
+  ...plan,
+  network: { ...plan.network, latency: { kind: "constant", ms: 25 } },
+  deadlineMs: 3000,
+  thresholds: { bytesPerKeyPage: 1 },
+};
+
+test("a listing need not be finished if the nodes' pages are too small for that", async () => {
+  expect(await listWith(tinyPages, (page) => page)).toEqual({ problems: [], results: ["ok"] });
+});
+
+test("a listing that spends its time on empty pages is a violation", async () => {
+  const { problems } = await listWith(tinyPages, (_, from) => ({ keys: [], next: from + 1 }));
+  expect(problems).toContainEqual(expect.stringContaining("nothing went wrong"));
 });

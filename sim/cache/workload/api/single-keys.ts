@@ -168,13 +168,17 @@ export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Pr
   let isFound = false;
   let from: number | null = 0;
   const halfMs = left().deadlineMs / 2;
-  for (let pages = 0; from !== null; pages++) {
+  for (let pages = 0, found = 0; from !== null; pages++) {
+    // With a small `bytesPerKeyPage`, each key takes a round trip. That is no fault of the cache, while keys keep coming.
+    const isSteady = found >= SMALL_PAGES_MIN && 2 * found >= pages;
+    if (isSteady && left().deadlineMs < halfMs / 2) return;
     // The namespace grows with the run, and each page takes round trips. So large pages finish a slow listing.
     const isLate = pages >= SMALL_PAGES_MIN && left().deadlineMs < halfMs;
     const page: ListOptions = { namespace: API_NAMESPACE, from, count: isLate ? undefined : 2 };
     const { keys, next }: KeyPage = await repeated(left, (limit) =>
       cache.listKeys({ ...page, ...(isUndisturbed ? left() : limit) }),
     );
+    found += keys.length;
     isFound ||= keys.includes(listed);
     must(next === null || next > from, `the page of keys from ${from} is followed by that from ${next}`);
     from = next;
