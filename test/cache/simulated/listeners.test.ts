@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { soundPolicies } from "../../../sim/cli/known.ts";
-import type { KeyChange } from "../../../src/index.ts";
-import { outcomeOf, repeatedly } from "../../support/api-runs.ts";
+import { type Cache, IndeterminateError, type KeyChange } from "../../../src/index.ts";
+import { inNamespaces, outcomeOf, repeatedly } from "../../support/api-runs.ts";
 
 const REPEATING = ["paxos", "multi-paxos"];
 
@@ -35,4 +35,24 @@ test.each(REPEATING)("under %s, a listener must hear the last attempt of a write
   expect(await problemsOf(policy, (change) => [older(change)])).toEqual([
     expect.stringContaining("has not heard of the version"),
   ]);
+});
+
+test("a write that was not confirmed need not be found, though a listener has heard of it", async () => {
+  const failing = (status: "failed" | "stored") =>
+    inNamespaces((part) => ({
+      async setMany(...given: Parameters<Cache["setMany"]>) {
+        const written = await part.setMany(...given);
+        return new Map(written).set("d", { status, error: new IndeterminateError("no room", null) });
+      },
+      read: async (...[key, options]: Parameters<Cache["read"]>) => ({
+        ...(await part.read(key, options)),
+        ...(key === "d" && { version: null }),
+      }),
+    }));
+  const problemsWith = async (status: "failed" | "stored") => {
+    const { violations } = await outcomeOf(repeatedly("follow", 2), failing(status));
+    return violations.map(({ summary }) => summary);
+  };
+  expect(await problemsWith("failed")).toEqual([]);
+  expect(await problemsWith("stored")).toEqual([expect.stringContaining('"d" has the version null')]);
 });

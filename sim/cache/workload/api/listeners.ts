@@ -40,13 +40,15 @@ export async function listen(apiCall: ApiCall): Promise<void> {
 
   const heard = copies.hear(namespace);
   const changesOf = (key: string) => heard.changes.filter((change) => change.key === key);
-  await part.setMany(entriesOf(KEYS, id), FOREVER_MS, left());
+  const written = await part.setMany(entriesOf(KEYS, id), FOREVER_MS, left());
   const holders = await askHolders(apiCall, namespace);
   for (const key of KEYS) {
     const count = holders.filter(({ keys }) => keys.includes(key)).length;
     const what = `from all ${count} nodes that hold it that "${key}" was written`;
     if (!(await hears(heard, what, () => changesOf(key).length >= count))) return;
     const { version } = await part.read(key, left());
+    // A write that was not confirmed may have reached only nodes that the read did not ask.
+    if (version === null && written.get(key)?.status === "failed") continue;
     // A repeated write may leave an earlier attempt at some node.
     const isAttempt = (other: string): boolean =>
       mayRepeatWrites(apiCall.policy) && parseInt(other) < parseInt(version ?? "");
