@@ -81,6 +81,7 @@ export type { CacheSetup } from "./node/setup.ts";
 export type { BackgroundWork } from "./replication/repair/background.ts";
 export type {
   FaultBudget,
+  PolicySettings,
   Found,
   Policy,
   PolicyCard,

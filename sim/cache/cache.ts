@@ -37,6 +37,7 @@ import { cacheWorkload } from "./workload/index.ts";
 import { isJoining } from "./adapter/incarnation.ts";
 import { boot } from "./adapter/boot.ts";
 import { exchangeOf, watchMemory } from "./adapter/memory.ts";
+import { recoveryOf } from "./adapter/recovery.ts";
 
 const PROTOCOLS = {
   redis: "Clients have connections to the server for clients of Redis on their machine.",
@@ -93,6 +94,7 @@ export function createCacheSystem(
     thresholds: THRESHOLDS,
     smallWorld: SMALL_WORLD,
     parametersOf: (plan) => parametersOf(plan, policyOf(plan, choice).parameters),
+    recoveryOf: (plan) => recoveryOf(plan, policyOf(plan, choice)),
     tellsRecovery: true,
     samplesMonitors: true,
     protocols: PROTOCOLS,

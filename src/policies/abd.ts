@@ -75,6 +75,8 @@ export const abd: Policy = {
       "number of crashes at once, if the disks keep what they synced: a replica whose disk is lost or damaged is one " +
       "of the minority until it has caught up",
     lossMax: 0.15,
+    // Any quorum serves at once.
+    recoveryMs: () => 0,
     ownersLost: (replication) => Math.ceil(replication / 2) - 1,
   },
   // Whoever writes first asks for the newest version, or already knows it from its read.

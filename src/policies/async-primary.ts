@@ -82,6 +82,8 @@ export const asyncPrimary: Policy = {
       "converge; with a write-ahead log it may crash as well, even all at once, if it is back before it is suspected and its " +
       "disk keeps what it synced",
     lossMax: 0.02,
+    // A key changes its primary when pings say so: first away from the silent one, and then back.
+    recoveryMs: ({ timing, health }) => (1 + health.healthyAfter) * timing.healthMs,
     ownersLost: () => 0,
   },
   roundTrips: { get: 1, set: 1, delete: 1, touch: 1, fill: 1, compareAndSet: 1, asked: 1 },

@@ -5,6 +5,7 @@
  * keys have no order. Terms, pre-vote, appends, ReadIndex, leases, sessions and leadership transfer come from Raft (D. Ongaro,
  * "Consensus: Bridging Theory and Practice", 2014). `docs/decisions/0049-multi-paxos.md` says why.
  */
+import type { PolicyParameters } from "../base/policy-parameters.ts";
 import { ballotOf } from "../base/record-changes.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { formatVersion } from "../base/version.ts";
@@ -13,6 +14,8 @@ import type { PolicyKit } from "../replication/policy-kit.ts";
 import { requireFit } from "./capacity.ts";
 import type { Policy, PolicyNode } from "./policy.ts";
 import { createClient } from "./multi-paxos/client.ts";
+import { ELECTION_TIMEOUT } from "./multi-paxos/group.ts";
+import { STALLED_AFTER } from "./multi-paxos/stalls.ts";
 import { Groups } from "./multi-paxos/groups.ts";
 import { REPLICAS_REACH, type Reach } from "./reach.ts";
 import { createChanges, foundIn, REGISTER_PROMISES } from "./register/changes.ts";
@@ -64,6 +67,11 @@ export const multiPaxos: Policy = {
       "if the disks keep what they synced; with reads=lease, clocks whose rates are wrong by 10 % at most",
     lossMax: 0.05,
     failoverMs: 600,
+    // Followers replace a silent leader after the election timeout. A slow one has renewed its lease until they stop following it.
+    recoveryMs: ({ timing: { retryMs }, parameters }) =>
+      Math.max(ELECTION_TIMEOUT * retryMs, STALLED_AFTER * retryMs + leaseMsOf(parameters)),
+    // Each of the two steps waits for the leases of the epoch before.
+    changeMs: ({ parameters }) => 2 * leaseMsOf(parameters),
     ownersLost: (replication) => Math.ceil(replication / 2) - 1,
   },
   reach: [
@@ -87,9 +95,13 @@ export const multiPaxos: Policy = {
   create: createMultiPaxos,
 };
 
+function leaseMsOf(parameters: PolicyParameters): number {
+  return parameters["reads"] === READS.indexOf("lease") ? (parameters["leaseMs"] ?? 0) : 0;
+}
+
 function createMultiPaxos(kit: PolicyKit): PolicyNode {
   const { hooks, parameters, store, ttl } = kit;
-  const leaseMs = parameters["reads"] === READS.indexOf("lease") ? (parameters["leaseMs"] ?? 0) : 0;
+  const leaseMs = leaseMsOf(parameters);
   const groups = new Groups(kit, leaseMs);
   const { read, put, change, openBatch, isCollecting } = createClient(kit, groups);
   const { isLive, ending, updated, swapped, filled, touched, buried } = createChanges(ttl);

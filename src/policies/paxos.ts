@@ -44,6 +44,8 @@ export const paxos: Policy = {
       "number of crashes at once, if the disks keep what they synced: a replica whose disk is lost or damaged is one " +
       "of the minority until it has caught up",
     lossMax: 0.15,
+    // Any quorum serves at once.
+    recoveryMs: () => 0,
     ownersLost: (replication) => Math.ceil(replication / 2) - 1,
   },
   // The first ballot of a change may be too low. The answers say so, then the second one is prepared and accepted.

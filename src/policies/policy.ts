@@ -6,7 +6,8 @@
 import type { HitSource } from "../base/observe/events.ts";
 import type { Reach } from "./reach.ts";
 import type { Probe } from "../base/hooks.ts";
-import type { Durability } from "../base/options.ts";
+import type { HealthThresholds } from "../base/observe/node-health.ts";
+import type { Durability, Timing } from "../base/options.ts";
 import type { Operation, OrderedBatch, PendingOperation } from "../replication/operation.ts";
 import type { Handover } from "../replication/membership/handover.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -55,8 +56,23 @@ export interface FaultBudget {
    * operations do not depend on it.
    */
   readonly lossMax?: number;
-  /** Operations with a shorter deadline may fail while a lost replica is replaced, as by an election. Default: 0. */
+  /**
+   * The bound on recovery: how much longer than usual operations may take after the loss of a replica that the policy can spare, or
+   * after a partition or pause that it cannot tolerate has ended. Without it, the simulator allows a scenario's whole time to settle.
+   */
+  readonly recoveryMs?: (settings: PolicySettings) => number;
+  /** The same while members change. Default: 0. */
+  readonly changeMs?: (settings: PolicySettings) => number;
+  /** Without `recoveryMs`: operations with a shorter deadline may fail while a lost replica is replaced. Default: 0. */
   readonly failoverMs?: number;
+}
+
+/** What the bounds of a policy may depend on. */
+export interface PolicySettings {
+  readonly timing: Timing;
+  readonly health: HealthThresholds;
+  /** All of them, with their defaults. */
+  readonly parameters: PolicyParameters;
 }
 
 /** How many round trips each operation needs at most. `fill` stores what a loader gave. */

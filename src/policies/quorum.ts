@@ -85,6 +85,8 @@ export const quorum: Policy = {
       "is at least that many if R + W > N; clocks within their band; with a write-ahead log, any number of crashes at once, " +
       "if the disks keep what they synced",
     lossMax: 0.15,
+    // Any quorum serves at once.
+    recoveryMs: () => 0,
     ownersLost: (replication, parameters = {}) => {
       const usual = majorityOf(replication);
       const { read = usual, write = usual } = parameters;

@@ -30,6 +30,8 @@ const policySchema = z.looseObject({
   faultBudget: z.looseObject({
     summary: z.string().min(1).max(1000),
     ownersLost: aFunction,
+    recoveryMs: aFunction.optional(),
+    changeMs: aFunction.optional(),
     failoverMs: z.number().min(0).optional(),
     lossMax: z.number().min(0).max(1).optional(),
   }),

@@ -1,4 +1,4 @@
-import { disturbancesOf, isServed } from "../../engine/check/disturbances.ts";
+import { demandsOf } from "../../engine/check/must-succeed.ts";
 import { counted } from "../../engine/check/wording.ts";
 import type { History, Operation } from "../../engine/contract/history.ts";
 import { defineInvariant, firstFew } from "../../engine/check/counterexample.ts";
@@ -20,9 +20,9 @@ export const loadsAreStored = defineInvariant({
   check(run) {
     const loads = run.history.filter(({ kind, result }) => kind === "getOrLoad" && result === "ok");
     if (loads.length <= CHANCE_MAX || loads.some(({ effect }) => effect === "wrote")) return [];
-    const disturbances = disturbancesOf(run.plan);
+    const demands = demandsOf(run);
     const isInVain = (load: Operation): boolean =>
-      load.effect === "loaded" && isServed(load, disturbances, run) && !isOvertaken(load, run.history);
+      load.effect === "loaded" && demands.canBeServed(load) && !isOvertaken(load, run.history);
     const inVain = loads.filter(isInVain);
     if (inVain.length <= CHANCE_MAX) return [];
     const summary = `The cache stored none of the ${counted(inVain.length, "value")} that it loaded while nothing was wrong`;

@@ -1,6 +1,3 @@
-import type { Operation } from "../contract/history.ts";
-import type { RunRecord } from "../contract/invariant.ts";
-import { movesMachines } from "../contract/members.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { TimeSpan } from "../kernel/time-span.ts";
 import { steadyLoss } from "../run/loss-budget.ts";
@@ -17,21 +14,37 @@ export interface Disturbance extends TimeSpan {
  */
 const START_MS = 1000;
 
+/** These only keep messages from being handled. Other faults may leave data to copy, a journal to read or a clock that is wrong. */
+const TRANSIENT: ReadonlySet<string> = new Set([
+  "partition",
+  "rolling-partition",
+  "clog",
+  "swizzle-clog",
+  "loss",
+  "pause",
+]);
+
 /**
  * When something may keep the system from its work: a fault, and the time that the plan allows for recovering from it.
  * A change of members does not. The spans are in no order, and may touch.
+ *
+ * @param boundMs the subject's own bound. It takes the place of the plan's after a fault that leaves nothing to repair, not even a connection
  */
-export function disturbancesOf(plan: Plan): readonly Disturbance[] {
+export function disturbancesOf(plan: Plan, boundMs = Infinity): readonly Disturbance[] {
   const { cluster, faults, network, phases, releases } = plan;
   const recoveryMs = phases.settleMs - phases.healMs;
   const isNarrow = [network, network.crossZone, ...(network.links ?? [])].some(
     (settings) => settings?.bytesPerSecond !== undefined,
   );
   if (steadyLoss(plan) > 0 || isNarrow || releases !== undefined) return [span(0, Infinity, null)];
+  const overMs = (fault: Plan["faults"][number]): number =>
+    TRANSIENT.has(fault.kind) && cluster.transport !== "connections"
+      ? fault.endMs + Math.min(boundMs, recoveryMs)
+      : recoveredMs(fault, plan);
   return [
     // Machines may have to find each other first.
     ...(cluster.discovery === true ? [span(0, recoveryMs, null)] : []),
-    ...faults.map((fault) => span(fault.startMs, recoveredMs(fault, plan), hinderedBy(fault))),
+    ...faults.map((fault) => span(fault.startMs, overMs(fault), hinderedBy(fault))),
   ];
 }
 
@@ -55,56 +68,6 @@ function hinderedBy(fault: Plan["faults"][number]): readonly string[] | null {
   return machines.length === 0 ? null : machines;
 }
 
-/** Whether an operation met no disturbance, or only of replicas that the subject can do without. */
-export function isServed(
-  { key, machine, callUs, returnUs, deadlineUs }: Operation,
-  disturbances: readonly Disturbance[],
-  { plan, owners, ownersLost = 0, failoverMs = 0 }: RunRecord,
-): boolean {
-  if (ownersLost === 0 && meetsLostMember(plan, callUs, returnUs)) return false;
-  const hindered = new Set<string>();
-  for (const { fromUs, untilUs, machines } of disturbances) {
-    if (untilUs <= callUs || fromUs > returnUs) continue;
-    if (machines === null || machines.includes(machine)) return false;
-    for (const each of machines) hindered.add(each);
-  }
-  // A server may need other keys as well, and a key has other replicas before a change of members.
-  const needed = plan.protocol === undefined && plan.changes === undefined ? owners(key) : null;
-  const lost = needed?.filter((replica) => hindered.has(replica)).length ?? hindered.size;
-  return lost <= (deadlineUs - callUs < 1000 * failoverMs ? 0 : ownersLost);
-}
-
-/** Where machines come and go, a removed one crashes first. A subject that can spare no replica has to recover from that. */
-function meetsLostMember(plan: Plan, callUs: number, returnUs: number): boolean {
-  const { changes = [], phases } = plan;
-  return (
-    movesMachines(plan) &&
-    changes.some(({ remove = [], atMs }) => {
-      const { fromUs, untilUs } = span(atMs, atMs + phases.settleMs - phases.healMs, remove);
-      return remove.length > 0 && fromUs <= returnUs && callUs < untilUs;
-    })
-  );
-}
-
-/**
- * Whether an operation had the key for itself for half of its time or more. Those who change a key at once may have to
- * wait for each other.
- */
-export function isUncontended(
-  { id, key, callUs, returnUs, deadlineUs }: Operation,
-  { history }: RunRecord,
-): boolean {
-  const wantedUs = (deadlineUs - callUs) / 2;
-  let freeFromUs = callUs;
-  for (const other of history) {
-    if (other.key !== key || other.id === id || other.result !== "ok" || other.returnUs <= freeFromUs)
-      continue;
-    if (Math.min(other.callUs, returnUs) - freeFromUs >= wantedUs) return true;
-    freeFromUs = other.returnUs;
-  }
-  return returnUs - freeFromUs >= wantedUs;
-}
-
-function span(fromMs: number, untilMs: number, machines: Disturbance["machines"]): Disturbance {
+export function span(fromMs: number, untilMs: number, machines: Disturbance["machines"]): Disturbance {
   return { fromUs: Math.round(fromMs * 1000), untilUs: Math.round(untilMs * 1000), machines };
 }

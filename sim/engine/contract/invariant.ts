@@ -113,6 +113,18 @@ export interface RoundTrips {
   readonly asked?: number | undefined;
 }
 
+/** How long a subject may keep operations waiting, with the settings of one plan. */
+export interface Recovery {
+  /** After the loss of a replica that it can spare, and after a fault that it cannot tolerate has ended. */
+  readonly boundMs: number;
+  /** While members change. */
+  readonly changeMs: number;
+  /** The longest pause before it repeats a request that was lost. Later operations may wait behind that one. */
+  readonly retryMs: number;
+  /** It sends nothing for an operation after this time, whatever its deadline. */
+  readonly triesForMs: number;
+}
+
 /** Everything that an invariant may know about a finished run. Only runs of programs have `ProgramReports`. */
 export interface RunRecord extends Partial<ProgramReports> {
   readonly plan: Plan;
@@ -142,7 +154,9 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly owners: (key: string) => readonly string[] | null;
   /** How many of them may be out of reach while operations on the other machines still succeed. Default: 0. */
   readonly ownersLost?: number | undefined;
-  /** Operations with a shorter deadline may fail while a lost replica is replaced, as by an election. Default: 0. */
+  /** Left out if the subject states no bound on recovery. */
+  readonly recovery?: Recovery | undefined;
+  /** Without `recovery`: operations with a shorter deadline may fail while a lost replica is replaced. Default: 0. */
   readonly failoverMs?: number | undefined;
   /** Left out if the subject does not say. */
   readonly roundTrips?: RoundTrips | undefined;

@@ -4,7 +4,7 @@ import type { MachineEnv, NetworkPort } from "../world/machines/machine-env.ts";
 import type { Gauge, Tally } from "./accounts.ts";
 import type { CallSink } from "./call.ts";
 import type { Extras, Host } from "./host.ts";
-import type { Invariant, ReplicaEntry, RoundTrips } from "./invariant.ts";
+import type { Invariant, Recovery, ReplicaEntry, RoundTrips } from "./invariant.ts";
 import type { KnownMembers, MembersChange } from "./members.ts";
 import type { BootOptions, Exchange, Memory } from "./memory.ts";
 import type { Plan } from "./plan.ts";
@@ -277,6 +277,8 @@ export interface System {
    * message, so it must be fast.
    */
   kindOf?(frame: Uint8Array): string | null;
+  /** The bounds that `operations-end` holds the subject of a plan to. Default: the plan's time to settle. */
+  recoveryOf?(plan: Plan): Recovery | undefined;
   /** For systems whose nodes have `recall`. Null for a frame that cannot be read. */
   exchangeOf?(frame: Uint8Array): Exchange | null;
   /** The states that machines report, as `aspect state`. A fault can wait for one. */

@@ -44,6 +44,7 @@ export function collectRecord(
       plan.cluster.replication,
       system.parametersOf?.(plan) ?? parseSubject(plan.policy, guarantees.parameters)?.parameters,
     ),
+    recovery: system.recoveryOf?.(plan),
     failoverMs: guarantees?.faultBudget?.failoverMs,
     roundTrips: guarantees?.roundTrips,
     rejections,

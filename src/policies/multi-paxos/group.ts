@@ -50,7 +50,7 @@ export interface Standing {
 }
 
 /** In units of `retryMs`. */
-const ELECTION_TIMEOUT = 3;
+export const ELECTION_TIMEOUT = 3;
 const DEMAND = 2.5;
 
 export class Group implements ReplicaOwner {

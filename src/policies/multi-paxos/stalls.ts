@@ -6,6 +6,8 @@ import type { GroupKit } from "./round.ts";
 
 /** In units of `retryMs`. The pause keeps an overloaded group from electing all the time. */
 const TIMES = { overdue: 1.75, repeatedMin: 0.75, repeatedMax: 2, election: 3, pause: 10 };
+/** From a command to the time when followers ignore a leader that does not answer it. */
+export const STALLED_AFTER = TIMES.overdue + TIMES.repeatedMin;
 const ROUND_TRIPS = 4;
 
 export class Stalls {

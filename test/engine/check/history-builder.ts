@@ -98,6 +98,8 @@ export interface RecordParts {
   readonly machines?: readonly MachineEnd[];
   readonly owners?: RunRecord["owners"];
   readonly ownersLost?: number;
+  readonly recovery?: RunRecord["recovery"];
+  readonly changes?: Plan["changes"];
   readonly rejections?: RunRecord["rejections"];
   readonly longJourneys?: RunRecord["longJourneys"];
   readonly ownTimeUs?: RunRecord["ownTimeUs"];
@@ -124,6 +126,7 @@ export function record(operations: History, parts: RecordParts = {}): RunRecord 
       deadlineMs: DEADLINE_MS,
       operations: [],
       faults: parts.faults ?? [],
+      ...(parts.changes !== undefined && { changes: parts.changes }),
       phases: { healMs: 0, settleMs: parts.settleMs ?? endMs, endMs },
       invariants: [],
       ...(parts.clockSkewMs !== undefined && { clockSkewMs: parts.clockSkewMs }),
@@ -136,6 +139,7 @@ export function record(operations: History, parts: RecordParts = {}): RunRecord 
     machines: parts.machines ?? [],
     owners: parts.owners ?? (() => null),
     ownersLost: parts.ownersLost,
+    recovery: parts.recovery,
     rejections: parts.rejections ?? [],
     longJourneys: parts.longJourneys ?? [],
     ownTimeUs: parts.ownTimeUs ?? ((_machine, fromUs, untilUs) => untilUs - fromUs),

@@ -110,7 +110,7 @@ describe("excused", () => {
     expect(check(["c1 get - 6000..6010!"], without(10))).toHaveLength(1);
   });
 
-  test("operations for half of whose time the network had one message under way", () => {
+  test("operations for more than half of whose time the network had one message under way", () => {
     const during = (fromMs: number, untilMs: number) => ({
       longJourneys: [
         { fromUs: 1_000_000, untilUs: 1_500_000 },
@@ -118,10 +118,10 @@ describe("excused", () => {
       ],
     });
     const failed = ["c1 get - 6000..6500!"];
-    expect(check(failed, during(6250, 7000))).toEqual([]);
-    expect(check(failed, during(5000, 6250))).toEqual([]);
-    expect(check(failed, during(6251, 7000))).toHaveLength(1);
-    expect(check(failed, during(5000, 6249))).toHaveLength(1);
+    expect(check(failed, during(6249, 7000))).toEqual([]);
+    expect(check(failed, during(5000, 6251))).toEqual([]);
+    expect(check(failed, during(6250, 7000))).toHaveLength(1);
+    expect(check(failed, during(5000, 6250))).toHaveLength(1);
     expect(check(failed)).toHaveLength(1);
     // Nothing excuses no answer at all.
     expect(check(["c1 get - 6000..6550? error=deadline"], during(5000, 7000))).toHaveLength(1);
@@ -183,11 +183,46 @@ describe("while nothing is wrong", () => {
     // The others may still have been waiting for it to start.
     expect(failedWith(1, pause("n2", 900), pause("n2"))).toEqual([]);
   });
+
+  describe("with a bound on recovery", () => {
+    const recovery = { boundMs: 0, changeMs: 0, retryMs: 100, triesForMs: Infinity };
+    const owners = () => ["n1", "n2", "n3"];
+
+    test("an outage ends after the bound and one retry, unless it leaves something to repair", () => {
+      const lines = ["c1 set a 1399..1899!", "c2 set b 1400..1900! key=other"];
+      const after = (kind: "pause" | "crash") =>
+        failed(lines, {
+          faults: [{ kind, startMs: 1000, endMs: 1100, machine: "n1" }],
+          recovery: { ...recovery, boundMs: 200 },
+        });
+      expect(after("pause")).toEqual(["c2#1"]);
+      expect(after("crash")).toEqual([]);
+    });
+
+    test("while a replica is lost that can be spared, an operation needs the bound and half of its deadline", () => {
+      const faults: RecordParts["faults"] = [{ kind: "pause", startMs: 2000, endMs: 4000, machine: "n2" }];
+      const within = (boundMs: number, line: string) =>
+        failed([line], { faults, owners, ownersLost: 1, recovery: { ...recovery, boundMs } });
+      expect(within(250, "c1 set a 3000..3500!")).toEqual(["c1#1"]);
+      expect(within(251, "c1 set a 3000..3500!")).toEqual([]);
+      expect(within(251, "c1 set a 1000..1500!")).toEqual(["c1#1"]);
+    });
+
+    test("while members change, it needs the time for that before the policy stops trying", () => {
+      const changes = [{ drain: ["n3"], atMs: 2000 }];
+      const within = (triesForMs: number, line: string) =>
+        failed([line], { changes, recovery: { ...recovery, changeMs: 200, triesForMs } });
+      expect(within(400, "c1 set a 3000..3500!")).toEqual(["c1#1"]);
+      expect(within(399, "c1 set a 3000..3500!")).toEqual([]);
+      expect(within(399, "c1 set a 1000..1500!")).toEqual(["c1#1"]);
+    });
+  });
 });
 
-test("a client that gives less time than the plan must bear with a failure, and still has its answer in time", () => {
+test("a client that gives less than half of the plan's time must bear with a failure, and still has its answer in time", () => {
   const settled = { settleMs: 0 };
   expect(check(["c1 get - 10..15! error=unavailable due=15"], settled)).toEqual([]);
+  expect(check(["c1 get - 10..260! error=unavailable due=260"], settled)).toHaveLength(1);
   expect(check(["c1 get - 10..15! error=unavailable"], settled)).toHaveLength(1);
   expect(check(["c1 get - 10..400 due=15"], settled)).toHaveLength(1);
 });
