@@ -101,6 +101,8 @@ else if (process.argv[2] === "page") await panning(print);
 else if (process.argv[2] === "campaign") await campaigns(print);
 else if (process.argv[2] === "study") studies(print);
 else if (process.argv[2] === "reality") await realityFigures(print, process.argv.slice(3));
+else if (process.argv[2] === "planted")
+  await (await import("./planted.ts")).plantedFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "shrink") await shrinking(print);
 else if (process.argv[2] === "installed") await installedFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "world") await world(print);

@@ -90,7 +90,7 @@ interface Judged {
   readonly behaviour: Behaviour | null;
 }
 
-async function judge(
+export async function judge(
   plan: Plan,
   system: System,
   { bug, invariants }: Pick<HuntOptions, "bug" | "invariants">,

@@ -1,0 +1,54 @@
+/**
+ * Hunts each bug of the bug bank as a nightly job would meet it: in all scenarios, seed after seed, with the default monitors.
+ * `cache-sim bugs` knows the scenario of each.
+ *
+ *     npm run bench -- planted [SECONDS] [FIRST_SEED]
+ */
+import { readdirSync } from "node:fs";
+import { bugs, invariants } from "../../scenarios/bugs/index.ts";
+import type { Bug } from "../../sim/cache/bugs/bug.ts";
+import { judge, planOfBug } from "../../sim/cache/bugs/hunt.ts";
+import { scenario as scenarioNamed } from "./end-to-end.ts";
+
+const scenarios = readdirSync("scenarios").flatMap((file) =>
+  file.endsWith(".yaml") ? [scenarioNamed(file.slice(0, -".yaml".length))] : [],
+);
+
+function cpuSeconds(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1_000_000;
+}
+
+/** What broke, and where. Null if the time was up first. */
+async function search(bug: Bug, firstSeed: number, untilSeconds: number): Promise<string | null> {
+  for (let seed = firstSeed; ; seed++) {
+    for (const scenario of scenarios) {
+      if (cpuSeconds() > untilSeconds) return null;
+      const options = { bug, scenario, invariants };
+      const plan = planOfBug(options, seed);
+      const { broken } = await judge(plan, bug.planted, options);
+      if (broken.length === 0) continue;
+      const { broken: anyway } = await judge(plan, bug.sound, options);
+      const own = broken.filter((invariant) => !anyway.includes(invariant));
+      if (own.length > 0) return `${own.join(", ")} in ${scenario.name}, seed ${seed}`;
+    }
+  }
+}
+
+export async function plantedFigures(
+  print: (line?: string) => void,
+  [seconds = "60", first = "1001"]: readonly string[],
+): Promise<void> {
+  const times: number[] = [];
+  for (const bug of bugs) {
+    const fromSeconds = cpuSeconds();
+    const found = await search(bug, Number(first), fromSeconds + Number(seconds));
+    const took = cpuSeconds() - fromSeconds;
+    if (found !== null) times.push(took);
+    print(`  ${bug.name.padEnd(32)}${took.toFixed(1).padStart(6)} s  ${found ?? "missed"}`);
+  }
+  const median = times.sort((a, b) => a - b)[times.length >> 1];
+  print(
+    `\nFound ${times.length} of ${bugs.length} bugs within ${seconds} s of CPU time each; the median is ${median?.toFixed(1)} s`,
+  );
+}
