@@ -16,6 +16,7 @@ const modules = {
   reaper: "dist/sim/experiments/real/reaper-process.js",
   program: "dist/sim/experiments/real/program/program-process.js",
   "cache-node": "dist/sim/cache/adapter/node-process.js",
+  "measured-node": "dist/sim/cache/calibration/node-process.js",
   echo: "dist/sim/experiments/real/calibrate/echo-process.js",
   systems: "dist/sim/cache/index.js",
   bugs: "dist/scenarios/bugs/index.js",

@@ -14,7 +14,7 @@ import {
   REACH_NEEDS,
 } from "../../src/index.ts";
 import { prefixOf } from "../../src/base/key-names.ts";
-import { describeFrame } from "./adapter/cache-frames.ts";
+import { describeFrame, workOfFrame } from "./adapter/cache-frames.ts";
 import { zonesOf } from "./adapter/cache-members.ts";
 import { describeCacheEvent } from "./adapter/cache-words.ts";
 import { membersAtLast } from "../engine/contract/members.ts";
@@ -87,6 +87,7 @@ export function createCacheSystem(
     describeFrame,
     messages: MESSAGE_TYPES,
     kindOf: messageTypeOf,
+    workOf: workOfFrame,
     exchangeOf,
     stateChanges: HEALTH_CHANGES,
     states: STATES,

@@ -71,7 +71,7 @@ export async function drawFromFile(
   if (problems.length > 0) throw new UsageError(problems);
   const read = under === undefined ? scenarioIn(file, policy) : scenarioUnder(file, under);
   const recordings = createRecordings();
-  const complete = await recordings.complete(read, file);
+  const complete = await recordings.complete(read, file, [policy]);
   printLines(process.stderr, recordings.remarks());
   const [given = complete] = withGivenReleases([complete], release, cwd);
   printLines(process.stderr, releaseRemarks([given]));

@@ -7,9 +7,9 @@ import { UsageError } from "./usage-error.ts";
 export function createRecordings(): RecordingReader {
   const reader = createRecordingReader();
   return {
-    async complete(scenario, file) {
+    async complete(scenario, file, policies) {
       try {
-        return await reader.complete(scenario, file);
+        return await reader.complete(scenario, file, policies);
       } catch (error) {
         if (error instanceof RecordingError) throw new UsageError(error.message.split("\n").map(visible));
         throw error;

@@ -22,7 +22,7 @@ const LISTEN_PORT = 7400;
 const OF_CLUSTERS = ["expect", "secret", "name", "zone", "advertise", "proxy", "replication"] as const;
 
 /** A server's own bounds; values and keys of clients are longer than those of most programs. */
-const LIMITS: Partial<Limits> = {
+export const LIMITS: Partial<Limits> = {
   keyBytesMax: 16_384,
   valueBytesMax: 16_777_216,
   recordsMax: 20_000_000,

@@ -10,6 +10,8 @@ import {
 } from "../../../src/index.ts";
 import { WIRE_FORMATS, WIRE_VERSION, type WireFormat } from "../../../src/wire/codec.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import type { MessageWork } from "../../engine/world/machines/cpu-costs.ts";
+import { workOf } from "./message-work.ts";
 
 const [USUAL] = WIRE_FORMATS as readonly [WireFormat];
 const VERSION = WIRE_VERSION + 1;
@@ -51,6 +53,15 @@ export const FRAME_BYTES_MAX = 16_777_216;
 
 /** All frames share it, because creating a codec takes longer than reading a frame. */
 export const tracedFrames = createCodec({ frameBytesMax: FRAME_BYTES_MAX, formats: ALL_FORMATS });
+
+export function workOfFrame(frame: Uint8Array): MessageWork {
+  try {
+    return workOf(tracedFrames.decode(withoutStamp(frame)));
+  } catch {
+    // The network has damaged it.
+    return { kind: "", records: 0 };
+  }
+}
 
 export function describeFrame(frame: Uint8Array): unknown {
   try {

@@ -14,6 +14,19 @@ import { scenarioFile } from "../scenario-files.ts";
 import { asUsageError, loadedOrThrow, UsageError } from "../usage-error.ts";
 
 async function calibrate(context: CliContext, flags: CalibrateFlags, word?: string): Promise<ExitCode> {
+  if (flags.cpu !== undefined) {
+    if (
+      [word, flags.network, flags.disk, flags.column, flags.unit, flags.decimal].some(
+        (given) => given !== undefined,
+      )
+    )
+      throw new UsageError(
+        "--cpu goes only with --policy and --folder: measure latencies in a command of their own",
+      );
+    const { calibrateCpuCosts } = await import("./calibrate-cpu.ts");
+    return calibrateCpuCosts(context, flags.cpu, flags);
+  }
+  if (flags.policy !== undefined) throw new UsageError("--policy is for CPU costs: add --cpu FILE");
   const { stdout, stderr } = context.process;
   const cwd = context.process.cwd();
   const file = word === undefined ? null : scenarioFile(word, cwd);

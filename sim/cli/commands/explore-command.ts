@@ -98,10 +98,11 @@ function refuseSameNames(studies: readonly { readonly file: string; readonly stu
 
 async function withRecordings(study: Study, file: string, recordings: RecordingReader): Promise<Study> {
   const conditions: Condition[] = [];
+  const policies = study.candidates.map(({ policy }) => policy);
   for (const condition of study.conditions) {
     const scenarios = new Map<string, Scenario>();
     for (const [setting, scenario] of condition.scenarios) {
-      scenarios.set(setting, await recordings.complete(scenario, file));
+      scenarios.set(setting, await recordings.complete(scenario, file, policies));
     }
     conditions.push({ ...condition, scenarios });
   }

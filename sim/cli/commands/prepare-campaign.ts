@@ -98,7 +98,7 @@ export async function prepareCampaign(
     cwd,
   );
   for (const [index, job] of found.entries()) {
-    const scenario = await recordings.complete(scenarios[index] as Scenario, job.file);
+    const scenario = await recordings.complete(scenarios[index] as Scenario, job.file, [job.policy]);
     drawn.push({
       ...job,
       scenario: strategy === undefined ? scenario : { ...scenario, strategy },

@@ -11,6 +11,7 @@ import type { Plan } from "./plan.ts";
 import type { Programs } from "./programs.ts";
 import type { OperationAnswer, OperationRequest, Workload } from "./workload.ts";
 import type { TrialCatalog, TrialScenario } from "./trials.ts";
+import type { MessageWork } from "../world/machines/cpu-costs.ts";
 
 /**
  * The state of a machine at one moment. It must not change with the machine, so keep a reference to an
@@ -279,6 +280,8 @@ export interface System {
   kindOf?(frame: Uint8Array): string | null;
   /** The bounds that `operations-end` holds the subject of a plan to. Default: the plan's time to settle. */
   recoveryOf?(plan: Plan): Recovery | undefined;
+  /** For calibrated CPU costs. Default: the kind of `kindOf`, without records. */
+  workOf?(frame: Uint8Array): MessageWork;
   /** For systems whose nodes have `recall`. Null for a frame that cannot be read. */
   exchangeOf?(frame: Uint8Array): Exchange | null;
   /** The states that machines report, as `aspect state`. A fault can wait for one. */

@@ -28,6 +28,7 @@ export type ThreadModule =
   | "reaper"
   | "program"
   | "cache-node"
+  | "measured-node"
   | "echo"
   | "systems"
   | "bugs";

@@ -4,16 +4,22 @@ import { WORKLOAD_KINDS } from "../plan/workload-kinds.ts";
 import { readRecording } from "./read-recording.ts";
 import type { Recorded } from "../plan/recorded/recorder.ts";
 import { RecordingError } from "../plan/recorded/recording.ts";
+import { memoized } from "../kernel/collections.ts";
+import { renderProblem, type Loaded } from "../plan/load/load-problem.ts";
+import type { Calibration } from "../plan/scenario/calibration.ts";
+import { cpuCostsOf } from "../plan/scenario/scenario-cpu.ts";
+import { readCalibration } from "./read-calibration.ts";
 
-/** Reads recorded traces, each once. */
+/** Reads the files that scenarios name, each once: recorded traces and calibrations. */
 export interface RecordingReader {
   /**
-   * Adds the rows of its recorded trace to a scenario, if it has one.
+   * Adds the rows of its recorded trace to a scenario, and the costs of its calibration, if it has them.
    *
-   * @param file the scenario's file; the path of the trace is relative to its folder
-   * @throws RecordingError if the trace cannot be used
+   * @param file the scenario's file; their paths are relative to its folder
+   * @param policies the calibration must have these
+   * @throws RecordingError if one cannot be used
    */
-  complete(scenario: Scenario, file: string): Promise<Scenario>;
+  complete(scenario: Scenario, file: string, policies?: readonly string[]): Promise<Scenario>;
   /** One line for each trace with rows that could not be used. */
   remarks(): string[];
 }
@@ -21,11 +27,29 @@ export interface RecordingReader {
 export function createRecordingReader(): RecordingReader {
   const read = new Map<string, Promise<Recorded>>();
   const remarks: string[] = [];
+  const calibrations = new Map<string, Loaded<Calibration>>();
+
+  function calibrated(scenario: Scenario, file: string, policies: readonly string[]): Scenario {
+    const { cpu } = scenario;
+    if (cpu?.calibration === undefined) return scenario;
+    const path = besideFile(file, cpu.calibration.file);
+    const loaded = memoized(calibrations, path, () => readCalibration(path));
+    if (!loaded.ok) throw new RecordingError(loaded.problems.map(renderProblem).join("\n"));
+    const completed = { ...cpu, calibration: { file: cpu.calibration.file, content: loaded.value } };
+    try {
+      for (const policy of policies) cpuCostsOf(completed, policy);
+    } catch (error) {
+      throw new RecordingError(`${file}: ${(error as RangeError).message}`);
+    }
+    return { ...scenario, cpu: completed };
+  }
+
   return {
-    async complete(scenario, file) {
+    async complete(given, file, policies = []) {
+      const scenario = calibrated(given, file, policies);
       const { trace } = scenario.workload;
       if (trace === undefined || trace.recording !== undefined) return scenario;
-      const path = isAbsolute(trace.file) ? trace.file : join(dirname(file), trace.file);
+      const path = besideFile(file, trace.file);
       const key = JSON.stringify([path, trace]);
       let reading = read.get(key);
       if (reading === undefined) {
@@ -41,6 +65,10 @@ export function createRecordingReader(): RecordingReader {
     },
     remarks: () => remarks,
   };
+}
+
+function besideFile(file: string, path: string): string {
+  return isAbsolute(path) ? path : join(dirname(file), path);
 }
 
 /** Checks that the trace has enough rows for a run, and that touches have a time to live. */

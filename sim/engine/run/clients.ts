@@ -24,7 +24,9 @@ export interface Servers {
   /** The system running on a machine, or null while the machine is down. */
   node(machine: string): SystemNode | null;
   /** Runs a function on a machine that is up, as soon as it is free. */
-  enter(machine: string, work: () => void): void;
+  enter(machine: string, work: () => void, request: OperationRequest): void;
+  /** The system on that machine has answered. */
+  answered?(machine: string, answer: OperationAnswer): void;
   /**
    * True if nobody knows when a machine takes up a request. An answer that comes after the client has given up
    * then shows that it was before.
@@ -178,19 +180,26 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
     function notedLate(): void {
       if (recorded !== null) recorded.takenUs = kernel.nowUs;
     }
-    servers.enter(machine, () => {
-      if (kernel.nowUs > callUs) {
-        operation.takenUs = kernel.nowUs;
-        notedLate();
-      }
-      node.perform(request).then(
-        (answer) => operation.settle(answer),
-        (error: unknown) => {
-          servers.failed(machine, error);
-          operation.settle(unanswered(`threw: ${String(error)}`));
-        },
-      );
-    });
+    servers.enter(
+      machine,
+      () => {
+        if (kernel.nowUs > callUs) {
+          operation.takenUs = kernel.nowUs;
+          notedLate();
+        }
+        node.perform(request).then(
+          (answer) => {
+            servers.answered?.(machine, answer);
+            operation.settle(answer);
+          },
+          (error: unknown) => {
+            servers.failed(machine, error);
+            operation.settle(unanswered(`threw: ${String(error)}`));
+          },
+        );
+      },
+      request,
+    );
   }
 
   function runClient(client: number, operations: readonly PlanOperation[]): void {

@@ -2,7 +2,7 @@
 import { createOverridingChooser, type OverridingChooser } from "../kernel/choices.ts";
 import { createKernel, type Kernel, type KernelOptions } from "../kernel/kernel.ts";
 import { createTripwire, type Tripwire } from "../kernel/tripwire.ts";
-import { chargedPort } from "../world/machines/cpu-costs.ts";
+import { chargedPort, createCpuMeters } from "../world/machines/cpu-meter.ts";
 import { MachineStopped } from "../world/machines/hooks.ts";
 import { machinesByLane } from "../world/machines/lanes.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
@@ -142,7 +142,15 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
       hooks: { detours: plan.detours ?? {}, untilUs: Math.round(plan.phases.healMs * 1000) },
       kindOf: (frame) => system.kindOf?.(frame) ?? null,
       syncLatency: plan.disk?.sync,
-      cpu: plan.cpu,
+      createCpuMeter:
+        plan.cpu &&
+        createCpuMeters(
+          kernel,
+          plan.cpu,
+          describeOnce(
+            (frame) => system.workOf?.(frame) ?? { kind: system.kindOf?.(frame) ?? "", records: 0 },
+          ),
+        ),
       hasStrictSyncs: hasRule(plan, "strict-syncs"),
       uptimesMs: plan.cluster.uptimesMs,
       clocksStopMs: plan.cluster.clocksStopMs,
@@ -157,11 +165,14 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
   const clients = createClients(kernel, plan, system.workload, {
     node: (machine) => (host === undefined ? (nodes.get(machine) ?? null) : host.through(machine)),
     areOutside: host?.clientMachine === null,
-    enter(machine, work) {
+    enter(machine, work, { f, input }) {
       const clientMachine = host === undefined ? machine : host.clientMachine;
       if (clientMachine === null) work();
-      else world.machine(clientMachine).enter(work, plan.cpu?.operationUs);
+      else world.machine(clientMachine).enter(work, world.machine(clientMachine).cpu?.callUs(f, input));
     },
+    ...(plan.cpu !== undefined && {
+      answered: (machine, answer) => world.machine(machine).cpu?.answer(answer),
+    }),
     failed(machine, error) {
       if (error instanceof MachineStopped) return;
       rejections.push({ machine, message: `an operation threw ${describeError(error)}` });
@@ -187,7 +198,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
     const port = system.connect?.(env, plan);
     if (port === undefined) return env;
     const machine = world.machine(env.id);
-    const charged = plan.cpu === undefined ? port : chargedPort(port, plan.cpu, machine.processor);
+    const charged = machine.cpu === null ? port : chargedPort(port, machine.cpu, machine.processor);
     return changedEnv(env, { network: world.network.watchConnected(machine, charged) });
   }
 }
@@ -230,8 +241,8 @@ function createObservations(host: Host | undefined): Observations {
  * Describes each frame once. The same frame is described when it is sent and when it arrives, and often goes
  * to several peers.
  */
-function describeOnce(describe: (frame: Uint8Array) => unknown): (frame: Uint8Array) => unknown {
-  const described = new WeakMap<Uint8Array, unknown>();
+function describeOnce<Description>(describe: (frame: Uint8Array) => Description): typeof describe {
+  const described = new WeakMap<Uint8Array, Description>();
   return (frame) => {
     const known = described.get(frame);
     if (known !== undefined) return known;

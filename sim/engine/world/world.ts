@@ -8,7 +8,7 @@ import {
   type SimulatedDisk,
 } from "./disks/disk.ts";
 import { createHookBoard, type HookBoard, type HookOptions } from "./machines/hooks.ts";
-import type { CpuCosts } from "./machines/cpu-costs.ts";
+import type { CreateCpuMeter } from "./machines/cpu-meter.ts";
 import { lanesOf } from "./machines/lanes.ts";
 import { createJourneys, type KindOf } from "./network/journeys.ts";
 import type { LatencyModel } from "./network/latency.ts";
@@ -66,7 +66,7 @@ export interface WorldOptions {
   /** The latency of a sync of the disks. */
   readonly syncLatency?: LatencyModel | undefined;
   /** Default: work takes no time. */
-  readonly cpu?: CpuCosts | undefined;
+  readonly createCpuMeter?: CreateCpuMeter | undefined;
   /** See `FileTree.isStrict`. */
   readonly hasStrictSyncs?: boolean | undefined;
   /**
@@ -99,7 +99,7 @@ export function createWorld(
     kindOf = () => null,
     syncLatency = DEFAULT_SYNC_LATENCY,
     hasStrictSyncs = false,
-    cpu,
+    createCpuMeter,
     uptimesMs,
     clocksStopMs = Infinity,
     release = PRESENT,
@@ -128,7 +128,7 @@ export function createWorld(
       stillFromUs: Math.round(clocksStopMs * 1000),
       release,
       createProcessor: processorOf,
-      cpu,
+      createCpuMeter: createCpuMeter ?? null,
     }),
   );
   const byId = new Map(machines.map((machine) => [machine.id, machine]));

@@ -3,6 +3,7 @@ import { whyUnmeasurable } from "../../engine/check/measures/expectations.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import type { StudyRow } from "./explore.ts";
 import { conditionName, isAbout, someScenario, type Study } from "./study.ts";
+import { withCalibrationError } from "./model-error.ts";
 
 /** The cheapest candidate that meets every bound, and why the others do not qualify. */
 export interface BoundVerdict {
@@ -110,7 +111,9 @@ function eliminationOf(study: Study, rows: readonly StudyRow[]): Elimination | n
 }
 
 function judge(bound: Bound, row: StudyRow, index: number): "met" | "crossed" | "doubtful" {
-  const { value, low, high, isOpen } = row.estimates[index] ?? { value: null, low: NaN, high: NaN };
+  const { value, low, high, isOpen } = withCalibrationError(
+    row.estimates[index] ?? { value: null, low: NaN, high: NaN },
+  );
   if (value === null) return measureByName(bound.measure)?.isBestUnmeasured === true ? "met" : "crossed";
   const isDoubtful = isOpen === true && bound.operator.startsWith("<");
   if (!isDoubtful && meets(bound, worstOf(bound, value, low, high))) return "met";

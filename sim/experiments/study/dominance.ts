@@ -1,5 +1,6 @@
 import { measureByName } from "../../engine/check/measures/index.ts";
 import type { StudyReport, StudyRow } from "./explore.ts";
+import { areWithinError } from "./model-error.ts";
 
 /** One policy dominates another under a condition: it is better in some measure and worse in none. */
 export interface Dominance {
@@ -36,6 +37,7 @@ function compare(name: string, a: StudyRow, b: StudyRow, index: number): "better
   if (ours === undefined || theirs === undefined || ours.value === null || theirs.value === null) {
     return "equal";
   }
+  if (areWithinError(ours, theirs)) return "equal";
   const { better, unit } = measureByName(name) ?? {};
   const sign = better === "less" ? 1 : -1;
   const isRare = unit === "share" || unit === "per thousand";

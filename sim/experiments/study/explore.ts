@@ -16,6 +16,7 @@ import {
 } from "./study.ts";
 import { latencyByRegion, type RegionLatency } from "./regions.ts";
 import type { Sweep } from "./sweep.ts";
+import { areWithinError, throughputModelOf } from "./model-error.ts";
 
 /**
  * The result of a study. It depends only on the study and not on the number of workers, unless the study was
@@ -209,6 +210,17 @@ function reportOf(
       cells.flatMap((cell) => figures(cell, index)),
     ),
   );
+  const estimatesOf = new Map(
+    cells.map((cell) => {
+      const model = throughputModelOf(cell.condition.scenarios.get(cell.candidate.setting) as Scenario);
+      const estimates = shown.map((measure, index) => ({
+        ...sampler.estimate(measure, figures(cell, index), worst[index] ?? null),
+        ...(measure.name === "throughput" && { model }),
+      }));
+      return [cell, estimates];
+    }),
+  );
+  const estimateOf = (cell: Cell, index: number): Estimate => estimatesOf.get(cell)?.[index] as Estimate;
   const rows = cells.map((cell): StudyRow => {
     const base = cells.find(
       ({ condition, candidate }) => condition === cell.condition && candidate.name === study.baseline,
@@ -228,12 +240,14 @@ function reportOf(
       policy: name,
       ranAs: { policy, setting, under: scenarioName(setting, cell.condition) },
       promises: cell.promises,
-      estimates: shown.map((measure, index) =>
-        sampler.estimate(measure, figures(cell, index), worst[index] ?? null),
-      ),
-      differences: shown.map((measure, index) =>
-        sampler.difference(measure, paired(cell, base, index), paired(base, cell, index)),
-      ),
+      estimates: shown.map((_, index) => estimateOf(cell, index)),
+      differences: shown.map((measure, index) => ({
+        ...sampler.difference(measure, paired(cell, base, index), paired(base, cell, index)),
+        ...(cell !== base &&
+          areWithinError(estimateOf(cell, index), estimateOf(base, index)) && {
+            isWithinError: true as const,
+          }),
+      })),
       broken: tallyBroken(cell.runs),
       failed: tallyFailed(cell.runs),
       curves: addCurves(cell.runs.map(({ curves }) => curves)),

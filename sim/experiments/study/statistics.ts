@@ -11,6 +11,17 @@ export interface Estimate {
   readonly isOpen?: true;
   /** The number of runs in which what is measured never ended, if there are any. The value leaves them out. */
   readonly endlessCount?: number;
+  /** Of a throughput. */
+  readonly model?: ThroughputModel;
+  /** Of a difference in throughput: it is too small for the model to say which policy is ahead. */
+  readonly isWithinError?: true;
+}
+
+export interface ThroughputModel {
+  /** Where the CPU costs come from. */
+  readonly cpu: "calibrated" | "assumed" | "none";
+  /** The ratio of two policies' throughput may be wrong by this share. */
+  readonly error: number;
 }
 
 const RESAMPLES = 400;

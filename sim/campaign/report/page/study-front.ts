@@ -54,8 +54,10 @@ function isBeaten(
 ): boolean {
   return rows.some((other) => {
     const gains = [across, up].map((measure) => {
-      const gain = (valueOf(row, measure) ?? Number.NaN) - (valueOf(other, measure) ?? Number.NaN);
-      return data.better[measure] === "less" ? gain : -gain;
+      const [own, its] = [valueOf(row, measure) ?? Number.NaN, valueOf(other, measure) ?? Number.NaN];
+      const error = row.estimates[measure]?.model?.error ?? 0;
+      if (Math.max(own, its) <= Math.min(own, its) * (1 + error)) return 0;
+      return data.better[measure] === "less" ? own - its : its - own;
     });
     return gains.every((gain) => gain >= 0) && gains.some((gain) => gain > 0);
   });

@@ -19,6 +19,7 @@ import { drawOperations } from "./draw-plan-operations.ts";
 import { drawTraceExcerpt } from "./draw-plan-recorded.ts";
 import { drawRounds } from "./draw-plan-rounds.ts";
 import { smallWorldOf } from "./draw-plan-world.ts";
+import { cpuCostsOf } from "../scenario/scenario-cpu.ts";
 
 export interface PlanChoice {
   /** A whole number, zero or more. */
@@ -154,7 +155,7 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
     },
     ...(releases !== undefined && { releases: structuredClone(releases) }),
     network: structuredClone(withRegionLinks(network)),
-    ...(scenario.cpu !== undefined && { cpu: { ...scenario.cpu } }),
+    ...(scenario.cpu !== undefined && { cpu: cpuCostsOf(scenario.cpu, policy) }),
     ...(cluster.durability === "journal" && { disk: { sync: { ...disk.sync } } }),
     clients: [...clients, ...audit.clients],
     ...(isSpoken && { protocol }),

@@ -1,21 +1,71 @@
 /** CPU costs as a scenario writes them. */
 import { z } from "zod";
-import type { CpuCosts } from "../../world/machines/cpu-costs.ts";
+import { CORES_MAX, type CpuCosts } from "../../world/machines/cpu-costs.ts";
 import { duration } from "../../world/quantities/quantity.ts";
+import { type Calibration, handlersOf } from "./calibration.ts";
+
+export interface ScenarioCpu extends CpuCosts {
+  /** The content is there once the file has been read. */
+  readonly calibration?: { readonly file: string; readonly content?: Calibration };
+}
 
 const cost = duration.prefault("0ms");
 
 export const scenarioCpu = z
   .strictObject({
+    calibration: z
+      .string()
+      .min(1)
+      .max(1024)
+      .optional()
+      .describe(
+        "A file of `cache-sim calibrate --cpu`, relative to this one, in place of the four assumed costs.",
+      ),
+    cores: z
+      .int()
+      .min(1)
+      .max(CORES_MAX)
+      .optional()
+      .describe("All machines and clients share so many cores. Default: each has its own."),
     operation: cost.describe("For an operation, on the machine that its client calls."),
     message: cost.describe("For a message, on the sender and again on the receiver."),
     kilobyte: cost.describe("For 1,000 bytes of a message, in addition."),
     sync: cost.describe("For a sync of the disk, apart from the wait for it (disk.sync)."),
   })
-  .describe("CPU time. Each machine has one core, for which work queues. Default: work takes no time.")
-  .transform(({ operation, message, kilobyte, sync }): CpuCosts => ({
+  .describe("CPU time. Each machine has one thread, for which work queues. Default: work takes no time.")
+  .refine(
+    ({ calibration, operation, message, kilobyte, sync }) =>
+      calibration === undefined || operation + message + kilobyte + sync === 0,
+    "a calibration has all costs: take out operation, message, kilobyte and sync",
+  )
+  .transform(({ calibration, cores, operation, message, kilobyte, sync }): ScenarioCpu => ({
     operationUs: Math.round(operation * 1000),
     messageUs: Math.round(message * 1000),
     kilobyteUs: Math.round(kilobyte * 1000),
     syncUs: Math.round(sync * 1000),
+    ...(cores !== undefined && { cores }),
+    ...(calibration !== undefined && { calibration: { file: calibration } }),
   }));
+
+/**
+ * The costs for the plans of a policy.
+ *
+ * @throws RangeError if the calibration lacks the policy, or has not been read
+ */
+export function cpuCostsOf({ calibration, ...costs }: ScenarioCpu, policy: string): CpuCosts {
+  if (calibration === undefined) return costs;
+  const { file, content } = calibration;
+  if (content === undefined) {
+    throw new RangeError(
+      `the calibration ${file} has not been read: complete the scenario by a createRecordingReader`,
+    );
+  }
+  const handlers = handlersOf(content, policy);
+  if (handlers === undefined) {
+    throw new RangeError(
+      `the calibration ${file} has no costs of ${policy}, only of ${Object.keys(content.policies).join(", ")}: ` +
+        "run cache-sim calibrate --cpu again, with a --policy for each",
+    );
+  }
+  return { ...costs, measured: structuredClone({ system: content.system, handlers }) };
+}

@@ -52,8 +52,8 @@ export interface DiskHost {
   readonly lane: number;
   /** Runs a function as soon as the machine is free. */
   enter(work: () => void): void;
-  /** Charges the machine for a sync. */
-  noteSync?(): void;
+  /** Charges the machine for its work. */
+  readonly cpu?: { append(bytes: number): void; sync(): void } | null;
 }
 
 /** What a disk needs to know about the incarnation of the machine that uses it. */
@@ -282,6 +282,7 @@ export class SimulatedDisk {
         return;
       }
       this.file.append(bytes);
+      this.host.cpu?.append(bytes.length);
       this.statistics.bytesWritten += bytes.length;
       this.trace("disk.append", { bytes: bytes.length });
       call.resolve();
@@ -311,7 +312,7 @@ export class SimulatedDisk {
 
   private countSync(): void {
     this.statistics.syncs++;
-    this.host.noteSync?.();
+    this.host.cpu?.sync();
   }
 
   private syncNow(): BlockingSync {

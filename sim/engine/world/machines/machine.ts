@@ -14,7 +14,7 @@ import type { DiskPort } from "../disks/disk-port.ts";
 import { type ClockOwner, createMachineClock, createMachineTimers } from "../clocks/machine-clock.ts";
 import type { Endpoint, Network } from "../network/network.ts";
 import type { CreateProcessor, Processor } from "./processor.ts";
-import { type CpuCosts, frameCostUs } from "./cpu-costs.ts";
+import type { CpuMeter, CreateCpuMeter } from "./cpu-meter.ts";
 import { PRESENT } from "./release.ts";
 import type { SocketsPort } from "../sockets/port.ts";
 import type { WorldSockets } from "../sockets/sockets.ts";
@@ -52,6 +52,8 @@ export interface Machine extends Endpoint {
   /** How many actions of incarnations that were over have been dropped. */
   readonly ghostCount: number;
   readonly processor: Processor;
+  /** Null if work takes no time. */
+  readonly cpu: CpuMeter | null;
   readonly hardware: HardwareClock;
   readonly disk: SimulatedDisk;
   /** @param release what the machine runs from now on; by default what it ran before */
@@ -110,7 +112,7 @@ export interface MachineOptions {
   /** The release that it runs at first. */
   readonly release: string;
   readonly createProcessor: CreateProcessor;
-  readonly cpu: CpuCosts | undefined;
+  readonly createCpuMeter: CreateCpuMeter | null;
 }
 
 export function createMachine(kernel: Kernel, options: MachineOptions): Machine {
@@ -130,11 +132,11 @@ class SimulatedMachine implements Machine {
   bootedAtUs = 0;
   ghostCount = 0;
   readonly processor: Processor;
+  readonly cpu: CpuMeter | null;
   readonly hardware: HardwareClock;
   /** Whether each later incarnation has a monotonic clock that begins at 0. */
   private readonly countsAnew: boolean;
   private readonly kernel: Kernel;
-  private readonly cpu: CpuCosts | undefined;
   private readonly peers: readonly string[];
   private readonly network: () => Network;
   private readonly stillFromUs: number;
@@ -169,8 +171,7 @@ class SimulatedMachine implements Machine {
     this.randomSite = site(`random/${id}`);
     this.killSite = site(`kill/${id}`);
     this.processor = options.createProcessor(kernel, id, lane);
-    this.cpu = options.cpu;
-    if (this.cpu !== undefined) this.processor.enableCosts();
+    this.cpu = options.createCpuMeter?.(this.processor, lane) ?? null;
     this.hardware = createHardwareClock(kernel, uptimeUs ?? 0);
     this.countsAnew = uptimeUs !== null;
   }
@@ -187,11 +188,7 @@ class SimulatedMachine implements Machine {
 
   receive(from: string, frame: Uint8Array): void {
     if (this.processor.isFree) this.handleFrame(from, frame);
-    else this.processor.enter(() => this.handleFrame(from, frame), this.cpu && frameCostUs(this.cpu, frame));
-  }
-
-  noteSync(): void {
-    if (this.cpu !== undefined) this.processor.spend(this.cpu.syncUs);
+    else this.processor.enter(() => this.handleFrame(from, frame), this.cpu?.arrivalUs(from, frame));
   }
 
   reset(peer: string): void {
@@ -266,6 +263,7 @@ class SimulatedMachine implements Machine {
     kernel.trace(event, id, { incarnation });
     kernel.cancelLane(lane);
     this.processor.clear();
+    this.cpu?.crash();
     this.stopCalculating();
     notifyPeers();
     this.observer.crashed(id, incarnation);
@@ -371,7 +369,10 @@ class SimulatedMachine implements Machine {
 
   private environment(current: Incarnation, incarnation: number): MachineEnv {
     const { kernel, id, lane, peers, network, observer, randomSite, release } = this;
-    const diskPort = (): DiskPort => this.disk.port(current);
+    const diskPort = (): DiskPort => {
+      const port = this.disk.port(current);
+      return this.cpu?.paced(port) ?? port;
+    };
     let socketsPort: SocketsPort | null = null;
     const sockets = (): SocketsPort => (socketsPort ??= this.socketsOf(current));
     const timers = createMachineTimers(kernel, current, this.stillFromUs);
@@ -387,9 +388,14 @@ class SimulatedMachine implements Machine {
         self: id,
         peers,
         send: (to, frame) => {
-          if (this.cpu !== undefined && current.isAlive) this.processor.spend(frameCostUs(this.cpu, frame));
-          if (current.isAlive) network().send(this, to, frame);
-          else this.ghostCount++;
+          if (!current.isAlive) this.ghostCount++;
+          else if (this.cpu === null) network().send(this, to, frame);
+          else
+            this.cpu.send(
+              to,
+              frame,
+              (isBehind) => current.isAlive && network().send(this, to, frame, isBehind),
+            );
         },
         onFrame(receive) {
           current.receive = receive;

@@ -2,6 +2,7 @@ import type { Cause } from "../../kernel/cause.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
 import { mixInt } from "../../kernel/mix.ts";
 import type { TimeSpan } from "../../kernel/time-span.ts";
+import type { SharedCores } from "./shared-cores.ts";
 
 /**
  * Decides when the code of a machine runs. While the machine is busy, arrivals, timers, calls and resets wait
@@ -13,7 +14,7 @@ import type { TimeSpan } from "../../kernel/time-span.ts";
  *   late even if it has nothing else to do.
  *
  * The CPU costs of a plan use the same queue. An arrival or a call takes effect at the end of its cost. What the
- * machine then sends leaves at once, and delays the next event.
+ * machine then spends delays the next event.
  */
 
 /** What keeps a processor busy. If there are several, any pause stops it, and the largest cost applies. */
@@ -60,6 +61,12 @@ export class Processor {
   private costUs = 0;
   /** What queued events cost besides. Null unless the plan has CPU costs. */
   private ownCostsUs: Map<Scheduled, number> | null = null;
+  /** Null if the machine has a core of its own. */
+  private cores: SharedCores | null = null;
+  /** What an event costs besides if the machine was idle. */
+  private wakeUs = 0;
+  /** When the last event ran. */
+  private ranAtUs = 0;
   /** No event begins before this time. See `spend`. */
   private spentUntilUs = 0;
   /** In a pause: the time that the first event in the queue still costs. */
@@ -85,18 +92,23 @@ export class Processor {
   }
 
   /** From now on, `enter` and `spend` may be given costs. */
-  enableCosts(): void {
+  enableCosts(cores: SharedCores | null = null, wakeUs = 0): void {
+    this.cores = cores;
+    this.wakeUs = wakeUs;
     this.ownCostsUs = new Map();
     this.isFree = false;
   }
 
-  /** Charges for work that the running event has done. */
-  spend(us: number): void {
+  /** Charges for work that the running event has done. Returns when that work ends. */
+  spend(us: number): number {
     const { kernel } = this;
     this.usedUs += us;
-    this.spentUntilUs = Math.max(kernel.nowUs, this.spentUntilUs) + us;
+    this.spentUntilUs = this.endOf(us);
     const event = this.first();
-    if (event !== undefined && event.due !== NEVER) kernel.reschedule(event, event.due + us);
+    // With shared cores, the event has booked its time already. It only must not end before this work.
+    if (event !== undefined && event.due !== NEVER)
+      kernel.reschedule(event, Math.max(event.due + us, this.spentUntilUs));
+    return this.spentUntilUs;
   }
 
   impose(owner: object, burden: Burden): void {
@@ -127,6 +139,8 @@ export class Processor {
    */
   enter(work: () => void, ownUs = 0): Scheduled | null {
     const { kernel, lane } = this;
+    if (this.busySinceUs === null && Math.max(this.ranAtUs, this.spentUntilUs) < kernel.nowUs)
+      ownUs += this.wakeUs;
     if (this.busySinceUs === null && this.costUs + ownUs === 0 && this.spentUntilUs <= kernel.nowUs) {
       kernel.enterLane(lane);
       this.perform(work);
@@ -172,6 +186,7 @@ export class Processor {
   }
 
   private perform(work: () => void): void {
+    this.ranAtUs = this.kernel.nowUs;
     work();
     for (const [owner, countdown] of this.countdowns) {
       if (--countdown.left > 0) continue;
@@ -194,7 +209,13 @@ export class Processor {
     }
     this.busySinceUs ??= kernel.nowUs;
     this.leftUs = Math.min(leftUsMax, this.costUs + (this.ownCostsUs?.get(event) ?? 0));
-    kernel.reschedule(event, this.isPaused ? NEVER : Math.max(kernel.nowUs, this.spentUntilUs) + this.leftUs);
+    kernel.reschedule(event, this.isPaused ? NEVER : this.endOf(this.leftUs));
+  }
+
+  /** When work ends that begins as soon as it can. */
+  private endOf(us: number): number {
+    const readyUs = Math.max(this.kernel.nowUs, this.spentUntilUs);
+    return this.cores === null ? readyUs + us : this.cores.run(readyUs, us);
   }
 
   /** Applies the present burdens to the first event of the queue. */

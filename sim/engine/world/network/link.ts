@@ -48,6 +48,8 @@ export interface Link {
   idleFromUs: number;
   /** The latest arrival of an ordered message. The next ordered message must arrive later. */
   lastDueUs: number;
+  /** What chose the latency of the last message. */
+  lastQuantile: number;
   /** The latest arrival of an ordered message that no condition can change any more. */
   lastSettledDueUs: number;
   /**
@@ -111,6 +113,7 @@ export function createLink(from: Endpoint, to: Endpoint, place: number, settings
     queueBytes: 0,
     idleFromUs: 0,
     lastDueUs: 0,
+    lastQuantile: 0,
     lastSettledDueUs: 0,
     flights: NO_FLIGHTS,
     flightsMax: FLIGHTS_MAX_FIRST,

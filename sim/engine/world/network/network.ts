@@ -55,8 +55,12 @@ export interface Network {
    * messages. From then on the network does not announce the machine's crashes, because its connections do.
    */
   watchConnected(machine: Endpoint, port: NetworkPort): NetworkPort;
-  /** Sends one frame. The sender must not change the bytes afterwards. */
-  send(from: Endpoint, to: string, frame: Uint8Array): void;
+  /**
+   * Sends one frame. The sender must not change the bytes afterwards.
+   *
+   * @param isBehind it is in the same packet as the frame before, and has the same latency
+   */
+  send(from: Endpoint, to: string, frame: Uint8Array, isBehind?: boolean): void;
   /** Sends a reset to every machine that `crashed` can reach. */
   announceCrash(crashed: Endpoint): void;
   /** Applies a condition to links until its owner lifts it. */
@@ -134,7 +138,7 @@ class SimulatedNetwork implements Network {
     this.kindOf = kindOf;
   }
 
-  send(from: Endpoint, to: string, frame: Uint8Array): void {
+  send(from: Endpoint, to: string, frame: Uint8Array, isBehind = false): void {
     const { kernel, statistics, transit, journeys } = this;
     const link = this.routes.between(from, to);
     const { cause, chooser } = kernel;
@@ -162,7 +166,8 @@ class SimulatedNetwork implements Network {
     }
     const mayOvertake =
       link.reorder > 0 && chooser.quantile(otherSitesOf(link).reorder, cause, ordinal) >= 1 - link.reorder;
-    const quantile = chooser.quantile(link.delaySite, cause, ordinal);
+    const quantile = isBehind ? link.lastQuantile : chooser.quantile(link.delaySite, cause, ordinal);
+    link.lastQuantile = quantile;
     const tie = mixInt(fold(link.delaySite.hash, cause.hash), ordinal);
     const received = this.corruption.pass(link, frame, cause, ordinal);
     if (received !== frame) statistics.corrupted++;

@@ -107,15 +107,21 @@ export function studyCsv(report: StudyReport): string {
     const text = value === null || Number.isNaN(value) ? "" : String(value);
     return /[",\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
   };
+  // Other studies keep the columns that programs know.
+  const hasModels = report.rows.some(({ estimates }) =>
+    estimates.some(({ model }) => model?.cpu === "calibrated"),
+  );
   const header =
     "condition,cluster,network,faults,workload,policy,settings,measure,value,low,high,difference,difference_low,difference_high,seeds,unfinished" +
-    (report.sweeps === undefined ? "" : ",sweep,point");
+    (report.sweeps === undefined ? "" : ",sweep,point") +
+    (hasModels ? ",cpu_costs,model_error" : "");
   const lines = report.rows.flatMap((row) =>
     report.measures.map((measure, index) => {
       const estimate = row.estimates[index];
       const paired = row.differences[index];
       const { cluster, network, faults, workload, sweep, point = "" } = row.parts;
       const swept = sweep === undefined ? [] : [sweep, point];
+      const model = hasModels ? [estimate?.model?.cpu ?? null, estimate?.model?.error ?? null] : [];
       const { policy, setting } = row.ranAs;
       const where = [row.condition, cluster, network, faults, workload, policy, setting, measure];
       const figures = [
@@ -126,7 +132,14 @@ export function studyCsv(report: StudyReport): string {
         paired?.low,
         paired?.high,
       ];
-      return [...where, ...figures.map((figure) => figure ?? null), report.seeds, row.failed.count, ...swept]
+      return [
+        ...where,
+        ...figures.map((figure) => figure ?? null),
+        report.seeds,
+        row.failed.count,
+        ...swept,
+        ...model,
+      ]
         .map(field)
         .join(",");
     }),

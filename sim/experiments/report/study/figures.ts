@@ -45,7 +45,14 @@ export function withInterval(name: string, estimate: Estimate): string {
   const endless = endlessCount === undefined ? null : endlessText(endlessCount);
   if (value === null || extremeOf(name, estimate) !== null) return endless ?? text;
   const interval = `[${measured(name, low)}, ${isOpen === true ? "or more" : measured(name, high)}]`;
-  return endless === null ? `${text} ${interval}` : `${text} ${interval}, ${endless}`;
+  return [`${text} ${interval}`, endless ?? [], modelText(estimate) ?? []].flat().join(", ");
+}
+
+/** What a throughput rests on. Null for other measures. */
+export function modelText({ model }: Estimate): string | null {
+  if (model === undefined) return null;
+  if (model.cpu === "none") return "no CPU costs";
+  return `${model.cpu === "calibrated" ? "" : "not "}calibrated, error ${percent(model.error)}`;
 }
 
 /** Says in how many runs what is measured never ended. */
@@ -53,16 +60,17 @@ export function endlessText(runCount: number): string {
   return `no end in ${counted(runCount, "run")}`;
 }
 
-/** A difference, with its sign; "=" where its interval includes zero. */
-export function difference(name: string, { value, low, high }: Estimate): string {
+/** A difference, with its sign; "=" where its interval includes zero, or the model's error does. */
+export function difference(name: string, { value, low, high, isWithinError }: Estimate): string {
   if (value === null) return "-";
-  return low <= 0 && high >= 0 ? "=" : signed(name, value);
+  return isWithinError === true || (low <= 0 && high >= 0) ? "=" : signed(name, value);
 }
 
 /** The same with its interval: `+1.2ms [0.8ms, 1.6ms]`. */
 export function differenceWithInterval(name: string, estimate: Estimate): string {
-  const { value, low, high } = estimate;
-  if (value === null || (low === 0 && high === 0)) return difference(name, estimate);
+  const { value, low, high, isWithinError } = estimate;
+  if (value === null || isWithinError === true || (low === 0 && high === 0))
+    return difference(name, estimate);
   return `${difference(name, estimate)} [${signed(name, low)}, ${signed(name, high)}]`;
 }
 

@@ -2,7 +2,7 @@
 import type { Chart, Point } from "./draw-chart.ts";
 import { measured } from "./figures.ts";
 import { scaleOf } from "./scale.ts";
-import type { Series } from "./series.ts";
+import { modelsText, type Series } from "./series.ts";
 
 export interface Plot extends Chart {
   /** The name of its SVG file. */
@@ -16,7 +16,8 @@ export function plotsOf(series: Series): Plot[] {
   return series.plots.map(({ x, y }) => plotOf(series, y, x));
 }
 
-function plotOf({ name, label, policies, points, at }: Series, y: string, x: string | undefined): Plot {
+function plotOf(series: Series, y: string, x: string | undefined): Plot {
+  const { name, label, policies, points, at } = series;
   const valuesOf = (measure: string): number[] =>
     policies
       .flatMap((policy) => points.flatMap((point) => at(measure, policy, point) ?? []))
@@ -54,7 +55,7 @@ function plotOf({ name, label, policies, points, at }: Series, y: string, x: str
       .flat()
       .join("-")
       .replaceAll(/[^\p{L}\p{N}_.]+/gu, "-")}.svg`,
-    title: `${y} by ${x ?? label}`,
+    title: `${y}${modelsText(series, y)} by ${x ?? label}${x === undefined ? "" : modelsText(series, x)}`,
     xLabel: across === null ? label : `${across.label}; ${label}: ${points[0]} to ${points.at(-1)}`,
     yLabel: up.label,
     xTicks: across?.ticks ?? points.map((point, place) => [middleOf(place), point]),

@@ -4,7 +4,7 @@ import type { StudyReport } from "../../study/explore.ts";
 import type { Estimate } from "../../study/statistics.ts";
 import { conditionName } from "../../study/study.ts";
 import { measuresOf, type Sweep } from "../../study/sweep.ts";
-import { endlessText, measured, valueText } from "./figures.ts";
+import { endlessText, measured, modelText, valueText } from "./figures.ts";
 
 export interface Series extends Sweep {
   readonly policies: readonly string[];
@@ -61,13 +61,20 @@ export interface SeriesTable {
 export function tablesOf(series: Series): SeriesTable[] {
   const { label, policies, points, at } = series;
   return measuresOf(series).map((measure) => ({
-    title: `${measure} by ${label}`,
+    title: `${measure} by ${label}${modelsText(series, measure)}`,
     head: ["policy", ...points],
     rows: policies.map((policy) => [
       policy,
       ...points.map((point) => cellText(measure, at(measure, policy, point))),
     ]),
   }));
+}
+
+/** What the throughputs of a series rest on, in parentheses. Empty for other measures. */
+export function modelsText({ policies, points, at }: Series, measure: string): string {
+  const estimates = policies.flatMap((policy) => points.flatMap((point) => at(measure, policy, point) ?? []));
+  const texts = new Set(estimates.flatMap((estimate) => modelText(estimate) ?? []));
+  return texts.size === 0 ? "" : ` (${[...texts].join("; ")})`;
 }
 
 function cellText(measure: string, estimate: Estimate | undefined): string {
@@ -80,7 +87,8 @@ function cellText(measure: string, estimate: Estimate | undefined): string {
 const SATURATED = 0.9;
 
 /** Where each policy saturates, if the series plots something against throughput. */
-export function saturationTexts({ name, label, plots, policies, points, at }: Series): string[] {
+export function saturationTexts(series: Series): string[] {
+  const { name, label, plots, policies, points, at } = series;
   if (points.length < 2 || !plots.some(({ x }) => x === "throughput")) return [];
   const texts = policies.map((policy) => {
     const rates = points.map((point) => at("throughput", policy, point)?.value ?? 0);
@@ -89,6 +97,6 @@ export function saturationTexts({ name, label, plots, policies, points, at }: Se
     return `${policy} ${measured("throughput", peak)} (${knee === points.length - 1 ? "still rising" : points[knee]})`;
   });
   return [
-    `Peak throughput in ${name}, with the ${label} at which ${SATURATED * 100}% of it is reached: ${texts.join(", ")}.`,
+    `Peak throughput in ${name}${modelsText(series, "throughput")}, with the ${label} at which ${SATURATED * 100}% of it is reached: ${texts.join(", ")}.`,
   ];
 }

@@ -12,6 +12,7 @@ export function summaryOf(report: StudyReport, conducts: readonly Conduct[]): st
   return [
     ...interruptedText(report),
     ...fewSeeds(report),
+    ...modelTexts(report),
     ...unfinished(report),
     ...seriesOf(report).flatMap(saturationTexts),
     ...cheapestTexts(report, conducts),
@@ -35,6 +36,20 @@ function fewSeeds({ seeds }: StudyReport): string[] {
     : [
         `Intervals from ${counted(seeds, "seed")} are too narrow: run ${SEEDS_ENOUGH} or more before you rely on them.`,
       ];
+}
+
+function modelTexts({ rows }: StudyReport): string[] {
+  const texts = rows.flatMap(({ estimates }) =>
+    estimates.flatMap(({ model }) => {
+      if (model === undefined || model.cpu === "none") return [];
+      const factor = Number((1 + model.error).toFixed(2));
+      const tie = `Policies within a factor of ${factor} count as equal in throughput. Latencies under load rest on the same costs.`;
+      return model.cpu === "calibrated"
+        ? `Throughput is calibrated: on real servers, 9 of 10 ratios between policies were within ${percent(model.error)} of the prediction. ${tie}`
+        : `Throughput is not calibrated: with assumed CPU costs it counts messages, and does not rank policies. ${tie} "cache-sim calibrate --cpu" measures the costs.`;
+    }),
+  );
+  return [...new Set(texts)];
 }
 
 function unfinished({ rows }: StudyReport): string[] {

@@ -5,7 +5,7 @@ import type { Page } from "../../../campaign/report/text/page.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import { visible } from "../../../campaign/report/text/visible.ts";
 import { wrap } from "../../../campaign/report/text/wrap.ts";
-import { difference, extremeOf, measured, valueText, withInterval } from "./figures.ts";
+import { difference, extremeOf, measured, modelText, valueText, withInterval } from "./figures.ts";
 import { OUTSIDE, type PromiseTexts, promiseTexts } from "./promises.ts";
 import { type Series, seriesOf, tablesOf } from "./series.ts";
 import { summaryOf } from "./summary.ts";
@@ -162,7 +162,8 @@ function withShortInterval(name: string, row: StudyRow, index: number): string {
   const isSkewed = below > 0 && above > 0 && (above > 3 * below || below > 3 * above);
   if (isOpen === true || isSkewed || extremeOf(name, estimate) !== null) return withInterval(name, estimate);
   const half = Math.max(below, above);
-  return half === 0 ? measured(name, value) : `${measured(name, value)} ±${measured(name, half)}`;
+  const text = half === 0 ? measured(name, value) : `${measured(name, value)} ±${measured(name, half)}`;
+  return [text, modelText(estimate) ?? []].flat().join(", ");
 }
 
 function differenceText(name: string, row: StudyRow, index: number): string {

@@ -1,0 +1,110 @@
+/** The load of `real-load.ts`, in the simulator. */
+import { throughput } from "../../engine/check/measures/cost.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import type { System } from "../../engine/contract/system.ts";
+import { sumOf } from "../../engine/kernel/collections.ts";
+import { drawPlan } from "../../engine/plan/draw/draw-plan.ts";
+import { handlersOf } from "../../engine/plan/scenario/calibration.ts";
+import { scenarioSchema } from "../../engine/plan/scenario/scenario.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { run } from "../../engine/run/run.ts";
+import type { HandlerCosts } from "../../engine/world/machines/cpu-costs.ts";
+import { type Costs, REFERENCE_POLICY } from "./measure-costs.ts";
+import type { ClusterShape } from "./real-cluster.ts";
+import { KEYS, type Load } from "./real-load.ts";
+
+/** The computer on which all servers and clients run. */
+export interface Computer extends Costs {
+  readonly cores: number;
+  /** Of a message on loopback, apart from CPU time. */
+  readonly oneWayUs: number;
+}
+
+const OPERATIONS = 2400;
+const FILL_MS = 1000;
+const MEASURE_MS = 4000;
+
+/** Operations per second. */
+export async function predict(
+  system: System,
+  policy: string,
+  condition: ClusterShape & Load,
+  computer: Computer,
+): Promise<number> {
+  const figure = throughput(await simulate(system, policy, condition, computer));
+  return figure.kind === "ratio" ? figure.part / figure.whole : 0;
+}
+
+const TRIED_US = [10, 100] as const;
+
+/**
+ * The latency with which the simulator gives few clients the throughput that they really had. Most of it is the time that the
+ * operating system takes to wake a process, which a ping between two processes on one core does not show.
+ */
+export async function fitOneWayUs(system: System, computer: Omit<Computer, "oneWayUs">): Promise<number> {
+  const secondsAt = async (oneWayUs: number): Promise<number> => {
+    let seconds = 0;
+    for (const { load } of computer.light)
+      seconds +=
+        1 /
+        (await predict(
+          system,
+          REFERENCE_POLICY,
+          { nodes: 3, hasJournal: false, ...load },
+          { ...computer, oneWayUs },
+        ));
+    return seconds;
+  };
+  const [short, long] = TRIED_US;
+  const [atShort, atLong] = [await secondsAt(short), await secondsAt(long)];
+  const real = sumOf(computer.light, ({ rate }) => 1 / rate);
+  return Math.max(1, Math.round(short + ((long - short) * (real - atShort)) / (atLong - atShort)));
+}
+
+function simulate(
+  system: System,
+  policy: string,
+  { nodes, hasJournal, clients, readShare, valueBytes }: ClusterShape & Load,
+  computer: Computer,
+): Promise<Outcome> {
+  const { cores, oneWayUs, syncMs } = computer;
+  function draw(atMs: number, operations: number, reads: number): Plan {
+    const scenario = scenarioSchema.parse({
+      name: "calibration",
+      story: "Clients call as fast as they can.",
+      detours: { share: 0 },
+      cluster: { machines: nodes, replication: nodes, durability: hasJournal ? "journal" : "memory" },
+      network: { latency: { kind: "lognormal", median: `${oneWayUs}us`, p99: `${4 * oneWayUs}us` } },
+      disk: { sync: { kind: "constant", delay: `${Math.round(1000 * syncMs)}us` } },
+      workload: {
+        clients,
+        operations: Math.ceil(operations / clients),
+        keys: KEYS,
+        valueLength: valueBytes,
+        mix: { get: Math.round(100 * reads), set: Math.round(100 * (1 - reads)) },
+        think: `${Math.round(2 * oneWayUs + computer.system.clientUs)}us`,
+        begins: `${atMs}ms`,
+      },
+      phases: { safety: "10s", settle: "1s" },
+    });
+    const plan = drawPlan(scenario, { seed: 1, system, policy, invariants: [] });
+    const own = plan.operations.filter((each) => each.atMs === atMs);
+    return { ...plan, operations: own.map((each) => ({ ...each, id: `${each.id}-${atMs}` })) };
+  }
+  const plan = draw(MEASURE_MS, OPERATIONS, readShare);
+  const fill = draw(FILL_MS, KEYS, 0).operations.map((each, place) => ({
+    ...each,
+    key: `k${(place % KEYS) + 1}`,
+  }));
+  const measured = { system: computer.system, handlers: handlersOf(computer, policy) as HandlerCosts };
+  return run(
+    {
+      ...plan,
+      operations: [...fill, ...plan.operations],
+      measuredFromMs: MEASURE_MS,
+      monitors: "basic",
+      cpu: { operationUs: 0, messageUs: 0, kilobyteUs: 0, syncUs: 0, measured, cores },
+    },
+    { system, invariants: [] },
+  );
+}

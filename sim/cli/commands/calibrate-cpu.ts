@@ -1,0 +1,94 @@
+/** `calibrate --cpu`. */
+import { accessSync, constants, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, resolve } from "node:path";
+import { accuracyLines } from "../../cache/calibration/accuracy-lines.ts";
+import { calibrateCpu } from "../../cache/calibration/calibrate-cpu.ts";
+import { CalibrationError } from "../../cache/calibration/real-cluster.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
+import type { System } from "../../engine/contract/system.ts";
+import { calibratedName } from "../../engine/plan/scenario/calibration.ts";
+import { type CliContext, printLines } from "../context.ts";
+import { EXIT, type ExitCode } from "../exit-code.ts";
+import { catchInterrupt } from "../interrupt.ts";
+import { soundPolicies, subjectProblems } from "../known.ts";
+import type { CalibrateFlags } from "../routes/calibrate.ts";
+import { createStatusLine } from "../status-line.ts";
+import { UsageError } from "../usage-error.ts";
+import { registryFor, subjectPath } from "../user-subjects.ts";
+import { requireWritableFolder, tryWrite, writeProblem } from "../write-problem.ts";
+
+const REPLICAS = 3;
+
+export async function calibrateCpuCosts(
+  context: CliContext,
+  file: string,
+  flags: CalibrateFlags,
+): Promise<ExitCode> {
+  const { stdout, stderr } = context.process;
+  const cwd = context.process.cwd();
+  const { policy: named = soundPolicies, folder = tmpdir() } = flags;
+  const problems = named.flatMap((policy) => subjectProblems("--policy", policy, REPLICAS));
+  if (problems.length > 0) throw new UsageError(problems);
+  const policies = [...new Set(named.map((policy) => subjectPath(policy, cwd)))];
+  const system = await cacheWith(policies);
+  const path = resolve(cwd, file);
+  requireWritableFolder(dirname(path));
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
+    throw new UsageError(visible(`--cpu ${file}: a directory: expected the file to write`));
+  for (const each of [dirname(path), folder]) requireAccess(each);
+
+  const interrupt = catchInterrupt(context.process, context.takeOver);
+  const status = createStatusLine(stderr, "at once");
+  try {
+    const onProgress = (text: string): void => status.show(visible(text));
+    const calibrated = await calibrateCpu(system, policies, { folder, signal: interrupt.signal, onProgress });
+    status.clear();
+    printLines(stdout, accuracyLines(calibrated));
+    const unwritten = await tryWrite(path, `${JSON.stringify(calibrated.calibration, null, 2)}\n`);
+    if (unwritten.length > 0) throw new UsageError(unwritten);
+    printLines(stdout, [
+      "",
+      visible(`Use it in a study or a scenario: cpu: { calibration: ${JSON.stringify(file)} }`),
+    ]);
+    return EXIT.ok;
+  } catch (error) {
+    status.clear();
+    if (interrupt.exitCode === null && !(error instanceof CalibrationError)) throw error;
+    printLines(stderr, [
+      visible(
+        `${interrupt.exitCode === null ? (error as Error).message : "interrupted"}; ${file} was not written`,
+      ),
+    ]);
+    return interrupt.exitCode ?? EXIT.violation;
+  } finally {
+    interrupt.release();
+  }
+}
+
+async function cacheWith(policies: readonly string[]): Promise<System> {
+  const [cache] = (await registryFor(policies)).systems as readonly [System];
+  for (const policy of policies) {
+    if (!cache.policies.some(({ name }) => name === subjectBaseName(policy)))
+      throw new UsageError(
+        visible(`--policy ${policy}: a system of its own; only policies of the cache can be calibrated`),
+      );
+    const twin = policies.find(
+      (other) => other !== policy && calibratedName(other) === calibratedName(policy),
+    );
+    if (twin !== undefined)
+      throw new UsageError(
+        visible(`--policy ${policy} and ${twin}: a calibration knows a file by its name, so rename one`),
+      );
+  }
+  return cache;
+}
+
+function requireAccess(folder: string): void {
+  try {
+    accessSync(folder, constants.W_OK);
+  } catch (error) {
+    throw new UsageError(writeProblem(folder, error));
+  }
+}

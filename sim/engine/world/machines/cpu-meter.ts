@@ -1,0 +1,202 @@
+/** Turns what a machine does into CPU time, by the costs of the plan. `docs/decisions/0051-cpu-costs.md` describes both models. */
+import type { Kernel } from "../../kernel/kernel.ts";
+import type { DiskPort } from "../disks/disk-port.ts";
+import type { CpuCosts, HandlerCosts, MessageWork, SystemCosts } from "./cpu-costs.ts";
+import type { NetworkPort } from "./machine-env.ts";
+import type { Processor } from "./processor.ts";
+import { SharedCores } from "./shared-cores.ts";
+
+/** @param isBehind the frame is in the same write as the one before */
+type Transmit = (isBehind: boolean) => void;
+
+export interface CpuMeter {
+  /** What an arrival costs before it takes effect. */
+  arrivalUs(from: string, frame: Uint8Array): number;
+  /** The same for the call of a client. */
+  callUs(f: string, input: unknown): number;
+  answer(output: unknown): void;
+  /** Calls `transmit` when the frame leaves the machine. */
+  send(to: string, frame: Uint8Array, transmit: Transmit): void;
+  append(bytes: number): void;
+  sync(): void;
+  /** The disk as the program on the machine gets it. */
+  paced(disk: DiskPort): DiskPort;
+  /** What was not sent yet is lost. */
+  crash(): void;
+}
+
+export type CreateCpuMeter = (processor: Processor, lane: number) => CpuMeter;
+
+/** The meters of one run, which may share cores. */
+export function createCpuMeters(
+  kernel: Kernel,
+  costs: CpuCosts,
+  workOf: (frame: Uint8Array) => MessageWork,
+): CreateCpuMeter {
+  const { measured } = costs;
+  const cores = costs.cores === undefined ? null : new SharedCores(costs.cores);
+  return (processor, lane) => {
+    processor.enableCosts(cores, Math.round(measured?.system.wakeUs ?? 0));
+    if (measured === undefined) return assumedCosts(costs, processor);
+    return new EventLoop({ kernel, processor, lane, cores, workOf, ...measured });
+  };
+}
+
+/** Each message costs the same, and leaves at once. */
+function assumedCosts(
+  { operationUs, messageUs, kilobyteUs, syncUs }: CpuCosts,
+  processor: Processor,
+): CpuMeter {
+  const frameUs = (frame: Uint8Array): number => messageUs + Math.round((kilobyteUs * frame.length) / 1000);
+  return {
+    arrivalUs: (_from, frame) => frameUs(frame),
+    callUs: () => operationUs,
+    answer() {},
+    send(_to, frame, transmit) {
+      processor.spend(frameUs(frame));
+      transmit(false);
+    },
+    append() {},
+    sync: () => void processor.spend(syncUs),
+    paced: (disk) => disk,
+    crash() {},
+  };
+}
+
+interface EventLoopParts {
+  readonly kernel: Kernel;
+  readonly processor: Processor;
+  readonly lane: number;
+  readonly cores: SharedCores | null;
+  readonly workOf: (frame: Uint8Array) => MessageWork;
+  readonly system: SystemCosts;
+  readonly handlers: HandlerCosts;
+}
+
+/** What goes to one peer in one system call. */
+interface Write {
+  bytes: number;
+  readonly frames: Transmit[];
+}
+
+/** A link keeps its order by delivering a frame this long after the one before it. */
+const BEHIND_US = 1;
+
+/** A Node.js process: it handles all input that waits, and then writes once to each peer. */
+class EventLoop implements CpuMeter {
+  private readonly parts: EventLoopParts;
+  private readonly writes = new Map<string, Write>();
+  private readonly heardAtUs = new Map<string, number>();
+  /** The kernel counts whole microseconds. This is what was not charged yet. */
+  private restUs = 0;
+
+  constructor(parts: EventLoopParts) {
+    this.parts = parts;
+  }
+
+  arrivalUs(from: string, frame: Uint8Array): number {
+    const { kernel, system, handlers, workOf } = this.parts;
+    const { kind, records } = workOf(frame);
+    const known = Object.hasOwn(handlers.messages, kind) ? handlers.messages[kind] : undefined;
+    const { eachUs, recordUs } = known ?? handlers.otherMessages;
+    const isSameRead = kernel.nowUs <= (this.heardAtUs.get(from) ?? -Infinity) + BEHIND_US;
+    this.heardAtUs.set(from, kernel.nowUs);
+    return this.whole(
+      eachUs + records * recordUs + this.bytesUs(frame.length) + (isSameRead ? 0 : system.readUs),
+    );
+  }
+
+  callUs(f: string, input: unknown): number {
+    const { kernel, cores, system, handlers } = this.parts;
+    cores?.run(kernel.nowUs, Math.round(system.clientUs));
+    return this.whole(this.bytesUs(sizeOf(input)) + (f === "get" ? handlers.getUs : handlers.setUs));
+  }
+
+  answer(output: unknown): void {
+    this.spend(this.parts.system.replyUs + this.bytesUs(sizeOf(output)));
+  }
+
+  send(to: string, frame: Uint8Array, transmit: Transmit): void {
+    const { writes } = this;
+    // After the promises of this event, so behind the work that they put off to the end of the turn.
+    if (writes.size === 0) void Promise.resolve().then(() => this.parts.processor.enter(() => this.flush()));
+    const write = writes.get(to) ?? { bytes: 0, frames: [] };
+    writes.set(to, write);
+    write.bytes += frame.length;
+    write.frames.push(transmit);
+  }
+
+  append(bytes: number): void {
+    const { appendUs, appendedKilobyteUs } = this.parts.system;
+    this.spend(appendUs + (appendedKilobyteUs * bytes) / 1000);
+  }
+
+  sync(): void {
+    this.spend(this.parts.system.syncUs);
+  }
+
+  /** A sync takes two turns of the event loop, for its write and its end. All that are asked for meanwhile share the next one. */
+  paced(disk: DiskPort): DiskPort {
+    const turn = (): Promise<void> => new Promise((resolve) => this.parts.processor.enter(resolve));
+    let last: Promise<unknown> = Promise.resolve();
+    let next: Promise<void> | null = null;
+    const begin = async (): Promise<void> => {
+      next = null;
+      await turn();
+      return disk.sync();
+    };
+    return {
+      ...disk,
+      sync() {
+        if (next === null) last = (next = last.then(begin)).catch(() => {});
+        return next;
+      },
+    };
+  }
+
+  crash(): void {
+    this.writes.clear();
+  }
+
+  private flush(): void {
+    const { kernel, lane, system } = this.parts;
+    for (const { bytes, frames } of this.writes.values()) {
+      const doneUs = this.spend(system.writeUs + this.bytesUs(bytes));
+      kernel.schedule(doneUs, 0, lane, kernel.cause, () => {
+        for (const [place, transmit] of frames.entries()) transmit(place > 0);
+      });
+    }
+    this.writes.clear();
+  }
+
+  private bytesUs(bytes: number): number {
+    return (this.parts.system.kilobyteUs * bytes) / 1000;
+  }
+
+  private spend(us: number): number {
+    return this.parts.processor.spend(this.whole(us));
+  }
+
+  private whole(us: number): number {
+    const wholeUs = Math.floor(us + this.restUs);
+    this.restUs += us - wholeUs;
+    return wholeUs;
+  }
+}
+
+function sizeOf(data: unknown): number {
+  return JSON.stringify(data ?? null).length;
+}
+
+/** Charges for the frames of a system that has its own connections, where the machine only sees bytes. */
+export function chargedPort(port: NetworkPort, meter: CpuMeter, processor: Processor): NetworkPort {
+  return {
+    ...port,
+    send: (to, frame) => meter.send(to, frame, () => port.send(to, frame)),
+    onFrame: (receive) =>
+      port.onFrame((from, frame) => {
+        processor.spend(meter.arrivalUs(from, frame));
+        receive(from, frame);
+      }),
+  };
+}

@@ -1,0 +1,18 @@
+/** Cores that several machines share, as the containers of one host do. Work waits for a free one, and is not preempted. */
+export class SharedCores {
+  private readonly freeAtUs: number[];
+
+  constructor(count: number) {
+    this.freeAtUs = Array.from({ length: count }, () => 0);
+  }
+
+  /** Books a core for work that is ready at that time. Returns when the work ends. */
+  run(readyUs: number, us: number): number {
+    if (us === 0) return readyUs;
+    const { freeAtUs } = this;
+    // Work may be booked ahead. Taking the core that became free last leaves the others to work that is ready sooner.
+    const free = freeAtUs.filter((atUs) => atUs <= readyUs);
+    const core = freeAtUs.indexOf(free.length > 0 ? Math.max(...free) : Math.min(...freeAtUs));
+    return (freeAtUs[core] = Math.max(readyUs, freeAtUs[core] as number) + us);
+  }
+}

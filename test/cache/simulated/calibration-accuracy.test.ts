@@ -1,0 +1,34 @@
+import { expect, test } from "vitest";
+import { accuracyOf, type Comparison, CONDITIONS } from "../../../sim/cache/calibration/check-costs.ts";
+
+const row = (place: number, policy: string, predicted: number, real: number, spread: number): Comparison => ({
+  condition: CONDITIONS[place] as Comparison["condition"],
+  policy,
+  predicted,
+  real,
+  low: real - spread,
+  high: real + spread,
+});
+
+test("a prediction that is wrong by one factor for all has no error of ratios", () => {
+  expect(accuracyOf([row(0, "a", 200, 100, 1), row(0, "b", 600, 300, 1)])).toEqual({
+    mean: 0,
+    p90: 0,
+    worst: 0,
+    meanOfValues: 1,
+    distinct: 1,
+    misordered: [],
+  });
+});
+
+test("only pairs of one condition count, and their order only beyond the spread", () => {
+  const rows = [
+    row(0, "a", 110, 100, 1),
+    row(0, "b", 100, 110, 1),
+    row(1, "a", 110, 100, 6),
+    row(1, "b", 100, 110, 6),
+  ];
+  const { mean, distinct, misordered } = accuracyOf(rows);
+  expect(mean).toBeCloseTo(0.21);
+  expect({ distinct, misordered }).toEqual({ distinct: 1, misordered: [[rows[1], rows[0]]] });
+});

@@ -1,0 +1,124 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { calibrationWith } from "../support/calibration.ts";
+import { emptyFolder } from "../support/cli.ts";
+import { cliInProcess } from "./in-process.ts";
+
+const { policies: slow, ...rest } = calibrationWith({ getUs: 1000 }, ["abd"]);
+/** On one machine, these are ahead of `abd` by 10 % and by 100 %. The error is 20 %. */
+const COSTS = {
+  ...rest,
+  policies: {
+    ...slow,
+    ...calibrationWith({ getUs: 909 }, ["quorum"]).policies,
+    ...calibrationWith({ getUs: 500 }, ["multi-paxos"]).policies,
+  },
+};
+
+function studyWith(
+  cpu: string,
+  policies = "abd, quorum, raft",
+  costs = JSON.stringify(COSTS),
+  more = "",
+): string {
+  const folder = emptyFolder();
+  writeFileSync(join(folder, "costs.json"), costs);
+  writeFileSync(
+    join(folder, "s.yaml"),
+    `name: s
+story: Why.
+policies: [${policies}]
+seeds: 2
+measures: [throughput]
+${more}
+scenario:
+  cluster: { machines: 1 }
+  cpu: ${cpu}
+  workload: { clients: 2, operations: 10, keys: 1, think: 0ms, begins: 1s, warmUp: 200ms, mix: { get: 1 } }
+  phases: { safety: 2s, settle: 1s }
+`,
+  );
+  return join(folder, "s.yaml");
+}
+
+const CALIBRATED = "{ calibration: costs.json }";
+const explore = (file: string, ...flags: string[]) =>
+  cliInProcess(["explore", file, "--workers", "1", ...flags]);
+const flat = (text: string): string => text.replaceAll(/\s+/g, " ");
+
+test("a report says that a throughput is calibrated, and names no winner inside the error", async () => {
+  const file = studyWith(CALIBRATED, undefined, undefined, 'bounds: ["throughput > 950"]');
+  const out = join(file, "../out");
+  const { code, stdout } = await explore(file, "--out", out);
+  expect(code).toBe(0);
+  expect(flat(stdout)).toContain("abd 1000/s, calibrated, error 20% ");
+  expect(flat(stdout)).toContain("quorum 1100/s, calibrated, error 20% = ");
+  expect(flat(stdout)).toContain("raft 2000/s, calibrated, error 20% +1000/s ");
+  expect(flat(stdout)).toContain('quorum may miss "throughput > 950"');
+  expect(flat(stdout)).toContain("abd and quorum are dominated by raft");
+  const report = (extension: string): string => readFileSync(join(out, `s.${extension}`), "utf8");
+  expect(report("md")).toContain("1100/s [1100/s, 1100/s], calibrated, error 20% (=)");
+  expect(report("html")).toContain("calibrated, error 20%");
+  expect(report("csv")).toMatch(/,cpu_costs,model_error\n.*,throughput,1000.*,calibrated,0\.2\n/);
+});
+
+test("with assumed costs it says so", async () => {
+  const { stdout } = await explore(studyWith("{ operation: 1ms }", "abd, quorum"));
+  expect(flat(stdout)).toContain("abd 1000/s, not calibrated, error 260%");
+  expect(flat(stdout)).toContain("it counts messages, and does not rank policies");
+});
+
+test("the plan of a calibrated run has its costs, and needs no other file", async () => {
+  const { stdout } = await cliInProcess([
+    "plan",
+    studyWith(CALIBRATED),
+    "--policy",
+    "quorum(read=1,write=1)",
+    "--seed",
+    "1",
+    "--under",
+    "all",
+  ]);
+  expect(JSON.parse(stdout)).toMatchObject({ cpu: { measured: { handlers: { getUs: 909 } } } });
+});
+
+test.each([
+  [
+    "a policy that it lacks",
+    () => studyWith(CALIBRATED, "abd, chain"),
+    /no costs of chain, only of abd, quorum, multi-paxos: run/,
+  ],
+  ["a missing file", () => studyWith("{ calibration: cost.json }"), /cost\.json: no such file.*did you mean/],
+  [
+    "a file that is cut short",
+    () => studyWith(CALIBRATED, "abd", JSON.stringify(COSTS).slice(0, 99)),
+    /costs\.json:1:/,
+  ],
+  [
+    "a negative cost",
+    () => studyWith(CALIBRATED, "abd", JSON.stringify(COSTS).replace("909", "-1")),
+    /policies\.quorum\.getUs/,
+  ],
+  [
+    "assumed costs beside it",
+    () => studyWith("{ calibration: costs.json, message: 5us }"),
+    /a calibration has all costs/,
+  ],
+])("a calibration is refused with %s", async (_, study, message) => {
+  const { code, stderr } = await explore(study());
+  expect(stderr).toMatch(message);
+  expect(code).toBe(2);
+});
+
+test.each([
+  [["--policy", "abd"], /add --cpu FILE/],
+  [["calm", "--cpu", "costs.json"], /--cpu goes only with --policy and --folder/],
+  [["--cpu", "costs.json", "--policy", "paxis"], /did you mean "paxos"/],
+  [["--cpu", "test"], /a directory: expected the file to write/],
+  [["--cpu", "costs.json", "--folder", "no-such-folder"], /cannot write no-such-folder/],
+])("calibrate %j is refused before anything is measured", async (flags, message) => {
+  const { code, stderr } = await cliInProcess(["calibrate", ...flags]);
+  expect(stderr).toMatch(message);
+  expect(code).toBe(2);
+});
