@@ -26,7 +26,7 @@ import { majorityOf } from "../replication/membership/placement.ts";
 import { forgottenBy, forgottenVersion } from "../replication/quorum/forgotten.ts";
 import type { QuorumCall, Granted } from "../replication/quorum/quorum-call.ts";
 import { HEDGE } from "../replication/quorum/hedging.ts";
-import { createRevisions } from "../replication/quorum/revisions.ts";
+import { createRevisions, type Reason } from "../replication/quorum/revisions.ts";
 import { newestRecord } from "../replication/quorum/newest-answer.ts";
 import type { Operation } from "../replication/operation.ts";
 import { isLarger } from "../base/records/record-bytes.ts";
@@ -162,7 +162,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
   /** @param seen the version that it is to follow, and no set that came since */
   async function revise(
     operation: Operation,
-    reason: "touch" | "fill",
+    reason: Reason,
     seen: Version | null,
     value: string | null,
     expireAtMs: number,
@@ -226,7 +226,7 @@ function createAbd(kit: PolicyKit): PolicyNode {
       isShortOfRoom = versions.replies.some((reply) => fullWith(reply) !== undefined);
       requireRoom(operation, versions, value);
     }
-    await revise(operation, "fill", seen, value, ttl.endMs(operation, ttlMs));
+    await revise(operation, value === null ? "burial" : "fill", seen, value, ttl.endMs(operation, ttlMs));
     return true;
   }
 

@@ -3,7 +3,7 @@ import type { Operation } from "../replication/operation.ts";
 import type { PolicyNode } from "./policy.ts";
 
 /**
- * `PolicyNode.bury` for a policy without atomic updates: a read, and then a fill without a value, which every newer write replaces. Two nodes
+ * `PolicyNode.bury` for a policy without atomic updates: a read, and then a fill without a value, which every newer write or load replaces. Two nodes
  * that read at the same time may both succeed.
  */
 export function buryByFill(

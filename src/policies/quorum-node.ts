@@ -10,7 +10,7 @@ import { createLateAnswers, type LateListener } from "../replication/quorum/late
 import { newestRecord } from "../replication/quorum/newest-answer.ts";
 import type { Operation } from "../replication/operation.ts";
 import { ReadRepair } from "../replication/quorum/read-repair.ts";
-import { createRevisions } from "../replication/quorum/revisions.ts";
+import { createRevisions, type Reason } from "../replication/quorum/revisions.ts";
 import { isLarger } from "../base/records/record-bytes.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { isValue } from "../storage/store/stored-value.ts";
@@ -119,7 +119,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
    */
   async function revise(
     operation: Operation,
-    reason: "touch" | "fill",
+    reason: Reason,
     seen: Version | null,
     value: string | null,
     expireAtMs: number,
@@ -137,7 +137,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     ttlMs: number,
     seen: Version | null,
   ): Promise<boolean> {
-    return revise(operation, "fill", seen, value, ttl.endMs(operation, ttlMs));
+    return revise(operation, value === null ? "burial" : "fill", seen, value, ttl.endMs(operation, ttlMs));
   }
 
   async function retime(operation: Operation, endOf: EndOf): Promise<boolean> {

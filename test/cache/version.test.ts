@@ -86,6 +86,26 @@ describe("versions", () => {
     );
   });
 
+  test("the tombstone of an expired value is newer than its touches, and older than every value that is newer", () => {
+    fc.assert(
+      fc.property(version, fc.nat({ max: 99 }), fc.boolean(), (before, earlier, wasLoaded) => {
+        const [busy, fresh] = [createRevisions("n9", 1), createRevisions("n1", 1)];
+        for (let each = 0; each < earlier; each++) busy.after(before, "touch");
+        const [expired, rival] = wasLoaded
+          ? [fresh.after(before, "fill"), busy.after(before, "fill")]
+          : [before, null];
+        const burials = [busy, busy, createRevisions("n0", 1)].map((node) => node.after(expired, "burial"));
+        const loads = [createRevisions("n0", 1).after(expired, "fill"), ...(rival === null ? [] : [rival])];
+        expect(new Set(burials.map(formatVersion)).size).toBe(3);
+        for (const burial of burials) {
+          expect(compareVersions(burial, busy.after(expired, "touch"))).toBeGreaterThan(0);
+          expect(compareVersions(fresh.after(burial, "fill"), burial)).toBeGreaterThan(0);
+          for (const load of loads) expect(compareVersions(burial, load)).toBeLessThan(0);
+        }
+      }),
+    );
+  });
+
   test("a fill in the place of a write that was filled for years is newer, and can be sent", () => {
     const revisions = createRevisions("n1", 1);
     const write = { counter: 5, node: "n2", incarnation: 1 };

@@ -116,7 +116,7 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
     seen: Version | null,
   ): Promise<boolean> {
     const { record, isCommitted } = newestOf(await prepare(operation, "get", value));
-    const version = revisions.after(seen, "fill", operation.forgotten);
+    const version = revisions.after(seen, value === null ? "burial" : "fill", operation.forgotten);
     if (record !== null && compareMaybeVersions(record.version, version) > 0) {
       if (!isCommitted) await commit(operation, record);
       return false;

@@ -12,6 +12,9 @@
  * Whoever fills has met a value that is over, or none. So a fill comes above every touch of that value: one that was
  * still under way when the value ended must not bring it back.
  *
+ * The tombstone of a value that has expired or was evicted (a burial) comes above every touch of that value too, but before every load. No
+ * client has asked for it, so it must not remove what one has loaded meanwhile.
+ *
  * Where a fill has met nothing, one replica may still hold what the others have forgotten (see `tombstone-collection.ts`), and not have
  * been asked. The fill must come after that, or it is lost. Every replica that has forgotten it knows of a counter as high;
  * so the least that any of those who were asked knows of is high enough. And it is not too high: a write that begins
@@ -19,14 +22,16 @@
  */
 import type { Revision, Version } from "../../base/version.ts";
 
+export type Reason = "touch" | "fill" | "burial";
+
 export interface Revisions {
   /**
    * A version that no other revision has, newer than `seen` and older than every other write that is; and if it is a
-   * touch, older than every other load that is.
+   * touch or a burial, older than every other load that is.
    * @param seen null where nothing was met
    * @param forgotten where nothing was met: the counter that every replica that was asked knows to be forgotten
    */
-  after(seen: Version | null, reason: "touch" | "fill", forgotten?: number): Version;
+  after(seen: Version | null, reason: Reason, forgotten?: number): Version;
 }
 
 /** The number of a fill is this or more, that of a touch is less. */
@@ -46,6 +51,9 @@ const HIGH_NUMBER = FILL_STEP / 2;
  * concurrent write of the same counter comes after that fill, as it must.
  */
 const FILLS_MAX = 2_097_150;
+
+/** Above the number of every touch. */
+const BURIAL = 2 ** 52;
 
 /** Comes before every node. */
 const NOBODY = { node: "", incarnation: 1 };
@@ -76,12 +84,19 @@ export function createRevisions(self: string, incarnation: number): Revisions {
     return number < LAST_TOUCH ? touch : { number: LAST_TOUCH, ...NOBODY, touch };
   }
 
+  /** The last touch of a load. A write that was not loaded gets a load that nobody makes, before all others. */
+  function burialAfter(met: Revision | undefined): Revision {
+    const load = met !== undefined && met.number >= FILL_STEP ? met : { number: FILL_STEP, ...NOBODY };
+    return { ...load, touch: { number: BURIAL + numberAfter(0), node: self, incarnation } };
+  }
+
+  const revise = { touch: touchAfter, fill: fillAfter, burial: burialAfter };
   return {
     after(seen, reason, forgotten = 0) {
       const fills = Math.floor((seen?.revision?.number ?? 0) / FILL_STEP);
       const isNext = seen === null || (reason === "fill" && fills >= FILLS_MAX);
       const write = isNext ? { counter: (seen?.counter ?? forgotten) + 1, ...NOBODY } : seen;
-      const revision = reason === "fill" ? fillAfter(write.revision) : touchAfter(write.revision);
+      const revision = revise[reason](write.revision);
       const { counter, node, incarnation } = write;
       return { counter, node, incarnation, revision };
     },
