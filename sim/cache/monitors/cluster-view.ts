@@ -48,9 +48,9 @@ export interface ClusterView {
     string,
     { readonly incarnation: number; readonly request: number; readonly isReported: boolean }
   >;
-  /** By token and key: a lock as its replicas keep it, and when the first of them did. Some were only proposed. */
+  /** By token, holder and key: a lock as its replicas keep it, and when the first of them did. Some were only proposed. */
   readonly locks: Map<string, { readonly text: string; readonly atUs: number }>;
-  /** Each text of a lock that any replica has held, with its key. */
+  /** Each text of a lock that any replica has held, with its holder and key. */
   readonly heldLocks: Set<string>;
 }
 

@@ -46,7 +46,7 @@ export function outlivedLease(
       return `${node.id} may serve its near copy of "${key}" longer than ${staleMsMax} ms after the value was replaced`;
     }
     const held = ask(node, forLock);
-    const lock = held === null ? undefined : view.locks.get(`${held.token} ${key}`);
+    const lock = held === null ? undefined : view.locks.get(`${held.token} ${node.id} ${key}`);
     if (held === null || lock === undefined) continue;
     const { ttlMs } = readLock(lock.text);
     if (lasts(node, held.heldUntilMs, lock.atUs) > HELD * ttlMs) {

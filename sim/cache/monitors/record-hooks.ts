@@ -1,6 +1,7 @@
 /** The hooks of a monitor that follow which records a node holds, and how it gets them from its peers. */
 import { type CacheRecord, DEFAULT_TIMING } from "../../../src/index.ts";
 import { isLockKey, readLock } from "../../../src/base/lock-record.ts";
+import { authorOf } from "../../../src/base/record-changes.ts";
 import type { Witness } from "../../../src/base/witness.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
@@ -36,10 +37,12 @@ export function recordHooks(watched: Watched): Pick<Witness, "changed" | "compar
   function noteLock(record: CacheRecord): void {
     const { key, value } = record;
     if (value === null || !isLockKey(key)) return;
+    // Two nodes may propose the same token, of which only one gets it.
+    const own = `${authorOf(record).node} ${key}`;
     // A replica that was away may store what others have replaced long ago.
-    if (view.heldLocks.has(`${value} ${key}`)) return;
-    view.heldLocks.add(`${value} ${key}`);
-    view.locks.set(`${readLock(value).token} ${key}`, { text: value, atUs: machine.trueUs() });
+    if (view.heldLocks.has(`${value} ${own}`)) return;
+    view.heldLocks.add(`${value} ${own}`);
+    view.locks.set(`${readLock(value).token} ${own}`, { text: value, atUs: machine.trueUs() });
     report(endsTooSoon(record, nowMs()));
   }
 

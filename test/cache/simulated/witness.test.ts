@@ -323,7 +323,10 @@ describe("a node gives up in time", () => {
     const key = lockKeyOf(KEY);
     const problem = (untilMs: number) => {
       const view = viewOf([node("n4", { heldLockOf: () => ({ token: 1, heldUntilMs: untilMs }) }, 50)]);
-      view.locks.set(`1 ${key}`, { text: writeLock({ token: 1, ttlMs: 1000, renewals: 1 }), atUs: 100_000 });
+      view.locks.set(`1 n4 ${key}`, {
+        text: writeLock({ token: 1, ttlMs: 1000, renewals: 1 }),
+        atUs: 100_000,
+      });
       return outlivedLease(view, key, 150_000, limits);
     };
     expect(problem(900)).toBeNull();
