@@ -9,7 +9,7 @@ measures: [availability]
 scenario:
   cluster: { machines: 3 }
   network: { latency: { kind: lognormal, median: 100us, p99: 200us } }
-  cpu: { operation: 15us, message: 5us, kilobyte: 10us, sync: 30us }
+  cpu: { calibration: cpu-costs.json }
   workload:
     {
       clients: 48,
@@ -45,6 +45,12 @@ sweeps:
       1: { workload: { keys: 1 } }
       10: { workload: { keys: 10 } }
     plots: [throughput, write-p99]
+  # The calibration was checked on servers that share two cores.
+  cores:
+    label: cores for all machines and clients
+    points:
+      two: { cpu: { cores: 2 } }
+    plots: [throughput]
   disk:
     label: durability
     points:
