@@ -21,12 +21,18 @@ function cpuSeconds(): number {
 
 /** What broke, and where. Null if the time was up first. */
 async function search(bug: Bug, firstSeed: number, untilSeconds: number): Promise<string | null> {
+  const isOver = (): boolean => cpuSeconds() > untilSeconds;
   for (let seed = firstSeed; ; seed++) {
     for (const scenario of scenarios) {
-      if (cpuSeconds() > untilSeconds) return null;
       const options = { bug, scenario, invariants };
       const plan = planOfBug(options, seed);
-      const { broken } = await judge(plan, bug.planted, options);
+      // A bug may keep a run from ending.
+      const judged = await judge(plan, bug.planted, options, isOver).catch((error: unknown) => {
+        if (!isOver()) throw error;
+        return null;
+      });
+      if (judged === null || isOver()) return null;
+      const { broken } = judged;
       if (broken.length === 0) continue;
       const { broken: anyway } = await judge(plan, bug.sound, options);
       const own = broken.filter((invariant) => !anyway.includes(invariant));

@@ -94,12 +94,13 @@ export async function judge(
   plan: Plan,
   system: System,
   { bug, invariants }: Pick<HuntOptions, "bug" | "invariants">,
+  isAborted?: () => boolean,
 ): Promise<Judged> {
   const checked = invariants.filter(({ name }) => plan.invariants.includes(name));
   const promised = new Set(bug.sound.policies.find(({ name }) => name === bug.base)?.promises);
   for (const { name, isUnconditional } of invariants) if (isUnconditional === true) promised.add(name);
   try {
-    const { violations, behaviour } = await run(plan, { system, invariants: checked });
+    const { violations, behaviour } = await run(plan, { system, invariants: checked, isAborted });
     const counted = violations.filter(
       ({ invariant, endedBy }) => promised.has(invariant) && endedBy === undefined,
     );
