@@ -6,7 +6,7 @@ import { emptyFolder } from "../support/cli.ts";
 import { cliInProcess } from "./in-process.ts";
 
 const { policies: slow, ...rest } = calibrationWith({ getUs: 1000 }, ["abd"]);
-/** On one machine, these are ahead of `abd` by 10 % and by 100 %. The error is 20 %. */
+/** On one machine, these are ahead of `abd` by 10 % and by 100 %. The error of ratios is 20 %. */
 const COSTS = {
   ...rest,
   policies: {
@@ -30,7 +30,7 @@ function studyWith(
 story: Why.
 policies: [${policies}]
 seeds: 2
-measures: [throughput]
+measures: [throughput, read-p50]
 ${more}
 scenario:
   cluster: { machines: 1 }
@@ -48,25 +48,38 @@ const explore = (file: string, ...flags: string[]) =>
 const flat = (text: string): string => text.replaceAll(/\s+/g, " ");
 
 test("a report says that a throughput is calibrated, and names no winner inside the error", async () => {
-  const file = studyWith(CALIBRATED, undefined, undefined, 'bounds: ["throughput > 950"]');
+  const file = studyWith(CALIBRATED, undefined, undefined, 'bounds: ["throughput > 800"]');
   const out = join(file, "../out");
   const { code, stdout } = await explore(file, "--out", out);
   expect(code).toBe(0);
-  expect(flat(stdout)).toContain("abd 1000/s, calibrated, error 20% ");
-  expect(flat(stdout)).toContain("quorum 1100/s, calibrated, error 20% = ");
-  expect(flat(stdout)).toContain("raft 2000/s, calibrated, error 20% +1000/s ");
-  expect(flat(stdout)).toContain('quorum may miss "throughput > 950"');
+  expect(flat(stdout)).toContain("abd 1000/s, calibrated, error 50%, of ratios 20% ");
+  expect(flat(stdout)).toContain("quorum 1100/s, calibrated, error 50%, of ratios 20% = ");
+  expect(flat(stdout)).toContain("raft 2000/s, calibrated, error 50%, of ratios 20% +1000/s ");
+  expect(flat(stdout)).toContain('quorum may miss "throughput > 800"');
   expect(flat(stdout)).toContain("abd and quorum are dominated by raft");
+  expect(flat(stdout)).not.toContain("dominated by quorum");
   const report = (extension: string): string => readFileSync(join(out, `s.${extension}`), "utf8");
-  expect(report("md")).toContain("1100/s [1100/s, 1100/s], calibrated, error 20% (=)");
-  expect(report("html")).toContain("calibrated, error 20%");
-  expect(report("csv")).toMatch(/,cpu_costs,model_error\n.*,throughput,1000.*,calibrated,0\.2\n/);
+  expect(report("md")).toContain("1100/s [1100/s, 1100/s], calibrated, error 50%, of ratios 20% (=)");
+  expect(report("html")).toContain("calibrated, error 50%, of ratios 20%");
+  expect(report("csv")).toMatch(
+    /,cpu_costs,ratio_error,value_error,within_error\n.*,throughput,1000.*,calibrated,0\.2,0\.5,false\n/,
+  );
 });
 
 test("with assumed costs it says so", async () => {
   const { stdout } = await explore(studyWith("{ operation: 1ms }", "abd, quorum"));
-  expect(flat(stdout)).toContain("abd 1000/s, not calibrated, error 260%");
+  expect(flat(stdout)).toContain("abd 1000/s, not calibrated, error of ratios 260%");
   expect(flat(stdout)).toContain("it counts messages, and does not rank policies");
+});
+
+test("a sentence names throughput only if it holds under all its conditions, and costs of one kind replace the other", async () => {
+  const sweeps =
+    "sweeps: { s: { plots: [throughput], points: { busy: {}, idle: { workload: { think: 50ms } }, assumed: { cpu: { operation: 1ms } } } } }";
+  const { stdout } = await explore(studyWith(CALIBRATED, "abd, raft", undefined, sweeps));
+  expect(flat(stdout)).toContain(
+    "worse by read-p50, and not significantly better by any measure, under s busy; s idle.",
+  );
+  expect(flat(stdout)).toContain("abd 1000/s, not calibrated");
 });
 
 test("the plan of a calibrated run has its costs, and needs no other file", async () => {
@@ -103,7 +116,7 @@ test.each([
   [
     "assumed costs beside it",
     () => studyWith("{ calibration: costs.json, message: 5us }"),
-    /a calibration has all costs/,
+    /either a calibration or assumed costs/,
   ],
 ])("a calibration is refused with %s", async (_, study, message) => {
   const { code, stderr } = await explore(study());
@@ -115,6 +128,8 @@ test.each([
   [["--policy", "abd"], /add --cpu FILE/],
   [["calm", "--cpu", "costs.json"], /--cpu goes only with --policy and --folder/],
   [["--cpu", "costs.json", "--policy", "paxis"], /did you mean "paxos"/],
+  [["--cpu", "scenarios/calm.yaml"], /is no calibration, and would be replaced/],
+  [["--cpu", "costs.json", "--folder", "package.json"], /cannot write package.json/],
   [["--cpu", "test"], /a directory: expected the file to write/],
   [["--cpu", "costs.json", "--folder", "no-such-folder"], /cannot write no-such-folder/],
 ])("calibrate %j is refused before anything is measured", async (flags, message) => {

@@ -28,7 +28,7 @@ export function calibrationWith(
     format: "cache-sim/calibration",
     version: 1,
     computer: "none",
-    error: { mean: 0.1, p90: 0.2 },
+    error: { ratios: { mean: 0.1, p90: 0.2 }, pairs: 6, values: { mean: 0.3, p90: 0.5 } },
     system: { ...FREE_SYSTEM, ...system },
     policies: Object.fromEntries(policies.map((policy) => [policy, handlers])),
   };

@@ -9,7 +9,7 @@ const percent = (share: number): string => `${Math.round(100 * share)}%`;
 
 /** Predicted and real throughput in each condition, and then the error. */
 export function accuracyLines({ comparisons, accuracy }: Calibrated): string[] {
-  const { mean, p90, worst, meanOfValues, distinct, misordered } = accuracy;
+  const { mean, p90, worst, meanOfValues, p90OfValues, distinct, misordered } = accuracy;
   const tables = [...groupBy(comparisons, ({ condition }) => conditionText(condition))].flatMap(
     ([title, own]) => [
       title,
@@ -31,7 +31,7 @@ export function accuracyLines({ comparisons, accuracy }: Calibrated): string[] {
   return [
     ...tables,
     `Error of the ratio of two policies: mean ${percent(mean)}, p90 ${percent(p90)}, worst ${percent(worst)}`,
-    `Error of the throughput itself: mean ${percent(meanOfValues)}`,
+    `Error of the throughput itself: mean ${percent(meanOfValues)}, p90 ${percent(p90OfValues)}`,
     `Right order: ${distinct - misordered.length} of the ${distinct} pairs whose quartiles do not overlap`,
     ...misordered.map(([faster, slower]) =>
       visible(

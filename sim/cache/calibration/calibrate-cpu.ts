@@ -3,7 +3,11 @@ import { availableParallelism, cpus } from "node:os";
 import process from "node:process";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { System } from "../../engine/contract/system.ts";
-import { CALIBRATION_FORMAT, type Calibration } from "../../engine/plan/scenario/calibration.ts";
+import {
+  CALIBRATION_FORMAT,
+  calibratedName,
+  type Calibration,
+} from "../../engine/plan/scenario/calibration.ts";
 import type { Policy } from "../../../src/index.ts";
 import {
   type Accuracy,
@@ -61,9 +65,16 @@ export async function calibrateCpu(
     format: CALIBRATION_FORMAT,
     version: 1,
     computer: `${cpus()[0]?.model.trim() ?? process.arch}, ${cores} cores, Node.js ${process.versions.node}`,
-    error: { mean: rounded(accuracy.mean), p90: rounded(accuracy.p90) },
+    error: {
+      ratios: { mean: rounded(accuracy.mean), p90: rounded(accuracy.p90) },
+      pairs: accuracy.pairs,
+      values: { mean: rounded(accuracy.meanOfValues), p90: rounded(accuracy.p90OfValues) },
+    },
     system: costs.system,
-    policies: costs.policies,
+    // The error says nothing of a policy that was not checked.
+    policies: Object.fromEntries(
+      Object.entries(costs.policies).filter(([name]) => policies.map(calibratedName).includes(name)),
+    ),
   };
   return { calibration, comparisons, accuracy };
 }

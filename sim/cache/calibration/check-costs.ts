@@ -92,6 +92,8 @@ export interface Accuracy {
   readonly worst: number;
   /** Of the throughput itself. */
   readonly meanOfValues: number;
+  readonly p90OfValues: number;
+  readonly pairs: number;
   /** Pairs whose quartiles do not overlap. */
   readonly distinct: number;
   /** Those of them that are predicted in the wrong order, the really faster one first. */
@@ -110,12 +112,15 @@ export function accuracyOf(comparisons: readonly Comparison[]): Accuracy {
   const errorOf = (predicted: number, real: number): number =>
     Math.max(predicted / real, real / predicted) - 1;
   const errors = pairs.map(([a, b]) => errorOf(a.predicted / b.predicted, a.real / b.real));
+  const ofValues = comparisons.map(({ predicted, real }) => errorOf(predicted, real));
   const distinct = pairs.filter(([faster, slower]) => faster.low > slower.high);
   return {
     mean: sumOf(errors, (error) => error) / errors.length,
     p90: quantile(errors, 0.9),
     worst: Math.max(...errors),
-    meanOfValues: sumOf(comparisons, ({ predicted, real }) => errorOf(predicted, real)) / comparisons.length,
+    meanOfValues: sumOf(ofValues, (error) => error) / ofValues.length,
+    p90OfValues: quantile(ofValues, 0.9),
+    pairs: pairs.length,
     distinct: distinct.length,
     misordered: distinct.filter(([faster, slower]) => faster.predicted <= slower.predicted),
   };

@@ -25,6 +25,8 @@ export interface Round {
 
 /** A busy machine may miss a few deadlines. */
 const FAILED_SHARE_MAX = 0.02;
+/** The first commands may come before the nodes have met. */
+const STARTING_SHARE_MAX = 0.1;
 const SILENT_MS = 30_000;
 const GROWTH_MAX = 4;
 const OPERATIONS_MIN = 3;
@@ -49,7 +51,12 @@ export class RealLoad {
   async fill(): Promise<void> {
     let next = 0;
     const clients = 10;
-    const { rate } = await this.run(clients, KEYS / clients, () => this.sets[next++] as Buffer, 1);
+    const { rate } = await this.run(
+      clients,
+      KEYS / clients,
+      () => this.sets[next++] as Buffer,
+      STARTING_SHARE_MAX,
+    );
     this.rate = rate;
   }
 
@@ -72,22 +79,21 @@ export class RealLoad {
   ): Promise<Round> {
     const { clientPorts, policy } = this.cluster;
     const ports = this.load.isOnOneNode === true ? clientPorts.slice(0, 1) : clientPorts;
-    const errors: string[] = [];
+    const count = clients * operations;
+    let failures = 0;
+    const isTooMany = (): boolean => ++failures > failedShareMax * count;
     const all = Array.from(
       { length: clients },
-      (_, index) => new Client(ports[index % ports.length] as number, operations, next, errors),
+      (_, index) => new Client(ports[index % ports.length] as number, operations, next, isTooMany),
     );
     try {
       await Promise.all(all.map(({ socket }) => once(socket, "connect")));
       const [beganMs, cpu] = [performance.now(), process.cpuUsage()];
       await Promise.all(all.map((client) => client.run()));
       const { user, system } = process.cpuUsage(cpu);
-      const count = clients * operations;
-      if (errors.length > failedShareMax * count)
-        throw new Error(`${errors.length} of ${count} failed: ${errors[0]}`);
       return { rate: (1000 * count) / (performance.now() - beganMs), clientUs: (user + system) / count };
     } catch (error) {
-      const advice = "If cache-sim run finds no fault in the policy, try again when this computer is idle";
+      const advice = `"cache-sim run calm --policy ${policy}" shows the bugs of a policy. If it finds none, try again when this computer is idle`;
       throw new CalibrationError(
         `commands under the policy ${policy}: ${(error as Error).message}. ${advice}`,
       );
@@ -104,15 +110,16 @@ class Client {
   readonly socket: Socket;
   private left: number;
   private readonly next: () => Buffer;
-  private readonly errors: string[];
+  /** Counts a failure. */
+  private readonly isTooMany: () => boolean;
   /** Bytes of a reply that has begun. */
   private missing = 0;
   private done: () => void = () => {};
 
-  constructor(port: number, operations: number, next: () => Buffer, errors: string[]) {
+  constructor(port: number, operations: number, next: () => Buffer, isTooMany: () => boolean) {
     this.left = operations;
     this.next = next;
-    this.errors = errors;
+    this.isTooMany = isTooMany;
     const onread = { buffer: input, callback: (bytes: number) => this.read(bytes) };
     this.socket = connect({ host: "127.0.0.1", port, noDelay: true, onread });
   }
@@ -137,7 +144,10 @@ class Client {
       const lineBytes = input.indexOf("\n") + 1;
       const length = input[0] === BULK ? Number(input.toString("latin1", 1, lineBytes)) : -1;
       this.missing = lineBytes + (length < 0 ? 0 : length + 2);
-      if (input[0] === ERROR) this.errors.push(input.toString("utf8", 1, lineBytes).trim());
+      if (input[0] === ERROR && this.isTooMany())
+        this.socket.destroy(
+          new Error(`too many failed, as with ${input.toString("utf8", 1, lineBytes).trim()}`),
+        );
     }
     this.missing -= bytes;
     if (this.missing > 0) return true;

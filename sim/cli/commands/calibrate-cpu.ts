@@ -18,6 +18,7 @@ import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { registryFor, subjectPath } from "../user-subjects.ts";
 import { requireWritableFolder, tryWrite, writeProblem } from "../write-problem.ts";
+import { readCalibration } from "../../engine/files/read-calibration.ts";
 
 const REPLICAS = 3;
 
@@ -35,8 +36,7 @@ export async function calibrateCpuCosts(
   const system = await cacheWith(policies);
   const path = resolve(cwd, file);
   requireWritableFolder(dirname(path));
-  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
-    throw new UsageError(visible(`--cpu ${file}: a directory: expected the file to write`));
+  requireReplaceable(file, path);
   for (const each of [dirname(path), folder]) requireAccess(each);
 
   const interrupt = catchInterrupt(context.process, context.takeOver);
@@ -85,9 +85,23 @@ async function cacheWith(policies: readonly string[]): Promise<System> {
   return cache;
 }
 
+/** Other flags of this command name files to read, so a scenario may be given by mistake. */
+function requireReplaceable(file: string, path: string): void {
+  const found = statSync(path, { throwIfNoEntry: false });
+  if (found?.isDirectory() === true)
+    throw new UsageError(visible(`--cpu ${file}: a directory: expected the file to write`));
+  if (found?.isFile() === true && found.size > 0 && !readCalibration(path).ok)
+    throw new UsageError(
+      visible(
+        `--cpu ${file}: this file is no calibration, and would be replaced: name another one, or remove it`,
+      ),
+    );
+}
+
 function requireAccess(folder: string): void {
   try {
-    accessSync(folder, constants.W_OK);
+    // With a slash, a file is an error.
+    accessSync(`${folder}/`, constants.W_OK);
   } catch (error) {
     throw new UsageError(writeProblem(folder, error));
   }

@@ -1,8 +1,8 @@
 import { readTextFile } from "../plan/load/load-file.ts";
-import { findingsOf } from "../plan/load/load-issues.ts";
+import { findingsOf, valueAt } from "../plan/load/load-issues.ts";
 import { failed, type Loaded, problemsOf } from "../plan/load/load-problem.ts";
-import { type FileKind, readText } from "../plan/load/load-text.ts";
-import { type Calibration, calibrationSchema } from "../plan/scenario/calibration.ts";
+import { type FileKind, fileProblem, readText } from "../plan/load/load-text.ts";
+import { CALIBRATION_FORMAT, type Calibration, calibrationSchema } from "../plan/scenario/calibration.ts";
 
 const calibrationFile: FileKind = {
   what: "a calibration",
@@ -16,6 +16,8 @@ export function readCalibration(file: string): Loaded<Calibration> {
   const read = readText(text.value, file, calibrationFile);
   if ("problems" in read) return failed(read.problems);
   const { source } = read;
+  if (valueAt(source.value, ["format"]) !== CALIBRATION_FORMAT)
+    return failed(fileProblem(file, `this is no calibration: ${calibrationFile.hint}`).problems);
   const parsed = calibrationSchema.safeParse(source.value);
   if (parsed.success) return { ok: true, value: parsed.data };
   return failed(problemsOf(file, source, findingsOf(calibrationSchema, source.value, parsed.error.issues)));

@@ -34,7 +34,10 @@ export function createRecordingReader(): RecordingReader {
     if (cpu?.calibration === undefined) return scenario;
     const path = besideFile(file, cpu.calibration.file);
     const loaded = memoized(calibrations, path, () => readCalibration(path));
-    if (!loaded.ok) throw new RecordingError(loaded.problems.map(renderProblem).join("\n"));
+    if (!loaded.ok)
+      throw new RecordingError(
+        [`${file}: cpu.calibration cannot be used`, ...loaded.problems.map(renderProblem)].join("\n"),
+      );
     const completed = { ...cpu, calibration: { file: cpu.calibration.file, content: loaded.value } };
     try {
       for (const policy of policies) cpuCostsOf(completed, policy);

@@ -92,7 +92,7 @@ function sweptBy(sweeps: StudyInput["sweeps"]): Swept[] {
 
 /** Replaces single fields of sections, such as `workload.mix`, each as a whole. */
 function changed(scenario: Fields, changes: Fields): Fields {
-  const sections = Object.entries(changes).map(([name, part]) => [name, merged(scenario[name], part)]);
+  const sections = Object.entries(changes).map(([name, part]) => [name, mergedSection(scenario, name, part)]);
   return { ...scenario, ...Object.fromEntries(sections) };
 }
 
@@ -113,8 +113,17 @@ function set(scenario: Fields, part: unknown): Fields {
   return {
     ...scenario,
     cluster: merged(scenario["cluster"] ?? {}, cluster),
-    ...Object.fromEntries(others.map(([name, value]) => [name, merged(scenario[name], value)])),
+    ...Object.fromEntries(others.map(([name, value]) => [name, mergedSection(scenario, name, value)])),
   };
+}
+
+/** A calibration and assumed CPU costs replace each other. */
+function mergedSection(scenario: Fields, name: string, part: unknown): unknown {
+  const base = scenario[name];
+  if (name !== "cpu" || !isMapping(base) || !isMapping(part)) return merged(base, part);
+  const hasCosts = Object.keys(part).some((field) => field !== "cores");
+  const isOtherKind = hasCosts && "calibration" in base !== "calibration" in part;
+  return merged(isOtherKind ? { cores: base["cores"] } : base, part);
 }
 
 function merged(base: unknown, part: unknown): unknown {

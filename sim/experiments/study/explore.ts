@@ -16,7 +16,7 @@ import {
 } from "./study.ts";
 import { latencyByRegion, type RegionLatency } from "./regions.ts";
 import type { Sweep } from "./sweep.ts";
-import { areWithinError, throughputModelOf } from "./model-error.ts";
+import { areWithinError, cpuModelOf } from "./model-error.ts";
 
 /**
  * The result of a study. It depends only on the study and not on the number of workers, unless the study was
@@ -212,11 +212,14 @@ function reportOf(
   );
   const estimatesOf = new Map(
     cells.map((cell) => {
-      const model = throughputModelOf(cell.condition.scenarios.get(cell.candidate.setting) as Scenario);
-      const estimates = shown.map((measure, index) => ({
-        ...sampler.estimate(measure, figures(cell, index), worst[index] ?? null),
-        ...(measure.name === "throughput" && { model }),
-      }));
+      const scenario = cell.condition.scenarios.get(cell.candidate.setting) as Scenario;
+      const estimates = shown.map((measure, index): Estimate => {
+        const model = cpuModelOf(measure, scenario);
+        return {
+          ...sampler.estimate(measure, figures(cell, index), worst[index] ?? null),
+          ...(model && { model }),
+        };
+      });
       return [cell, estimates];
     }),
   );

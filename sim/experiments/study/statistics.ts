@@ -11,17 +11,20 @@ export interface Estimate {
   readonly isOpen?: true;
   /** The number of runs in which what is measured never ended, if there are any. The value leaves them out. */
   readonly endlessCount?: number;
-  /** Of a throughput. */
-  readonly model?: ThroughputModel;
-  /** Of a difference in throughput: it is too small for the model to say which policy is ahead. */
+  /** Of a throughput, and of a latency of clients that never pause. */
+  readonly model?: CpuModel;
+  /** Of a difference between two of these: it is too small for the model to say which policy is ahead. */
   readonly isWithinError?: true;
 }
 
-export interface ThroughputModel {
+export interface CpuModel {
   /** Where the CPU costs come from. */
   readonly cpu: "calibrated" | "assumed" | "none";
-  /** The ratio of two policies' throughput may be wrong by this share. */
+  /** The ratio between two policies may be wrong by this share. */
   readonly error: number;
+  /** Of a calibration: the same of the value itself, and its file and computer in words. */
+  readonly valueError?: number;
+  readonly source?: string;
 }
 
 const RESAMPLES = 400;

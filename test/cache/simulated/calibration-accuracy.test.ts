@@ -16,6 +16,8 @@ test("a prediction that is wrong by one factor for all has no error of ratios", 
     p90: 0,
     worst: 0,
     meanOfValues: 1,
+    p90OfValues: 1,
+    pairs: 1,
     distinct: 1,
     misordered: [],
   });

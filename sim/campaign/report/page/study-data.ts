@@ -19,6 +19,6 @@ interface StudyEstimate {
   readonly value: number | null;
   readonly low: number | null;
   readonly high: number | null;
-  /** Of a throughput: the ratio of two may be wrong by this share. */
+  /** Of what rests on CPU costs: the ratio of two may be wrong by this share. */
   readonly model?: { readonly error: number };
 }

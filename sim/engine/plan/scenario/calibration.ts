@@ -6,15 +6,21 @@ import { type HandlerCosts, handlerCostsSchema, systemCostsSchema } from "../../
 
 export const CALIBRATION_FORMAT = "cache-sim/calibration";
 
-const error = z.number().min(0);
+const error = z.strictObject({ mean: z.number().min(0), p90: z.number().min(0) });
 
 export const calibrationSchema = z.strictObject({
   format: z.literal(CALIBRATION_FORMAT),
   version: z.literal(1),
   /** In words. */
   computer: z.string().max(500),
-  /** Of the predicted ratio of two policies' throughput, in conditions that were not used for the costs. */
-  error: z.strictObject({ mean: error, p90: error }),
+  /** Of predicted throughput, in conditions that were not used for the costs. */
+  error: z.strictObject({
+    /** Of the ratio between two policies, and how many were compared. */
+    ratios: error,
+    pairs: z.int().min(1),
+    /** Of the throughput itself. */
+    values: error,
+  }),
   system: systemCostsSchema,
   policies: z.record(z.string().max(1024), handlerCostsSchema),
 });

@@ -36,7 +36,7 @@ export const scenarioCpu = z
   .refine(
     ({ calibration, operation, message, kilobyte, sync }) =>
       calibration === undefined || operation + message + kilobyte + sync === 0,
-    "a calibration has all costs: take out operation, message, kilobyte and sync",
+    "either a calibration or assumed costs (operation, message, kilobyte, sync), not both",
   )
   .transform(({ calibration, cores, operation, message, kilobyte, sync }): ScenarioCpu => ({
     operationUs: Math.round(operation * 1000),

@@ -70,11 +70,17 @@ function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Beaten[] {
     (own) => ({
       better: [own[0].better],
       worse: [own[0].worse],
-      by: own.flatMap(({ by }) => by),
+      by: measuresOf(own),
       conditions: own.map(({ condition }) => condition),
       loss: lossOf(own[0]),
     }),
   );
+}
+
+/** The measures of any of them. But a sentence names throughput only if that holds for all, since a reader would choose by it. */
+function measuresOf(all: readonly Pick<Beaten, "by">[]): string[] {
+  const isFaster = all.every(({ by }) => by.includes("throughput"));
+  return all.flatMap(({ by }) => by.filter((name) => isFaster || name !== "throughput"));
 }
 
 /** Those that fit in one sentence: first all that beat the same policy, then all that the same ones beat. */
@@ -84,7 +90,7 @@ function merged(pairs: readonly Beaten[]): Beaten[] {
     return [...groups.values()].map((own) => ({
       ...own[0],
       [other]: own.flatMap((each) => each[other]),
-      by: own.flatMap(({ by }) => by),
+      by: measuresOf(own),
     }));
   };
   return join(join(pairs, "worse", "better"), "better", "worse");

@@ -114,14 +114,15 @@ export function studyCsv(report: StudyReport): string {
   const header =
     "condition,cluster,network,faults,workload,policy,settings,measure,value,low,high,difference,difference_low,difference_high,seeds,unfinished" +
     (report.sweeps === undefined ? "" : ",sweep,point") +
-    (hasModels ? ",cpu_costs,model_error" : "");
+    (hasModels ? ",cpu_costs,ratio_error,value_error,within_error" : "");
   const lines = report.rows.flatMap((row) =>
     report.measures.map((measure, index) => {
       const estimate = row.estimates[index];
       const paired = row.differences[index];
       const { cluster, network, faults, workload, sweep, point = "" } = row.parts;
       const swept = sweep === undefined ? [] : [sweep, point];
-      const model = hasModels ? [estimate?.model?.cpu ?? null, estimate?.model?.error ?? null] : [];
+      const { cpu = null, error = null, valueError = null } = estimate?.model ?? {};
+      const model = hasModels ? [cpu, error, valueError, String(paired?.isWithinError === true)] : [];
       const { policy, setting } = row.ranAs;
       const where = [row.condition, cluster, network, faults, workload, policy, setting, measure];
       const figures = [

@@ -45,14 +45,15 @@ export function withInterval(name: string, estimate: Estimate): string {
   const endless = endlessCount === undefined ? null : endlessText(endlessCount);
   if (value === null || extremeOf(name, estimate) !== null) return endless ?? text;
   const interval = `[${measured(name, low)}, ${isOpen === true ? "or more" : measured(name, high)}]`;
-  return [`${text} ${interval}`, endless ?? [], modelText(estimate) ?? []].flat().join(", ");
+  return [`${text} ${interval}`, endless ?? [], modelText(name, estimate) ?? []].flat().join(", ");
 }
 
 /** What a throughput rests on. Null for other measures. */
-export function modelText({ model }: Estimate): string | null {
-  if (model === undefined) return null;
-  if (model.cpu === "none") return "no CPU costs";
-  return `${model.cpu === "calibrated" ? "" : "not "}calibrated, error ${percent(model.error)}`;
+export function modelText(name: string, { model }: Estimate): string | null {
+  if (model === undefined || name !== "throughput") return null;
+  const { cpu, error, valueError = 0 } = model;
+  if (cpu === "calibrated") return `calibrated, error ${percent(valueError)}, of ratios ${percent(error)}`;
+  return cpu === "none" ? "no CPU costs" : `not calibrated, error of ratios ${percent(error)}`;
 }
 
 /** Says in how many runs what is measured never ended. */

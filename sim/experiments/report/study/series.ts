@@ -73,7 +73,7 @@ export function tablesOf(series: Series): SeriesTable[] {
 /** What the throughputs of a series rest on, in parentheses. Empty for other measures. */
 export function modelsText({ policies, points, at }: Series, measure: string): string {
   const estimates = policies.flatMap((policy) => points.flatMap((point) => at(measure, policy, point) ?? []));
-  const texts = new Set(estimates.flatMap((estimate) => modelText(estimate) ?? []));
+  const texts = new Set(estimates.flatMap((estimate) => modelText(measure, estimate) ?? []));
   return texts.size === 0 ? "" : ` (${[...texts].join("; ")})`;
 }
 

@@ -43,9 +43,10 @@ function modelTexts({ rows }: StudyReport): string[] {
     estimates.flatMap(({ model }) => {
       if (model === undefined || model.cpu === "none") return [];
       const factor = Number((1 + model.error).toFixed(2));
-      const tie = `Policies within a factor of ${factor} count as equal in throughput. Latencies under load rest on the same costs.`;
+      const tie = `Policies within a factor of ${factor} count as equal in throughput, and in latency if clients never pause.`;
       return model.cpu === "calibrated"
-        ? `Throughput is calibrated: on real servers, 9 of 10 ratios between policies were within ${percent(model.error)} of the prediction. ${tie}`
+        ? `Throughput is calibrated (${model.source}). On real servers that shared that computer, 9 of 10 ratios between policies were within ` +
+            `${percent(model.error)} of the prediction, and 9 of 10 values within ${percent(model.valueError ?? 0)}. ${tie}`
         : `Throughput is not calibrated: with assumed CPU costs it counts messages, and does not rank policies. ${tie} "cache-sim calibrate --cpu" measures the costs.`;
     }),
   );

@@ -163,7 +163,7 @@ function withShortInterval(name: string, row: StudyRow, index: number): string {
   if (isOpen === true || isSkewed || extremeOf(name, estimate) !== null) return withInterval(name, estimate);
   const half = Math.max(below, above);
   const text = half === 0 ? measured(name, value) : `${measured(name, value)} ±${measured(name, half)}`;
-  return [text, modelText(estimate) ?? []].flat().join(", ");
+  return [text, modelText(name, estimate) ?? []].flat().join(", ");
 }
 
 function differenceText(name: string, row: StudyRow, index: number): string {
@@ -191,10 +191,14 @@ function failedNotes({ policy, failed: { count, first } }: StudyRow): string[] {
 }
 
 export function legend(report: StudyReport): string {
-  const { baseline, seeds } = report;
+  const { baseline, seeds, rows } = report;
+  const hasTies = rows.some(({ differences }) =>
+    differences.some(({ isWithinError }) => isWithinError === true),
+  );
+  const withinError = hasTies ? " or it is within the error of the CPU costs" : "";
   return [
     `Seeds 1 to ${seeds}, the same for all. Values with 95% intervals (bootstrap over seeds; ± the longer side); behind ` +
-      `each the paired difference to ${baseline}, "=" where its interval includes zero; "-" where nothing was measured.`,
+      `each the paired difference to ${baseline}, "=" where its interval includes zero${withinError}; "-" where nothing was measured.`,
     ...extremesTexts(report),
     "Broken: invariants, with the first seed that shows it.",
   ].join(" ");
