@@ -9,7 +9,8 @@ import { lossText } from "./promises.ts";
 interface Beaten {
   readonly better: readonly string[];
   readonly worse: readonly string[];
-  readonly by: readonly string[];
+  /** The measures, for each pair and condition. */
+  readonly by: readonly (readonly string[])[];
   readonly conditions: readonly string[];
   /** What the better ones do not promise, but the worse ones do; empty for nothing. */
   readonly loss: string;
@@ -39,8 +40,7 @@ export function dominatedTexts(report: StudyReport, conducts: readonly Conduct[]
     .flatMap((part) => merged(pairsOf(withoutFollowing(part, lossOf), lossOf)))
     .map((beaten) => {
       const where = isEverywhere(beaten) ? "under any condition" : `under ${beaten.conditions.join("; ")}`;
-      const by = listed(report.measures.filter((name) => beaten.by.includes(name)));
-      return beatenText(beaten, by, where);
+      return beatenText(beaten, measuresText(report.measures, beaten), where);
     });
   if (all.some((each) => lossOf(each) === "")) return sentences;
   return [`No policy is dominated${all.length === 0 ? "" : " by one that promises as much"}.`, ...sentences];
@@ -70,17 +70,19 @@ function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Beaten[] {
     (own) => ({
       better: [own[0].better],
       worse: [own[0].worse],
-      by: measuresOf(own),
+      by: own.map(({ by }) => by),
       conditions: own.map(({ condition }) => condition),
       loss: lossOf(own[0]),
     }),
   );
 }
 
-/** The measures of any of them. But a sentence names throughput only if that holds for all, since a reader would choose by it. */
-function measuresOf(all: readonly Pick<Beaten, "by">[]): string[] {
-  const isFaster = all.every(({ by }) => by.includes("throughput"));
-  return all.flatMap(({ by }) => by.filter((name) => isFaster || name !== "throughput"));
+/** The measures that hold in each case. Where there is none, it says that they differ. */
+function measuresText(measures: readonly string[], { by }: Beaten): string {
+  const common = measures.filter((name) => by.every((own) => own.includes(name)));
+  return common.length > 0
+    ? listed(common)
+    : `one or more of ${listed(measures.filter((name) => by.flat().includes(name)))}`;
 }
 
 /** Those that fit in one sentence: first all that beat the same policy, then all that the same ones beat. */
@@ -90,7 +92,7 @@ function merged(pairs: readonly Beaten[]): Beaten[] {
     return [...groups.values()].map((own) => ({
       ...own[0],
       [other]: own.flatMap((each) => each[other]),
-      by: measuresOf(own),
+      by: own.flatMap(({ by }) => by),
     }));
   };
   return join(join(pairs, "worse", "better"), "better", "worse");
