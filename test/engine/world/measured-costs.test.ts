@@ -99,18 +99,17 @@ test.each(["messages", "connections"])(
   },
 );
 
-test("a busy machine syncs less often", async () => {
-  const fields = { cluster: { durability: "journal" }, disk: { sync: { kind: "constant", delay: "10us" } } };
-  const workload = { clients: 30, operations: 5, keys: 20, mix: { set: 1 } };
-  const syncsWith = async (setUs: number) =>
-    (
-      await simulate({
-        fields: { ...fields, network: { latency: { kind: "lognormal", median: "1ms", p99: "5ms" } } },
-        workload,
-        costs: { setUs, writeUs: setUs },
-      })
-    ).statistics.disk.syncs;
-  expect(1.5 * (await syncsWith(500))).toBeLessThan(await syncsWith(0));
+test("writes that a busy machine takes in one turn share a sync, however fast the disk is", async () => {
+  const fields = {
+    cluster: { machines: 1, durability: "journal" },
+    disk: { sync: { kind: "constant", delay: "10us" } },
+  };
+  async function syncsOf(clients: number): Promise<number> {
+    const workload = { clients, operations: 1, keys: 100, mix: { set: 1 } };
+    return (await simulate({ fields, workload, costs: { setUs: 1000 } })).statistics.disk.syncs;
+  }
+  // The first write begins a sync, and the other nine share the next.
+  expect((await syncsOf(10)) - (await syncsOf(1))).toBe(1);
 });
 
 test("machines that share cores wait for each other, and for their clients", async () => {
