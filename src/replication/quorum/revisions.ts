@@ -53,7 +53,7 @@ const HIGH_NUMBER = FILL_STEP / 2;
 const FILLS_MAX = 2_097_150;
 
 /** Above the number of every touch. */
-const BURIAL = 2 ** 52;
+const BURIAL = 4_503_599_627_370_496;
 
 /** Comes before every node. */
 const NOBODY = { node: "", incarnation: 1 };
