@@ -197,9 +197,13 @@ export class Leader {
       return this.read(job, this.fence(command, held));
     const record = this.entryOf(command, held);
     const { counter } = record.version;
-    const isInTheWay = this.isInTheWay(record);
-    if (job.hasAskedForRoom !== true && (isInTheWay || this.isBlocked(record, held)))
-      return this.log.drain(() => this.execute({ ...job, hasAskedForRoom: true }));
+    const lacksRoom = this.lacksRoomOfItsOwn(record);
+    const isInTheWay = lacksRoom && this.log.haveFollowersRoom();
+    if (job.hasAskedForRoom !== true && (lacksRoom || this.isBlocked(record, held))) {
+      const again = (): void => this.execute({ ...job, hasAskedForRoom: true });
+      // A round ends with the fastest follower. If the write needs the slower ones too, they have a second round to be heard.
+      return this.log.drain(lacksRoom && !isInTheWay ? () => this.log.drain(again) : again);
+    }
     // It uses its reserve, as a full follower does, and then hands over.
     if (isInTheWay && !this.group.kit.store.wants(record)) return this.endTerm("unfit");
     if (this.admits(job, record, held, isInTheWay)) {
@@ -267,15 +271,11 @@ export class Leader {
       : this.log.isBlocked("isShort") && isLarger(record, held);
   }
 
-  /** Whether this node is full, and a quorum of the others would take the record. Nodes with the same keys fill up together. */
-  private isInTheWay(record: CacheRecord): boolean {
+  /** Whether this node is full, while the others may not be. Nodes with the same keys fill up together. */
+  private lacksRoomOfItsOwn(record: CacheRecord): boolean {
     const { store, membership } = this.group.kit;
     return (
-      membership.commonOwners === null &&
-      store.isFull() &&
-      store.fits(record) &&
-      !store.hasRoomFor(record) &&
-      this.log.haveFollowersRoom()
+      membership.commonOwners === null && store.isFull() && store.fits(record) && !store.hasRoomFor(record)
     );
   }
 
