@@ -100,9 +100,20 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
   }
 
   async function syncFile(): Promise<void> {
-    await (await opened()).datasync();
+    try {
+      await (await opened()).datasync();
+    } catch (error) {
+      refuseWaiting(explain(error));
+      throw error;
+    }
     // An earlier process may have died between a rename and the sync of the folder. A power cut would bring the old file back.
     if (!isNameSafe) await syncName();
+  }
+
+  /** What a failed sync was to cover may be gone. Bytes behind that hole would make the file look damaged. */
+  function refuseWaiting(problem: DiskError): void {
+    const otherAt = jobs.findIndex(({ kind }) => kind === "other");
+    for (const { reject } of jobs.splice(0, otherAt < 0 ? jobs.length : otherAt)) reject(problem);
   }
 
   async function syncName(): Promise<void> {

@@ -202,6 +202,23 @@ describe("a disk that is a file", () => {
     await disk.close();
   });
 
+  test("writes nothing behind a failed sync that was asked for meanwhile", async () => {
+    let meanwhile: Promise<DiskError> | undefined;
+    const open: typeof COMPUTER.open = async (path, flags) =>
+      Object.assign(await COMPUTER.open(path, flags), {
+        datasync() {
+          meanwhile ??= failure(disk.append(bytes(", behind the hole")));
+          return Promise.reject(new Error("EIO"));
+        },
+      });
+    const disk = createDiskOn({ ...COMPUTER, open }, newFolder(), 1000);
+    await disk.append(bytes("in doubt"));
+    await failure(disk.sync());
+    expect(await meanwhile).toMatchObject({ code: "disk-failed" });
+    expect(await text(disk)).toBe("in doubt");
+    await disk.close();
+  });
+
   test("belongs to whoever opens it last in a process, however often", async () => {
     const folder = newFolder();
     const disks: FileDisk[] = [];
