@@ -8,7 +8,12 @@ import {
 import { StartTimes } from "../base/start-times.ts";
 import type { Hooks } from "../base/hooks.ts";
 import { Backoff, type BackoffOptions } from "../base/backoff.ts";
-import type { Operation, OrderedBatch, PendingOperation } from "../replication/operation.ts";
+import {
+  endTooOld,
+  type Operation,
+  type OrderedBatch,
+  type PendingOperation,
+} from "../replication/operation.ts";
 import type { OperationKind } from "../base/operation-kind.ts";
 import { operationId } from "../base/record.ts";
 import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
@@ -239,8 +244,11 @@ export function createOperations(options: OperationsOptions): Operations {
       quorumCall.whenMoved = retrySoon;
       const { monoMs } = clock.now();
       quorumCall.hasWaited = operation.untilMonoMs - monoMs >= operation.deadlineMs / 2;
-      // It never ends then, as the operation is about to.
-      if (isLate(operation, monoMs)) return quorumCall;
+      if (isLate(operation, monoMs)) {
+        if (monoMs < operation.untilMonoMs) endTooOld(operation);
+        // It never ends then, as the operation is about to.
+        return quorumCall;
+      }
       quorumCall.start();
       if (!operation.waitsForGone) giveUpOnGone(operation, quorumCall);
       if (quorumCall.isOver) return quorumCall;

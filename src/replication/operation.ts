@@ -26,6 +26,8 @@ export interface Operation {
   mayHaveHappened: boolean;
   /** Whether it waits, to its deadline, for replicas that are known to be gone: they may come back. */
   waitsForGone: boolean;
+  /** It was cut off before its deadline, since it may not ask replicas any more. See `endTooOld`. */
+  isTooOld?: boolean;
   /** The newest version that a get met, live or not; null: none at all, or a policy without versions. */
   seen: Version | null;
   /** Of a get that found a value: for how long from then on it may be served; null if the policy does not say. */
@@ -60,6 +62,15 @@ export interface OrderedBatch {
 export type PendingOperation = Omit<Operation, "context"> & { context: RunContext | undefined };
 
 /**
+ * Ends an operation that has to ask replicas again after a quarter of the grace period. It can never succeed, and would keep those
+ * behind it waiting until they are too old as well.
+ */
+export function endTooOld(operation: Operation): void {
+  operation.isTooOld = true;
+  operation.context.timeout(0);
+}
+
+/**
  * What the caller is notified of an operation that its deadline or `stop` cut off, or in which the policy threw what is
  * no error of the cache; any other error as it is.
  *
@@ -72,7 +83,8 @@ export function explainEnd(operation: Omit<Operation, "context">, error: unknown
   const { kind, key, deadlineMs, gather, mayHaveHappened, waitsForGone } = operation;
   const answers = gather?.awaitedAnswers() ?? null;
   const isGivenUp = isTimeout && error.timeoutMs === 0 && !waitsForGone;
-  const limit = isGivenUp ? "since too many replicas are gone" : `within ${deadlineMs} ms`;
+  const usual = isGivenUp ? "since too many replicas are gone" : `within ${deadlineMs} ms`;
+  const limit = operation.isTooOld === true ? "within a quarter of timing.graceMs" : usual;
   const when =
     gather?.isFlushed === true
       ? "before all keys were flushed"

@@ -1,3 +1,5 @@
+import { IN_FLIGHT } from "../../../src/base/in-flight.ts";
+import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { compareByTime } from "../../engine/check/certificate.ts";
 import { counted, placed, quoted } from "../../engine/check/wording.ts";
 import type { Operation, OperationKind } from "../../engine/contract/history.ts";
@@ -13,7 +15,7 @@ const ROUNDED_US = 2000;
 
 /**
  * Replicas that do not answer are asked again until the deadline, since they may come back before. So an operation that fails for
- * want of answers has used all of its time, by the clock of its machine.
+ * want of answers has used all of its time, by the clock of its machine, or a quarter of the grace period.
  *
  * Whoever has no room says so at once.
  */
@@ -41,10 +43,12 @@ export const noEarlyFailures = defineInvariant({
 
 function isGivenUpEarly(
   { kind, error, machine, callUs, returnUs, deadlineUs }: Operation,
-  { ownTimeUs, clockTimeUs = ownTimeUs }: RunRecord,
+  { ownTimeUs, clockTimeUs = ownTimeUs, plan }: RunRecord,
 ): boolean {
   if (error !== "unavailable" || !KINDS.has(kind)) return false;
-  return clockTimeUs(machine, callUs, returnUs) < deadlineUs - callUs - ROUNDED_US;
+  const triesForMs = (plan.timing?.["graceMs"] ?? DEFAULT_TIMING.graceMs) * IN_FLIGHT.operation;
+  const grantedUs = Math.min(deadlineUs - callUs, 1000 * triesForMs);
+  return clockTimeUs(machine, callUs, returnUs) < grantedUs - ROUNDED_US;
 }
 
 /** Whether the machine was asked to end: its cache then ends what is under way, and the program follows soon. */

@@ -7,7 +7,7 @@
 import { BriefMap } from "../../base/brief-map.ts";
 import { IN_FLIGHT, oldestOf } from "../../base/in-flight.ts";
 import type { Json, PolicyRequest } from "../../base/messages.ts";
-import type { Operation } from "../../replication/operation.ts";
+import { endTooOld, type Operation } from "../../replication/operation.ts";
 import { isCount, isObject } from "../../replication/policy-bodies.ts";
 import {
   type Command,
@@ -239,15 +239,18 @@ export class Group implements ReplicaOwner {
       operation.context.timeout(0);
       return false;
     }
-    return (
-      nowMs <=
-      Math.min(operation.untilMonoMs, operation.startedMonoMs + kit.timing.graceMs * IN_FLIGHT.operation)
-    );
+    return nowMs <= Math.min(operation.untilMonoMs, this.lastSendMs(operation));
+  }
+
+  private lastSendMs({ startedMonoMs }: Operation): number {
+    return startedMonoMs + this.shared.kit.timing.graceMs * IN_FLIGHT.operation;
   }
 
   private dispatch(request: Request): void {
     const { id } = request;
     request.beganMs = request.sentMs = this.shared.kit.clock.now().monoMs;
+    if (request.sentMs > this.lastSendMs(request.operation) && request.sentMs < request.operation.untilMonoMs)
+      return endTooOld(request.operation);
     if (!this.mayGoOn(request, request.sentMs) || !this.hasRoute()) return;
     this.send({ id, command: this.marked(request), done: (result) => this.finish(id, result) });
   }

@@ -19,6 +19,11 @@ test("an operation that lacks answers has used all of its time", () => {
   ]);
 });
 
+test("or a quarter of the grace period, after which it may not ask any more", () => {
+  expect(early("c1 get - 0..400!", { timing: { graceMs: 1600 } })).toEqual([]);
+  expect(early("c1 get - 0..397!", { timing: { graceMs: 1600 } })).toHaveLength(1);
+});
+
 test.each<[string, string, Partial<Plan>]>([
   ["a load has its source", "c1 getOrLoad a 0..400!", {}],
   ["another error may come at any time", "c1 set a 0..400! error=store-full", {}],
