@@ -61,7 +61,7 @@ export interface FaultBudget {
    * after a partition or pause that it cannot tolerate has ended. Without it, the simulator allows a scenario's whole time to settle.
    */
   readonly recoveryMs?: (settings: PolicySettings) => number;
-  /** The same while members change. Default: 0. */
+  /** The same for each change of members. Default: 0. */
   readonly changeMs?: (settings: PolicySettings) => number;
   /** Without `recoveryMs`: operations with a shorter deadline may fail while a lost replica is replaced. Default: 0. */
   readonly failoverMs?: number;

@@ -5,7 +5,7 @@
  * - An outage is a fault that hits the operation's machine, or more replicas than the subject can spare. It lasts until the subject has
  *   recovered from it: see `disturbancesOf`.
  * - It needs half of its deadline, or of the plan's if that is longer. The subject's bounds add to that: one while a replica is lost
- *   that it can spare, and one while members change.
+ *   that it can spare, and one for each change of members that has begun.
  * - For that half, without a break, it must not wait for others: for a message that the network holds back, or, until the system has
  *   settled, for an operation on the same key.
  */
@@ -47,8 +47,10 @@ export function demandsOf(run: RunRecord): Demands {
 
   /** Infinity in an outage. */
   function neededUs(operation: Operation): number {
-    const { kind, callUs, returnUs } = operation;
+    const { kind, callUs, returnUs, deadlineUs } = operation;
     const usualUs = usualUsOf(operation);
+    const isOutOfTime = kind === "call" && 2 * (returnUs - callUs) >= deadlineUs - callUs;
+    if (isOutOfTime && deadlineUs - callUs < 1000 * (recovery?.callMs ?? 0)) return Infinity;
     if (callUs >= settleUs) return usualUs;
     if (kind === "call")
       return disturbances().length === 0 && plan.changes === undefined
@@ -56,8 +58,8 @@ export function demandsOf(run: RunRecord): Demands {
         : Infinity;
     const lost = lostReplicas(operation, disturbances(), run);
     if (lost > ownersLost) return Infinity;
-    const isChanging = plan.changes?.some(({ atMs }) => 1000 * atMs <= returnUs) === true;
-    const changeUs = isChanging ? 1000 * (recovery?.changeMs ?? 0) : 0;
+    const begun = plan.changes?.filter(({ atMs }) => 1000 * atMs <= returnUs).length ?? 0;
+    const changeUs = begun * 1000 * (recovery?.changeMs ?? 0);
     if (lost === 0) return usualUs + changeUs;
     return (
       changeUs +

@@ -117,12 +117,14 @@ export interface RoundTrips {
 export interface Recovery {
   /** After the loss of a replica that it can spare, and after a fault that it cannot tolerate has ended. */
   readonly boundMs: number;
-  /** While members change. */
+  /** For each change of members. */
   readonly changeMs: number;
   /** The longest pause before it repeats a request that was lost. Later operations may wait behind that one. */
   readonly retryMs: number;
   /** It sends nothing for an operation after this time, whatever its deadline. */
   readonly triesForMs: number;
+  /** A call of many operations may need this long on the plan's network. */
+  readonly callMs?: number;
 }
 
 /** Everything that an invariant may know about a finished run. Only runs of programs have `ProgramReports`. */

@@ -216,6 +216,15 @@ describe("while nothing is wrong", () => {
       expect(within(399, "c1 set a 3000..3500!")).toEqual([]);
       expect(within(399, "c1 set a 1000..1500!")).toEqual(["c1#1"]);
     });
+
+    test("it needs that time for each change that has begun", () => {
+      const changes = [
+        { add: ["s1"], atMs: 2000 },
+        { drain: ["n3"], atMs: 3000 },
+      ];
+      const parts = { changes, recovery: { ...recovery, changeMs: 200 } };
+      expect(failed(["c1 set a 2400..2900!", "c2 set b 2600..3100! key=other"], parts)).toEqual(["c1#1"]);
+    });
   });
 });
 

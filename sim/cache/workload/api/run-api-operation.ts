@@ -82,7 +82,10 @@ const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ApiName>(["ask", "load", "
 export type ApiSurroundings = Pick<
   ApiCall,
   "files" | "policy" | "isCalm" | "isRegular" | "isUndisturbed" | "nearCopiesMax" | "setBackMs"
->;
+> & {
+  /** On this network, the round trips of an API operation may take so long. */
+  readonly callMs?: number;
+};
 
 /** @throws Error if an answer was wrong */
 export async function runApiOperation(
@@ -112,7 +115,9 @@ export async function runApiOperation(
     // No source fails that is not expected to.
     if (!isFailure(error) || (surroundings.isUndisturbed && error instanceof LoadError)) throw error;
     const isRefused = error.code === REFUSED;
-    const isNeedless = surroundings.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused;
+    const isOutOfTime =
+      deadlineMs < (surroundings.callMs ?? 0) && untilMs - clock.now().monoMs <= deadlineMs / 2;
+    const isNeedless = surroundings.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && !isOutOfTime;
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
     return { result: isRefused || isRead(f) ? "fail" : "indeterminate", error: error.code };
   }
