@@ -158,6 +158,7 @@ export function createNode(
   };
   const pulls = parts.createPulls(pullHost);
   const repair: RepairHost = { pulls, seekVotes: () => arrival.ask(), ...pullHost };
+  const acknowledgedBy = policy.acknowledgedBy?.(resolved.replication, parameters) ?? null;
   const near =
     resolved.nearCopies === null
       ? null
@@ -171,7 +172,7 @@ export function createNode(
           store,
           mayVote: (key) => catchUp.mayVote(key),
           ...resolved.nearCopies,
-          acknowledgedBy: policy.acknowledgedBy?.(resolved.replication, parameters) ?? 0,
+          acknowledgedBy: acknowledgedBy ?? 0,
           createChannel: parts.createReplicaChannel,
           hooks,
         });
@@ -350,6 +351,7 @@ export function createNode(
     journal,
     policy: policyNode,
     policyName: policy.name,
+    acknowledgedBy,
     promises: promisesOf(policy.promisesOf?.(parameters, resolved.replication) ?? policy.promises, options),
     guarantees: policy,
     near,

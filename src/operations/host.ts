@@ -26,6 +26,8 @@ export interface OperationHost {
   readonly state: Atom<CacheState>;
   readonly policy: PolicyNode;
   readonly policyName: string;
+  /** How many replicas hold a write once it is acknowledged. Null if the policy does not say. */
+  readonly acknowledgedBy: number | null;
   /** Null without the option. */
   readonly near: NearCopies | null;
   /** Null unless values are evicted. */

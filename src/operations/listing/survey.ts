@@ -62,12 +62,13 @@ export class Survey {
     question: Question,
     deadlineMs: number,
   ): Promise<Map<string, Kind>> {
-    const { questions, membership, clock } = this.node;
+    const { questions, membership, clock, acknowledgedBy } = this.node;
     const members = this.members();
     const nodes = members.filter((name) => !this.silent.has(name));
     const body = { ...question, namespace: this.namespace, nodes };
     const answers = new Map<string, Kind>();
-    const isEnough = (): boolean => members.length - answers.size < majorityOf(membership.replication);
+    const holdersMin = Math.min(majorityOf(membership.replication), acknowledgedBy ?? Infinity);
+    const isEnough = (): boolean => members.length - answers.size < holdersMin;
     let problem: unknown = null;
     let timer: TimerHandle | undefined;
     await new Promise<unknown>((resolve, reject) => {
