@@ -153,7 +153,12 @@ function contentsOf(
     ? (record: CacheRecord) => fingerprint(record, ttlMode)
     : ({ value }: CacheRecord) => String(value);
   const values = createValues(options.serializer, DEFAULT_LIMITS);
-  const ends = { graceMs, clockSkewMs: plan.clockSkewMs ?? 0, forgetsEarly: forgetsEarly(plan, policy) };
+  const ends = {
+    graceMs,
+    clockSkewMs: plan.clockSkewMs ?? 0,
+    ttlMode,
+    forgetsEarly: forgetsEarly(plan, policy),
+  };
   return {
     // Not every policy can change its members.
     members: (cache) => (policy.hasFixedOwners ? knownMembers(cache) : null),

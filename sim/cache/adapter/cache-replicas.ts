@@ -19,6 +19,7 @@ const ENDING_SHARE = 1 / 8;
 interface Ends {
   readonly graceMs: number;
   readonly clockSkewMs: number;
+  readonly ttlMode: TtlMode;
   /** See `cache-settings.ts`. */
   readonly forgetsEarly: boolean;
 }
@@ -26,7 +27,7 @@ interface Ends {
 export function replicasOf(
   state: CacheState,
   nowMs: number,
-  { graceMs, clockSkewMs, forgetsEarly }: Ends,
+  { graceMs, clockSkewMs, ttlMode, forgetsEarly }: Ends,
   fingerprintOf: (record: CacheRecord) => string,
   { decode }: Pick<Values, "decode">,
 ): ReplicaEntry[] {
@@ -43,7 +44,12 @@ export function replicasOf(
     if (named?.namespace?.startsWith(API_NAMESPACE) === true) continue;
     if (named === null) continue;
     const value = record.value === null ? null : decode<string>(record.value);
-    const entry = { key: named.key, fingerprint: fingerprintOf(record), value };
+    const entry = {
+      key: named.key,
+      fingerprint: fingerprintOf(record),
+      value,
+      ...(ttlMode === "relative" && value !== null && { remainingMs: record.expireAtMs - nowMs }),
+    };
     const isEnding =
       record.value === null
         ? hasExpired || forgetsEarly || isForgotten(record, endingMs, graceMs)

@@ -20,6 +20,8 @@ export interface ReplicaEntry {
   readonly value: string | null;
   /** Another machine, whose clock is a little ahead, may have cleared the record away already. */
   readonly isEnding?: true | undefined;
+  /** How long the value still lives here. Only where each machine has an expiry time of its own. */
+  readonly remainingMs?: number | undefined;
 }
 
 export interface MachineEnd {

@@ -123,6 +123,17 @@ test("a tombstone at the end of its grace may be gone on another machine", () =>
   expect(check(OWNERS, holding, machine("n2"), machine("n3"))).toHaveLength(1);
 });
 
+test("a value that no operation names may be gone elsewhere only within the allowance of its end", () => {
+  const holding = machine("n1", "k=a");
+  const violationsWith = (remainingMs: number) => {
+    const ending = { ...holding, replicas: holding.replicas.map((entry) => ({ ...entry, remainingMs })) };
+    const run = record(history(), { machines: [ending, machine("n2"), machine("n3")], owners: () => OWNERS });
+    return replicasConverge.check({ ...run, expiryAllowanceUs: 2000 });
+  };
+  expect(violationsWith(2)).toEqual([]);
+  expect(violationsWith(2.001)).toHaveLength(1);
+});
+
 test("a tombstone may be what is left of a value that has expired, unless something was written later", () => {
   const stub = [machine("n1"), machine("n2"), machine("n3", "k=")];
   const outcomeOf = (...lines: readonly string[]) =>

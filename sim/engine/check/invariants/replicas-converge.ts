@@ -90,7 +90,7 @@ function differencesIn(
     const writers = operations.length > 0 ? operations : run.history.filter(({ kind }) => kind === "call");
     if (writers.some((operation) => mayWriteAfter(writtenUntilUs, operation))) continue;
     const sets = operations.filter(({ kind }) => kind === "set");
-    const states = statesOf(withoutExpired(copies, operations, atUs + allowanceUs), holders, replicas);
+    const states = statesOf(withoutExpired(copies, operations, atUs, allowanceUs), holders, replicas);
     if (!agree(states)) violations.push(describe(key, states, sets, when));
   }
   return violations;
@@ -134,15 +134,18 @@ function agree(states: readonly State[]): boolean {
 function withoutExpired(
   copies: ReadonlyMap<string, ReplicaEntry>,
   operations: readonly Operation[],
-  us: number,
+  atUs: number,
+  allowanceUs: number,
 ): ReadonlyMap<string, ReplicaEntry> {
   const expired = new Set<string | null>();
   for (const write of operations) {
-    if (write.kind !== "set" || expiresFromUs(write, 0) > us) continue;
+    if (write.kind !== "set" || expiresFromUs(write, 0) > atUs + allowanceUs) continue;
     expired.add(write.value);
     if (mayBeLast(write, operations)) expired.add(null);
   }
-  return new Map([...copies].filter(([, { value, isEnding }]) => isEnding !== true && !expired.has(value)));
+  const livesOn = ({ value, isEnding, remainingMs = Infinity }: ReplicaEntry): boolean =>
+    isEnding !== true && remainingMs * 1000 > allowanceUs && !expired.has(value);
+  return new Map([...copies].filter(([, entry]) => livesOn(entry)));
 }
 
 function describe(
