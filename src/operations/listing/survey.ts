@@ -33,9 +33,9 @@ export class Survey {
 
   /** Does not ask those who are suspected to be gone, if the others know every key. */
   skipSuspects(): void {
-    const { state, membership } = this.node;
+    const { membership } = this.node;
     const all = this.members();
-    const suspects = all.filter((name) => state.deref().nodes.get(name)?.isSuspected === true);
+    const suspects = all.filter((name) => this.isSuspected(name));
     // All replicas of a key may be among them. And who suspects most members may be cut off itself.
     if (suspects.length >= membership.replication || all.length - suspects.length < majorityOf(all.length))
       return;
@@ -62,13 +62,12 @@ export class Survey {
     question: Question,
     deadlineMs: number,
   ): Promise<Map<string, Kind>> {
-    const { questions, membership, clock, acknowledgedBy } = this.node;
+    const { questions, clock } = this.node;
     const members = this.members();
     const nodes = members.filter((name) => !this.silent.has(name));
     const body = { ...question, namespace: this.namespace, nodes };
     const answers = new Map<string, Kind>();
-    const holdersMin = Math.min(majorityOf(membership.replication), acknowledgedBy ?? Infinity);
-    const isEnough = (): boolean => members.length - answers.size < holdersMin;
+    const isEnough = (): boolean => this.maySpare(members.filter((name) => !answers.has(name)));
     let problem: unknown = null;
     let timer: TimerHandle | undefined;
     await new Promise<unknown>((resolve, reject) => {
@@ -88,6 +87,20 @@ export class Survey {
     for (const name of nodes) if (!answers.has(name)) this.silent.add(name);
     // Late answers must not change it.
     return new Map(answers);
+  }
+
+  /**
+   * Where less than a majority acknowledges a write, a silent node may be the only one that holds a key. Once it is
+   * suspected, reads do without it, and so do listings.
+   */
+  private maySpare(silent: readonly string[]): boolean {
+    const { membership, acknowledgedBy } = this.node;
+    const slow = silent.filter((name) => !this.isSuspected(name));
+    return silent.length < majorityOf(membership.replication) && slow.length < (acknowledgedBy ?? Infinity);
+  }
+
+  private isSuspected(name: string): boolean {
+    return this.node.state.deref().nodes.get(name)?.isSuspected === true;
   }
 
   private members(): string[] {
