@@ -29,7 +29,9 @@ export function checkSilentListings(pick: RandomInt): Promise<string | null> {
       silent.push(self);
       network.cut([cache.self], [self]);
       const mayFail = silent.length > replication / 2;
-      await requireAll(cache, mayFail, `${silent.length} nodes were silent`);
+      // One node confirms a write there. Once it is suspected, the others take over its keys.
+      const mayHoldAlone = options.policy === "async-primary";
+      await requireAll(cache, mayFail || mayHoldAlone, `${silent.length} nodes were silent`);
       await until(5 * TIMING.healthMs, () => suspects(cache, silent));
       await requireAll(cache, mayFail, `${silent.length} nodes were suspected`);
     }
