@@ -1,4 +1,5 @@
 import {
+  copyFileSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -61,6 +62,7 @@ function newProject(): string {
     (_, row) => `${row},${row * 20},${row % 3 === 0 ? "2a" : "28"},${row % 17}`,
   );
   writeFileSync(join(folder, "requests.csv.gz"), gzipSync(`id,at,op,lbn\n${rows.join("\n")}\n`));
+  copyFileSync(join(root, "studies", "cpu-costs.json"), join(folder, "costs.json"));
   return folder;
 }
 
@@ -83,9 +85,9 @@ const isTriedElsewhere = (command: string): boolean =>
 
 /**
  * No run on real processes is like another, and `test/experiments/real/real-processes.full.test.ts` has some. `test/experiments/real` has tables of
- * latencies.
+ * latencies, and `test/cache/simulated/calibrate-cpu.full.test.ts` measures CPU costs.
  */
-const isReal = (command: string): boolean => / --(?:real|network)\b/.test(command);
+const isReal = (command: string): boolean => / --(?:real|network|cpu)\b/.test(command);
 
 /** A shell runs the line, unless it only has to expand the words of a command of ours. */
 async function runLine(line: string, options: CliOptions): Promise<Ended> {
