@@ -115,8 +115,11 @@ export async function runApiOperation(
     // No source fails that is not expected to.
     if (!isFailure(error) || (surroundings.isUndisturbed && error instanceof LoadError)) throw error;
     const isRefused = error.code === REFUSED;
+    // A listing decides by itself whether it has the time for another page.
     const isOutOfTime =
-      deadlineMs < (surroundings.callMs ?? 0) && untilMs - clock.now().monoMs <= deadlineMs / 2;
+      f !== "list" &&
+      deadlineMs < (surroundings.callMs ?? 0) &&
+      untilMs - clock.now().monoMs <= deadlineMs / 2;
     const isNeedless = surroundings.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && !isOutOfTime;
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
     return { result: isRefused || isRead(f) ? "fail" : "indeterminate", error: error.code };
