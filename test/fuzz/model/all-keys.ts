@@ -1,10 +1,11 @@
 /** Calls for all keys of a cluster that is compared with a model. */
-import { type Cache, IndeterminateError } from "../../../src/index.ts";
+import { type Cache, IndeterminateError, UnavailableError } from "../../../src/index.ts";
 import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 import { failKnown, must } from "../../../sim/cache/workload/api/api-call.ts";
 import { disagreeing } from "./quiescence.ts";
 import type { Trouble } from "./key-call.ts";
 import { awaitCopies, newValue } from "./operations.ts";
+import { hasPrimary } from "./recovery.ts";
 import { drawNode, partOf, requireFound, requireSafe, type Session, timed } from "./session.ts";
 import { skewMsOf } from "./world.ts";
 
@@ -87,8 +88,16 @@ export async function getSome(session: Session, draw: Draw, cache: Cache): Promi
   cluster.linkDelays = null;
 }
 
-/** Goes through the pages of all keys. */
+/** Goes through the pages of all keys. That may fail while a primary is cut off, which may hold a key alone. */
 export async function listAll(session: Session, draw: Draw): Promise<void> {
+  try {
+    await requireListed(session, draw);
+  } catch (error) {
+    if (!(error instanceof UnavailableError && hasPrimary(session) && session.cutOff !== null)) throw error;
+  }
+}
+
+async function requireListed(session: Session, draw: Draw): Promise<void> {
   const { world, model } = session;
   const cache = drawNode(session, draw);
   const options = { namespace: world.namespace, count: draw.pick("count", [1, 2, 100]) };
