@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { plainCache } from "../../support/plain-cache.ts";
 import { knownNames } from "../../../sim/cli/known.ts";
+import { createRecordingReader } from "../../../sim/engine/files/recordings.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
@@ -17,6 +18,7 @@ const page = readFileSync(
 // Workloads may read files, so `load-study.test.ts` and `docs.test.ts` have those.
 const world = page.slice(0, page.indexOf("\n## Workloads"));
 const blocks = [...world.matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map((match) => match[1] as string);
+const besideCalibration = fileURLToPath(new URL("../../../studies/shown.yaml", import.meta.url));
 
 function load(block: string): Scenario {
   const text = /^name:/m.test(block) ? block : `name: shown\nstory: As on the page.\n${block}`;
@@ -26,12 +28,17 @@ function load(block: string): Scenario {
 }
 
 describe("the scenario reference", () => {
-  test.each([...blocks.entries()])("shows scenarios that load and draw valid plans (%i)", (_, block) => {
-    for (let seed = 0; seed < 5; seed++) {
-      const choice = { seed, system: plainCache, policy: "abd", invariants: ["linearizable"] };
-      expect(checkPlan(drawPlan(load(block), choice), knownNames)).toEqual([]);
-    }
-  });
+  test.each([...blocks.entries()])(
+    "shows scenarios that load and draw valid plans (%i)",
+    async (_, block) => {
+      const shown = load(block.replace("calibration: costs.json", "calibration: cpu-costs.json"));
+      const scenario = await createRecordingReader().complete(shown, besideCalibration);
+      for (let seed = 0; seed < 5; seed++) {
+        const choice = { seed, system: plainCache, policy: "abd", invariants: ["linearizable"] };
+        expect(checkPlan(drawPlan(scenario, choice), knownNames)).toEqual([]);
+      }
+    },
+  );
 
   test("shows every kind of fault, every shape of a partition and every model of latency", () => {
     const scenarios = blocks.map(load);
