@@ -8,8 +8,9 @@ export BUILT=1 CI=true
 # The compiler and the linter are written in Go, and would spend much of their time on collecting garbage.
 export GOGC=400 GOMEMLIMIT=6GiB
 
-FAILURES=$(mktemp)
-trap 'rm "$FAILURES"' EXIT
+LOGS=$(mktemp -d)
+FAILURES=$LOGS/failures.txt
+trap 'rm -r "$LOGS"' EXIT
 
 # Prints the comment at the top of the script.
 usage() {
@@ -32,8 +33,9 @@ steps() {
   for name; do
     printf '\n== %s (after %d s)\n' "$name" "$SECONDS"
     # In a condition, the shell would ignore the failures within the step.
-    "step_$name" &
+    "step_$name" > >(tee "$LOGS/$name") 2>&1 &
     time wait $! || echo "$name" >>"$FAILURES"
+    sleep 0.1 # For tee, which nobody waits for: a server that the step has started may keep it open.
   done
 }
 
@@ -51,8 +53,14 @@ finish() {
   rm "${1#* }"
 }
 
+# The end of each failed step is repeated, because a CI service may keep only the end of the output.
 stop_if_failed() {
   [ -s "$FAILURES" ] || return 0
+  local name
+  while read -r name; do
+    printf '\n== the end of %s\n' "$name"
+    tail -n 150 "$LOGS/$name" | cut -c 1-400
+  done <"$FAILURES"
   printf '\n== FAILED after %d s: %s\n' "$SECONDS" "$(paste -sd ' ' "$FAILURES")"
   exit 1
 }
