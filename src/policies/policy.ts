@@ -147,8 +147,8 @@ export interface PolicyCard {
   /** What the policy keeps of each key besides its record. It counts towards the store's share of the heap. Default: 0. */
   readonly heapBytesPerKey?: number | undefined;
   /**
-   * At least this many of a key's N fixed replicas store a write when it is acknowledged. Near copies need this
-   * number. A policy without versions or fixed replicas has none.
+   * At least this many of a key's N fixed replicas store a write when it is acknowledged. Near copies, listings and
+   * the choice of an incarnation depend on it. A policy without versions or fixed replicas has none.
    */
   readonly acknowledgedBy?: ((replication: number, parameters: PolicyParameters) => number) | undefined;
 }
