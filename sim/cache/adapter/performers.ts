@@ -17,7 +17,7 @@ import { createFlushingPerformer, createGroupedPerformer, PART, performAmongMany
 import { serve } from "./redis-operations.ts";
 import { sharedInRun } from "./shared-in-run.ts";
 import { findsAll, hasApiOperations, isCalmAt, promisesNearCopies, usesNearCopies } from "./uses.ts";
-import { callMsOf } from "./recovery.ts";
+import { longCallsOf } from "./recovery.ts";
 
 /** The machines whose programs answer questions. One that has not read its disk yet loses them. */
 const startedOf = sharedInRun(() => new Set<string>());
@@ -42,7 +42,7 @@ export function createPerformers(
   const isSure = findsAll(plan, policy);
   const isNearSure = promisesNearCopies(plan, policy);
   const isUndisturbed = disturbancesOf(plan).length === 0 && plan.changes === undefined;
-  const callMs = callMsOf(plan);
+  const longCalls = longCallsOf(plan);
   const setBackMs = plan.faults.reduce(
     (sum, fault) =>
       sum + (fault.kind === "clock-jump" && !fault.isCorrected ? Math.max(0, -fault.jumpMs) : 0),
@@ -75,7 +75,7 @@ export function createPerformers(
         isRegular: asked.f === "near" ? isNearSure : isSure,
         isCalm: isCalmAt(plan, machine.trueUs() / 1000),
         isUndisturbed: isUndisturbed && asked.deadlineMs >= plan.deadlineMs,
-        callMs,
+        longCalls,
         nearCopiesMax: nearCopiesOf(plan).recordsMax,
         setBackMs,
         policy: policyName,

@@ -1,9 +1,10 @@
 import { IN_FLIGHT } from "../../../src/base/in-flight.ts";
 import { DEFAULT_HEALTH } from "../../../src/base/observe/node-health.ts";
 import { DEFAULT_TIMING, type Policy } from "../../../src/index.ts";
-import type { Recovery } from "../../engine/contract/invariant.ts";
+import type { LongCalls, Recovery } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { latencySampler } from "../../engine/world/network/latency.ts";
+import { BATCH_KEYS } from "../workload/api/concurrent-loads.ts";
 import { settingsOf } from "./cache-settings.ts";
 
 /** The bounds that a policy states, with the settings of a plan. */
@@ -23,19 +24,16 @@ export function recoveryOf(plan: Plan, policy: Policy): Recovery | undefined {
     changeMs: faultBudget.changeMs?.(settings) ?? 0,
     retryMs: Math.max(timing.retryMs, timing.retryMsMax),
     triesForMs: hasFixedOwners ? timing.graceMs * IN_FLIGHT.operation : Infinity,
-    callMs: callMsOf(plan),
+    longCalls: longCallsOf(plan),
   };
 }
 
-/**
- * The longest API operation loads 40 keys one after the other, with up to four round trips each. It may begin that when half of its
- * time is over.
- */
-const CALL_ROUND_TRIPS = 2 * 40 * 4;
+/** `load` loads a batch key by key, with up to four round trips each. It may begin that when half of its time is over. */
+const LOAD_ROUND_TRIPS = 2 * BATCH_KEYS.length * 4;
 /** A round trip waits for the slower of two replicas. This is their median. */
 const SLOWER_OF_TWO = Math.SQRT1_2;
 
-/** How long an API operation may need while nothing is wrong. */
-export function callMsOf({ network }: Plan): number {
-  return CALL_ROUND_TRIPS * 2 * latencySampler(network.latency)(SLOWER_OF_TWO);
+/** How long the API operations with many round trips may need while nothing is wrong. */
+export function longCallsOf({ network }: Plan): LongCalls {
+  return { load: LOAD_ROUND_TRIPS * 2 * latencySampler(network.latency)(SLOWER_OF_TWO) };
 }

@@ -26,6 +26,11 @@ export interface Demands {
   mustSucceed(operation: Operation): boolean;
 }
 
+/** Whether a call that failed has used its time, and may need more than it had. */
+export function isTooLong(neededMs: number | undefined, tookMs: number, deadlineMs: number): boolean {
+  return neededMs !== undefined && deadlineMs < neededMs && 2 * tookMs >= deadlineMs;
+}
+
 export function demandsOf(run: RunRecord): Demands {
   const { plan, history, longJourneys, recovery, failoverMs = 0, ownersLost = 0 } = run;
   const settleUs = Math.round(plan.phases.settleMs * 1000);
@@ -47,10 +52,10 @@ export function demandsOf(run: RunRecord): Demands {
 
   /** Infinity in an outage. */
   function neededUs(operation: Operation): number {
-    const { kind, callUs, returnUs, deadlineUs } = operation;
+    const { kind, f = "", callUs, returnUs, deadlineUs } = operation;
     const usualUs = usualUsOf(operation);
-    const isOutOfTime = kind === "call" && 2 * (returnUs - callUs) >= deadlineUs - callUs;
-    if (isOutOfTime && deadlineUs - callUs < 1000 * (recovery?.callMs ?? 0)) return Infinity;
+    const [tookMs, deadlineMs] = [(returnUs - callUs) / 1000, (deadlineUs - callUs) / 1000];
+    if (isTooLong(recovery?.longCalls?.[f], tookMs, deadlineMs)) return Infinity;
     if (callUs >= settleUs) return usualUs;
     if (kind === "call")
       return disturbances().length === 0 && plan.changes === undefined

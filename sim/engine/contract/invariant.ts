@@ -125,9 +125,11 @@ export interface Recovery {
   readonly retryMs: number;
   /** It sends nothing for an operation after this time, whatever its deadline. */
   readonly triesForMs: number;
-  /** A call of many operations may need this long on the plan's network. */
-  readonly callMs?: number;
+  readonly longCalls?: LongCalls;
 }
+
+/** By the name of a call with many round trips, how many milliseconds it may need on the plan's network. */
+export type LongCalls = Readonly<Record<string, number>>;
 
 /** Everything that an invariant may know about a finished run. Only runs of programs have `ProgramReports`. */
 export interface RunRecord extends Partial<ProgramReports> {

@@ -160,7 +160,7 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
   },
 ];
 
-const BATCH_KEYS = Array.from({ length: 40 }, (_, number) => `key ${number}`);
+export const BATCH_KEYS = Array.from({ length: 40 }, (_, number) => `key ${number}`);
 /** How long the loader may take, and how long it does. */
 const BATCH_LIMIT_MS = 100;
 const BATCH_LOAD_MS = 30;

@@ -4,7 +4,9 @@
  */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, IndeterminateError, LoadError } from "../../../../src/index.ts";
+import { isTooLong } from "../../../engine/check/must-succeed.ts";
 import { type Data, REFUSED } from "../../../engine/contract/history.ts";
+import type { LongCalls } from "../../../engine/contract/invariant.ts";
 import type { OperationAnswer } from "../../../engine/contract/workload.ts";
 import { MODEL_DEADLINE_MS } from "../../../engine/plan/scenario/scenario-workload.ts";
 import type { EdgeInput, CacheRequest } from "../cache-input.ts";
@@ -82,10 +84,7 @@ const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ApiName>(["ask", "load", "
 export type ApiSurroundings = Pick<
   ApiCall,
   "files" | "policy" | "isCalm" | "isRegular" | "isUndisturbed" | "nearCopiesMax" | "setBackMs"
-> & {
-  /** On this network, the round trips of an API operation may take so long. */
-  readonly callMs?: number;
-};
+> & { readonly longCalls?: LongCalls };
 
 /** @throws Error if an answer was wrong */
 export async function runApiOperation(
@@ -115,11 +114,8 @@ export async function runApiOperation(
     // No source fails that is not expected to.
     if (!isFailure(error) || (surroundings.isUndisturbed && error instanceof LoadError)) throw error;
     const isRefused = error.code === REFUSED;
-    // A listing decides by itself whether it has the time for another page.
-    const isOutOfTime =
-      f !== "list" &&
-      deadlineMs < (surroundings.callMs ?? 0) &&
-      untilMs - clock.now().monoMs <= deadlineMs / 2;
+    const tookMs = deadlineMs - (untilMs - clock.now().monoMs);
+    const isOutOfTime = isTooLong(surroundings.longCalls?.[f], tookMs, deadlineMs);
     const isNeedless = surroundings.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && !isOutOfTime;
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
     return { result: isRefused || isRead(f) ? "fail" : "indeterminate", error: error.code };
