@@ -2,6 +2,8 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { counterAt, epochOf, nextEpoch } from "../../src/policies/primary/epochs.ts";
 
+fc.configureGlobal({ seed: 20_251_122 });
+
 const replicas = fc.integer({ min: 1, max: 9 });
 const epoch = fc.integer({ min: 0, max: 2 ** 20 });
 

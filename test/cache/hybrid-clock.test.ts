@@ -2,6 +2,8 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createHybridClock } from "../../src/replication/quorum/hybrid-clock.ts";
 
+fc.configureGlobal({ seed: 20_251_122 });
+
 /** A clock whose wall a test sets by hand. */
 function clockAt(wallMs: number, aheadMsMax = 500) {
   const wall = { ms: wallMs };

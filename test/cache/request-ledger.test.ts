@@ -2,6 +2,8 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createRequestLedger } from "../../src/policies/primary/request-ledger.ts";
 
+fc.configureGlobal({ seed: 20_251_122 });
+
 describe("a ledger of requests", () => {
   test("carries each out once, whatever comes how often and in whatever order", () => {
     // Each operation is sent several times; the oldest open one is told as of the sending.

@@ -6,6 +6,8 @@ import { DEPTH_MAX, type TreePath } from "../../../src/base/tree-path.ts";
 import type { CacheRecord } from "../../../src/base/record.ts";
 import { createMerkleTree, keysAt } from "../../fuzz/harness/merkle-trees.ts";
 
+fc.configureGlobal({ seed: 20_251_122 });
+
 function recordOf(key: string, counter: number): CacheRecord {
   return { key, version: { counter, node: "n1", incarnation: 1 }, value: "v", expireAtMs: 1, operation: 1 };
 }

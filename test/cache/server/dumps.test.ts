@@ -5,6 +5,8 @@ import { unpackLzf } from "../../../src/server/dumps/lzf.ts";
 import { payloadOf, restoredFrom } from "../../../src/server/dumps/payload.ts";
 import { bytesOf, textOf } from "../../../src/server/text.ts";
 
+fc.configureGlobal({ seed: 20_251_122 });
+
 const bytes = (hex: string): Uint8Array => Buffer.from(hex, "hex");
 
 test.each([

@@ -8,6 +8,8 @@ import {
   tallyRecovery,
 } from "../../../sim/campaign/search/recovery-tally.ts";
 
+fc.configureGlobal({ seed: 20_251_122 });
+
 function tallyOf(kinds: readonly string[], recoveryUs: number | null): RecoveryTally[] {
   const faults = kinds.map((kind) => ({ kind }));
   return tallyRecovery({ plan: { faults }, statistics: { recoveryUs } } as unknown as Outcome);

@@ -2,6 +2,8 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createCsvReader } from "../../../sim/engine/plan/recorded/csv.ts";
 
+fc.configureGlobal({ seed: 20_251_122 });
+
 /** All records, whatever pieces the text comes in. */
 function recordsOf(pieces: readonly string[], delimiter?: string) {
   const reader = createCsvReader(delimiter);
