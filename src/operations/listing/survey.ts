@@ -1,4 +1,5 @@
 /** Asks the members the questions of one call of `listKeys` or `countKeys`. A node that was silent once is not waited for again. */
+import { nodesOf } from "../../base/configuration.ts";
 import { UnavailableError } from "../../base/errors.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
 import { isObject } from "../../replication/policy-bodies.ts";
@@ -103,7 +104,8 @@ export class Survey {
     return this.node.state.deref().nodes.get(name)?.isSuspected === true;
   }
 
-  private members(): string[] {
-    return this.node.membership.configuration.members.map(({ id }) => id);
+  /** Also those that are leaving: until the change has ended, they may be the only ones that hold a key. */
+  private members(): readonly string[] {
+    return nodesOf(this.node.membership.configuration);
   }
 }
