@@ -104,7 +104,7 @@ export class Survey {
     return this.node.state.deref().nodes.get(name)?.isSuspected === true;
   }
 
-  /** Also those that are leaving: until the change has ended, they may be the only ones that hold a key. */
+  /** The members, and the nodes that are leaving. Until the change has ended, a leaving node may hold the only copy of a key. */
   private members(): readonly string[] {
     return nodesOf(this.node.membership.configuration);
   }
