@@ -194,6 +194,21 @@ describe("the keys of the cluster", () => {
     await expect(cluster.await(cluster.node("n1").listKeys())).rejects.toThrow(UnavailableError);
   });
 
+  test.each([undefined, "n"])(
+    "are all listed by a node that has yet to learn of new members, in the namespace %s",
+    async (namespace) => {
+      cluster = createCluster(9, { members: ["n1", "n2", "n3"] });
+      const cache = cluster.node("n1");
+      const keys = Array.from({ length: 50 }, (_, index) => `k${index}`).toSorted();
+      cluster.network.cut(["n3"], ["n1", "n2", ...cluster.names.slice(3)]);
+      await cluster.await(cache.changeMembers({ add: cluster.names.slice(3) }));
+      const part = namespace === undefined ? cache : cache.namespace(namespace);
+      await cluster.await(part.setMany(keys.map((key) => [key, 1])));
+      cluster.network.heal();
+      expect((await listAll("n3", { namespace, count: 100 })).toSorted()).toEqual(keys);
+    },
+  );
+
   test("are not counted by a node that is cut off, though it suspects the others and need not wait for them", async () => {
     cluster = createCluster(3, { timing: { healthMs: 100 } });
     const keys = ["a", "b", "c"].map((key) => [key, 1] as const);

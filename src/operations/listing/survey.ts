@@ -44,7 +44,7 @@ export class Survey {
   }
 
   /**
-   * The answers by node. Asks again while they are from several epochs.
+   * The answers by node. Asks again until all are from the epoch whose members were asked.
    *
    * @throws UnavailableError when those who answer may not know all, or the members change all the time
    */
@@ -52,8 +52,9 @@ export class Survey {
     for (let problem = "the time was over before the nodes had told of their keys"; ;) {
       const leftMs = Math.round(this.untilMs - this.node.clock.now().monoMs);
       if (leftMs < 1) throw new UnavailableError(`${problem}: ask again`);
+      const askedIn = this.node.membership.epoch;
       const answers = await this.askOnce<Kind>(topic, question, leftMs);
-      if (new Set([...answers.values()].flatMap(({ epoch }) => epoch ?? [])).size <= 1) return answers;
+      if ([...answers.values()].every(({ epoch = askedIn }) => epoch === askedIn)) return answers;
       problem = "the members changed while nodes told of their keys";
     }
   }
