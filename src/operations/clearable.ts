@@ -31,7 +31,7 @@ import type { Loaded } from "../base/results.ts";
 export interface Clearable extends KeyedOperations {
   /**
    * Deletes all keys of the namespace, whoever wrote them: when it has resolved, nobody finds what was written before it.
-   * Throws as `set` does, and `NotSupportedError`.
+   * With `nearCopies`, other nodes may for `staleMsMax`. Throws as `set` does, and `NotSupportedError`.
    */
   clear(options?: OperationOptions): Promise<void>;
 }

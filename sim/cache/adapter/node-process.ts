@@ -114,6 +114,7 @@ async function answerTo(
         isRegular: refusesApiOperations === false,
         isCalm: false,
         isUndisturbed: false,
+        staleMsMax: options.nearCopies?.staleMsMax ?? 0,
         setBackMs: 0,
         policy: null,
         files: null,

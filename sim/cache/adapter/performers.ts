@@ -12,7 +12,7 @@ import { answerPeers } from "../workload/api/peer-programs.ts";
 import { runApiOperation } from "../workload/api/run-api-operation.ts";
 import type { CacheAnswer, CacheRequest } from "../workload/cache-input.ts";
 import { perform } from "./cache-operations.ts";
-import { nearCopiesOf } from "./cache-settings.ts";
+import { NEAR_STALE_MS, nearCopiesOf } from "./cache-settings.ts";
 import { createFlushingPerformer, createGroupedPerformer, PART, performAmongMany } from "./protocols.ts";
 import { serve } from "./redis-operations.ts";
 import { sharedInRun } from "./shared-in-run.ts";
@@ -76,6 +76,7 @@ export function createPerformers(
         isCalm: isCalmAt(plan, machine.trueUs() / 1000),
         isUndisturbed: isUndisturbed && asked.deadlineMs >= plan.deadlineMs,
         longCalls,
+        staleMsMax: hasNear ? NEAR_STALE_MS : 0,
         nearCopiesMax: nearCopiesOf(plan).recordsMax,
         setBackMs,
         policy: policyName,

@@ -37,6 +37,8 @@ export interface ApiCall {
   readonly isCalm: boolean;
   /** Whether nothing goes wrong in the whole run, so that nobody has to wait for long, and the client has its usual time. */
   readonly isUndisturbed: boolean;
+  /** How long a read may miss a write of another node: `staleMsMax` with near copies, else 0. */
+  readonly staleMsMax: number;
   /** For how many near copies a node has room, if that is little. */
   readonly nearCopiesMax?: number | undefined;
   /** By how much clocks are set back for good in the whole run. */

@@ -83,7 +83,7 @@ const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ApiName>(["ask", "load", "
 /** What API operations know of the run. */
 export type ApiSurroundings = Pick<
   ApiCall,
-  "files" | "policy" | "isCalm" | "isRegular" | "isUndisturbed" | "nearCopiesMax" | "setBackMs"
+  "files" | "policy" | "isCalm" | "isRegular" | "isUndisturbed" | "staleMsMax" | "nearCopiesMax" | "setBackMs"
 > & { readonly longCalls?: LongCalls };
 
 /** @throws Error if an answer was wrong */

@@ -48,6 +48,8 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
   const part = cache.namespace(namespace);
   const by = ENDS[number % ENDS.length] as (typeof ENDS)[number];
   const change: Change = { by, namespace, key: "value", tag: `source of ${id}`, value: AFTER };
+  // With near copies, a node may read a cleared namespace until it must ask for the generation again.
+  const unawareMs = by === "clear" && apiCall.staleMsMax > 0 ? apiCall.staleMsMax + 1 : 0;
   let source = BEFORE;
   const { opened: hasBegun, open: begin } = createLatch();
   const { opened: isChanged, open: end } = createLatch();
@@ -55,7 +57,7 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
   async function load(): Promise<string> {
     const read = source;
     begin();
-    await Promise.race([isChanged, clock.sleep(ms(LOAD_MS))]);
+    await Promise.race([isChanged, clock.sleep(ms(LOAD_MS + unawareMs))]);
     return read;
   }
 
@@ -68,6 +70,7 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
   await Promise.race([hasBegun, ended]);
   source = AFTER;
   await changeSomewhere(apiCall, change);
+  if (unawareMs > 0) await clock.sleep(ms(Math.min(unawareMs, left().deadlineMs)));
   // A caller who comes now must not share the load that is under way.
   const again = part.getOrLoad("value", load, { ...options, whenUnavailable: "fail", ...left() });
   const next = again.catch(failKnown);

@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import type { Cache } from "../../../src/index.ts";
+import { inNamespaces, outcomeOf, repeatedly } from "../../support/api-runs.ts";
+
+const base = repeatedly("overtake", 30);
+/** A plan with this operation has near copies. */
+const near = { id: "c1#31", client: "c1", atMs: 6000, f: "near", key: "k", input: { value: "c1:31" } };
+const plan = { ...base, operations: [...base.operations, near] };
+
+async function problemsOf(change: (cache: Cache) => Partial<Cache>): Promise<string[]> {
+  const { violations } = await outcomeOf(plan, change);
+  return violations.map(({ summary }) => summary);
+}
+
+test("with near copies, a load may be found for staleMsMax after another node has cleared its namespace", async () => {
+  expect(await problemsOf(() => ({}))).toEqual([]);
+});
+
+test("with near copies, a load that outlasts a clear for good is a violation", async () => {
+  const problems = await problemsOf(inNamespaces(() => ({ clear: async () => {} })));
+  expect(problems).toContainEqual(expect.stringContaining("a caller got the value from before clear"));
+});
