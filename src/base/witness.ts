@@ -66,6 +66,8 @@ export interface Insight {
   readonly earlyVoteAfter?: () => readonly string[] | null;
   /** How many of the incarnations that it knows it does not report to others, or does not go by. */
   readonly untoldLives?: () => number;
+  /** The latest incarnation of a node that it has heard of. It ignores what earlier ones say. */
+  readonly incarnationOf?: (node: string) => number;
   /** What it knows of another node. */
   readonly peerOf?: (node: string) => NodeInfo | undefined;
   /** Its near copy of a key, if it may serve that. */

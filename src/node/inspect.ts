@@ -45,6 +45,7 @@ export function inspect({ state, knowledge, rpc, near, isRetired }: InspectedPar
     earlyVoteAfter: () =>
       catchUp.isDone() || !catchUp.mayVoteOnMembers() ? null : [...state.deref().catchUp.pulledFrom.keys()],
     untoldLives: () => countUnreported(state.deref(), incarnations),
+    incarnationOf: (node) => incarnations.latestOf(node),
     peerOf: (node) => state.deref().nodes.get(node),
     nearCopyOf: (key) => near?.peek(key),
   };

@@ -8,7 +8,7 @@ import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { isGenerationKey } from "../../../src/base/key-names.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { namesAnother, revisedTwice } from "./versions.ts";
-import { ask, type ClusterView, type SeenNode, votesOn } from "./cluster-view.ts";
+import { ask, type ClusterView, type SeenNode, standingOf, votesOn } from "./cluster-view.ts";
 import { createComparisonWatch, createTurnWatch } from "./comparisons.ts";
 import { createForgettingWatch, forgottenTooEarly, watchForgottenCounter } from "./forgetting.ts";
 import type { createRefusalWatch } from "./refusals.ts";
@@ -115,7 +115,14 @@ export function buriedTooEarly(
   }
   const votes = votesOn(nodes, key);
   const replicas = votes[0]?.vote.owners.nodes ?? [];
-  const able = votes.map(({ node }) => node.id).filter((id) => replicas.includes(id));
+  const voters = votes.map(({ node }) => node).filter(({ id }) => replicas.includes(id));
+  const able = voters.filter((node) => !isDeclaredOver(node, voters)).map(({ id }) => id);
   if (able.length < majorityOf(replicas.length)) return null;
   return `${self.id} gave up the value of "${key}", which ${able.join(" and ")} had not lost`;
+}
+
+/** Such a node may still run, cut off. It cannot form a quorum with those who know, and forgets everything when it is back. */
+function isDeclaredOver(node: SeenNode, others: readonly SeenNode[]): boolean {
+  const present = standingOf(node)?.incarnation ?? Infinity;
+  return others.some((other) => (ask(other, ({ incarnationOf }) => incarnationOf?.(node.id)) ?? 0) > present);
 }

@@ -13,11 +13,16 @@ const GIVEN_UP: CacheRecord = {
   operation: 0,
 };
 
-/** Those of the replicas are named that remember enough to vote. */
-function judge(voters: readonly string[], record: CacheRecord = GIVEN_UP): string | null {
+/** @param voters the replicas that remember enough to vote @param knowing those that take the incarnation of n3 to be over */
+function judge(voters: readonly string[], record = GIVEN_UP, knowing: string[] = []): string | null {
   const nodes = REPLICAS.nodes.map((id): SeenNode => {
     const vote = voters.includes(id) ? { epoch: 1, owners: REPLICAS, record: null, forgotten: 0 } : null;
-    return { id, insights: [{ voteOn: () => vote }], clock: createSystemClock(), backing: null, isUp: true };
+    const insight = {
+      voteOn: () => vote,
+      standing: () => ({ incarnation: 5 }),
+      incarnationOf: (node) => (node === "n3" && knowing.includes(id) ? 6 : 5),
+    };
+    return { id, insights: [insight], clock: createSystemClock(), backing: null, isUp: true };
   });
   return buriedTooEarly(
     { nodes: new Map(nodes.map((node) => [node.id, node])) },
@@ -34,6 +39,11 @@ test("a value may be given up when a majority of its replicas has lost its memor
 test("a value that enough replicas remember must stay", () => {
   expect(judge(["n2", "n3"])).toBe('n1 gave up the value of "k", which n2 and n3 had not lost');
   expect(judge(["n1"])).toBe('n1 gave up the value of "k", though it had all that it needed to vote on it');
+});
+
+test("a replica counts as lost once another voter knows that its incarnation is over", () => {
+  expect(judge(["n2", "n3"], GIVEN_UP, ["n1", "n2"])).toBeNull();
+  expect(judge(["n2", "n3"], GIVEN_UP, ["n1"])).toContain("which n2 and n3 had not lost");
 });
 
 test("what clients delete is not given up, nor what is confirmed again", () => {
