@@ -151,7 +151,8 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
   async function get(operation: Operation): Promise<Found | null> {
     for (;;) {
       const askedMs = ttl.nowMs();
-      const { record, from } = await ask(operation, "get", null);
+      const { answer, record, from } = await ask(operation, "get", null);
+      if (answer.outcome === "done") operation.forgotten = answer.forgotten ?? 0;
       operation.seen = record === null ? null : record.version;
       if (record === null || record.value === null) return null;
       const { value, version, expireAtMs } = record;

@@ -127,8 +127,11 @@ function createMultiPaxos(kit: PolicyKit): PolicyNode {
       return put(operation, () => ending(operation, value, ttlMs));
     },
     delete: (operation) => put(operation, () => ({ value: null, expireAtMs: operation.startedMs })),
-    fill: async (operation, value, ttlMs, seen) =>
-      (await change(operation, filled(operation, value, ttlMs, seen))).result,
+    async fill(operation, value, ttlMs, seen) {
+      // The leader may have forgotten higher counters in another group. A record below them may still be a later write.
+      operation.forgotten = 0;
+      return (await change(operation, filled(operation, value, ttlMs, seen))).result;
+    },
     touch: async (operation, ttlMs) => (await change(operation, touched(operation, ttlMs))).result,
     update: async (operation, decide) => (await change(operation, updated(operation, decide))).result,
     async compareAndSet(operation, expected, value, ttlMs) {

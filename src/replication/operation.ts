@@ -34,7 +34,10 @@ export interface Operation {
   remainingMs: number | null;
   /** The same as a point in the time of `startedMs`. */
   endMs?: number | undefined;
-  /** Of a get that met nothing, and of the load that follows: up to which counter the key is forgotten (`Revisions`). */
+  /**
+   * Of a get that met nothing, and of the load that follows: up to which counter the key is forgotten (`Revisions`). A policy with
+   * `fill` must set it in such a get, or an import may bring back a deleted value.
+   */
   forgotten: number;
   /** Of a get: a miss leads to a load, which needs `forgotten`. */
   precedesLoad?: boolean | undefined;

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { soundPolicies } from "../../sim/cli/known.ts";
-import { type CacheOptions, policyNamed } from "../../src/index.ts";
+import { type CacheOptions, createPlacement, policyNamed } from "../../src/index.ts";
 import { COMPUTER_FILES } from "../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../src/base/hooks.ts";
 import { checksumOf } from "../../src/wire/checksum.ts";
@@ -31,8 +31,8 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-function start(options: Partial<CacheOptions> = {}): Cluster {
-  const cluster = createCluster(3, options);
+function start(options: Partial<CacheOptions> = {}, nodes = 3): Cluster {
+  const cluster = createCluster(nodes, options);
   clusters.push(cluster);
   return cluster;
 }
@@ -118,6 +118,25 @@ describe("a snapshot", () => {
     expect(await cluster.await(cache.get("deleted"))).toBeUndefined();
     expect(await cluster.await(cache.get("forgotten"))).toBeUndefined();
   });
+
+  test.each(soundPolicies)(
+    "brings back no forgotten key through a node that is not its replica, under %s",
+    async (name) => {
+      const cluster = start({ policy: policyNamed(name), timing: { graceMs: 1000, expiryMs: 100, repairMs: 60_000 } }, 4);
+      const replicas = createPlacement({ nodes: cluster.names }).ownersOf("k");
+      const cache = cluster.node(replicas[0]);
+      const outsider = cluster.node(cluster.names.find((node) => !replicas.includes(node)));
+      await cluster.await(cache.set("k", "old", 3_600_000));
+      await cluster.pass(100);
+      expect(await cache.exportTo(file)).toEqual({ values: 1 });
+      await cluster.await(cache.delete("k"));
+      const isHeld = (node: string) => cluster.node(node).getStateSnapshot().records.has("k");
+      while (replicas.some(isHeld)) await cluster.pass(100);
+      expect(outsider.getStateSnapshot().forgotten).toBe(0);
+      expect(await outsider.importFrom(file)).toMatchObject({ stored: 0, skipped: 1 });
+      expect(await cluster.await(cache.get("k"))).toBeUndefined();
+    },
+  );
 
   test("brings back nothing that was cleared, or deleted by a tag, and puts back the rest", async () => {
     const cluster = start();

@@ -172,7 +172,9 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
     isCollecting: () => lastBatch?.isCollecting === true,
 
     async read(operation, see) {
-      let { record } = await submit(operation, plain("read", operation));
+      const result = await submit(operation, plain("read", operation));
+      operation.forgotten = result.forgotten ?? 0;
+      let { record } = result;
       while (record !== null && isOver(record)) {
         const found = await expire(operation, record);
         if (found.outcome === "written") return see({ ...record, value: null });

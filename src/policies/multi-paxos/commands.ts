@@ -31,6 +31,8 @@ export interface Result {
   readonly record: CacheRecord | null;
   /** With `written`, the position of the write. Otherwise a position that no earlier write of the key is beyond. */
   readonly counter: number;
+  /** Of a read without a record: the highest counter that the leader has forgotten, if any. Earlier releases neither send nor read it. */
+  readonly forgotten?: number | undefined;
   /** In the answer to an ordered batch: the results of the commands after the first, as far as they were executed. */
   readonly rest?: readonly Result[];
 }
@@ -97,8 +99,10 @@ export function readCommands(
   }
 }
 
-export function writeResult(id: number, { outcome, record, counter }: Result): Row {
-  return { fields: [id, OUTCOMES.indexOf(outcome), record === null ? counter : null], record };
+export function writeResult(id: number, { outcome, record, counter, forgotten = 0 }: Result): Row {
+  const fields = [id, OUTCOMES.indexOf(outcome), record === null ? counter : null];
+  if (forgotten > 0) fields.push(forgotten);
+  return { fields, record };
 }
 
 export function readResults(
@@ -108,11 +112,12 @@ export function readResults(
 ): void {
   let next = 0;
   for (const row of listOf(rows)) {
-    const [id, code, reported] = listOf(row);
+    const [id, code, reported, forgotten] = listOf(row);
     const record = reported === null ? (records[next++] ?? null) : null;
     const counter = record?.version.counter ?? reported;
     const outcome = isCount(code) ? OUTCOMES[code] : undefined;
-    if (isCount(id) && outcome !== undefined && isCount(counter)) take(id, { outcome, record, counter });
+    if (!isCount(id) || outcome === undefined || !isCount(counter)) continue;
+    take(id, isCount(forgotten) ? { outcome, record, counter, forgotten } : { outcome, record, counter });
   }
 }
 

@@ -163,7 +163,8 @@ export class Leader {
     const done = job.command.kind === "read" ? job.done : this.reserve(job);
     const counter = record?.version.counter ?? this.log.last;
     if (job.command.kind === "read") this.placed = job;
-    this.settle(job, record, (settled) => done({ outcome: "holds", record: settled, counter }));
+    const forgotten = record === null && job.command.kind === "read" ? this.group.kit.store.forgotten() : 0;
+    this.settle(job, record, (settled) => done({ outcome: "holds", record: settled, counter, forgotten }));
   }
 
   /** Calls back when the record is committed, and was the newest one at some time since the job was sent. */

@@ -22,8 +22,11 @@ export interface Ask {
 }
 
 export type Answer =
-  /** get: with the record that the primary holds. A write: it is ordered and stored, under this version. */
-  | { readonly outcome: "done"; readonly version: string | null }
+  /**
+   * get: with the record that the primary holds, or else the highest counter that it has forgotten, if any. A write: it is ordered
+   * and stored, under this version.
+   */
+  | { readonly outcome: "done"; readonly version: string | null; readonly forgotten?: number }
   /** swap and fill: another version was there, or none. touch: there was nothing to touch. */
   | { readonly outcome: "differs"; readonly version: string | null }
   | { readonly outcome: "full" }
@@ -53,7 +56,8 @@ export function readAsk({ body }: PolicyRequest): Ask | null {
 
 export function readAnswer({ body }: PolicyReply): Answer | null {
   if (!isObject(body)) return null;
-  const { outcome, version, leader } = body;
+  const { outcome, version, leader, forgotten } = body;
+  if (outcome === "done" && version === null && isCount(forgotten)) return { outcome, version, forgotten };
   if (outcome === "done" || outcome === "differs") {
     return version === null || typeof version === "string" ? { outcome, version } : null;
   }
