@@ -107,10 +107,7 @@ describe("a question", () => {
 });
 
 describe("the keys of the cluster", () => {
-  async function listAll(
-    name: string,
-    options: { namespace?: string; count?: number } = {},
-  ): Promise<string[]> {
+  async function listAll(name: string, options: ListOptions = {}): Promise<string[]> {
     const found: string[] = [];
     let from: number | null = 0;
     while (from !== null) {

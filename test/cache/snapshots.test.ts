@@ -122,10 +122,13 @@ describe("a snapshot", () => {
   test.each(soundPolicies)(
     "brings back no forgotten key through a node that is not its replica, under %s",
     async (name) => {
-      const cluster = start({ policy: policyNamed(name), timing: { graceMs: 1000, expiryMs: 100, repairMs: 60_000 } }, 4);
+      const cluster = start(
+        { policy: policyNamed(name), timing: { graceMs: 1000, expiryMs: 100, repairMs: 60_000 } },
+        4,
+      );
       const replicas = createPlacement({ nodes: cluster.names }).ownersOf("k");
-      const cache = cluster.node(replicas[0]);
-      const outsider = cluster.node(cluster.names.find((node) => !replicas.includes(node)));
+      const cache = cluster.node(replicas[0] as string);
+      const outsider = cluster.node(cluster.names.find((node) => !replicas.includes(node)) as string);
       await cluster.await(cache.set("k", "old", 3_600_000));
       await cluster.pass(100);
       expect(await cache.exportTo(file)).toEqual({ values: 1 });

@@ -97,7 +97,11 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     if (!isWrite) {
       const record = store.get(key) ?? null;
       const forgotten = record === null ? store.forgotten() : 0;
-      return answerWith(request, { outcome: "done", version: null, ...(forgotten > 0 && { forgotten }) }, record);
+      return answerWith(
+        request,
+        { outcome: "done", version: null, ...(forgotten > 0 && { forgotten }) },
+        record,
+      );
     }
     let isLate = false;
     let reply: PolicyReply | null = null;

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { buriedTooEarly } from "../../../sim/cache/monitors/record-hooks.ts";
 import type { SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
 import type { CacheRecord } from "../../../src/index.ts";
+import type { Standing } from "../../../src/base/witness.ts";
 
 const REPLICAS = { nodes: ["n1", "n2", "n3"], groups: [[0, 1, 2]] };
 const GIVEN_UP: CacheRecord = {
@@ -19,8 +20,8 @@ function judge(voters: readonly string[], record = GIVEN_UP, knowing: string[] =
     const vote = voters.includes(id) ? { epoch: 1, owners: REPLICAS, record: null, forgotten: 0 } : null;
     const insight = {
       voteOn: () => vote,
-      standing: () => ({ incarnation: 5 }),
-      incarnationOf: (node) => (node === "n3" && knowing.includes(id) ? 6 : 5),
+      standing: () => ({ incarnation: 5 }) as Standing,
+      incarnationOf: (node: string) => (node === "n3" && knowing.includes(id) ? 6 : 5),
     };
     return { id, insights: [insight], clock: createSystemClock(), backing: null, isUp: true };
   });
