@@ -157,3 +157,22 @@ test.each([
     await cluster.stop();
   }
 });
+
+test("a leader that steps down cancels the state transfers of its term", async () => {
+  const copies: { isCancelled: boolean }[] = [];
+  function copyFrom(): () => void {
+    const copy = { isCancelled: false };
+    copies.push(copy);
+    return () => void (copy.isCancelled = true);
+  }
+  const { n2, n3 } = await start({
+    policy: { ...multiPaxos, create: (kit) => multiPaxos.create({ ...kit, copyFrom }) },
+  });
+  cluster.crash("n1");
+  expect(await cluster.await(n2.get("k"))).toBe(0);
+  expect(copies).toEqual([{ isCancelled: false }]);
+  cluster.network.cut(["n2"], ["n3"]);
+  await cluster.await(Promise.allSettled([n2.set("k", 1), n3.set("k", 2)]));
+  await cluster.pass(3000);
+  expect(copies).toEqual([{ isCancelled: true }]);
+});

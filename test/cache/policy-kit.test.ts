@@ -10,6 +10,8 @@ import {
 } from "../../src/index.ts";
 import { abd } from "../../src/policies/abd.ts";
 import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
+import { NO_HOOKS } from "../../src/base/hooks.ts";
+import type { NodeTimers } from "../../src/replication/policy-timers.ts";
 
 const records: CacheRecord[] = ["x", "y"].map((key) => ({
   key,
@@ -19,7 +21,7 @@ const records: CacheRecord[] = ["x", "y"].map((key) => ({
   operation: 1,
 }));
 
-async function pair(disk = new FakeDisk()) {
+async function pair(disk = new FakeDisk(), hooks = NO_HOOKS) {
   const clock = createControlledClock(0);
   const network = createInMemoryNetwork({ nodes: ["a", "b"] });
   async function open(name: string, own: FakeDisk) {
@@ -30,6 +32,7 @@ async function pair(disk = new FakeDisk()) {
       clock,
       durability: "journal",
       disk: own,
+      hooks,
       policy: {
         ...abd,
         create(kit) {
@@ -46,7 +49,7 @@ async function pair(disk = new FakeDisk()) {
     });
     return { cache, heard, ...(kits[0] as PolicyKit) };
   }
-  return { clock, a: await open("a", disk), b: await open("b", new FakeDisk()) };
+  return { clock, network, a: await open("a", disk), b: await open("b", new FakeDisk()) };
 }
 
 test.each(["a", "b"] as const)("a one-way message carries a batch from a to %s", async (to) => {
@@ -101,6 +104,32 @@ test("saved state and a kept batch survive restarts, and a peer can copy the bat
   expect(done.mock.calls).toEqual([["kept"], [true], [true]]);
   expect([a.durable.value, b.durable.value]).toEqual([{ view: 7 }, null]);
   expect(records.map(({ key }) => b.store.get(key))).toEqual(records);
+});
+
+test("a cancelled copy stores nothing and does not call back", async () => {
+  const { clock, a, b } = await pair();
+  const done = vi.fn<(isWhole: boolean) => void>();
+  a.keepAll(records, () => {});
+  await clock.flush();
+  b.copyFrom("a", done)();
+  await clock.flush();
+  expect([done.mock.calls, b.store.get("x"), b.underWay.oldestMs()]).toEqual([[], undefined, Infinity]);
+});
+
+test.each([
+  ["gives up", 0, () => {}],
+  ["has lost its timer", 1, (timers: unknown) => (timers as NodeTimers).stop()],
+])("a copy from a silent peer that %s leaves %i leftovers", async (_, expected, plant) => {
+  const counts: (() => number)[] = [];
+  const holds = (what: string, count: () => number) =>
+    void (what === "state transfers without progress" && counts.push(count));
+  const { clock, network, b } = await pair(new FakeDisk(), { ...NO_HOOKS, holds });
+  network.cut(["a"], ["b"]);
+  b.copyFrom("a", () => {});
+  plant(b.timers);
+  clock.advanceBy(30 * b.timing.retryMs);
+  await clock.flush();
+  expect(counts.map((count) => count())).toEqual([0, expected]);
 });
 
 test("an answer that a node gives itself at once arrives, without a retry", async () => {

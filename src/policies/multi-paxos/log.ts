@@ -168,6 +168,7 @@ export class Log {
   close(): void {
     this.writes.close();
     this.heartbeats.close();
+    this.recovery.close();
   }
 
   private beat(): void {

@@ -8,7 +8,8 @@ export class Recovery {
   isComplete = false;
   private readonly group: GroupKit;
   private readonly copied = new Map<string, Answer>();
-  private copying = 0;
+  /** By peer: what cancels the copy from it. */
+  private readonly copying = new Map<string, () => void>();
   private pauseMs = 0;
   private notBeforeMs = -Infinity;
 
@@ -20,7 +21,7 @@ export class Recovery {
   advance(followers: ReadonlyMap<string, Answer>): void {
     const { kit, replicas } = this.group;
     // While members change, the handover copies records, and the group ends when that is done.
-    if (this.isComplete || this.copying > 0 || replicas.groups.length > 1) return;
+    if (this.isComplete || this.copying.size > 0 || replicas.groups.length > 1) return;
     if (kit.clock.now().monoMs < this.notBeforeMs) return;
     for (const [node, answer] of followers) {
       if (node === kit.self || answer.body["isEmpty"] === true) this.note(node, answer);
@@ -28,15 +29,20 @@ export class Recovery {
     }
   }
 
+  /** A later term begins copies of its own. */
+  close(): void {
+    for (const cancel of this.copying.values()) cancel();
+  }
+
   private copy(node: string, answer: Answer): void {
     const { clock, copyFrom, timing } = this.group.kit;
-    this.copying++;
-    copyFrom(node, (isWhole) => {
-      this.copying--;
+    const cancel = copyFrom(node, (isWhole) => {
+      this.copying.delete(node);
       if (isWhole) return this.note(node, answer);
       this.pauseMs = 2 * this.pauseMs + timing.repairMs;
       this.notBeforeMs = clock.now().monoMs + this.pauseMs;
     });
+    this.copying.set(node, cancel);
   }
 
   private note(node: string, answer: Answer): void {

@@ -1,5 +1,5 @@
 /** A state transfer that a policy asks for, beside the node's own pulls. */
-import type { InFlight } from "../../base/in-flight.ts";
+import { type InFlight, oldestOf } from "../../base/in-flight.ts";
 import type { PolicyTimers } from "../policy-timers.ts";
 import type { PullHost } from "./pull-host.ts";
 import { PullSession } from "./pull.ts";
@@ -7,8 +7,9 @@ import { PullSession } from "./pull.ts";
 /**
  * Copies every record that a peer holds now and that is newer there, of the keys that both own. With large stores it costs what differs.
  * Calls back once: with false if the peer stayed silent or restarted, the members changed, or a record could not be stored.
+ * Returns a function that cancels the copy, without a call back.
  */
-export type CopyFrom = (peer: string, done: (isWhole: boolean) => void) => void;
+export type CopyFrom = (peer: string, done: (isWhole: boolean) => void) => () => void;
 
 const RETRIES_MAX = 20;
 
@@ -18,25 +19,41 @@ export function createCopyFrom(
   underWay: InFlight,
   retryMs: number,
 ): CopyFrom {
+  const { clock, hooks } = host;
+  /** With the time of their last progress. A copy may last for any time, since that grows with the store. */
+  const sessions = new Map<PullSession, number>();
+  underWay.include(() => oldestOf(sessions.keys(), ({ beganMs }) => beganMs));
+  hooks.holds?.("state transfers without progress", () => {
+    const givenUpMs = clock.now().monoMs - (RETRIES_MAX + 2) * retryMs;
+    return [...sessions.values()].filter((progressMs) => progressMs < givenUpMs).length;
+  });
+
   return (peer, done) => {
     const session: PullSession = new PullSession(host, peer, () => end(session.isWhole));
-    const endWork = underWay.begin(session.beganMs);
+    sessions.set(session, session.beganMs);
     let retries = 0;
     let progress = session.progress();
     const timer = timers.every(retryMs, () => {
-      if (session.progress() > progress || session.isTakingOver) retries = 0;
-      else if (session.isOver || ++retries > RETRIES_MAX) end(false);
+      if (session.progress() > progress || session.isTakingOver) {
+        retries = 0;
+        sessions.set(session, clock.now().monoMs);
+      } else if (session.isOver || ++retries > RETRIES_MAX) end(false);
       else session.send();
       progress = session.progress();
     });
 
-    function end(isWhole: boolean): void {
+    function cancel(): void {
       timer.cancel();
       session.end();
-      endWork();
+      sessions.delete(session);
+    }
+
+    function end(isWhole: boolean): void {
+      cancel();
       done(isWhole);
     }
 
     session.send();
+    return cancel;
   };
 }
