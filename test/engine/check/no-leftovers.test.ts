@@ -37,3 +37,16 @@ test("an operation near the end may have left something on its machine", () => {
     "n2",
   ]);
 });
+
+test("what an open call uses is no leak, and what remains after it is one", () => {
+  function summariesOf(span: string): string[] {
+    const calls = history(`c1 get - ${span} on=n1`).map((operation) => ({
+      ...operation,
+      kind: "call" as const,
+    }));
+    const run = record(calls, { machines: [machine("n2", 9)], settleMs: 9000, endMs: 20_000 });
+    return noLeftovers.check({ ...run, settled: [late(machine("n2", 9))] }).map(({ summary }) => summary);
+  }
+  expect(summariesOf("8000..9500")).toEqual([expect.stringContaining("at 20000.000 ms")]);
+  expect(summariesOf("8000..8500")).toHaveLength(2);
+});

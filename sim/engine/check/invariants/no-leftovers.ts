@@ -22,7 +22,8 @@ interface Look {
  * answers. In a run it is little, but a server that runs for months would collect it.
  *
  * Machines are looked at before the last reads begin, and when the run ends. Operations that have ended shortly before may still
- * have messages under way, so each of them may have left one thing. So may a call that is open on another machine, and asks this one.
+ * have messages under way, so each of them may have left one thing. A call may have asked any machine. While one is open, it
+ * may use any amount, so that look is left out.
  *
  * One violation for each machine and kind of thing.
  */
@@ -41,13 +42,11 @@ export const noLeftovers = defineInvariant({
 });
 
 function leftIn({ history }: RunRecord, { atUs, quietFromUs, machines }: Look): Counterexample[] {
+  const recent = history.filter(({ callUs, returnUs }) => callUs < atUs && returnUs > quietFromUs);
+  if (recent.some(({ kind, returnUs }) => kind === "call" && returnUs >= atUs)) return [];
   return machines.flatMap(({ machine, leftovers = [] }) => {
-    const late = history.filter(
-      (operation) =>
-        operation.callUs < atUs &&
-        (operation.machine === machine
-          ? operation.returnUs > quietFromUs
-          : operation.kind === "call" && operation.returnUs >= atUs),
+    const late = recent.filter(
+      (operation) => operation.machine === machine || operation.kind === "call",
     ).length;
     return leftovers
       .filter(({ level, max }) => !(level <= max + late))
