@@ -6,6 +6,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { latencySampler } from "../../engine/world/network/latency.ts";
 import { BATCH_KEYS } from "../workload/api/concurrent-loads.ts";
 import { settingsOf } from "./cache-settings.ts";
+import { API_NAMES } from "../workload/api-names.ts";
 
 /** The bounds that a policy states, with the settings of a plan. */
 export function recoveryOf(plan: Plan, policy: Policy): Recovery | undefined {
@@ -28,12 +29,20 @@ export function recoveryOf(plan: Plan, policy: Policy): Recovery | undefined {
   };
 }
 
-/** `load` loads a batch key by key, with up to four round trips each. It may begin that when half of its time is over. */
-const LOAD_ROUND_TRIPS = 2 * BATCH_KEYS.length * 4;
+/**
+ * Of the longest API operation: `load` loads a batch key by key, with up to four round trips each. It may begin that when half of its
+ * time is over.
+ */
+const ROUND_TRIPS_MAX = 2 * BATCH_KEYS.length * 4;
 /** A round trip waits for the slower of two replicas. This is their median. */
 const SLOWER_OF_TWO = Math.SQRT1_2;
 
-/** How long the API operations with many round trips may need while nothing is wrong. */
-export function longCallsOf({ network }: Plan): LongCalls {
-  return { load: LOAD_ROUND_TRIPS * 2 * latencySampler(network.latency)(SLOWER_OF_TWO) };
+/** How long API operations may need while nothing is wrong. */
+export function longCallsOf({ network, cluster, disk, detours, timing }: Plan): LongCalls {
+  const networkMs = 2 * latencySampler(network.latency)(SLOWER_OF_TWO);
+  const syncMs = cluster.durability === "journal" && disk ? latencySampler(disk.sync)(SLOWER_OF_TWO) : 0;
+  // A node that skips its own vote may have to wait for the retry.
+  const detourMs = (detours?.["skip-own-vote"] ?? 0) * (timing?.["retryMs"] ?? DEFAULT_TIMING.retryMs);
+  const neededMs = ROUND_TRIPS_MAX * (networkMs + syncMs + detourMs);
+  return Object.fromEntries(API_NAMES.map((name) => [name, neededMs]));
 }

@@ -41,6 +41,36 @@ test("on a faster one, that is a violation", async () => {
   expect(await problemsOf("load", 4)).toContain("no-unhandled-rejection");
 });
 
-test("a call with few round trips has no such excuse", async () => {
+test("a single write that takes half of the time has no such excuse", async () => {
   expect(await problemsOf("remaining", 5)).toContain("no-unhandled-rejection");
+});
+
+/** Each call of `remaining` takes 900 ms longer, so that the fourth is too late. */
+async function problemsOfManyCalls(latencyMs: number, changes: Partial<Plan> = {}): Promise<string[]> {
+  const base = repeatedly("remaining", 1);
+  const network: Plan["network"] = { ...base.network, latency: { kind: "constant", ms: latencyMs } };
+  const plan = { ...base, deadlineMs: 3000, network, ...changes };
+  const { violations, record } = await outcomeOf(plan, (cache) => {
+    const late =
+      (method: (...given: never[]) => Promise<unknown>) =>
+      async (...given: unknown[]) => {
+        const { deadlineMs } = given.pop() as { deadlineMs: number };
+        const waitMs = Math.min(900, deadlineMs - 1);
+        const limits = { loadMs: ms(waitMs), deadlineMs: waitMs };
+        await cache.lookupOrLoad("slow", () => new Promise(() => {}), limits).catch(() => {});
+        return method(...([...given, { deadlineMs: deadlineMs - waitMs }] as never[]));
+      };
+    const names = ["set", "read", "touch", "remainingMs"] as const;
+    return inNamespaces((part) =>
+      Object.fromEntries(names.map((name) => [name, late(part[name].bind(part))])),
+    )(cache);
+  });
+  expect(record.history.map(({ result }) => result)).toEqual(["indeterminate"]);
+  return violations.map(({ invariant }) => invariant);
+}
+
+test("many slow calls are a violation unless the network or a detour explains them", async () => {
+  expect(await problemsOfManyCalls(4)).toContain("no-unhandled-rejection");
+  expect(await problemsOfManyCalls(5)).toEqual([]);
+  expect(await problemsOfManyCalls(4, { detours: { "skip-own-vote": 0.05 } })).toEqual([]);
 });

@@ -16,6 +16,8 @@ export const FOREVER_MS = DEFAULT_LIMITS.ttlMsMax;
 export const SPARE_MS = 5;
 /** A message between programs is sent once. After this time it counts as lost, and another one is sent. */
 export const ANSWER_MS = 200;
+/** Whoever has so much time gets an answer where nothing goes wrong. */
+export const PATIENT_MS = 3000;
 /** How long a timer may be left that nobody waits for any more. */
 const STEP_MS = 20;
 

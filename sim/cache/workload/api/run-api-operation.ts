@@ -11,7 +11,7 @@ import type { OperationAnswer } from "../../../engine/contract/workload.ts";
 import { MODEL_DEADLINE_MS } from "../../../engine/plan/scenario/scenario-workload.ts";
 import type { EdgeInput, CacheRequest } from "../cache-input.ts";
 import type { ApiName } from "../api-names.ts";
-import { choiceOf, type ApiCall, isFailure, must } from "./api-call.ts";
+import { choiceOf, type ApiCall, isFailure, must, PATIENT_MS } from "./api-call.ts";
 import { backup } from "./backups.ts";
 import { CALLERS } from "./load-callers.ts";
 import { crowd, batch, count, overtake } from "./several-keys.ts";
@@ -31,9 +31,7 @@ import { sequence } from "./sequences.ts";
 import { types } from "./value-types.ts";
 import { watch } from "./watched-events.ts";
 
-/** Whoever has so much time gets an answer where nothing goes wrong. */
-const PATIENT_MS = 3000;
-/** How often such a client loads. */
+/** How often a patient client loads. */
 const TIMES = 3;
 
 const LOADS = [...SOURCES, ...CALLERS, ...LOADS_TOGETHER, waitForLoaders, manyKeys];
@@ -80,6 +78,9 @@ async function load(apiCall: ApiCall): Promise<void> {
 /** These find what they expect, even if the policy loses confirmed writes. */
 const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ApiName>(["ask", "load", "crowd"]);
 
+/** One call of these may go through many keys in turn. */
+const WITH_BULK_CALLS: ReadonlySet<string> = new Set<ApiName>(["load", "backup"]);
+
 /** What API operations know of the run. */
 export type ApiSurroundings = Pick<
   ApiCall,
@@ -101,8 +102,15 @@ export async function runApiOperation(
   if (!surroundings.isRegular && !WITHOUT_PROMISES.has(f)) return { result: "fail", error: REFUSED };
   if (f === "model" && !suitsModel(surroundings, deadlineMs)) return { result: "fail", error: REFUSED };
   const untilMs = clock.now().monoMs + deadlineMs;
+  /** Each call of the cache asks for the time that is left, so no call took longer than the longest gap. */
+  const gaps = { lastMs: clock.now().monoMs, longestMs: 0 };
+  const endGap = (): number => {
+    const { monoMs } = clock.now();
+    gaps.longestMs = Math.max(gaps.longestMs, monoMs - gaps.lastMs);
+    return (gaps.lastMs = monoMs);
+  };
   const left = () => {
-    const leftMs = Math.floor(untilMs - clock.now().monoMs);
+    const leftMs = Math.floor(untilMs - endGap());
     if (leftMs < 1) throw new IndeterminateError("no time is left", null);
     return { deadlineMs: leftMs };
   };
@@ -114,8 +122,10 @@ export async function runApiOperation(
     // No source fails that is not expected to.
     if (!isFailure(error) || (surroundings.isUndisturbed && error instanceof LoadError)) throw error;
     const isRefused = error.code === REFUSED;
-    const tookMs = deadlineMs - (untilMs - clock.now().monoMs);
-    const isOutOfTime = isTooLong(surroundings.longCalls?.[f], tookMs, deadlineMs);
+    const tookMs = deadlineMs - (untilMs - endGap());
+    // As for any operation, half of the deadline must be enough for a single call.
+    const hasStalled = !WITH_BULK_CALLS.has(f) && 2 * gaps.longestMs >= deadlineMs;
+    const isOutOfTime = !hasStalled && isTooLong(surroundings.longCalls?.[f], tookMs, deadlineMs);
     const isNeedless = surroundings.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && !isOutOfTime;
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
     return { result: isRefused || isRead(f) ? "fail" : "indeterminate", error: error.code };

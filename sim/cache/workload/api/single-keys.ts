@@ -9,6 +9,7 @@ import {
   API_NAMESPACE,
   FOREVER_MS,
   must,
+  PATIENT_MS,
   repeated,
   SPARE_MS,
   isFailure,
@@ -163,6 +164,7 @@ const SMALL_PAGES_MIN = 10;
 
 /** Writes a key that nobody deletes, and looks for it on all pages. */
 export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Promise<void> {
+  const mustEnd = isUndisturbed && left().deadlineMs >= PATIENT_MS;
   const listed = `listed ${key}`;
   await cache.namespace(API_NAMESPACE).set(listed, id, FOREVER_MS, left());
   let isFound = false;
@@ -177,7 +179,14 @@ export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Pr
     const page: ListOptions = { namespace: API_NAMESPACE, from, count: isLate ? undefined : 2 };
     const { keys, next }: KeyPage = await repeated(left, (limit) =>
       cache.listKeys({ ...page, ...(isUndisturbed ? left() : limit) }),
-    );
+    ).catch((error: unknown) => {
+      const isWasted = mustEnd && pages >= SMALL_PAGES_MIN && 2 * found < pages;
+      must(
+        !isWasted,
+        `nothing went wrong, and a listing ran out of time after ${found} keys on ${pages} pages`,
+      );
+      throw error;
+    });
     found += keys.length;
     isFound ||= keys.includes(listed);
     must(next === null || next > from, `the page of keys from ${from} is followed by that from ${next}`);
