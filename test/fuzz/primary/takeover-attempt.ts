@@ -106,9 +106,17 @@ export function attempt(scene: Scene, lead: Sent, read: Asked): boolean {
   node.sync(end);
   if (isRefused || isEmpty || end !== "kept" || (early ?? late) !== null) return false;
   const newest = [...(held === undefined ? [] : [held]), ...records].toSorted(byVersion)[0] ?? null;
+  const { forgotten } = scene;
   node.mustEqual(
     read.answers,
-    [{ outcome: "done", version: null, record: newest }],
+    [
+      {
+        outcome: "done",
+        version: null,
+        ...(newest === null && forgotten > 0 && { forgotten }),
+        record: newest,
+      },
+    ],
     "it answered the read with",
   );
   node.mustEqual(
