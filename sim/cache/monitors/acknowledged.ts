@@ -7,6 +7,7 @@ import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { evicts, parametersOf, refuses } from "../adapter/cache-settings.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { onResult, type Report, wrapped } from "./watching.ts";
+import { lastChange } from "../../../src/base/record-changes.ts";
 
 /** The incarnations of all nodes, with what they hold or held. */
 const incarnationsIn = sharedInRun((): Pick<PolicyKit, "state" | "membership">[] => []);
@@ -65,5 +66,11 @@ function holdersOf(
     .filter((record) => record.value === value)
     .toSorted((one, other) => compareVersions(one.version, other.version));
   if (oldest === undefined) return null;
-  return records.filter(({ version }) => compareVersions(version, oldest.version) >= 0).length;
+  // A rival may have had it accepted again under a higher ballot than that of a change that follows it.
+  const write = lastChange(oldest);
+  return records.filter(
+    ({ version, changes = [] }) =>
+      compareVersions(version, oldest.version) >= 0 ||
+      changes.some((change) => compareVersions(change, write) === 0),
+  ).length;
 }
