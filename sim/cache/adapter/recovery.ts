@@ -26,6 +26,7 @@ export function recoveryOf(plan: Plan, policy: Policy): Recovery | undefined {
     retryMs: Math.max(timing.retryMs, timing.retryMsMax),
     triesForMs: hasFixedOwners ? timing.graceMs * IN_FLIGHT.operation : Infinity,
     longCalls: longCallsOf(plan),
+    queuesByKey: plan.protocol === "redis",
   };
 }
 

@@ -126,6 +126,8 @@ export interface Recovery {
   /** It sends nothing for an operation after this time, whatever its deadline. */
   readonly triesForMs: number;
   readonly longCalls?: LongCalls;
+  /** A machine runs the operations on a key one after another, and the deadline of each counts from its turn. */
+  readonly queuesByKey?: boolean;
 }
 
 /** By the name of a call with many round trips, how many milliseconds it may need on the plan's network. */

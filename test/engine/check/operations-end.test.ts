@@ -40,6 +40,19 @@ describe("before the system must have settled", () => {
     ]);
   });
 
+  test("where operations queue by key, the deadline counts from an operation's turn", () => {
+    const recovery = { boundMs: 0, changeMs: 0, retryMs: 100, triesForMs: Infinity, queuesByKey: true };
+    const first = "c1 set a 0..490? error=unavailable";
+    const late = (more: string, parts: RecordParts = { recovery }) =>
+      check([first, `c2 get - ${more}`], parts).length;
+    expect(late("200..750? error=deadline")).toBe(0);
+    expect(late("200..750? error=deadline", {})).toBe(1);
+    expect(late("200..750? error=deadline on=n2")).toBe(1);
+    expect(late("200..750? error=deadline key=other")).toBe(1);
+    expect(late("495..1045? error=deadline")).toBe(1);
+    expect(late("200..")).toBe(1);
+  });
+
   test("hundreds of failures of a kind are one violation that shows the first three", () => {
     const lines = Array.from({ length: 300 }, (_, index) => `c${index} get - ${index}..`);
     const [violation, ...others] = check(lines);

@@ -26,7 +26,8 @@ const ALLOWANCE_US = CLIENT_PATIENCE_MS * 1000;
  * Liveness, in two rules:
  * 1. *answered*: an operation has an answer of any kind by its deadline + the allowance. None means that it was
  *    open when the run ended, that its client gave up on it, or that the answer came later still. Only the time counts in
- *    which its machine ran: not while that was down, paused or busy, or after the run had ended.
+ *    which its machine ran: not while that was down, paused or busy, or after the run had ended. With `Recovery.queuesByKey`,
+ *    it counts from the operation's turn.
  * 2. *served*: once the system must have settled, an operation ends `ok` if `demandsOf` says so, unless the policy cannot do it at
  *    all. With `isServedWhenCalm`, an earlier one must not time out either.
  *
@@ -47,13 +48,16 @@ export function createOperationsEnd({ isServedWhenCalm = false }: OperationsEndO
         (operation.callUs >= settleUs || (isServedWhenCalm && isTimeOut(operation))) &&
         demands.mustSucceed(operation);
       const crashes = crashTimes(run);
+      const turnOf = run.recovery?.queuesByKey === true ? createTurns() : undefined;
       const failures = new Map<string, { kind: string; operations: Operation[] }>();
       for (const operation of [...run.history].sort(compareByTime)) {
         const { machine, callUs } = operation;
-        const ownTimeUs = (untilUs: number): number =>
-          machine === "none"
-            ? untilUs - callUs
-            : run.ownTimeUs(machine, callUs, Math.min(untilUs, run.endUs));
+        const turnUs = turnOf?.(operation) ?? callUs;
+        const ownTimeUs = (untilUs: number): number => {
+          if (machine === "none") return untilUs - callUs;
+          const endUs = Math.min(untilUs, run.endUs);
+          return run.ownTimeUs(machine, Math.min(turnUs, endUs), endUs);
+        };
         const kind = failureOf(operation, ownTimeUs) ?? shortfallOf(operation, settleUs, isJudged);
         if (kind === null || isExcused(operation, run.endUs, crashes)) continue;
         const group = `${operation.machine} ${kind}`;
@@ -67,6 +71,20 @@ export function createOperationsEnd({ isServedWhenCalm = false }: OperationsEndO
 }
 
 export const operationsEnd: Invariant = createOperationsEnd();
+
+/** Takes operations in the order of their calls, and says when the earlier ones on the same machine and key have ended. */
+function createTurns(): (operation: Operation) => number {
+  const busyUntilUs = new Map<string, number>();
+  return (operation) => {
+    const { machine, key, callUs, returnUs, deadlineUs } = operation;
+    const queue = `${machine} ${key}`;
+    const turnUs = Math.max(callUs, busyUntilUs.get(queue) ?? 0);
+    // The machine goes on with an operation that its client has given up.
+    const dueUs = turnUs + deadlineUs - callUs;
+    busyUntilUs.set(queue, Math.max(turnUs, isGivenUp(operation) ? dueUs : Math.min(returnUs, dueUs)));
+    return turnUs;
+  };
+}
 
 /** A register has these errors at once too, as when a flush or a failover leaves it unknown whether a write has happened. */
 function isTimeOut({ kind, error, callUs, returnUs, deadlineUs }: Operation): boolean {
