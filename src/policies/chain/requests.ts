@@ -18,7 +18,7 @@ type WriteEnd = "commit" | "full";
 export type Choose = (chain: readonly string[]) => string;
 
 export interface Requests {
-  /** Asks the one replica that `choose` picks, or all. During a change of members and just after it, a majority stands in for the one. */
+  /** Asks the one replica that `choose` picks, or all. A majority stands in for either during a change of members, and for the one just after it. */
   readonly ask: (operation: Operation, kind: "get" | "version", choose: Choose | "all") => Promise<Held[]>;
   /** Resolves when all replicas hold the record or a newer one. */
   readonly commit: (operation: Operation, record: CacheRecord) => Promise<void>;
@@ -47,9 +47,11 @@ export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
     async ask(operation, kind, choose) {
       const { key } = operation;
       for (let needsMajority = false; ;) {
-        needsMajority ||= membership.configuration.previous !== null;
+        const isChanging = membership.configuration.previous !== null;
+        needsMajority ||= isChanging;
         const chain = chainOf(membership, key);
-        const targets = choose === "all" ? chain : needsMajority ? undefined : [choose(chain)];
+        const chosen = choose === "all" ? chain : needsMajority ? undefined : [choose(chain)];
+        const targets = isChanging ? undefined : chosen;
         const needed = targets?.length ?? majorityOf(membership.replication);
         const call = kit.gather(operation, {
           targets,
@@ -60,6 +62,11 @@ export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
         call.diagnosis = diagnose(key, call.targets, NO_LEASE);
         if ((await unlessMoved(call, call.ended)) !== "complete") continue;
         const answers = call.replies.flatMap((reply) => readHeld(reply) ?? []);
+        if (isChanging && kind === "get") {
+          // A new replica may not know yet what the old ones have forgotten.
+          const counter = call.leastOf((reply) => readHeld(reply)?.counter ?? 0);
+          return answers.map((held) => ({ ...held, counter }));
+        }
         if (choose === "all" || needsMajority || answers.every(({ isWhole }) => isWhole)) return answers;
         needsMajority = true;
       }
