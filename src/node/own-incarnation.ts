@@ -64,6 +64,8 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
   }
 
   const quorum = policy.acknowledgedBy?.(replication, parameters) ?? 1;
+  const blankMs = Math.max(PATIENCE.blank * timing.repairMs, 2 * timing.deadlineMs);
+  const partialMs = PATIENCE.partial * timing.repairMs;
   const arrival = createArrival({
     self,
     clock: options.clock,
@@ -78,10 +80,8 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     silentMax: replication - Math.max(quorum, majorityOf(replication)),
     silenceMs: timing.deadlineMs * SILENCE,
     retryMs: timing.retryMs,
-    patienceMs: {
-      blank: Math.max(PATIENCE.blank * timing.repairMs, 2 * timing.deadlineMs),
-      partial: PATIENCE.partial * timing.repairMs,
-    },
+    // A policy that keeps what is left gains nothing by the longer wait.
+    patienceMs: { blank: blankMs, partial: isBestEffort ? Math.min(blankMs, partialMs) : partialMs },
     pull: (peer, isAgain) => pulls.begin(peer, isAgain),
     // A policy that would rather go on with what is left does so.
     bury: isBestEffort ? () => {} : bury,
