@@ -1,9 +1,9 @@
 /**
  * Finds work that grows with the store. Virtual time stands still while a node computes, so a step that would block a real process for
- * seconds delays nobody here. Instead a run can start with many keys, and bound what a node touches and hashes at one instant.
+ * seconds delays nobody here. Instead a run can start with many keys, and bound what a node touches and hashes in one event.
  */
 import { prefixOf } from "../../../src/base/key-names.ts";
-import type { CacheOptions, Disk, Policy, PolicyKit } from "../../../src/index.ts";
+import type { CacheOptions, Disk, Policy, PolicyKit, Transport } from "../../../src/index.ts";
 import { API_NAMESPACE } from "../workload/api/api-call.ts";
 import type { Contents } from "./cache-node.ts";
 import type { Incarnation } from "./incarnation.ts";
@@ -62,6 +62,7 @@ export function withLargeStore(
   return {
     options: {
       ...options,
+      transport: options.transport && frameByFrame(options.transport, beginEvent),
       hooks: options.hooks && { ...options.hooks, onWork },
       ...(isFilled && { start: "new", policy: { ...policy, create } }),
     },
@@ -76,6 +77,18 @@ export function withLargeStore(
         { name: "bytes hashed in one event", level: work.peakBytes, max: bytesPerEvent },
       ],
     },
+  };
+}
+
+/** Frames of several peers may arrive at one instant. Each is an event of its own. */
+function frameByFrame(transport: Transport, onFrame: () => void): Transport {
+  return {
+    ...transport,
+    onFrame: (receive) =>
+      transport.onFrame((from, frame) => {
+        onFrame();
+        receive(from, frame);
+      }),
   };
 }
 
