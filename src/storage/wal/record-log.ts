@@ -282,6 +282,7 @@ class DiskLog implements RecordLog {
     this.keptIncarnation = incarnationState;
     // `bytes` is what was to be written: the live part. The next rewrite may find room.
     this.rewriteAtBytes = this.bytes * GROWTH_MAX + slackBytes;
+    this.bytes += bytes.length;
   }
 
   private start(
