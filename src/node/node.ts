@@ -90,7 +90,7 @@ export function createNode(
     if (changes.isFollowed) changes.note(held, record);
     if (record === undefined) {
       // Whatever was made of a value ends with it.
-      if (held !== undefined && ttl.remainingMs(held) <= 0) watches.forget(held.key);
+      if (held !== undefined && ttl.remainingMs(held) <= 0) watches.forget(held.key, held.version);
       return;
     }
     if (held !== undefined) onReplaced?.(held, record);

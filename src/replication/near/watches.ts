@@ -22,8 +22,11 @@ export interface Watches {
   answerRenew(from: string, request: RenewRequest): RenewReply;
   /** The record is held here now. Notifies the watchers of an older version of it. O(channels). */
   noteHeld(record: CacheRecord): void;
-  /** No copy of the key depends on this node any more. Copies of others need the place. O(channels). */
-  forget(key: string): void;
+  /**
+   * No copy of the key depends on this node any more. Copies of others need the place. O(channels).
+   * @param upTo only copies of this version or an older one have ended. A replica also backs versions that it has missed.
+   */
+  forget(key: string, upTo?: Version): void;
   /** Peers notice it, and give up their copies. */
   forgetAll(): void;
 }
@@ -140,8 +143,11 @@ export function createWatches(options: WatchesOptions): Watches {
     },
     forgetAll: () => channels.clear(),
 
-    forget(key) {
-      for (const { watched } of channels.values()) watched.delete(key);
+    forget(key, upTo) {
+      for (const { watched } of channels.values()) {
+        const version = watched.get(key);
+        if (version !== undefined && compareVersions(version, upTo ?? version) <= 0) watched.delete(key);
+      }
     },
     noteHeld({ key, version }) {
       for (const [peer, channel] of channels) {
