@@ -25,7 +25,7 @@ export interface ReplicaOwner {
   readonly view: View;
   readonly stalls: Stalls;
   learn(leader: Json | undefined, term: Json | undefined): void;
-  /** A leader, or a candidate that has this node's vote, is alive. */
+  /** A leader, or a candidate that has just got this node's vote, is alive. */
   hear(): void;
   /** There may be no leader any more. */
   review(): void;
@@ -211,8 +211,10 @@ export class Replica {
     )
       return reply({ term: this.term });
     if (this.isBound(from, after)) return;
+    // A candidate that cannot hear its votes asks again and again. That must not hold off the next election.
+    const isRepeated = term === this.votedIn && this.followed === from;
     this.defer(from, term);
-    this.owner.hear();
+    if (!isRepeated) this.owner.hear();
     kit.keepPromise(startOf(term), () => {
       if (!this.isClosed)
         reply({ ok: true, commits: commits.all(), isEmpty: kit.state.deref().records.size === 0 });
