@@ -13,6 +13,8 @@ import { STARTING, talliesOf, talliesWithoutAnswers } from "./cache-accounts.ts"
 import { administer } from "./cache-members.ts";
 import { createSnapshots } from "./cache-snapshot.ts";
 import { countsOthers } from "./uses.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
+import type { CacheState } from "../../../src/base/state.ts";
 
 const RESTART_MS = 100;
 /** Errors with which a node does not start that has right options. */
@@ -51,6 +53,7 @@ export function lateNode(
       }
     }
     performing = performerOf(cache);
+    firstIncarnationOf(cache);
   }
 
   void run();
@@ -60,6 +63,24 @@ export function lateNode(
     () => cache,
     async (request) => performing?.(request) ?? { result: "fail", value: null, error: STARTING },
   );
+}
+
+const firstIncarnations = new WeakMap<Cache, number>();
+
+/** Earlier releases may not report it. */
+function incarnationOf(cache: Cache): number {
+  const { incarnations }: Partial<CacheState> = cache.getStateSnapshot();
+  return incarnations?.get(cache.self) ?? 1;
+}
+
+/** Remembers the present one at the first call. */
+function firstIncarnationOf(cache: Cache): number {
+  return memoized(firstIncarnations, cache, () => incarnationOf(cache));
+}
+
+/** A node that others have declared over goes on in another incarnation, with an empty memory. */
+function isStartingOver(cache: Cache): boolean {
+  return incarnationOf(cache) !== firstIncarnationOf(cache) && !cache.getStateSnapshot().catchUp.isDone;
 }
 
 /** @param present returns null while the cache has not started */
@@ -73,6 +94,7 @@ export function nodeOf(
     const cache = present();
     return cache === null ? otherwise : question(cache);
   };
+  ask(firstIncarnationOf, 1);
   return {
     perform,
     administer: (change) =>
@@ -81,6 +103,7 @@ export function nodeOf(
     processes: () => ask((cache) => cache.background.names, []),
     kill: (process) => present()?.background.fail(process),
     hasRecovered: () => ask((cache) => cache.getStateSnapshot().catchUp.isDone, false),
+    isStartingOver: () => ask(isStartingOver, false),
     replicas: () => ask(replicas, []),
     tallies: () => ask(countsOthers(plan) ? talliesWithoutAnswers : (cache) => talliesOf(cache, plan), []),
     gauges: () => ask(gauges, []),

@@ -75,6 +75,8 @@ export interface SystemNode {
   cutOff?(): void;
   /** Whether this machine has again all that it had confirmed in former incarnations. See `System.tellsRecovery`. */
   hasRecovered?(): boolean;
+  /** Whether this machine has dropped its memory without a crash, and has not recovered. It counts against the fault budget. */
+  isStartingOver?(): boolean;
   /** The background processes that a fault can make fail, each once. */
   processes?(): readonly string[];
   /** Makes a background process fail, as an error in its own code would. The system must cope with it. */

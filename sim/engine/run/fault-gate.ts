@@ -2,6 +2,7 @@ import { clusterOf, type Plan } from "../contract/plan.ts";
 import type { System, SystemNode } from "../contract/system.ts";
 import { type Fault, kindOfFault, outagesOf } from "../world/faults/index.ts";
 import type { BuiltWorld } from "../world/world.ts";
+import { minorityOf } from "../plan/scenario/scenario.ts";
 
 /** Finds out when the system can survive a fault. */
 export interface FaultGate {
@@ -31,8 +32,24 @@ export function createFaultGate(
   nowMs: () => number,
 ): FaultGate {
   const { forgettingMax } = plan;
-  if (forgettingMax === undefined || tellsRecovery !== true) return ALWAYS;
+  if (tellsRecovery !== true) return ALWAYS;
   const cluster = clusterOf(plan);
+  if (forgettingMax === undefined) {
+    // The budget has kept these faults apart, but could not know which machines would drop their memory by themselves.
+    return {
+      take(fault) {
+        const forgotten = kindOfFault(fault).forgets(fault, cluster);
+        if (forgotten.length === 0) return true;
+        const startingOver = cluster.machines.filter(
+          (machine) => !forgotten.includes(machine) && nodeOf(machine)?.isStartingOver?.() === true,
+        );
+        return (
+          startingOver.length === 0 ||
+          startingOver.length + forgotten.length <= minorityOf(plan.cluster.replication)
+        );
+      },
+    };
+  }
   const lastFaults = new Map<string, LastFault>();
   /** The end of a fault that may crash machines at any time until then. */
   let reservedUntilMs = Number.NEGATIVE_INFINITY;

@@ -1,6 +1,9 @@
 import { expect, test } from "vitest";
 import type { Fault } from "../../../sim/engine/world/faults/index.ts";
 import { cachePlan, replayCache } from "../../support/cache-plan.ts";
+import type { SystemNode } from "../../../sim/engine/contract/system.ts";
+import { createFaultGate } from "../../../sim/engine/run/fault-gate.ts";
+import type { BuiltWorld } from "../../../sim/engine/world/world.ts";
 
 /** Each machine crashes once it has answered a read for the first time. */
 const crashes = ["n1", "n2", "n3"].map((machine): Fault => {
@@ -72,4 +75,18 @@ test("a machine that lacks what it had still does so after another crash, though
   // While n1 was cut off, it could not catch up.
   expect(second?.timeUs).toBeLessThan(1_500_000);
   expect(third?.timeUs).toBeGreaterThan(3_000_000);
+});
+
+test("without a limit, a crash is left out only if it exceeds the budget beside a machine that starts over", () => {
+  function mayCrash(machine: string, startingOver: string | null, replication = 3): boolean {
+    const base = cachePlan({ operations: reads });
+    const plan = { ...base, cluster: { ...base.cluster, replication } };
+    const nodeOf = (id: string) => ({ isStartingOver: () => id === startingOver }) as SystemNode;
+    const gate = createFaultGate(plan, { tellsRecovery: true }, {} as BuiltWorld, nodeOf, () => 0);
+    return gate.take({ kind: "crash", startMs: 0, endMs: 100, machine });
+  }
+  expect(mayCrash("n1", null)).toBe(true);
+  expect(mayCrash("n1", "n2")).toBe(false);
+  expect(mayCrash("n2", "n2")).toBe(true);
+  expect(mayCrash("n1", "n2", 5)).toBe(true);
 });
