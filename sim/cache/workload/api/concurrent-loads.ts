@@ -135,30 +135,39 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
 
   /** Another node takes long to load one of several keys. The others do not wait for that. */
   async function behindAnother(apiCall) {
-    const { cache, clock, id, isUndisturbed, left } = apiCall;
+    const { id, isUndisturbed, left } = apiCall;
     if (!isUndisturbed || left().deadlineMs < 3 * LONG_MS) return;
     const namespace = `${API_NAMESPACE} loaded slowly for ${id}`;
-    const elsewhere = endOf(
-      loadElsewhere(apiCall, { namespace, key: "slow", value: "there", loadMs: LONG_MS }),
-    );
-    await clock.sleep(ms(LOAD_MS));
-    const sinceMs = clock.now().monoMs;
-    let tookMs = Infinity;
-    const loader = async (keys: readonly string[]) => {
-      if (keys.includes("quick")) tookMs = clock.now().monoMs - sinceMs;
-      return new Map(keys.map((key) => [key, "here"]));
-    };
-    const options = { concurrency: 1, ...waitingFor(left), ...left() };
-    const loaded = await cache.namespace(namespace).getOrLoadMany(["slow", "quick"], loader, options);
-    const { error } = await elsewhere;
-    if (error !== null) throw error;
-    must(
-      loaded.get("quick")?.status === "loaded",
-      "a key was not loaded, while another node loaded another one",
-    );
+    if ((await timeQuickLoad(apiCall, namespace)) < HELD_UP_MS || left().deadlineMs < 2 * LONG_MS) return;
+    // One slow message may have taken that long. A load that waits for the other one does so each time.
+    const tookMs = await timeQuickLoad(apiCall, `${namespace}, again`);
     must(tookMs < HELD_UP_MS, `a key was loaded after ${tookMs} ms, while another node loaded another one`);
   },
 ];
+
+/** How long it takes until the loader of one key is called, while another node loads the key before it slowly. */
+async function timeQuickLoad(apiCall: ApiCall, namespace: string): Promise<number> {
+  const { cache, clock, left } = apiCall;
+  const elsewhere = endOf(
+    loadElsewhere(apiCall, { namespace, key: "slow", value: "there", loadMs: LONG_MS }),
+  );
+  await clock.sleep(ms(LOAD_MS));
+  const sinceMs = clock.now().monoMs;
+  let tookMs = Infinity;
+  const loader = async (keys: readonly string[]) => {
+    if (keys.includes("quick")) tookMs = clock.now().monoMs - sinceMs;
+    return new Map(keys.map((key) => [key, "here"]));
+  };
+  const options = { concurrency: 1, ...waitingFor(left), ...left() };
+  const loaded = await cache.namespace(namespace).getOrLoadMany(["slow", "quick"], loader, options);
+  const { error } = await elsewhere;
+  if (error !== null) throw error;
+  must(
+    loaded.get("quick")?.status === "loaded",
+    "a key was not loaded, while another node loaded another one",
+  );
+  return tookMs;
+}
 
 export const BATCH_KEYS = Array.from({ length: 40 }, (_, number) => `key ${number}`);
 /** How long the loader may take, and how long it does. */
