@@ -138,20 +138,21 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
     const { id, isUndisturbed, left } = apiCall;
     if (!isUndisturbed || left().deadlineMs < 3 * LONG_MS) return;
     const namespace = `${API_NAMESPACE} loaded slowly for ${id}`;
-    if ((await timeQuickLoad(apiCall, namespace)) < HELD_UP_MS || left().deadlineMs < 2 * LONG_MS) return;
+    if ((await timeQuickLoad(apiCall, namespace, LOAD_MS)) < HELD_UP_MS || left().deadlineMs < 2 * LONG_MS)
+      return;
     // One slow message may have taken that long. A load that waits for the other one does so each time.
-    const tookMs = await timeQuickLoad(apiCall, `${namespace}, again`);
+    const tookMs = await timeQuickLoad(apiCall, `${namespace}, again`, LONG_MS - HELD_UP_MS);
     must(tookMs < HELD_UP_MS, `a key was loaded after ${tookMs} ms, while another node loaded another one`);
   },
 ];
 
 /** How long it takes until the loader of one key is called, while another node loads the key before it slowly. */
-async function timeQuickLoad(apiCall: ApiCall, namespace: string): Promise<number> {
+async function timeQuickLoad(apiCall: ApiCall, namespace: string, headStartMs: number): Promise<number> {
   const { cache, clock, left } = apiCall;
   const elsewhere = endOf(
     loadElsewhere(apiCall, { namespace, key: "slow", value: "there", loadMs: LONG_MS }),
   );
-  await clock.sleep(ms(LOAD_MS));
+  await clock.sleep(ms(headStartMs));
   const sinceMs = clock.now().monoMs;
   let tookMs = Infinity;
   const loader = async (keys: readonly string[]) => {
