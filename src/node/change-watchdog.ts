@@ -2,7 +2,7 @@ import type { Reconfiguration } from "../replication/membership/reconfiguration.
 import type { Operations } from "../operations/operations.ts";
 
 /** For how many rounds of repair a change may seem to stand still. */
-const PATIENCE_ROUNDS = 3;
+export const PATIENCE_ROUNDS = 3;
 
 /** Completes a change of members when whoever began it does not get on. Call it every round of repair. */
 export function createChangeWatchdog(operations: Operations, reconfiguration: Reconfiguration): () => void {

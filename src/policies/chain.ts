@@ -58,6 +58,8 @@ export const chain: Policy = {
     lossMax: 0.01,
     // Its lease has ended meanwhile, and it may just have asked for a new one in vain.
     recoveryMs: ({ timing }) => timing.retryMs,
+    // A member that has accepted a change grants no lease.
+    waitsForUndecidedChange: true,
     ownersLost: () => 0,
   },
   reach: [...REPLICAS_REACH, "policy", "policy-reply", "no-vote", "deleted-read", "read-again"],

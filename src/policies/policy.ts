@@ -63,6 +63,8 @@ export interface FaultBudget {
   readonly recoveryMs?: (settings: PolicySettings) => number;
   /** The same for each change of members. Default: 0. */
   readonly changeMs?: (settings: PolicySettings) => number;
+  /** Operations may wait while a change of members is accepted and not decided. If its caller gave up, members end that after three `repairMs`. */
+  readonly waitsForUndecidedChange?: boolean;
   /** Without `recoveryMs`: operations with a shorter deadline may fail while a lost replica is replaced. Default: 0. */
   readonly failoverMs?: number;
 }

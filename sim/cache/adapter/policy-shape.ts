@@ -32,6 +32,7 @@ const policySchema = z.looseObject({
     ownersLost: aFunction,
     recoveryMs: aFunction.optional(),
     changeMs: aFunction.optional(),
+    waitsForUndecidedChange: z.boolean().optional(),
     failoverMs: z.number().min(0).optional(),
     lossMax: z.number().min(0).max(1).optional(),
   }),

@@ -7,6 +7,7 @@ import { latencySampler } from "../../engine/world/network/latency.ts";
 import { BATCH_KEYS } from "../workload/api/concurrent-loads.ts";
 import { settingsOf } from "./cache-settings.ts";
 import { API_NAMES } from "../workload/api-names.ts";
+import { PATIENCE_ROUNDS } from "../../../src/node/change-watchdog.ts";
 
 /** The bounds that a policy states, with the settings of a plan. */
 export function recoveryOf(plan: Plan, policy: Policy): Recovery | undefined {
@@ -23,6 +24,7 @@ export function recoveryOf(plan: Plan, policy: Policy): Recovery | undefined {
   return {
     boundMs: faultBudget.recoveryMs(settings),
     changeMs: faultBudget.changeMs?.(settings) ?? 0,
+    givenUpChangeMs: faultBudget.waitsForUndecidedChange === true ? PATIENCE_ROUNDS * timing.repairMs : 0,
     retryMs: Math.max(timing.retryMs, timing.retryMsMax),
     triesForMs: hasFixedOwners ? timing.graceMs * IN_FLIGHT.operation : Infinity,
     longCalls: longCallsOf(plan),

@@ -63,8 +63,10 @@ export function demandsOf(run: RunRecord): Demands {
         : Infinity;
     const lost = lostReplicas(operation, disturbances(), run);
     if (lost > ownersLost) return Infinity;
-    const begun = plan.changes?.filter(({ atMs }) => 1000 * atMs <= returnUs).length ?? 0;
-    const changeUs = begun * 1000 * (recovery?.changeMs ?? 0);
+    const begun = plan.changes?.filter(({ atMs }) => 1000 * atMs <= returnUs) ?? [];
+    const givenUp = begun.filter(({ givesUpMs }) => givesUpMs !== undefined);
+    const { changeMs = 0, givenUpChangeMs = 0 } = recovery ?? {};
+    const changeUs = 1000 * (begun.length * changeMs + givenUp.length * givenUpChangeMs);
     if (lost === 0) return usualUs + changeUs;
     return (
       changeUs +

@@ -121,6 +121,8 @@ export interface Recovery {
   readonly boundMs: number;
   /** For each change of members. */
   readonly changeMs: number;
+  /** In addition, for each change whose operator may give up. Default: 0. */
+  readonly givenUpChangeMs?: number;
   /** The longest pause before it repeats a request that was lost. Later operations may wait behind that one. */
   readonly retryMs: number;
   /** It sends nothing for an operation after this time, whatever its deadline. */

@@ -230,6 +230,16 @@ describe("while nothing is wrong", () => {
       expect(within(399, "c1 set a 1000..1500!")).toEqual(["c1#1"]);
     });
 
+    test("it needs more only for a change whose operator may give up", () => {
+      const after = (change: object) =>
+        failed(["c1 set a 3000..3500!"], {
+          changes: [{ add: ["s1"], atMs: 2000, ...change }],
+          recovery: { ...recovery, changeMs: 0, givenUpChangeMs: 251 },
+        });
+      expect(after({})).toEqual(["c1#1"]);
+      expect(after({ givesUpMs: 10 })).toEqual([]);
+    });
+
     test("it needs that time for each change that has begun", () => {
       const changes = [
         { add: ["s1"], atMs: 2000 },
