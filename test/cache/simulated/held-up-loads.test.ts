@@ -10,7 +10,7 @@ const operations = base.operations.map((operation) => ({ ...operation, input: { 
 async function problemsOf(times: number): Promise<string[]> {
   let calls = 0;
   const change = inNamespaces((part) => ({
-    async getOrLoadMany(keys: string[], loader: never, options: never): Promise<ManyLoads<unknown>> {
+    async getOrLoadMany(keys: string[], loader: never, options: never): Promise<ManyLoads> {
       if (keys.includes("quick") && calls++ < times) await part.getOrLoadMany(["slow"], loader, options);
       return part.getOrLoadMany(keys, loader, options);
     },
