@@ -41,10 +41,20 @@ export function disturbancesOf(plan: Plan, boundMs = Infinity): readonly Disturb
     TRANSIENT.has(fault.kind) && cluster.transport !== "connections"
       ? fault.endMs + Math.min(boundMs, recoveryMs)
       : recoveredMs(fault, plan);
+  /** A start that a fault has interrupted ends only when all machines can reach each other. */
+  function startedMs(early: Plan["faults"][number]): number {
+    let untilMs = overMs(early);
+    for (const other of faults.toSorted((a, b) => a.startMs - b.startMs)) {
+      if (other.startMs < untilMs) untilMs = Math.max(untilMs, overMs(other));
+    }
+    return untilMs;
+  }
+  const untilOf = (fault: Plan["faults"][number]): number =>
+    fault.startMs < START_MS ? startedMs(fault) : overMs(fault);
   return [
     // Machines may have to find each other first.
     ...(cluster.discovery === true ? [span(0, recoveryMs, null)] : []),
-    ...faults.map((fault) => span(fault.startMs, overMs(fault), hinderedBy(fault))),
+    ...faults.map((fault) => span(fault.startMs, untilOf(fault), hinderedBy(fault))),
   ];
 }
 

@@ -221,6 +221,22 @@ describe("while nothing is wrong", () => {
       expect(within(251, "c1 set a 1000..1500!")).toEqual(["c1#1"]);
     });
 
+    test("a fault that interrupts the start lasts until all machines can reach each other", () => {
+      const after = (firstMs: number, secondMs: number) =>
+        failed(["c1 set a 3000..3500!"], {
+          faults: [
+            { kind: "pause", startMs: firstMs, endMs: 1500, machine: "n3" },
+            { kind: "pause", startMs: secondMs, endMs: 4000, machine: "n2" },
+          ],
+          owners,
+          ownersLost: 1,
+          recovery: { ...recovery, boundMs: 0 },
+        });
+      expect(after(50, 1400)).toEqual([]);
+      expect(after(1000, 1400)).toEqual(["c1#1"]);
+      expect(after(50, 2000)).toEqual(["c1#1"]);
+    });
+
     test("while members change, it needs the time for that before the policy stops trying", () => {
       const changes = [{ drain: ["n3"], atMs: 2000 }];
       const within = (triesForMs: number, line: string) =>
