@@ -95,6 +95,8 @@ async function failWhileStale(apiCall: ApiCall): Promise<void> {
       `a source failed while its last value was stale, and the answer was "${status}"`,
     );
   }
+  // The last load runs in the background, and its failure is not counted yet.
+  if (calls > 1) await clock.sleep(ms(1));
   // A node remembers some failures only.
   const isAlone = failures() - before === calls;
   must(
