@@ -57,7 +57,7 @@ export function createBasicMonitor(machine: MachineEnv, plan: Plan, options: Mon
         if (insight.voteOn !== undefined) lookAtAllKeys();
       },
       confirmed(record) {
-        noteConfirmed(view, record, machine.trueUs());
+        noteConfirmed(view, self, record, machine.trueUs());
         report(missedWrite(view, record.key, readers));
       },
       changed(before, after) {

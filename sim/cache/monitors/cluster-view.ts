@@ -27,8 +27,11 @@ export interface ClusterView {
   readonly nodes: Map<string, SeenNode>;
   /** By machine: when its last incarnation ended, in microseconds of the run. */
   readonly endedUs: Map<string, number>;
-  /** By key: the newest record that enough replicas have confirmed, and when, in microseconds of the run. */
-  readonly confirmed: Map<string, { readonly record: CacheRecord; readonly atUs: number }>;
+  /** By key: the newest record that enough replicas have confirmed, when, in microseconds of the run, and in which epoch. */
+  readonly confirmed: Map<
+    string,
+    { readonly record: CacheRecord; readonly atUs: number; readonly epoch?: number | undefined }
+  >;
   /** By key: the newest record of which a client knows that it was written. */
   readonly acknowledged: Map<string, CacheRecord>;
   /** By key: the epoch in which the write of that record began. */
@@ -107,10 +110,19 @@ export function enterView(
 }
 
 /** Notes that a quorum has acknowledged the record. */
-export function noteConfirmed({ confirmed }: ClusterView, record: CacheRecord, atUs: number): void {
+export function noteConfirmed(
+  { confirmed }: ClusterView,
+  self: SeenNode,
+  record: CacheRecord,
+  atUs: number,
+): void {
   const last = confirmed.get(record.key);
   if (last === undefined || compareVersions(record.version, last.record.version) > 0) {
-    confirmed.set(record.key, { record, atUs });
+    confirmed.set(record.key, {
+      record,
+      atUs,
+      epoch: ask(self, ({ members }) => members?.().configuration.epoch) ?? undefined,
+    });
   }
 }
 

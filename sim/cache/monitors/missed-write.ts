@@ -2,6 +2,8 @@ import type { CacheRecord } from "../../../src/index.ts";
 import { compareVersions, formatVersion } from "../../../src/base/version.ts";
 import type { Vote } from "../../../src/base/witness.ts";
 import { ask, type ClusterView, votesOn } from "./cluster-view.ts";
+import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
+import { isFlushable } from "../../../src/base/key-names.ts";
 
 /**
  * A read asks so many replicas that one of them has what was confirmed. So there are never so many that would answer with
@@ -10,8 +12,12 @@ import { ask, type ClusterView, votesOn } from "./cluster-view.ts";
  * @param readers how many replicas answer a read
  */
 export function missedWrite({ nodes, confirmed }: ClusterView, key: string, readers: number): string | null {
-  const record = confirmed.get(key)?.record;
-  const replicas = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record));
+  const { record, epoch = Infinity } = confirmed.get(key) ?? {};
+  // A replica that missed the write does not know its counter, so a load after a flush may get a lower one.
+  const isLoadAfterFlush = (vote: Vote): boolean =>
+    vote.record?.version.node === "" && vote.epoch - epoch >= FLUSH_EPOCHS - 1 && isFlushable(key);
+  const replicas =
+    record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record) && !isLoadAfterFlush(vote));
   if (!replicas) return null;
   const said = [...replicas].map(([replica, vote]) => sayVote(replica, vote));
   return `a read can miss ${formatVersion(record.version)} of "${key}", which was confirmed: ${said.join(", ")}`;

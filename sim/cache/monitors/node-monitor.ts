@@ -185,7 +185,7 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
       ...recordHooks({ machine, plan, view, self, order, refusals, takesAll, nowMs: options.nowMs, report }),
       ...requestHooks(view, self, plan, report),
       confirmed(record) {
-        noteConfirmed(view, record, machine.trueUs());
+        noteConfirmed(view, self, record, machine.trueUs());
         report(order.confirmed(record) ?? tooFarAhead(view, record, writers));
         look(record.key);
       },
