@@ -61,8 +61,8 @@ export const SETTINGS = {
   notifyKeyspaceEvents: setting("FLAGS", "Keyspace notifications, such as KEA (none)", parseEventFlags),
   pipelineOrder: setting(
     "ORDER",
-    "Order of pipelines: cluster (default), serial, node",
-    oneOf<"cluster" | "serial" | "node">(["cluster", "serial", "node"]),
+    "cluster (default), batched, node or serial",
+    oneOf<"cluster" | "batched" | "node" | "serial">(["cluster", "batched", "node", "serial"]),
   ),
   log: setting("text|json", "Log format (text on a terminal)", oneOf<"text" | "json">(["text", "json"])),
 } as const;

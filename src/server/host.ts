@@ -55,7 +55,7 @@ export interface Host {
   /** Most bytes that values may take; 0 without a bound. */
   readonly bytesMax: number;
   readonly clientsMax: number;
-  readonly pipelineOrder: "cluster" | "node" | "serial";
+  readonly pipelineOrder: "cluster" | "batched" | "node" | "serial";
   readonly tunables: Tunables;
   readonly isDurable: boolean;
   readonly clients: ReadonlyMap<number, Client>;

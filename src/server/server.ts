@@ -59,10 +59,10 @@ export interface ServerOptions {
   readonly notifyKeyspaceEvents?: string | undefined;
   /**
    * Whose clients see the commands of a pipeline take effect in order: those of the whole `cluster` (the default), or only those
-   * of this `node`, which lets a cluster run them concurrently. `serial` is `cluster` without batches: a cluster then waits for each
-   * command, which keeps the order also while the leader changes.
+   * of this `node`, which lets a cluster run them concurrently. With `batched`, `multi-paxos` sends a pipeline in one round trip,
+   * and a change of leader can break its order. With `serial`, a cluster runs every command alone.
    */
-  readonly pipelineOrder?: "cluster" | "node" | "serial" | undefined;
+  readonly pipelineOrder?: "cluster" | "batched" | "node" | "serial" | undefined;
   /** Uniform in [0, 1), for RANDOMKEY, SPOP and the like. A fixed sequence by default. */
   readonly random?: (() => number) | undefined;
 }

@@ -44,7 +44,7 @@ export async function throughputFigures(print: Print, words: readonly string[]):
     for (const policy of named.length > 0 ? named : ["paxos", "multi-paxos", "multi-paxos(reads=lease)"]) {
       print(policy);
       await withCluster(policy, folder, (nodes) => compare(print, nodes, redis));
-      for (const order of ["cluster", "node"])
+      for (const order of ["cluster", "batched", "node"])
         await withCluster(policy, folder, (nodes) => onOneConnection(print, nodes, order), order);
       for (const signal of ["SIGTERM", "SIGSTOP"] as const)
         await withCluster(policy, folder, (nodes) => failOver(print, nodes, signal));

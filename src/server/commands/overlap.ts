@@ -63,7 +63,8 @@ export function createOverlapOf(
     if (pipelineOrder === "serial" || tracker !== null || transaction !== null) return EXCLUSIVE;
     const key = keyOf(name);
     // A command in another database first asks for the generation of its namespace.
-    const mayJoinBatch = database === 0 && host.databaseOf(client).queues.isFree(key);
+    const mayJoinBatch =
+      pipelineOrder === "batched" && database === 0 && host.databaseOf(client).queues.isFree(key);
     return {
       kind: command.kind === "write" ? "write" : "read",
       cost: costOf(1, words),

@@ -19,9 +19,10 @@ afterEach(() => cluster.stop());
 
 /** Three nodes, of which n1 leads, and each has heard from it. */
 async function start(options: ManualOptions & Pick<ServerOptions, "pipelineOrder"> = {}) {
-  const { pipelineOrder, ...others } = options;
+  const { pipelineOrder, ...others } = { pipelineOrder: "batched" as const, ...options };
   const sent: PolicyRequest[] = [];
-  const faults: { delays: Delays; edit: (message: PolicyRequest) => PolicyRequest } = {
+  const faults: { delays: Delays; edit: (message: PolicyRequest) => PolicyRequest; stallsRepair: boolean } = {
+    stallsRepair: false,
     delays: () => [0],
     edit: (message) => message,
   };
@@ -32,6 +33,7 @@ async function start(options: ManualOptions & Pick<ServerOptions, "pipelineOrder
       ...transport,
       send(to, frame) {
         const message = codec.decode(frame);
+        if (faults.stallsRepair && (message.type === "tree" || message.type === "pull")) return;
         if (message.type !== "policy") return transport.send(to, frame);
         sent.push(message);
         const edited = faults.edit(message);
@@ -76,6 +78,11 @@ async function start(options: ManualOptions & Pick<ServerOptions, "pipelineOrder
   return { connect, faults, take };
 }
 
+async function readUntilAnswered(client: Client, key: string): Promise<string | undefined> {
+  const [reply] = await client(`GET ${key}`);
+  return reply?.startsWith("-") ? readUntilAnswered(client, key) : reply;
+}
+
 const sizesOf = (messages: readonly PolicyRequest[]): number[] =>
   messages.map(({ records = [] }) => records.length);
 
@@ -90,6 +97,29 @@ test.each([1, 2])("a pipeline of reads and writes through node %i is one append"
   );
   expect(replies).toEqual(["1", ":3", "+OK", ":1", ":1", "$-1"]);
   expect(sizesOf(take("append")).filter((size) => size > 0)).toEqual([4, 4]);
+});
+
+test.each([
+  { name: "by default, a failover keeps the order", pipelineOrder: undefined, last: "$-1" },
+  { name: "with `batched`, a failover can show the last write alone", pipelineOrder: "batched", last: "new" },
+] as const)("$name", async ({ pipelineOrder, last }) => {
+  const { connect, faults } = await start({ pipelineOrder });
+  const [writer, reader] = [await connect(1), await connect(3)];
+  faults.stallsRepair = true;
+  // Only n2 gets the append, and the leader is cut off before the answer.
+  faults.delays = ({ kind }, to) => (kind === "append" && to === "n3" ? [] : [0]);
+  const written = writer(...[...KEYS, "flag"].map((key) => `SET ${key} new`));
+  await cluster.clock.flush();
+  await cluster.pass(20);
+  cluster.network.cut(["n1"], ["n2", "n3"]);
+  faults.delays = () => [0];
+  const flag = await cluster.await(readUntilAnswered(reader, "flag"));
+  // The old leader gives up, or it would repeat the writes.
+  await cluster.await(written);
+  cluster.network.heal();
+  cluster.network.cut(["n2"], ["n1", "n3"]);
+  const earlier = await cluster.await(readUntilAnswered(reader, "k7"));
+  expect({ flag, earlier }).toEqual({ flag: last, earlier: "$-1" });
 });
 
 test("with `serial`, each command has its own round trip", async () => {
@@ -113,7 +143,7 @@ test("a leader of an earlier release gets one command at a time", async () => {
 });
 
 test.each(["paxos", "multi-paxos"])("under %s, writes of one key share their round trips", async (policy) => {
-  const { connect } = await start({ policy });
+  const { connect } = await start({ policy, pipelineOrder: undefined });
   const client = await connect(2);
   const { monoMs } = cluster.clock.now();
   const replies = await cluster.await(client(...Array<string>(50).fill("INCR n")));
