@@ -64,9 +64,9 @@ export function toAction<Args extends readonly unknown[]>(
   command: Command<Args>,
 ): (this: CliContext, ...args: Args) => Promise<void> {
   return async function (...args) {
-    const { stdout, stderr } = this.process;
-    guardStream(stdout);
-    guardStream(stderr);
+    const { stdout, stderr, env } = this.process;
+    guardStream(stdout, env);
+    guardStream(stderr, env);
     printedNotes.clear();
     try {
       this.process.exitCode = await command(this, ...args);

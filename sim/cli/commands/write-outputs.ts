@@ -4,6 +4,7 @@ import { pathToFileURL } from "node:url";
 import type { BaselineComparison } from "../../campaign/search/document/baseline.ts";
 import type { CampaignDocument } from "../../campaign/search/document/document.ts";
 import { withHostPaths } from "../../engine/files/container.ts";
+import { writeLogCommands } from "../../engine/files/output.ts";
 import { writeFileWhole } from "../../engine/files/write-file.ts";
 import { checkoutAt } from "../ci/checkout.ts";
 import { type CliContext, printLines } from "../context.ts";
@@ -32,7 +33,8 @@ export async function writeOutputs(
         "--output lcov: no code was counted; each shard needs this flag too, and node_modules is left out",
       ]);
     if (file === "-") {
-      process.stdout.write(text);
+      if (output.format === "github") writeLogCommands(process.stdout, text);
+      else process.stdout.write(text);
       continue;
     }
     const problems = await tryWrite(file, text);

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ARGUMENTS_VARIABLE, CONTAINER_VARIABLE } from "../../engine/files/container.ts";
+import { RUNNER_VARIABLES } from "../../engine/files/log-commands.ts";
 import { cacheFolder, hashOf } from "../../engine/files/disk-cache.ts";
 import { writeNewSource } from "../../engine/files/write-file.ts";
 import { repositoryRoot } from "../ci/checkout.ts";
@@ -16,7 +17,15 @@ import { hostPaths } from "./host-paths.ts";
 
 /** Variables are passed by name, so that no value is on a command line. */
 const FOR_INSTALL = ["NPM_TOKEN", "NODE_AUTH_TOKEN"];
-const FOR_RUN = ["CI", "COLUMNS", "FORCE_COLOR", "NO_COLOR", "TZ", "CACHE_SIM_SHOW_SECRETS"];
+const FOR_RUN = [
+  "CI",
+  "COLUMNS",
+  "FORCE_COLOR",
+  "NO_COLOR",
+  "TZ",
+  "CACHE_SIM_SHOW_SECRETS",
+  ...RUNNER_VARIABLES,
+];
 
 /** Starts the nearest cache-sim. `npx` would stand between it and its signals. */
 const START =

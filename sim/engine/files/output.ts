@@ -1,9 +1,11 @@
 /** All text leaves the process through here, and loses its secrets: files, the terminal, and the messages of tests. */
+import { isUtf8 } from "node:buffer";
 import { type Plan, PLAN_FORMAT } from "../contract/plan.ts";
 import { planText } from "../plan/plan-text.ts";
 import { withReferences } from "../plan/secret-references.ts";
 import { knownSecrets, mapLeaves } from "../text/secrets.ts";
 import { withHostPaths } from "./container.ts";
+import { createCommandEscaper, RUNNER_VARIABLES } from "./log-commands.ts";
 
 /** The content policy of a page has the hashes of its script and style. Its payload was hidden before it was packed. */
 const FIXED_HTML = /(<style>.*?<\/style>|<script(?: type="text\/plain" id="payload")?>.*?<\/script>)/s;
@@ -28,19 +30,35 @@ export function* outputPieces(pieces: Iterable<string>): Generator<string> {
   }
 }
 
-const guarded = new WeakSet<object>();
+type Write = (chunk: unknown, ...rest: unknown[]) => boolean;
 
-/** From now on, whatever anybody writes to the stream goes through {@link outputText} and {@link withHostPaths}. */
-export function guardStream(stream: NodeJS.WritableStream): void {
-  if (guarded.has(stream)) return;
-  guarded.add(stream);
-  const write = stream.write.bind(stream) as (chunk: unknown, ...rest: unknown[]) => boolean;
+/** The `write` of each guarded stream, as it was. */
+const unguarded = new WeakMap<object, Write>();
+
+const shownText = (text: string): string => withHostPaths(outputText(text));
+
+/**
+ * From now on, whatever anybody writes to the stream goes through {@link outputText} and {@link withHostPaths}, and is no command
+ * to the CI runner.
+ */
+export function guardStream(stream: NodeJS.WritableStream, env: NodeJS.ProcessEnv): void {
+  if (unguarded.has(stream)) return;
+  const write = stream.write.bind(stream) as Write;
+  unguarded.set(stream, write);
+  const escapeCommands = RUNNER_VARIABLES.some((name) => name in env) ? createCommandEscaper() : null;
   stream.write = (chunk: string | Uint8Array, ...rest: unknown[]) => {
-    if (!knownSecrets.isUsed && typeof chunk !== "string") return write(chunk, ...rest);
+    const isText =
+      typeof chunk === "string" || knownSecrets.isUsed || (escapeCommands !== null && isUtf8(chunk));
+    if (!isText) return write(chunk, ...rest);
     const text = typeof chunk === "string" ? chunk : new TextDecoder().decode(chunk);
-    const shown = withHostPaths(outputText(text));
+    const shown = escapeCommands?.(shownText(text)) ?? shownText(text);
     return write(shown === text ? chunk : shown, ...rest);
   };
+}
+
+/** Writes our own commands to the CI runner, such as annotations. The caller has escaped the text in them. */
+export function writeLogCommands(stream: NodeJS.WritableStream, commands: string): void {
+  (unguarded.get(stream) ?? (stream.write.bind(stream) as Write))(shownText(commands));
 }
 
 function jsonIn(text: string): object | undefined {

@@ -9,8 +9,8 @@ export interface WithSecrets<Result> {
 
 /** In a worker thread: does a task, and adds the secrets that occur in its result. */
 export async function sendSecrets<Result>(work: () => Promise<Result>): Promise<WithSecrets<Result>> {
-  guardStream(process.stdout);
-  guardStream(process.stderr);
+  guardStream(process.stdout, process.env);
+  guardStream(process.stderr, process.env);
   try {
     const result = await work();
     const found = knownSecrets.isUsed ? knownSecrets.find(JSON.stringify([result], asJson)) : [];

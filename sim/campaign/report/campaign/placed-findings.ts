@@ -49,11 +49,19 @@ export function placedFindings(
   const { news, known } = groupCompared(comparison);
   const earlierWarnings = new Set(comparison.baseline && listedWarnings(comparison.baseline).map(warningId));
 
-  /** The line of the story, or else the beginning of the first file that is the user's. */
-  function placeOf(story: Story | null, files: readonly string[]): Place {
+  /**
+   * A line that the story is certain of; or the one that the summary names, as that of a failed assertion does; or the story's
+   * likely one; or else the beginning of the first file that is the user's.
+   */
+  function placeOf(summary: string, story: Story | null, files: readonly string[]): Place {
     const { file: source, line = 1 } = story?.source ?? {};
     const path = source === undefined ? null : checkout.pathOf(source);
-    if (path !== null) return { path, line };
+    const ofStory = path === null ? null : { path, line };
+    const found =
+      (story?.isCertain === true ? ofStory : null) ??
+      placeNamedIn(summary, (file) => checkout.pathOf(file)) ??
+      ofStory;
+    if (found !== null) return found;
     const [own = "package.json"] = [...files, "package.json"].flatMap((file) => checkout.pathOf(file) ?? []);
     return { path: own, line: 1 };
   }
@@ -74,7 +82,10 @@ export function placedFindings(
       text: [finding.summary, groupSeeds(group), ...storyText(story)].join("\n"),
       story,
       command: findingCommand(finding, scenario),
-      place: placeOf(story, [...files, ...(isSubjectFile(policy) ? [systemFileOf(policy)] : [])]),
+      place: placeOf(finding.summary, story, [
+        ...files,
+        ...(isSubjectFile(policy) ? [systemFileOf(policy)] : []),
+      ]),
     };
   }
 
@@ -88,7 +99,7 @@ export function placedFindings(
       text: plan.summary,
       story: null,
       command: keptPlanCommand(plan),
-      place: placeOf(null, [plan.file]),
+      place: placeOf(plan.summary, null, [plan.file]),
     })),
     ...news.map((group) => failure(group, false)),
     ...known.map((group) => failure(group, true)),
@@ -103,10 +114,26 @@ export function placedFindings(
         text: [warning.summary, ...storyText(story)].join("\n"),
         story,
         command: warning.replay,
-        place: placeOf(story, [systemFileOf(warning.policy)]),
+        place: placeOf(warning.summary, story, [systemFileOf(warning.policy)]),
       };
     }),
   ];
+}
+
+const LINE_OF_SCRIPT = /(?<=\.[cm]?[jt]sx?):([1-9]\d*)/g;
+/** Longer than any path that people use. */
+const PATH_LENGTH_MAX = 250;
+
+/** The first `FILE:LINE` of a text whose file is the repository's. A path may have spaces, so each start is tried, the longest first. */
+export function placeNamedIn(text: string, pathOf: Checkout["pathOf"]): Place | null {
+  for (const { index, 1: line } of text.matchAll(LINE_OF_SCRIPT)) {
+    const before = text.slice(Math.max(0, index - PATH_LENGTH_MAX), index);
+    for (const start of before.matchAll(/(?<=^|[\s(])\S/g)) {
+      const path = pathOf(before.slice(start.index));
+      if (path !== null) return { path, line: Number(line) };
+    }
+  }
+  return null;
 }
 
 function warningId({ policy, name, summary }: ListedWarning): string {

@@ -6,7 +6,13 @@ import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { cut } from "../text/visible.ts";
-import { type Checkout, type Place, type PlacedFinding, placedFindings } from "./placed-findings.ts";
+import {
+  type Checkout,
+  type Place,
+  type PlacedFinding,
+  placedFindings,
+  placeNamedIn,
+} from "./placed-findings.ts";
 import { verdictText } from "./verdict.ts";
 
 const SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
@@ -91,16 +97,20 @@ function ruleOf(id: string): object {
   return {
     id,
     name: cut(id, NAME_MAX),
-    shortDescription: { text: cut(`Failed check: ${id}`, DESCRIPTION_MAX) },
-    fullDescription: { text: cut(summary, DESCRIPTION_MAX) },
-    help: { text: `${summary} ${HELP}` },
+    shortDescription: message(cut(`Failed check: ${id}`, DESCRIPTION_MAX)),
+    fullDescription: message(cut(summary, DESCRIPTION_MAX)),
+    help: message(`${summary} ${HELP}`),
     properties: { tags: ["reliability"] },
   };
 }
 
-/** Single braces would be placeholders (section 3.11.5). */
+/**
+ * Single braces would be placeholders (section 3.11.5), and `[x](url)` a link (3.11.6). Some viewers show the backslashes, so a
+ * text that cannot have a link gets none.
+ */
 function message(text: string): object {
-  return { text: text.replaceAll(/[{}]/g, "$&$&") };
+  const unlinked = text.includes("](") ? text.replaceAll(/[\\[\]]/g, "\\$&") : text;
+  return { text: unlinked.replaceAll(/[{}]/g, "$&$&") };
 }
 
 /** A story wraps a long step, and indents its other lines beyond the column of times. */
@@ -119,11 +129,7 @@ function stepsOf({ story, place }: PlacedFinding, checkout: Checkout): { text: s
     file === posix.basename(place.path) ? place.path : checkout.pathOf(file);
   let last = place;
   return texts.slice(0, STEPS_MAX).map((text) => {
-    const named = [...text.matchAll(/([^\s(]+\.[cm]?[jt]sx?):([1-9]\d*)/g)].flatMap(([, file = "", line]) => {
-      const path = pathOf(file);
-      return path === null ? [] : { path, line: Number(line) };
-    });
-    last = named[0] ?? last;
+    last = placeNamedIn(text, pathOf) ?? last;
     return { text, place: last };
   });
 }

@@ -32,6 +32,7 @@ import { DocumentError, readDocument } from "../../../../sim/campaign/search/doc
 import { mergeDocuments } from "../../../../sim/campaign/search/document/merge-documents.ts";
 import { shardsOf } from "../../../../sim/campaign/search/document/shards.ts";
 import type { ProblemKind } from "../../../../sim/campaign/search/tally.ts";
+import { defined } from "../../../support/defined.ts";
 import { harnessModule, invariants, systems, toyScenario } from "../../search/toy-harness.ts";
 
 const SCHEMA = join(import.meta.dirname, "../../../../docs/schemas/campaign.schema.json");
@@ -220,6 +221,48 @@ describe("what is made of a report", () => {
     expect(tapText(evil, compared)).not.toMatch(/^::error/m);
     for (const text of [xml, junitXml(whole, comparison)]) expect(xsdProblems(text)).toEqual([]);
     expect(xsdProblems(xml.replaceAll(" classname=", " class="))).not.toEqual([]);
+  });
+
+  function saying(example: string): CampaignDocument {
+    const row = whole.rows.find(({ tally }) => tally.errors.length > 0);
+    const { tally, ...rest } = defined(row);
+    return {
+      ...whole,
+      rows: [
+        { ...rest, tally: { ...tally, violations: [], errors: [{ ...defined(tally.errors[0]), example }] } },
+      ],
+    };
+  }
+
+  test.each([
+    ["api failed an assertion: one seat (seats.mjs:7:3)", "seats.mjs", 7],
+    ["api failed an assertion: as in gone.js:2 (app/(shop) v2/seats.ts:12:1)", "app/(shop) v2/seats.ts", 12],
+    ['the test "books" failed: expected 1 at seats.mjs:30:5', "seats.mjs", 30],
+    ["api did not catch 1 error: closed at node_modules/pg/client.js:9:1", "package.json", 1],
+  ])(
+    "an annotation stands at the line of the repository that its message names: %s",
+    (summary, path, line) => {
+      const files = new Set(["package.json", "seats.mjs", "app/(shop) v2/seats.ts"]);
+      const own = { ...checkout, pathOf: (file: string) => (files.has(file) ? file : null) };
+      const document = saying(summary);
+      const found = placedFindings(document, compareWith(document, null), own);
+      expect(found.map(({ place }) => place)).toEqual([{ path, line }]);
+    },
+  );
+
+  test.each([
+    [
+      String.raw`see [x](https://example.com) and \[y](1)`,
+      String.raw`see \[x\](https://example.com) and \\\[y\](1)`,
+    ],
+    ["rows[0] is {}", "rows[0] is {{}}"],
+  ])("SARIF makes neither a link nor a placeholder of %s", (summary, shown) => {
+    const document = saying(summary);
+    const log = renderOutput("sarif", document, compareWith(document, null), {
+      linkOf: () => null,
+      checkout,
+    });
+    expect(JSON.parse(log).runs[0].results[0].message.text.split("\n")[0]).toBe(shown);
   });
 
   test("a TAP parser reads it, and counts what was found as failures, and what was known as to do", () => {
