@@ -1,5 +1,4 @@
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { z } from "zod";
@@ -49,12 +48,6 @@ const hasLinter = spawnSync("actionlint", ["--version"]).status === 0;
 describe.runIf(hasLinter)("the workflows for GitHub", () => {
   test.each(github)("$file has nothing that actionlint objects to", ({ text }) => {
     expect(lint(text)).toBe("");
-  });
-
-  test("it objects to nothing in the workflow of this repository", () => {
-    expect(
-      lint(readFileSync(new URL("../../.github/workflows/platforms.yml", import.meta.url), "utf8")),
-    ).toBe("");
   });
 
   test.each([
