@@ -5,6 +5,7 @@ import { setFlagsFromString } from "node:v8";
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { tuneV8 } from "./sim/cli/tune-v8.ts";
 import { COMPILED_FILES, compiledCode } from "./test/support/compiled-code.ts";
+import { cpuTimeReporter } from "./test/support/cpu-time/reporter.ts";
 import { isFull } from "./test/support/depth.ts";
 import { LATE_WASM_TIERING } from "./test/support/v8-flags.ts";
 
@@ -41,7 +42,7 @@ const LONGER = "**/*.{slow,full}.test.ts";
 
 /** These replace exports of the product, which only works with sources. */
 const PATCHING = ["test/fuzz/entry.slow.test.ts", "test/fuzz/planted-bugs/*.slow.test.ts"];
-const PATIENCE = { testTimeout: isFull ? 3_600_000 : 600_000, hookTimeout: 180_000 };
+const PATIENCE = { testTimeout: isFull ? 3_600_000 : 600_000 };
 
 /** Workspace packages resolve to their sources, so that these tests need no build. */
 const fromSources = (test: TestProjectInlineConfiguration["test"]) => ({
@@ -70,6 +71,9 @@ const longer = (name: string) =>
     ...PATIENCE,
   });
 
+/** Names the file to which the CPU time of each test file is written. It needs Linux. */
+const CPU_TIMES = process.env["CPU_TIMES"];
+
 export default defineConfig({
   resolve: {
     // The examples import the package by its name, as its users do.
@@ -85,7 +89,14 @@ export default defineConfig({
   },
   test: {
     pool: "threads",
-    testTimeout: 20_000,
+    // Time limits are for tests that hang. No test may come near them, even on a slow and busy computer.
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
+    expect: { poll: { timeout: 60_000 } },
+    ...(CPU_TIMES !== undefined && {
+      setupFiles: ["test/support/cpu-time/name-thread.ts"],
+      reporters: ["default", cpuTimeReporter(CPU_TIMES)],
+    }),
     // Projects start in the order of their names. So the short files come last, and keep all workers busy until the end.
     projects: [
       short({

@@ -61,17 +61,26 @@ stop_if_failed() {
     printf '\n== the end of %s\n' "$name"
     tail -n 150 "$LOGS/$name" | cut -c 1-400
   done <"$FAILURES"
+  costly_files
   printf '\n== FAILED after %d s: %s\n' "$SECONDS" "$(paste -sd ' ' "$FAILURES")"
   exit 1
 }
 
 verdict() {
   stop_if_failed
+  costly_files
   printf '\n== passed after %d s\n' "$SECONDS"
 }
 
 tests() {
-  npx vitest run --maxWorkers=100% "$@"
+  CPU_TIMES=$(mktemp "$LOGS/cpu-times-XXXX") npx vitest run --maxWorkers=100% "$@"
+}
+
+costly_files() {
+  compgen -G "$LOGS/cpu-times-*" >/dev/null || return 0
+  printf '\n== the most costly test files, in CPU time\n'
+  LC_ALL=C sort -rn "$LOGS"/cpu-times-* |
+    awk 'NR <= 10; { sum += $1 } END { printf "%6d s  all %d files\n", sum, NR }'
 }
 
 # Installing builds as well.
@@ -102,7 +111,7 @@ install_programs() {
   perl -e "use Redis" 2>/dev/null || missing+=(libredis-perl)
   command -v pg_ctlcluster >/dev/null || command -v postgres >/dev/null || missing+=(postgresql)
   command -v cc >/dev/null || missing+=(gcc libc6-dev)
-  command -v chromium >/dev/null || missing+=(chromium)
+  command -v chromium-headless-shell >/dev/null || missing+=(chromium-headless-shell)
   [ -x /usr/sbin/mariadbd ] || missing+=(mariadb-server-core mariadb-client-core)
   # systemd checks a unit, and actionlint the workflows for GitHub.
   command -v systemd-analyze >/dev/null || missing+=(systemd)

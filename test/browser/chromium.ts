@@ -6,13 +6,16 @@ import axe from "axe-core";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, describe, onTestFinished } from "vitest";
 
-/** Where Debian puts it, or what the environment says. */
-const executablePath = [process.env["CHROMIUM"] ?? "", "/usr/bin/chromium", "/usr/bin/chromium-browser"].find(
-  (path) => path !== "" && existsSync(path),
-);
+/** What the environment says, or where Debian puts it. The shell has the same engine, and builds no toolbars for a window. */
+const executablePath = [
+  process.env["CHROMIUM"] ?? "",
+  "/usr/bin/chromium-headless-shell",
+  "/usr/bin/chromium",
+  "/usr/bin/chromium-browser",
+].find((path) => path !== "" && existsSync(path));
 
 if (executablePath === undefined) {
-  const message = "no Chromium: apt-get install chromium, or set CHROMIUM to its path";
+  const message = "no Chromium: apt-get install chromium-headless-shell, or set CHROMIUM to its path";
   if (process.env["CI"] !== undefined) throw new Error(message);
   process.stderr.write(`browser tests are skipped: ${message}\n`);
 }

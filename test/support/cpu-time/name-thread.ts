@@ -1,0 +1,9 @@
+// Runs before each test file, and tells the reporter which thread of the system runs it.
+import { readlinkSync } from "node:fs";
+import { basename } from "node:path";
+import { beforeAll } from "vitest";
+
+// oxlint-disable-next-line no-empty-pattern -- Vitest reads the names of fixtures from this pattern.
+beforeAll(({}, file) => {
+  Object.assign(file.meta, { thread: Number(basename(readlinkSync("/proc/thread-self"))) });
+});

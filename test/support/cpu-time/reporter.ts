@@ -1,0 +1,59 @@
+/** Writes the CPU time of each test file, the most costly first. It counts the processes and servers that a file starts. */
+import { writeFileSync } from "node:fs";
+import { relative } from "node:path";
+import type { Reporter, TestModule } from "vitest/node";
+import { cpuMsByFile, type Sample } from "./by-file.ts";
+import { childrenOf, cpuMsOfProcess, cpuMsOfThread, cpuMsOfTree, threadsOf } from "./process-tree.ts";
+
+const SAMPLE_MS = 1000;
+
+export function cpuTimeReporter(output: string): Reporter {
+  const samples: Sample<TestModule>[] = [];
+  const running = new Set<TestModule>();
+  /** By thread or child. */
+  const highestMs = new Map<number, number>();
+  let lastTotalMs = 0;
+
+  /** The time of a tree falls when a process in it loses its parent, as those of Chromium do. */
+  function growthOf(id: number, nowMs: number): number {
+    const beforeMs = highestMs.get(id) ?? 0;
+    highestMs.set(id, Math.max(beforeMs, nowMs));
+    return Math.max(0, nowMs - beforeMs);
+  }
+
+  function sample(): void {
+    const { pid } = process;
+    let totalMs = cpuMsOfProcess(pid);
+    const msByThread = new Map<number, number>();
+    for (const thread of threadsOf(pid)) {
+      let grownMs = growthOf(thread, cpuMsOfThread(pid, thread));
+      for (const child of childrenOf(pid, thread)) {
+        const treeMs = cpuMsOfTree(child);
+        totalMs += treeMs;
+        grownMs += growthOf(child, treeMs);
+      }
+      msByThread.set(thread, grownMs);
+    }
+    samples.push({ files: [...running], msByThread, totalMs: totalMs - lastTotalMs });
+    lastTotalMs = totalMs;
+  }
+
+  setInterval(sample, SAMPLE_MS).unref();
+  return {
+    onTestModuleQueued(file) {
+      sample();
+      running.add(file);
+    },
+    onTestModuleEnd(file) {
+      sample();
+      running.delete(file);
+    },
+    onTestRunEnd() {
+      const costs = [...cpuMsByFile(samples, (file) => (file.meta() as { thread?: number }).thread)];
+      const lines = costs
+        .toSorted(([, a], [, b]) => b - a)
+        .map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(6)} s  ${relative(".", file.moduleId)}\n`);
+      writeFileSync(output, lines.join(""));
+    },
+  };
+}
