@@ -27,7 +27,7 @@ beforeAll(async () => {
     "--output html=else/where/index.html";
   await cli(["run", ...flags.split(" ")], { cwd: folder });
   html = readFileSync(join(reports, "index.html"), "utf8");
-}, 60_000);
+});
 
 describeInBrowser("the page of a campaign, from a file", () => {
   const browser = useBrowser();

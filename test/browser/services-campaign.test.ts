@@ -15,7 +15,7 @@ beforeAll(async () => {
   const words = "run races partial-failures --system ./coupons.sim.ts --workers 1 --html".split(" ");
   const cwd = join(root, "test/fixtures/coupons");
   ({ stdout } = await cli([...words, "--reports", reports, "--output", `json=${json}`], { cwd }));
-}, 180_000);
+});
 
 const rowOf = (page: Page, section: string, name: string): Promise<string> =>
   page.locator(`${section} tbody tr`, { hasText: name }).innerText();

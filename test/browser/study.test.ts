@@ -31,7 +31,7 @@ beforeAll(async () => {
   writeFileSync(join(folder, "small.yaml"), STUDY);
   await cli(["explore", "small.yaml", "--out", "out", "--pages", "2"], { cwd: folder });
   html = readFileSync(join(folder, "out", "small.html"), "utf8");
-}, 60_000);
+});
 
 describeInBrowser("the page of a study, from a file", () => {
   const browser = useBrowser();

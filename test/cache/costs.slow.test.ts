@@ -38,21 +38,17 @@ test.each<[string, () => (key: string, place: number) => void]>([
       return (_key, place) => void slots.add(place);
     },
   ],
-])(
-  "%s costs no more for each key where there are many",
-  async (_name, create) => {
-    const fill = (count: number) => () => {
-      for (let filled = 0; filled < MANY; filled += count) {
-        const add = create();
-        for (let place = 0; place < count; place++) add(KEYS[place] as string, place);
-      }
-    };
-    const fewMs = await leastCpuMs(fill(FEW));
-    // Arrays that grow by a few places at a time would be copied for seconds.
-    expect(await leastCpuMs(fill(MANY))).toBeLessThan(10 * fewMs + 1000);
-  },
-  60_000,
-);
+])("%s costs no more for each key where there are many", async (_name, create) => {
+  const fill = (count: number) => () => {
+    for (let filled = 0; filled < MANY; filled += count) {
+      const add = create();
+      for (let place = 0; place < count; place++) add(KEYS[place] as string, place);
+    }
+  };
+  const fewMs = await leastCpuMs(fill(FEW));
+  // Arrays that grow by a few places at a time would be copied for seconds.
+  expect(await leastCpuMs(fill(MANY))).toBeLessThan(10 * fewMs + 1000);
+});
 
 test("a write to a full cache costs no more where it has many keys", async () => {
   const WRITES = 1000;
@@ -72,4 +68,4 @@ test("a write to a full cache costs no more where it has many keys", async () =>
   const fewMs = await writeMs(200);
   // Whoever looks at each record needs much longer.
   expect(await writeMs(30_000)).toBeLessThan(10 * fewMs + 50);
-}, 60_000);
+});

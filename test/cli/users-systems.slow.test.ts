@@ -80,7 +80,7 @@ describe("every shipped scenario passes", () => {
   test.each([
     ["a System", COUNTER],
     ["a Node.js program", ["--system", "./notes.sim.ts"]],
-  ])("with %s that is correct", { timeout: 600_000 }, async (_, system) => {
+  ])("with %s that is correct", async (_, system) => {
     const cwd = projectWith({ "notes.mjs": NOTES, "notes.sim.ts": notesSystem() });
     const { code, findings, scenarios, stderr } = await campaign(
       cwd,

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { transformSync } from "@swc/wasm-typescript";
-import { afterAll, describe, expect, test, vi } from "vitest";
+import { afterAll, describe, expect, test } from "vitest";
 import { bin, cli, type CliOptions, type Ended, execute, root } from "../support/cli.ts";
 import { comparable, type Step, stepsOf } from "../support/doc-page.ts";
 
@@ -36,9 +36,6 @@ const OLD_RELEASE = [
   "--release old=../old-release",
   "--release old=node_modules/cache-sim --seeds 1..2",
 ] as const;
-
-// Some pages have campaigns, on a machine that may be busy.
-vi.setConfig({ testTimeout: 600_000 });
 
 const folders: string[] = [];
 // The folders hold installed packages, and a busy disk takes minutes to remove them.

@@ -84,7 +84,7 @@ test("the package has all that its README and its manual link to", () => {
   const isPacked = (target: string): boolean =>
     paths.some((path) => `${path}/`.startsWith(join(target, "/")));
   expect(links.filter(({ target }) => !isPacked(target))).toEqual([]);
-}, 60_000);
+});
 
 test("the page on test runners quotes the examples, which are run", () => {
   const example = ["examples/partition.test.ts", "examples/services/shop.slow.test.ts"]

@@ -32,7 +32,7 @@ createServer(async (request, response) => {
 }).listen(3000);
 `;
 
-test("the commands of the skill lead from a project to a verified repair", { timeout: 600_000 }, async () => {
+test("the commands of the skill lead from a project to a verified repair", async () => {
   const cwd = emptyFolder();
   const manifest = { name: "votes", type: "module", scripts: { start: "node server.js" } };
   writeFileSync(join(cwd, "package.json"), JSON.stringify(manifest));

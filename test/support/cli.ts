@@ -3,14 +3,11 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { expect, onTestFinished, vi } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { isFull } from "./depth.ts";
 import { DISPLAY_VARIABLES, type Ended, LIMIT_MS, runWarm } from "./warm-cli/client.ts";
 
 /** Runs the built command line tool, as a user would. */
-
-// Processes that start side by side on a busy machine take their time.
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 
 export const root = fileURLToPath(new URL("../..", import.meta.url));
 export const bin = join(root, "bin", "cache-sim.js");

@@ -33,7 +33,7 @@ describe("giving way", () => {
     const waits = calls.filter((wait) => wait !== null);
     await Promise.all(waits);
     expect(waits.length).toBeGreaterThan(100_000);
-  }, 15_000);
+  });
 
   it("is for clocks on which a turn takes time", () => {
     expect(inBackground(clock).giveWay).toBeDefined();

@@ -30,7 +30,7 @@ it("ten million appends to a journal of a thousand keep memory flat", () => {
   expect(journal.getLast()?.sequence).toBe(10_009_999);
   // Keeping them all would be more than a gigabyte.
   expect(growth).toBeLessThan(2_000_000);
-}, 60_000);
+});
 
 it("a cleared journal lets go of its entries and of their room", () => {
   const journal = new Journal({ clock: createControlledClock() });

@@ -51,4 +51,4 @@ it("messages, questions, timers, children and lives leave nothing behind", async
   expect(growth).toBeLessThan(1_000_000);
   await supervisor.stop();
   expect(clock.getPendingTimerCount()).toBe(0);
-}, 60_000);
+});

@@ -76,7 +76,7 @@ test("a node hands over what it holds though it is told twice to end, as by npm"
   await stopping;
   // A signal that nobody hears ends a process at once.
   expect(process.emit("SIGINT", "SIGINT")).toBe(true);
-  await expect.poll(() => process.listenerCount("SIGINT"), { timeout: 5000 }).toBe(0);
+  await expect.poll(() => process.listenerCount("SIGINT")).toBe(0);
   handOver();
   expect(await ended).toBe(0);
 });
@@ -143,7 +143,7 @@ test("a node that does not reach enough others is not ready", async () => {
     const refusal = await fetch(url);
     expect(refusal.status).toBe(503);
     expect(await refusal.text()).toBe("the node needs 1 of 2 other nodes, and has no answer from n2, n3\n");
-  });
+  }, 60_000);
   process.emit("SIGTERM", "SIGTERM");
   expect(await ended).toBe(0);
 });

@@ -133,4 +133,4 @@ test("a cluster of processes loses nothing that it confirmed while they are kill
   const mistakes = problems.filter(({ code }) => code !== "waiting" && code !== "members");
   expect(mistakes).toEqual([]);
   await Promise.all([fourth, ...nodes.slice(1)].map((node) => node.end("SIGKILL")));
-}, 240_000);
+});

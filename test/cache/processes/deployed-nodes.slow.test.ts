@@ -112,7 +112,7 @@ test("the Compose file starts a cluster, and knows when a node is ready", async 
   expect(await check(ports[0]?.[7379])).toBe(0);
   await endAll();
   expect(await check(ports[0]?.[7379])).toBe(1);
-}, 60_000);
+});
 
 test("the StatefulSet starts a cluster, and asks whether its pods are ready and live", async () => {
   const ports = [...(await start(kubernetesDeployment())).values()];
@@ -125,9 +125,9 @@ test("the StatefulSet starts a cluster, and asks whether its pods are ready and 
     expect((await fetch(`http://127.0.0.1:${port}${httpGet.path}`)).status).toBe(200);
   }
   await endAll();
-}, 60_000);
+});
 
 test("the systemd unit starts a cluster on three machines", async () => {
   await askAsClient([...(await start(systemdDeployment())).values()]);
   await endAll();
-}, 60_000);
+});

@@ -84,6 +84,6 @@ test.runIf(existsSync(TIMERS))("a client whose machine is gone does not stay for
   await client.ask("PING");
   const hex = (of: number | undefined): string => (of ?? 0).toString(16).toUpperCase().padStart(4, "0");
   const connection = new RegExp(`:${hex(port)} \\w+:${hex(client.socket.localPort)} \\w+ \\w+:\\w+ (\\w+):`);
-  await vi.waitFor(() => expect(connection.exec(readFileSync(TIMERS, "utf8"))?.[1]).toBe(KEEP_ALIVE));
+  await vi.waitFor(() => expect(connection.exec(readFileSync(TIMERS, "utf8"))?.[1]).toBe(KEEP_ALIVE), 30_000);
   client.socket.destroy();
 });

@@ -69,7 +69,7 @@ describe("programs that embed the cache, and clients,", () => {
     expect(await client.ask("SET", "one", zeros)).toBe("+OK\r\n");
     expect(await client.ask("MSET", "other", zeros)).toBe("+OK\r\n");
     expect(await cluster.caches[0]?.get("other")).toBeInstanceOf(Uint8Array);
-  }, 60_000);
+  });
 
   test("keep what a client sets until it is deleted", async () => {
     await start();

@@ -28,7 +28,7 @@ test("a user's policy is measured on real servers, beside the reference", async 
     ["quorum", true, true],
   ]);
   expect(readdirSync(folder)).toEqual([]);
-}, 300_000);
+});
 
 test("an interruption leaves no journal behind", async () => {
   const folder = emptyFolder();
@@ -41,4 +41,4 @@ test("an interruption leaves no journal behind", async () => {
   };
   await expect(calibrateCpu(system, ["quorum"], options)).rejects.toThrow("stop");
   expect(readdirSync(folder)).toEqual([]);
-}, 300_000);
+});

@@ -187,7 +187,7 @@ beforeAll(async () => {
       await run(plan, { system, invariants: [] });
     }
   }
-}, 600_000);
+});
 
 test("scenarios use every operation of the cache, or there is a reason", async () => {
   const alone = createCache();

@@ -49,6 +49,6 @@ test.each(["memory", "journal"] as const)(
       return plans.slice(0, -1).flatMap(({ seed }, index) => (machines[index]?.deref() ? [seed] : []));
     };
     // V8 holds a function, and so its machine, while it compiles the function in the background. A leak lasts.
-    await expect.poll(keptSeeds, { timeout: 15_000 }).toEqual([]);
+    await expect.poll(keptSeeds).toEqual([]);
   },
 );

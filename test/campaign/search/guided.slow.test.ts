@@ -58,7 +58,7 @@ async function reportWith(slotCount: number, batchMs: number) {
   return report;
 }
 
-test("A guided campaign has the same result with any number of workers", { timeout: 120_000 }, async () => {
+test("A guided campaign has the same result with any number of workers", async () => {
   const report = await reportWith(1, 1000);
   expect(report.rows[0]?.tally.seedCount).toBe(SEEDS.last);
   expect(JSON.stringify(await reportWith(3, 0))).toBe(JSON.stringify(report));
@@ -91,7 +91,7 @@ test("The seed of a variation names the plan with which it began, and each varia
   expect(partsOf(variedSeed(full, 0))).toEqual({ first: 17, variations: [64, 1, 1] });
 });
 
-test("Variations are plans that their scenario allows, and have their own seed", { timeout: 120_000 }, () => {
+test("Variations are plans that their scenario allows, and have their own seed", () => {
   const known = namesOf(registry);
   for (const name of scenarioNames) {
     const job = { scenario: { ...loadedScenario(name), strategy: "guided" }, policy: "abd" };

@@ -121,7 +121,7 @@ test("what the policy naive does wrong is found, and made small", async () => {
   const size = planSize(counterexample?.[0] as Plan);
   expect(size.operations).toBeLessThanOrEqual(5);
   expect(size.faults).toBeLessThanOrEqual(1);
-}, 30_000);
+});
 
 describe("cuts of a list", () => {
   test("leave out everything first, then halves from the end, down to single items", () => {

@@ -14,5 +14,5 @@ describe("the first failures of all scenarios", () => {
     sizes.sort((a, b) => a - b);
     expect(sizes[Math.floor(sizes.length / 2)]).toBeLessThanOrEqual(6);
     expect(sizes.at(-1)).toBeLessThanOrEqual(15);
-  }, 600_000);
+  });
 });

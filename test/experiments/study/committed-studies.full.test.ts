@@ -44,5 +44,4 @@ test.each(names.map((name, index) => ({ name, index })))(
     const again = JSON.parse(JSON.stringify(rows[0])) as StudyRow;
     expect(ownFigures(again)).toEqual(ownFigures(row as StudyRow));
   },
-  120_000,
 );

@@ -1,8 +1,7 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";
 
 const { fileOf, load } = createServiceFiles();
-vi.setConfig({ testTimeout: 120_000 });
 let fileCount = 0;
 
 /** What an invariant gets for each query after the work, or the message of its error. */

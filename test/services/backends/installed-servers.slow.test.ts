@@ -10,7 +10,6 @@ import { callTwice, outputOf } from "../../support/long-call.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
 
 const { fileOf, load } = createServiceFiles();
-vi.setConfig({ testTimeout: 120_000 });
 afterEach(() => void vi.unstubAllEnvs());
 
 const PRELUDE = `import { setTimeout as sleep } from "node:timers/promises";

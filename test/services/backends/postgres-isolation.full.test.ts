@@ -34,7 +34,6 @@ test.runIf(hasPostgres)(
 
     expect(keeps(await reportOf("serializable"), "serializable")).toBe(true);
   },
-  120_000,
 );
 
 test.runIf(hasPostgres && process.platform === "linux")(
@@ -47,5 +46,4 @@ test.runIf(hasPostgres && process.platform === "linux")(
     expect(stdout).toMatch(/repeatable-read: serializable +2 of 2 seeds/);
     expect(stdout).not.toMatch(/^calm, serializable: /m);
   },
-  240_000,
 );

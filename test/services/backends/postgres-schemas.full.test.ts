@@ -88,7 +88,7 @@ beforeAll(() => {
     "create database shop owner shopper",
   );
   client("psql", "-X", "-v", "ON_ERROR_STOP=1", "-d", "shop", "-f", join(FIXTURES, "shop.sql"));
-}, 120_000);
+});
 afterAll(() => control("stop"));
 
 describe.each([

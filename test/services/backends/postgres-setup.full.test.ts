@@ -1,14 +1,12 @@
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { cliInProcess } from "../../cli/in-process.ts";
 import { cli, root } from "../../support/cli.ts";
 import { folderOf } from "../../support/folder-of.ts";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";
 
 const { fileOf, load } = createServiceFiles();
-
-vi.setConfig({ testTimeout: 240_000 });
 
 const systemWith = (setup: string): string => `import pg from "pg";
 import { defineSystem, postgres, program } from "cache-sim/node";

@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
@@ -8,8 +8,6 @@ import { defined } from "../../support/defined.ts";
 const { fileOf, load } = createServiceFiles();
 
 // The first database of an installation takes many seconds on a busy machine.
-vi.setConfig({ testTimeout: 120_000 });
-
 const SCHEMA = `create table stock (id int primary key, n int not null check (n >= 0));
 insert into stock values (1, 10);
 create table orders (id serial primary key, at timestamptz default now(), key uuid default gen_random_uuid());`;

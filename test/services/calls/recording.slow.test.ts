@@ -50,7 +50,7 @@ const callsOf = (step: string): Call[] =>
 beforeAll(async () => {
   registry = await load(SYSTEM);
   replayed = await runSteps(STEPS);
-}, 120_000);
+});
 
 test("a call inside TLS has its parent, its kind, its line and its four moments", () => {
   const [outer, inner] = callsOf("/17") as [Call, Call];
@@ -215,4 +215,4 @@ test("no report has a secret", async () => {
     expect.soft(report).toContain("hidden");
     expect.soft(report.match(/.{0,60}s3cr3t.{0,10}/g)).toBeNull();
   }
-}, 240_000);
+});

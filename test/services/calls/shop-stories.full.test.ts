@@ -32,4 +32,4 @@ test("in one run with all five bugs of the shop, each story names a line that th
       ends.map((end) => asServed({ ...end, event: end.index, reached: null }, replayed.calls).reached),
     ).toEqual([["db", "payments", "redis"]]);
   }
-}, 240_000);
+});
