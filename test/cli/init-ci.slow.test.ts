@@ -84,7 +84,19 @@ test("a project with nothing of its own is told that its code is not tested", as
   const cwd = project({});
   const { code, stdout } = await cli(["init", "ci", "github"], { cwd });
   expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringMatching(/^This project has no system/) });
-  expect(targetsIn(cwd)).toEqual([
-    { name: "shipped-cache", args: "--tag core", seeds: "1..4", services: false },
+  const policies = ["abd", "quorum", "async-primary", "paxos", "multi-paxos", "chain"];
+  const args = `${policies.map((name) => `--policy ${name}`).join(" ")} --tag core`;
+  expect(targetsIn(cwd)).toEqual([{ name: "shipped-cache", args, seeds: "1..4", services: false }]);
+});
+
+test("scenarios of the cache that name no policy also run under those that people deploy", async () => {
+  const cwd = project({});
+  mkdirSync(join(cwd, "scenarios"));
+  writeFileSync(join(cwd, "scenarios/any.yaml"), "name: any\nstory: Nothing happens.\n");
+  writeFileSync(join(cwd, "scenarios/one.yaml"), "name: one\nstory: Nothing happens.\npolicies: [chain]\n");
+  expect(await cli(["init", "ci", "github"], { cwd })).toMatchObject({ code: 0, stderr: "" });
+  expect(targetsIn(cwd)).toMatchObject([
+    { name: "scenarios", args: "" },
+    { name: "scenarios-deployed", args: "./scenarios/any.yaml --policy paxos --policy multi-paxos" },
   ]);
 });

@@ -7,7 +7,7 @@ import { GUIDED } from "../../engine/plan/strategy.ts";
 import { isServiceFile } from "../../services/machine-file/service-file.ts";
 import type { FileJob } from "../commands/campaign-jobs.ts";
 import { type JobFlags, usualSets } from "../commands/prepare-campaign.ts";
-import { knownNames } from "../known.ts";
+import { knownNames, soundPolicies } from "../known.ts";
 import { problemLines, UsageError } from "../usage-error.ts";
 import { ownScenarioFiles } from "../scenario-files.ts";
 import { systemSubjects } from "../user-subjects.ts";
@@ -58,6 +58,8 @@ const SEEDS_SHIPPED = "1..4";
 /** As in a plain `cache-sim run`: a scenario may bound a share or a quantile, which a few seeds do not measure. */
 const SEEDS_OWN = "1..20";
 const NAME_LENGTH_MAX = 40;
+/** The server's default and the recommended policy. A plain `cache-sim run` has neither. */
+const DEPLOYED_POLICIES = ["paxos", "multi-paxos"];
 
 /**
  * Each system and policy runs the project's scenarios that it can load, and the shipped ones unless `scenarios/` has one
@@ -121,8 +123,16 @@ export async function targetsOf(
     const words = rest.every(({ isUsual }) => isUsual) ? wordsOf(rest) : rest.map(({ file }) => file);
     selections.push({ name: "scenarios", flags: {}, words });
   }
+  const needsAllRegressions = usualCount > 0 && selections.some(({ words }) => words.length > 0);
+  const deployed = { policy: DEPLOYED_POLICIES };
+  const unnamed = await loadable(
+    deployed,
+    rest.filter(({ namesPolicies }) => !namesPolicies),
+  );
+  if (unnamed.length > 0)
+    selections.push({ name: "scenarios-deployed", flags: deployed, words: unnamed.map(({ file }) => file) });
   if (selections.length === 0 && usualCount === 0) {
-    selections.push({ name: "shipped-cache", flags: { tag: ["core"] }, words: [] });
+    selections.push({ name: "shipped-cache", flags: { policy: soundPolicies, tag: ["core"] }, words: [] });
   }
 
   const ownFiles = new Set(scenarios.map(({ file }) => resolve(cwd, file)));
@@ -145,7 +155,6 @@ export async function targetsOf(
     if (targets.length === 0) throw new UsageError(lines);
     remarks.push(`left out: ${scenario.file}, which nothing here can run: ${lines[0]}`);
   }
-  const needsAllRegressions = usualCount > 0 && selections.some(({ words }) => words.length > 0);
   return { targets, needsAllRegressions, remarks };
 }
 
