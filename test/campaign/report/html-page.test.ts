@@ -8,7 +8,9 @@ import { pagePayload } from "../../../sim/campaign/report/html/page-payload.ts";
 import { statePatches } from "../../../sim/campaign/report/html/state-patches.ts";
 import type { Replay } from "../../../sim/engine/trace/replay.ts";
 import { sendOf } from "../../../sim/engine/trace/causality.ts";
-import { splitPage } from "../../support/failing-page.ts";
+import { replayCache } from "../../support/cache-plan.ts";
+import { defined } from "../../support/defined.ts";
+import { splitPage, splitPlan } from "../../support/failing-page.ts";
 
 let replayed: Replay;
 let html: string;
@@ -41,6 +43,30 @@ describe("the page of a run", () => {
       .replace(/id="payload">[^<]*/, "");
     expect(markup).not.toMatch(/\son\w+=|style=|\b(?:src|href)="(?!#)/);
     expect(markup).not.toContain("<img");
+  });
+
+  test("opens on a stale read, and not on the right one that follows it", async () => {
+    const operations = [
+      { id: "c1#1", client: "c1", atMs: 100, f: "set", key: "k", input: { value: "old" } },
+      { id: "c1#2", client: "c1", atMs: 500, f: "set", key: "k", input: { value: "new" } },
+      { id: "c3#1", client: "c3", atMs: 1000, f: "get", key: "k" },
+      { id: "c1#3", client: "c1", atMs: 1200, f: "get", key: "k" },
+    ];
+    const faults = splitPlan().faults.map((fault) => ({
+      ...fault,
+      left: ["n1", "n2"],
+      right: ["n3"],
+      startMs: 400,
+    }));
+    const stale = await replayCache(
+      splitPlan({ policy: "quorum(read=1,write=1)", operations, faults: faults.slice(0, 1) }),
+    );
+    const options = { command: "", whyExpected: () => null, writer: { code: "1", node: "v20" } };
+    const violation = defined(
+      pagePayload(stale, options).violations.find(({ invariant }) => invariant === "linearizable"),
+    );
+    expect(violation.operations).toHaveLength(4);
+    expect(stale.events[violation.event ?? -1]).toMatchObject({ kind: "client.return", activity: "c3#1" });
   });
 
   test("has every event as it was recorded", () => {

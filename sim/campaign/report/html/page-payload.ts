@@ -97,7 +97,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
       steps: violation.steps,
       notes: violation.notes,
       operations: places(violation.operations),
-      event: violationEvent(events, violation),
+      event: violationEvent(replay, violation),
       expected: options.whyExpected(violation),
       story: pageStory(replay, violation, shown),
     })),

@@ -1,5 +1,8 @@
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
+import { expiryAllowanceUs } from "../../../engine/check/operation-times.ts";
+import { wrongOperation } from "../../../engine/check/wrong-operation.ts";
+import type { Replay } from "../../../engine/trace/replay.ts";
 import { eventText } from "./event-text.ts";
 import type { Page } from "../text/page.ts";
 import { instant } from "../../../engine/text/time-text.ts";
@@ -88,9 +91,10 @@ function incarnationStarts(
   return new Map([...starts].filter(([machine]) => over.has(machine)));
 }
 
-/** The event at which a violation shows: the last answer of an operation in its certificate; null for none. */
-export function violationEvent(events: readonly TraceEvent[], violation: Violation): number | null {
-  const operations = operationsOf(events, violation);
+/** The event at which a violation shows: the answer that is wrong, or else the last one in its certificate; null for none. */
+export function violationEvent({ events, outcome }: Replay, violation: Violation): number | null {
+  const wrong = wrongOperation(violation, expiryAllowanceUs(outcome.record));
+  const operations = wrong === null ? operationsOf(events, violation) : new Set([wrong.id]);
   const answer = events.findLast(
     ({ kind, activity }) => kind === "client.return" && operations.has(activity),
   );

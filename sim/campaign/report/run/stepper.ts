@@ -64,7 +64,7 @@ export function createStepper(
   whyExpected: (violation: Violation) => string | null = () => null,
 ): Stepper {
   const [violation] = failuresFirst(replay.outcome.violations, whyExpected);
-  const goal = violation === undefined ? null : violationEvent(replay.events, violation);
+  const goal = violation === undefined ? null : violationEvent(replay, violation);
   const walk = { replay, keys: eventKeys(replay.events), goal };
   return stepperAt(walk, { event: 0, isHelp: false, isStateShown: true, note: "" });
 }

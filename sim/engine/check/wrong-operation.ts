@@ -1,0 +1,17 @@
+import type { Operation } from "../contract/history.ts";
+import type { Violation } from "../contract/invariant.ts";
+import { isImpliedBy } from "./implied.ts";
+import { linearizable } from "./invariants/linearizable.ts";
+import { findLinearization } from "./register/linearization.ts";
+
+/**
+ * The operation that a reader should look at first: the earliest answer that the longest order of the certificate cannot explain.
+ * That is often not the last one. After set 1 and set 2, a get of 1 is stale, and the get of 2 that proves it is right.
+ * Null if the violation is not about the order of operations on a register.
+ */
+export function wrongOperation({ invariant, operations }: Violation, allowanceUs: number): Operation | null {
+  const isOfOrder = invariant === linearizable.name || isImpliedBy(invariant, linearizable.name);
+  if (!isOfOrder || operations.some(({ kind }) => kind === "call")) return null;
+  const { verdict, blocked } = findLinearization(operations, allowanceUs);
+  return verdict === "stuck" ? (blocked.toSorted((a, b) => a.returnUs - b.returnUs)[0] ?? null) : null;
+}
