@@ -6,7 +6,9 @@ story: >
   being apart serves nothing too late, and pays with misses; one that trusts them does not.
 scenario:
   cluster: { machines: 3 }
-  workload: { clients: 3, operations: 60, keys: 6, mix: { get: 7, set: 3 }, ttl: { lasts: 300ms..2s } }
+  # With `begins: 0s`, the figures include the calls during the boot.
+  workload:
+    { begins: 0s, clients: 3, operations: 60, keys: 6, mix: { get: 7, set: 3 }, ttl: { lasts: 300ms..2s } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
   budget: { clockSkew: 400ms }
 policies: [naive, quorum, abd]

@@ -7,7 +7,8 @@ story: >
   primary: when nodes crash, and when nothing is wrong but the network?
 scenario:
   cluster: { machines: 5 }
-  workload: { clients: 5, operations: 60, keys: 12, mix: { get: 6, set: 4 } }
+  # With `begins: 0s`, the figures include the calls during the boot.
+  workload: { begins: 0s, clients: 5, operations: 60, keys: 12, mix: { get: 6, set: 4 } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
   timing: { healthMs: 500ms }
 settings:

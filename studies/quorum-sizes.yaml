@@ -6,7 +6,8 @@ story: >
   compared with majorities on both sides, on a network of one data centre and on a wide one.
 scenario:
   cluster: { machines: [n1, n2, n3, n4], replication: 3 }
-  workload: { clients: 4, operations: 50, keys: 10, mix: { get: 6, set: 4 }, deadline: 2s }
+  # With `begins: 0s`, the figures include the calls during the boot.
+  workload: { begins: 0s, clients: 4, operations: 50, keys: 10, mix: { get: 6, set: 4 }, deadline: 2s }
   phases: { safety: 20s, settle: 5s, audit: 5s }
 policies: [quorum]
 grid:

@@ -5,7 +5,8 @@ story: >
   kinds meet the same partitions and the same crashes.
 scenario:
   cluster: { machines: 5, replication: 3 }
-  workload: { clients: 5, operations: 40, keys: 12, mix: { get: 6, set: 3, delete: 1 } }
+  # With `begins: 0s`, the figures include the calls during the boot.
+  workload: { begins: 0s, clients: 5, operations: 40, keys: 12, mix: { get: 6, set: 3, delete: 1 } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
 policies: [naive, quorum, abd, async-primary]
 baseline: naive

@@ -8,7 +8,9 @@ story: >
   a thousandth. What does it cost to let values expire by wall clocks, and what by monotonic ones?
 scenario:
   cluster: { machines: 3 }
-  workload: { clients: 3, operations: 60, keys: 6, mix: { get: 7, set: 3 }, ttl: { lasts: 1s..3s } }
+  # With `begins: 0s`, the figures include the calls during the boot.
+  workload:
+    { begins: 0s, clients: 3, operations: 60, keys: 6, mix: { get: 7, set: 3 }, ttl: { lasts: 1s..3s } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
   budget: { clockSkew: 400ms, clockDrift: 1000 }
 policies: [abd, quorum, async-primary]

@@ -4,6 +4,7 @@ import type { SettledMachine } from "../contract/invariant.ts";
 import { movesMachines } from "../contract/members.ts";
 import { hasRule } from "../contract/plan.ts";
 import { needsSteps } from "../contract/program-steps.ts";
+import { runUntilBooted } from "./boot-time.ts";
 import { aimFaults } from "./aim/aim-faults.ts";
 import { carryOut } from "./aim/inject.ts";
 import { createFaultGate } from "./fault-gate.ts";
@@ -28,7 +29,7 @@ export interface QuietPhases {
 
 export async function drivePhases(
   simulation: Simulation,
-  { stopsUs = [], isAborted }: RunOptions,
+  { stopsUs = [], onBooted, isAborted }: RunOptions,
 ): Promise<QuietPhases> {
   const { plan, host, kernel, world, nodes } = simulation;
   const { rejections } = simulation.observed;
@@ -49,6 +50,7 @@ export async function drivePhases(
       return { settled: [], leftovers: new LeakSamples(), sentBefore: null, pairs };
     }
     schedulePlan(simulation);
+    if (host === undefined && onBooted !== undefined) onBooted(await runUntilBooted(simulation));
     if (host === undefined) return await runAndLook(simulation, stopsUs);
     await runToEnd(simulation);
     return { settled: [], leftovers: new LeakSamples(), sentBefore: null };

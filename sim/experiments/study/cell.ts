@@ -4,8 +4,9 @@ import { type ObservedHit, observedHits } from "../../engine/check/measures/stal
 import { isAnswered, workloadOperations } from "../../engine/check/measures/workload-operations.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
-import { run } from "../../engine/run/run.ts";
+import { run, type RunOptions } from "../../engine/run/run.ts";
 import { findSubject, planOf, type Registry } from "../../engine/registry/registry.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -107,7 +108,7 @@ async function runSeed(
   ]);
   const plan = planOf(registry, { scenario, policy }, seed);
   try {
-    const outcome = await run(plan, { system, invariants: checked });
+    const outcome = await runMeasured(plan, scenario, { system, invariants: checked });
     const broken = [...new Set(outcome.violations.map(({ invariant }) => invariant))];
     const ended = new Set(
       outcome.violations.filter(({ endedBy }) => endedBy !== undefined).map(({ invariant }) => invariant),
@@ -132,6 +133,14 @@ async function runSeed(
       error: error.message,
     };
   }
+}
+
+/** Runs a plan. Its measures leave out what was called during the boot, unless the scenario says when its clients begin. */
+async function runMeasured(plan: Plan, { workload }: Scenario, options: RunOptions): Promise<Outcome> {
+  if (workload.beginsMs !== undefined) return run(plan, options);
+  let measuredFromMs = 0;
+  const outcome = await run(plan, { ...options, onBooted: (atUs) => (measuredFromMs = atUs / 1000) });
+  return { ...outcome, record: { ...outcome.record, plan: { ...outcome.record.plan, measuredFromMs } } };
 }
 
 /** The figure of a run that has no value for a measure. */

@@ -1,6 +1,7 @@
 import { conductsOf } from "../../study/conduct.ts";
-import type { StudyReport } from "../../study/explore.ts";
+import type { StudyReport, StudyRow } from "../../study/explore.ts";
 import { differenceWithInterval, withInterval } from "./figures.ts";
+import { measuresUnder, withoutEmptyColumns } from "./filled-columns.ts";
 import { OUTSIDE, promiseTexts } from "./promises.ts";
 import { plotsOf } from "./plots.ts";
 import { seriesOf, tablesOf } from "./series.ts";
@@ -16,32 +17,18 @@ import { brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
 export function studyMarkdown(report: StudyReport, studyFile: string): string {
   const cell = (text: string): string => text.replaceAll("|", "\\|").replaceAll("\n", " ");
   const line = (cells: readonly string[]): string => `| ${cells.map(cell).join(" | ")} |`;
+  const table = (titles: readonly string[], cells: readonly string[][]): string[] => {
+    const { columns, rows } = withoutEmptyColumns(titles, cells);
+    const aligns = columns.map((name) => (report.measures.includes(name) ? "---:" : "---"));
+    return [columns, aligns, ...rows].map(line);
+  };
   const tables = report.conditions.flatMap((condition) => [
     `## ${condition === "all" ? "Results" : condition}`,
     "",
-    line(["policy", ...report.measures, "broken promises"]),
-    line(["---", ...report.measures.map(() => "---:"), "---"]),
-    ...report.rows
-      .filter((row) => row.condition === condition)
-      .map((row) =>
-        line([
-          row.policy,
-          ...report.measures.map((name, index) => {
-            const [estimate, paired] = [row.estimates[index], row.differences[index]];
-            if (estimate === undefined || paired === undefined) return "";
-            const isBase = row.policy === report.baseline;
-            const behind =
-              isBase || paired.value === null ? "" : ` (${differenceWithInterval(name, paired)})`;
-            return withInterval(name, estimate) + behind;
-          }),
-          [
-            ...(row.failed.count > 0 ? [`${row.failed.count} not finished`] : []),
-            ...row.broken
-              .filter(({ isPromised }) => isPromised)
-              .map(({ invariant, firstSeed }) => `${invariant} (seed ${firstSeed})`),
-          ].join(", "),
-        ]),
-      ),
+    ...table(
+      ["policy", ...measuresUnder(report, condition).map(({ name }) => name), "broken promises"],
+      report.rows.filter((row) => row.condition === condition).map((row) => markdownCells(report, row)),
+    ),
     "",
   ]);
   const plotted = seriesOf(report).flatMap((series) => [
@@ -57,24 +44,21 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
   ]);
   const conducts = conductsOf(report);
   const { title, lines, remarks } = promiseTexts(conducts);
-  const promiseTable = [
-    line(["policy", "promises", "verdict", OUTSIDE]),
-    line(["---", "---", "---", "---"]),
-    ...lines.map(({ policy, promises, verdict, isBroken, others }) =>
-      line([policy, promises, isBroken ? `**${verdict}**` : verdict, others]),
-    ),
-  ];
+  const promiseTable = table(
+    ["policy", "promises", "verdict", OUTSIDE],
+    lines.map(({ policy, promises, verdict, isBroken, others }) => [
+      policy,
+      promises,
+      isBroken ? `**${verdict}**` : verdict,
+      others,
+    ]),
+  );
   const broken = report.rows.flatMap((row) => {
     const run = brokenRunOf(row);
     if (run === null) return [];
     const breaks = brokenTexts(row).map(({ text, isPromised }) => (isPromised ? `**${text}**` : text));
-    return [line([row.policy, row.condition, breaks.join("; "), `\`${replayOf(studyFile, run)}\``])];
+    return [[row.policy, row.condition, breaks.join("; "), `\`${replayOf(studyFile, run)}\``]];
   });
-  const brokenTable = [
-    line(["policy", "under", "breaks", "see it"]),
-    line(["---", "---", "---", "---"]),
-    ...broken,
-  ];
   return [
     `# ${report.name}`,
     "",
@@ -94,11 +78,30 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
     ...tables,
     "## What breaks",
     "",
-    ...(broken.length === 0 ? ["No run broke anything."] : brokenTable),
+    ...(broken.length === 0
+      ? ["No run broke anything."]
+      : table(["policy", "under", "breaks", "see it"], broken)),
     "",
     legend(report),
     "",
   ].join("\n");
+}
+
+function markdownCells(report: StudyReport, row: StudyRow): string[] {
+  const figures = measuresUnder(report, row.condition).map(({ name, index }) => {
+    const [estimate, paired] = [row.estimates[index], row.differences[index]];
+    if (estimate === undefined || paired === undefined) return "";
+    const isBase = row.policy === report.baseline;
+    const behind = isBase || paired.value === null ? "" : ` (${differenceWithInterval(name, paired)})`;
+    return withInterval(name, estimate) + behind;
+  });
+  const broken = [
+    ...(row.failed.count > 0 ? [`${row.failed.count} not finished`] : []),
+    ...row.broken
+      .filter(({ isPromised }) => isPromised)
+      .map(({ invariant, firstSeed }) => `${invariant} (seed ${firstSeed})`),
+  ];
+  return [row.policy, ...figures, broken.join(", ")];
 }
 
 /** One line for each measure of each policy under each condition: for spreadsheets and notebooks. */

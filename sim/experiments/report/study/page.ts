@@ -8,6 +8,7 @@ import { CHART_STYLE, chartFigure } from "./draw-chart.ts";
 import { plotsOf } from "./plots.ts";
 import { type Series, seriesOf, tablesOf } from "./series.ts";
 import { differenceWithInterval, withInterval } from "./figures.ts";
+import { measuresUnder, withoutEmptyColumns } from "./filled-columns.ts";
 import { OUTSIDE, promiseTexts, shortPromise } from "./promises.ts";
 import { summaryOf } from "./summary.ts";
 import { legend } from "./table.ts";
@@ -69,13 +70,15 @@ function promisesSection(conducts: readonly Conduct[]): string {
   const { title, lines, remarks } = promiseTexts(conducts);
   const table = htmlTable({
     label: title,
-    columns: ["policy", "promises", "verdict", OUTSIDE].map((name) => ({ title: name, kind: "text" })),
-    rows: lines.map(({ policy, promises, verdict, isBroken, others }) => [
-      nameHtml(policy),
-      escapeHtml(promises),
-      { html: escapeHtml(verdict), means: isBroken ? "bad" : "ok" },
-      escapeHtml(others),
-    ]),
+    ...withoutEmptyColumns(
+      ["policy", "promises", "verdict", OUTSIDE].map((name): HtmlColumn => ({ title: name, kind: "text" })),
+      lines.map(({ policy, promises, verdict, isBroken, others }): (HtmlCell | string)[] => [
+        nameHtml(policy),
+        escapeHtml(promises),
+        { html: escapeHtml(verdict), means: isBroken ? "bad" : "ok" },
+        escapeHtml(others),
+      ]),
+    ),
   });
   return `<section class="card" id="promises"><h2>${escapeHtml(title)}</h2>
 ${table}
@@ -89,13 +92,15 @@ function withCode(html: string): string {
 
 function conditionSection(report: StudyReport, condition: string): string {
   const rows = report.rows.filter((row) => row.condition === condition);
-  const measures = report.measures.map((name): HtmlColumn => {
+  const measures = measuresUnder(report, condition).map(({ name }): HtmlColumn => {
     return { title: name, kind: "fact", summary: measureByName(name)?.summary ?? "" };
   });
   const table = htmlTable({
     label: `Figures, ${condition}`,
-    columns: [{ title: "policy", kind: "text" }, ...measures, { title: "broken", kind: "text" }],
-    rows: rows.map((row) => tableRow(report, row)),
+    ...withoutEmptyColumns<HtmlColumn, HtmlCell>(
+      [{ title: "policy", kind: "text" }, ...measures, { title: "broken", kind: "text" }],
+      rows.map((row) => tableRow(report, row)),
+    ),
     isSortable: true,
   });
   return `<section class="card"><h2>${escapeHtml(condition === "all" ? "Results" : condition)}</h2>
@@ -104,7 +109,7 @@ ${table}
 }
 
 function tableRow(report: StudyReport, row: StudyRow): HtmlCell[] {
-  const cells = report.measures.map((name, index): HtmlCell => {
+  const cells = measuresUnder(report, row.condition).map(({ name, index }): HtmlCell => {
     const [estimate, paired] = [row.estimates[index], row.differences[index]];
     if (estimate === undefined || paired === undefined) return { html: "" };
     const isBase = row.policy === report.baseline;

@@ -56,7 +56,7 @@ export function promiseTexts(conducts: readonly Conduct[]): PromiseTexts {
         : [
             "Outside its promises: where it made none, after one had ended, or on a network that loses more than it can bear.",
           ]),
-      "`npx cache-sim list` says what the names mean.",
+      "`npx cache-sim list --full` says what the names mean.",
     ],
   };
 }

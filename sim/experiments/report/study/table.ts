@@ -5,7 +5,8 @@ import type { Page } from "../../../campaign/report/text/page.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import { visible } from "../../../campaign/report/text/visible.ts";
 import { wrap } from "../../../campaign/report/text/wrap.ts";
-import { difference, extremeOf, measured, modelText, valueText, withInterval } from "./figures.ts";
+import { difference, extremeOf, valueText, withInterval } from "./figures.ts";
+import { measuresUnder } from "./filled-columns.ts";
 import { OUTSIDE, type PromiseTexts, promiseTexts } from "./promises.ts";
 import { type Series, seriesOf, tablesOf } from "./series.ts";
 import { summaryOf } from "./summary.ts";
@@ -101,10 +102,10 @@ function conditionTable(report: StudyReport, condition: string, page: Page): str
       return { text: visible(policy), set: policy === report.baseline ? style.strong : undefined };
     }),
   ];
-  const measures = report.measures.map((name, index): Cell[][] => [
+  const measures = measuresUnder(report, condition).map(({ name, index }): Cell[][] => [
     [
       { text: name, set: style.faint },
-      ...rows.map((row): Cell => ({ text: withShortInterval(name, row, index) })),
+      ...rows.map((row): Cell => ({ text: estimateText(name, row, index) })),
     ],
     [
       { text: "" },
@@ -153,17 +154,9 @@ function widthOf(column: readonly Cell[]): number {
   return Math.max(...column.map(({ text }) => text.length));
 }
 
-function withShortInterval(name: string, row: StudyRow, index: number): string {
+function estimateText(name: string, row: StudyRow, index: number): string {
   const estimate = row.estimates[index];
-  if (estimate?.endlessCount !== undefined) return withInterval(name, estimate);
-  if (estimate === undefined || estimate.value === null) return "-";
-  const { value, low, high, isOpen } = estimate;
-  const [below, above] = [value - low, high - value];
-  const isSkewed = below > 0 && above > 0 && (above > 3 * below || below > 3 * above);
-  if (isOpen === true || isSkewed || extremeOf(name, estimate) !== null) return withInterval(name, estimate);
-  const half = Math.max(below, above);
-  const text = half === 0 ? measured(name, value) : `${measured(name, value)} ±${measured(name, half)}`;
-  return [text, modelText(name, estimate) ?? []].flat().join(", ");
+  return estimate === undefined ? "-" : withInterval(name, estimate);
 }
 
 function differenceText(name: string, row: StudyRow, index: number): string {
@@ -197,7 +190,7 @@ export function legend(report: StudyReport): string {
   );
   const withinError = hasTies ? " or it is within the error of the CPU costs" : "";
   return [
-    `Seeds 1 to ${seeds}, the same for all. Values with 95% intervals (bootstrap over seeds; ± the longer side); behind ` +
+    `Seeds 1 to ${seeds}, the same for all. Values with 95% intervals (bootstrap over seeds); behind ` +
       `each the paired difference to ${baseline}, "=" where its interval includes zero${withinError}; "-" where nothing was measured.`,
     ...extremesTexts(report),
     "Broken: invariants, with the first seed that shows it.",
