@@ -53,11 +53,10 @@ import { packageVersion } from "../engine/files/package-files.ts";
  */
 
 const rootHelp = {
-  intro: `Tests your Node.js services, or a distributed cache, in a simulation. It looks
+  summary: `Tests your Node.js services, or a distributed cache, in a simulation. It looks
 for races between requests, and injects faults into the network, the machines
-and the clocks. Each failure comes with the command that replays it.
-
-A scenario (YAML) says what may happen. A seed draws a plan from it, which says
+and the clocks. Each failure comes with the command that replays it.`,
+  terms: `A scenario (YAML) says what may happen. A seed draws a plan from it, which says
 what happens. With the same code and Node.js version, a plan has the same
 outcome, so a bug report needs only a scenario, a policy and a seed. There are
 exceptions, so a campaign repeats some seeds, and fails if a run differs.
@@ -65,19 +64,21 @@ exceptions, so a campaign repeats some seeds, and fails if a run differs.
 A policy declares its promises. A broken promise is a failure. Any other
 violation is a measurement, shown as "expected".`,
   outro: `EXAMPLES
-  cache-sim run
-      Your folder scenarios/, or if there is none all scenarios of cache-sim.
+  cache-sim run --tag core --policy paxos --seeds 1..5
+      Inject faults into the cache. Without --tag: your folder scenarios/, or
+      if there is none all scenarios of cache-sim.
+  cache-sim replay partition-heal --policy naive --seed 17
+      One run again, with all its events.
+  cache-sim init study mine
+  cache-sim explore mine.yaml
+      Compare replication policies.
   cache-sim run --system ./orders.sim.ts
       Your own system: in your scenarios, or else in shipped ones.
   cache-sim run --system ./orders.sim.ts --container
       The same in a Linux container with its servers. Any command takes this.
-  cache-sim run scenarios/partition-heal.yaml --policy abd --seeds 1..2000
-      One scenario and policy, with many seeds.
-  cache-sim replay scenarios/partition-heal.yaml --policy naive --seed 17
-      One of those runs again, with all its events.
   cache-sim plan partition-heal --policy naive --seed 17 > my.plan.json
   cache-sim replay my.plan.json
-      The same run from a plan, which you can edit first.
+      A run from a plan, which you can edit first.
 
 ${EXIT_CODES}
 
@@ -129,27 +130,29 @@ outros.set(initCommands, init.outro);
 /** The commands, in the groups of the first page of help. */
 const GROUPS = {
   "START HERE": {
-    init: initCommands,
     run: command(run, () => import("./commands/run-command.ts")),
     replay: command(replay, () => import("./commands/replay-command.ts")),
-    verify: command(verify, () => import("./commands/verify-command.ts")),
-    shrink: command(shrink, () => import("./commands/shrink-command.ts")),
-    check: command(check, () => import("./commands/check-command.ts")),
-    list: command(list, () => import("./commands/list-command.ts")),
-    doctor: command(doctor, () => import("./commands/doctor-command.ts")),
-    clean: command(clean, () => import("./commands/clean-command.ts")),
+    explore: command(explore, () => import("./commands/explore-command.ts")),
+    init: initCommands,
   },
-  "SEARCH AND EXPLAIN": {
+  "WORK ON A FAILURE": {
+    explain: command(explain, () => import("./commands/explain-command.ts")),
+    shrink: command(shrink, () => import("./commands/shrink-command.ts")),
+    verify: command(verify, () => import("./commands/verify-command.ts")),
+    plan: command(plan, () => import("./commands/plan-command.ts")),
+  },
+  "SEARCH FURTHER": {
     hunt: command(hunt, () => import("./commands/hunt-command.ts")),
     orders: command(orders, () => import("./commands/orders-command.ts")),
-    explain: command(explain, () => import("./commands/explain-command.ts")),
-    plan: command(plan, () => import("./commands/plan-command.ts")),
-    merge: command(merge, () => import("./commands/merge-command.ts")),
+    check: command(check, () => import("./commands/check-command.ts")),
     compare: command(compare, () => import("./commands/compare-command.ts")),
+    merge: command(merge, () => import("./commands/merge-command.ts")),
   },
-  MEASURE: {
-    explore: command(explore, () => import("./commands/explore-command.ts")),
+  "SET UP": {
+    list: command(list, () => import("./commands/list-command.ts")),
+    doctor: command(doctor, () => import("./commands/doctor-command.ts")),
     calibrate: command(calibrate, () => import("./commands/calibrate-command.ts")),
+    clean: command(clean, () => import("./commands/clean-command.ts")),
   },
   "CHECK THE SIMULATOR ITSELF": {
     bugs: command(bugs, () => import("./commands/bugs-command.ts")),
@@ -159,7 +162,7 @@ const GROUPS = {
 
 const root = buildRouteMap({
   routes: Object.fromEntries(Object.values(GROUPS).flatMap((group) => Object.entries(group))),
-  docs: { brief: "Deterministic fault simulation of a distributed cache", fullDescription: rootHelp.intro },
+  docs: { brief: "Deterministic fault simulation of a distributed cache", fullDescription: rootHelp.summary },
 });
 
 /** The first page of help. The argument parser cannot group commands. */
@@ -168,7 +171,7 @@ function rootPage(): string {
     [title, ...Object.entries(group).map(([name, { brief }]) => `  ${name.padEnd(11)}${brief}`)].join("\n"),
   );
   const usage = "USAGE\n  cache-sim COMMAND [FLAGS]\n  cache-sim COMMAND --help\n  cache-sim --version";
-  return `${[usage, rootHelp.intro, ...groups].join("\n\n")}\n`;
+  return `${[rootHelp.summary, usage, ...groups, rootHelp.terms].join("\n\n")}\n`;
 }
 
 const configuration: PartialApplicationConfiguration = {
