@@ -59,7 +59,7 @@ export function scenarioFile(word: string, cwd: string): string {
   const file = scenarioCalled(word, cwd);
   if (file !== undefined) return file;
   const meant = didYouMean(word, namedFiles(cwd).map(nameOf));
-  throw new UsageError(`no scenario is called "${word}" (cache-sim list shows them all)${meant}`);
+  throw new UsageError(`no scenario is called "${word}" (cache-sim list --full shows them all)${meant}`);
 }
 
 /** The file of the scenario with that name, if there is one. */
@@ -91,7 +91,7 @@ function matchingFiles(pattern: string, cwd: string): string[] {
   const matcher = new RegExp(`^${form.join(".*")}$`);
   const found = namedFiles(cwd).filter((file) => matcher.test(nameOf(file)));
   if (found.length > 0) return found;
-  throw new UsageError(`no scenario matches "${pattern}" (cache-sim list shows them all)`);
+  throw new UsageError(`no scenario matches "${pattern}" (cache-sim list --full shows them all)`);
 }
 
 function nameOf(file: string): string {

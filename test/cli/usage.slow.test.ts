@@ -13,7 +13,7 @@ describe("help", () => {
       expect(stdout).toContain(said);
     }
     expect(stdout).toMatch(
-      /^START HERE\n  init .*^SEARCH AND EXPLAIN$.*^MEASURE$.*^CHECK THE SIMULATOR ITSELF$/ms,
+      /^START HERE\n  run .*\n  replay .*\n  explore .*\n  init .*\n\nWORK ON A FAILURE$/m,
     );
     for (const line of linesOf(stdout)) expect(line.length).toBeLessThanOrEqual(80);
     expect(stdout).not.toContain("\u001b");
@@ -131,8 +131,21 @@ describe("a mistake", () => {
 });
 
 describe("the list", () => {
+  test("fits on a screen, with a line for each set", async () => {
+    const { code, stdout } = await cli(["list"], { cwd: emptyFolder(), env: { COLUMNS: "80" } });
+    expect(code).toBe(0);
+    const sets = [...stdout.matchAll(/^ {2}(\w+) +[1-9]\d* +[1-9]\d* s {2}\S/gm)].map(([, name]) => name);
+    expect(sets).toEqual(["core", "general", "dense", "replicas", "cache", "fuzz"]);
+    expect(stdout).toContain("multi-paxos");
+    expect(linesOf(stdout).length).toBeLessThanOrEqual(24);
+    for (const line of linesOf(stdout)) expect(line.length).toBeLessThanOrEqual(80);
+  });
+
   test("explains scenarios, policies, faults and invariants, from any folder", async () => {
-    const { code, stdout, stderr } = await cli(["list"], { cwd: emptyFolder(), env: { COLUMNS: "80" } });
+    const { code, stdout, stderr } = await cli(["list", "--full"], {
+      cwd: emptyFolder(),
+      env: { COLUMNS: "80" },
+    });
     expect(stderr).toBe("");
     expect(code).toBe(0);
     for (const said of [

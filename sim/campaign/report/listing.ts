@@ -1,6 +1,7 @@
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { SubjectGuarantees, SubjectParameter, SystemHooks } from "../../engine/contract/system.ts";
 import type { AnyFaultKind } from "../../engine/world/faults/index.ts";
+import { alignedLines } from "./text/columns.ts";
 import type { Page } from "./text/page.ts";
 import { visible } from "./text/visible.ts";
 import { hanging, INDENT, indented, paragraph, wrap } from "./text/wrap.ts";
@@ -21,7 +22,65 @@ export interface Listing {
   readonly states?: readonly string[];
 }
 
+export interface Overview {
+  readonly sets: readonly {
+    readonly name: string;
+    readonly purpose: string;
+    readonly scenarioCount: number;
+    readonly cpuSeconds: number;
+  }[];
+  /** The flags of the command whose time `cpuSeconds` is. */
+  readonly timedFlags: string;
+  readonly trials: readonly ListedScenario[];
+  /** The user's scenarios. */
+  readonly own: readonly ListedScenario[];
+  readonly policies: readonly string[];
+}
+
 const NAME_WIDTH_MAX = 28;
+
+/** What there is to run, on one screen. */
+export function renderOverview({ sets, timedFlags, trials, own, policies }: Overview, page: Page): string[] {
+  const { style } = page;
+  const table = alignedLines(
+    [
+      ["set", "scenarios", "CPU time", "what it is for"].map((text) => ({ text, set: style.faint })),
+      ...sets.map(({ name, scenarioCount, cpuSeconds, purpose }) => [
+        { text: name, set: style.command },
+        String(scenarioCount),
+        `${cpuSeconds} s`,
+        purpose,
+      ]),
+    ],
+    ["left", "right", "right"],
+  );
+  const described = (title: string, scenarios: readonly ListedScenario[]): string[] =>
+    scenarios.length === 0
+      ? []
+      : [
+          "",
+          ...section(
+            title,
+            scenarios.map(({ name, summary }) => [name, summary]),
+            page,
+          ),
+        ];
+  // A folder of the user's takes the place of the shipped scenarios, unless a pattern names them.
+  const command = `cache-sim run ${own.length > 0 ? '"*" ' : ""}--tag SET ${timedFlags}`;
+  return [
+    style.strong(`Sets of scenarios (${command})`),
+    ...indented(table, INDENT),
+    ...paragraph(
+      "The times were measured with the cache, on one core of a server. A service takes longer.",
+      page,
+    ).map(style.faint),
+    ...described("Searches in your Node.js service (cache-sim run NAME --system FILE)", trials),
+    ...described("Your scenarios (cache-sim run NAME)", own),
+    ...names("Policies of the cache (--policy NAME)", policies, page),
+    "",
+    ...wrap("cache-sim list --full describes every scenario, policy, fault and invariant.", page.width),
+  ];
+}
 
 /** What there is to choose from, each with the sentence that explains it. */
 export function renderListing(

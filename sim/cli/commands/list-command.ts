@@ -1,7 +1,14 @@
-import { firstSentence, type ListedScenario, renderListing } from "../../campaign/report/listing.ts";
+import {
+  firstSentence,
+  type ListedScenario,
+  type Overview,
+  renderListing,
+  renderOverview,
+} from "../../campaign/report/listing.ts";
 import { readScenarioFile } from "../../engine/files/scenario-file.ts";
 import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
 import { presentSubjects } from "../../engine/contract/subject-text.ts";
+import { TRIAL_SCENARIOS } from "../../engine/contract/trials.ts";
 import { faultKinds } from "../../engine/world/faults/index.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -9,6 +16,7 @@ import { knownNames } from "../known.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
 import type { ListFlags } from "../routes/list.ts";
 import { namedFiles } from "../scenario-files.ts";
+import { SET_FACTS, TIMED_FLAGS } from "../scenario-sets.ts";
 import { problemLines } from "../usage-error.ts";
 import { registryFor, subjectPath } from "../user-subjects.ts";
 
@@ -39,9 +47,30 @@ async function list({ process }: CliContext, flags: ListFlags): Promise<ExitCode
     messages: registry.systems.flatMap((system) => system.messages ?? []),
     states: registry.systems.flatMap((system) => system.states ?? []),
   };
-  printLines(process.stdout, renderListing(listing, pageFor(process.stdout, process.env)));
+  const page = pageFor(process.stdout, process.env);
+  const isFull = flags.full || (flags.policy ?? []).length + (flags.invariant ?? []).length > 0;
+  const policies = listing.policies.map(({ name }) => name);
+  printLines(
+    process.stdout,
+    isFull ? renderListing(listing, page) : renderOverview(overviewOf(read, policies), page),
+  );
   printLines(process.stderr, problems);
   return problems.length > 0 ? EXIT.usage : EXIT.ok;
+}
+
+function overviewOf(scenarios: readonly Scenario[], policies: readonly string[]): Overview {
+  const shipped = scenarios.filter(({ isShipped }) => isShipped === true);
+  return {
+    sets: Object.entries(SET_FACTS).map(([name, facts]) => {
+      return { name, ...facts, scenarioCount: shipped.filter(({ tags }) => tags.includes(name)).length };
+    }),
+    timedFlags: TIMED_FLAGS,
+    trials: Object.entries(TRIAL_SCENARIOS).map(([name, { story }]) => ({ name, summary: story })),
+    own: scenarios
+      .filter(({ isShipped }) => isShipped !== true)
+      .map(({ name, story }) => ({ name, summary: firstSentence(story) })),
+    policies,
+  };
 }
 
 /** The order of the list: core, the user's own, general and dense, those of the cache. */

@@ -17,7 +17,7 @@ import type { DataRequest, Operation, Policy, PolicyKit, PolicyNode, ReplyMessag
 export const policy: Policy = {
   name: "${name}",
   summary: "each key only on its first replica",
-  // The invariants that it must never break. \`npx cache-sim list\` shows all of them. Violations of others are measurements.
+  // The invariants that it must never break. \`npx cache-sim list --full\` shows all of them. Violations of others are measurements.
   promises: ["no-expired-hit", "operations-end", "audit-complete", "statistics-add-up", "bounds"],
   faultBudget: { summary: "none: the only copy of a key is lost with its node", ownersLost: () => 0 },
   // Work that the cache does: removing expired records, pings, statistics. "repair" would make all replicas of a key equal.

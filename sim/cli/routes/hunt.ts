@@ -18,7 +18,7 @@ export const hunt = {
   usage: ["[SCENARIO...] [FLAGS]"],
   intro: `Continuous fuzzing: runs new seeds until you stop it or --for has passed.
 Scenarios and policies whose coverage still grows get most of the time. The
-default policies are all that give guarantees, as cache-sim list shows them.
+default policies are all that give guarantees: see cache-sim list --full.
 With --system it runs your own scenarios, or else those tagged general
 (dense and replicas, for Node.js programs).
 

@@ -1,12 +1,14 @@
-import { type FlagsOf, repeatable, type Route, text } from "../route.ts";
+import { type FlagsOf, repeatable, type Route, text, toggle } from "../route.ts";
 import { invariantFile } from "./parameters.ts";
 
 export const list = {
-  brief: "List scenarios, policies, faults and invariants",
-  intro: `Lists the scenarios (of cache-sim and of your folder scenarios/), the policies
-and their promises, the kinds of fault, and the invariants.`,
+  brief: "List the sets of scenarios, and the policies",
+  intro: `Lists the sets of scenarios with the time that each takes, the scenarios of your
+folder scenarios/, and the policies. --full describes every scenario, the
+promises of each policy, the kinds of fault, and the invariants.`,
   outro: "",
   flags: {
+    full: toggle("Describe everything; implied by the other flags"),
     policy: repeatable(text("NAME", "Policy file to add; repeatable")),
     invariant: repeatable(invariantFile, "Invariant file to add"),
   },

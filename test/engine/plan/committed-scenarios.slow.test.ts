@@ -4,6 +4,7 @@ import { format } from "prettier";
 import { describe, expect, test } from "vitest";
 import { STEPS as MODEL_STEPS } from "../../fuzz/model/compare.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
+import { SCENARIO_SETS } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
 import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
@@ -85,6 +86,10 @@ describe.each(files)("%s", (file) => {
           : "cache";
     expect(text).toContain(`# What a ${subject} gets wrong: `);
     expect(text).toMatch(/# What to look at: /);
+  });
+
+  test("is in a set", () => {
+    expect(scenario.tags.filter((tag) => Object.hasOwn(SCENARIO_SETS, tag)).length).toBeGreaterThan(0);
   });
 
   test(`gives ${PLANS} valid plans, each with the faults that it promises`, () => {

@@ -233,6 +233,7 @@ export const SCENARIO_SETS = {
   general: "general",
   dense: "dense",
   replicas: "replicas",
+  cache: "cache",
   fuzz: "fuzz",
 } as const;
 

@@ -1,0 +1,20 @@
+import type { SCENARIO_SETS } from "../engine/plan/scenario/scenario.ts";
+
+/** The flags with which `cpuSeconds` was measured. */
+export const TIMED_FLAGS = "--seeds 1..5";
+
+export interface SetFacts {
+  readonly purpose: string;
+  /** Of `time cache-sim run --tag SET --seeds 1..5 --workers 1 --no-cache`, user and system, on an AMD EPYC with Node.js 20. */
+  readonly cpuSeconds: number;
+}
+
+/** What `list` says of each set of shipped scenarios. */
+export const SET_FACTS: Readonly<Record<keyof typeof SCENARIO_SETS, SetFacts>> = {
+  core: { purpose: "A short tour of the common faults", cpuSeconds: 17 },
+  general: { purpose: "core, and all others that fit any system", cpuSeconds: 48 },
+  dense: { purpose: "Many faults in short runs, for Node.js services", cpuSeconds: 9 },
+  replicas: { purpose: "Elections and leases of replicated services", cpuSeconds: 5 },
+  cache: { purpose: "The cache's members, expiry, eviction, journals", cpuSeconds: 176 },
+  fuzz: { purpose: "Fuzzers of the cache's components", cpuSeconds: 31 },
+};
