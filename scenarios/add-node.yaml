@@ -11,7 +11,7 @@
 # What to look at: the configurations (`cache.membership.changed` in the journals): each epoch once, the joint one in
 # between; requests that are refused for an older epoch and go on in the newer one, within their deadline.
 name: add-node
-tags: [members, cache]
+tags: [members, features]
 story: >
   Machines join the cluster while clients use it, over a network that loses messages. The keys that they now own move
   to them, without any effect on clients.

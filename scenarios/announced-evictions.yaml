@@ -8,7 +8,7 @@
 #
 # What to look at: which machines still had the value when it was announced.
 name: announced-evictions
-tags: [machines, members, cache]
+tags: [machines, members, features]
 story: >
   Full machines evict values while they crash, are cut off, join and leave. Nobody may find a value after it was announced as evicted,
   and none is announced twice.

@@ -7,7 +7,7 @@
 #
 # What to look at: where the machine that made the announcement was when the key was written last.
 name: announced-expiries
-tags: [machines, clocks, cache]
+tags: [machines, clocks, features]
 story: >
   Values expire or are renewed while machines crash, pause and are cut off. No key may be announced as expired while it is live, and
   no value twice.

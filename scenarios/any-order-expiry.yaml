@@ -8,7 +8,7 @@
 #
 # What to look at: the time at which the value would have ended without the last touch.
 name: any-order-expiry
-tags: [network, cache]
+tags: [network, features]
 story: >
   Values live for less time than some messages take, and messages arrive in almost any order. A value must be there until its
   end, and not longer.

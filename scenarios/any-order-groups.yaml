@@ -8,7 +8,7 @@
 #
 # What to look at: which clearing each machine knew of when it read.
 name: any-order-groups
-tags: [network, cache]
+tags: [network, features]
 story: >
   Clients clear namespaces while messages arrive in almost any order. Nobody may find a value that was there before.
 

@@ -8,7 +8,7 @@
 #
 # What to look at: when the first holder last renewed the lock, and what the second one had seen of it.
 name: any-order-locks
-tags: [network, machines, cache]
+tags: [network, machines, features]
 story: >
   Clients want the same lock while machines stand still, links break and messages are late. Only one of them may hold it.
 

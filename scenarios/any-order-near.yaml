@@ -8,7 +8,7 @@
 #
 # What to look at: when the machine last heard from an owner of the key, and what that owner had sent before.
 name: any-order-near
-tags: [network, machines, cache]
+tags: [network, machines, features]
 story: >
   Machines answer from near copies while messages are lost, late and out of order. No copy may be older than it is allowed to be.
 

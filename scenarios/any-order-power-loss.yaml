@@ -8,7 +8,7 @@
 #
 # What to look at: what each journal contained at the last power loss, and in which order.
 name: any-order-power-loss
-tags: [network, disks, cache]
+tags: [network, disks, features]
 story: >
   The power fails again and again, while disks are slow and messages arrive in almost any order. What was confirmed must be on
   the disks.

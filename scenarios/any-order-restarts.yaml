@@ -9,7 +9,7 @@
 #
 # What to look at: which machines had stored the lost value, and when each of them was last restarted.
 name: any-order-restarts
-tags: [network, machines, cache]
+tags: [network, machines, features]
 story: >
   Machines forget everything and return within milliseconds, while messages arrive in almost any order. What was confirmed
   must be there.

@@ -8,7 +8,7 @@
 #
 # What to look at: who first accepted the change that is there twice, and who then took it on.
 name: any-order-updates
-tags: [network, cache]
+tags: [network, features]
 story: >
   All clients change the same number and the same list, while messages are late or lost. Each change must be made once.
 

@@ -9,7 +9,7 @@
 #
 # What to look at: the messages of the operation that answered wrongly, and which of them were still on their way.
 name: any-order
-tags: [network, cache]
+tags: [network, features]
 story: >
   Messages arrive in almost any order while all clients use the same key. Every answer must be right.
 

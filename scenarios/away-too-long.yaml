@@ -11,7 +11,7 @@
 # What to look at: deletes that a machine has missed, and what it answers when it is back. In the event log, `settle`
 # asks an owner to hold what is about to be forgotten, `forget` says that all have held it.
 name: away-too-long
-tags: [partitions, machines, cache]
+tags: [partitions, machines, features]
 story: >
   Machines are cut off or paused for longer than the others remember deletions, and then return. Values that were
   deleted meanwhile must not come back with them.

@@ -13,7 +13,7 @@
 # is something to repair: when that process fails, the machine catches up later, but it must, before the next one
 # forgets.
 name: background-process-killed
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   Background processes fail with errors on changing machines, without any effect on clients. They must be started
   again, and their work must be complete in the end.

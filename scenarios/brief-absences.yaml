@@ -8,7 +8,7 @@
 #
 # What to look at: which machines had the old value, and who had confirmed the deletion before it was forgotten.
 name: brief-absences
-tags: [partitions, machines, cache]
+tags: [partitions, machines, features]
 story: >
   Machines are away for longer than the others remember deletions. Values that were deleted meanwhile must not come back.
 

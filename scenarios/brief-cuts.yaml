@@ -8,7 +8,7 @@
 #
 # What to look at: which calls failed, and what the client did next.
 name: brief-cuts
-tags: [network, cache]
+tags: [network, features]
 story: >
   Links are cut again and again for a moment. Calls fail halfway, and clients try them again. Nothing may stay half done.
 

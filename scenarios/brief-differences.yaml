@@ -8,7 +8,7 @@
 #
 # What to look at: which machines hold what at the end, and which operations made these versions.
 name: brief-differences
-tags: [network, partitions, cache]
+tags: [network, partitions, features]
 story: >
   Machines miss changes of the same few keys, and compare what they hold. Soon after the last change all of them must hold the same.
 

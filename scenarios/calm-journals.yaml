@@ -7,7 +7,7 @@
 #
 # What to look at: what the machine did between the write and its sync.
 name: calm-journals
-tags: [calm, disks, cache]
+tags: [calm, disks, features]
 story: >
   Clients use everything that the cache can do, on healthy machines that keep journals. Every answer must be right, and no
   write may be left open.

@@ -10,7 +10,7 @@
 # What to look at: the step for which each change has waited, in the summary of the plan, and the epoch of each request
 # that was under way then.
 name: changes-at-steps
-tags: [members, cache]
+tags: [members, features]
 story: >
   Members change right after a step of a write, of catching up, or of another change. In the end all must know the same
   members, and every answer must be right.

@@ -10,7 +10,7 @@
 # What to look at: which epoch each request belongs to, from whom a new owner has pulled when it answers first, and
 # "moved-on" among the probes.
 name: changes-in-a-row
-tags: [members, cache]
+tags: [members, features]
 story: >
   Slow machines are replaced one after the other while clients read and write a few keys, also on the machines that
   join. Every answer must be right, and none may have to wait for a machine that has left.

@@ -7,7 +7,7 @@
 #
 # What to look at: the epoch of the request, and that of the node when it answers.
 name: changes-while-syncing
-tags: [members, disks, cache]
+tags: [members, disks, features]
 story: >
   Members change while writes wait for slow disks. Every answer must be right, and no confirmed write may be lost.
 

@@ -14,7 +14,7 @@
 # had a copy from whom, and when the one had last heard of the other. Values may end early: by the time that the
 # fastest message between two machines was under way, once for each time that the value went from one to another.
 name: clock-jump-relative
-tags: [clocks, cache]
+tags: [clocks, features]
 story: >
   Wall clocks are days off and jump by hours, while values expire by monotonic clocks that differ between machines. A
   system that measures one time to live with two clocks, or with a wall clock, returns expired values or loses live

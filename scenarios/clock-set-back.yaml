@@ -8,7 +8,7 @@
 #
 # What to look at: every step between the writing of the value and the read.
 name: clock-set-back
-tags: [clocks, cache]
+tags: [clocks, features]
 story: >
   Somebody sets the clock of a single machine back again and again. No value may live for longer because of that.
 

@@ -12,7 +12,7 @@
 # What to look at: two operations that replaced one value (`linearizable` names them). `abd` and `quorum` refuse; with
 # `async-primary` the promise holds until another node takes over a key, with `paxos` always.
 name: compare-and-set
-tags: [cache]
+tags: [features]
 story: >
   Clients count and lock with compare-and-set while the network splits. If two clients replace the same value, one of
   them must be refused.

@@ -8,7 +8,7 @@
 #
 # What to look at: which owners had evicted the value, and what they told the machine that read the old one.
 name: copies-of-evicted
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   Machines are full and evict values of which others have near copies. No copy may be served for long after another value has
   replaced it.

@@ -8,7 +8,7 @@
 #
 # What to look at: "outside-copies" in the list of violations, and when the program heard of the change.
 name: copies-outside
-tags: [cache]
+tags: [features]
 story: >
   Programs keep values outside of the cache until they hear that these have changed. Machines restart and links break, but
   no replaced value may be kept for longer than it takes to notice that.

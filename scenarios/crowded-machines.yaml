@@ -9,7 +9,7 @@
 #
 # What to look at: which other operations of the same machine were under way when the wrong answer was given.
 name: crowded-machines
-tags: [network, cache]
+tags: [network, features]
 story: >
   Many callers on each machine use the same key at the same time, and the network is slow. What the cache answers one of them may
   not be right for the next.

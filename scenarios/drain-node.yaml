@@ -10,7 +10,7 @@
 # What to look at: that the machine refuses what belongs to an older epoch as soon as it knows of a newer one, what it
 # still holds when it has left (nothing), and the keys whose owners changed twice.
 name: drain-node
-tags: [members, cache]
+tags: [members, features]
 story: >
   A machine leaves the cluster, and a second one soon after, while a new one joins. They must not leave before the
   others have stored everything that they confirmed.

@@ -12,7 +12,7 @@
 # What to look at: `repeated` and `damaged` in the message counts; in the trace, the same message delivered twice, and
 # which value a replica holds before and after the second time.
 name: dup-storm
-tags: [network, cache]
+tags: [network, features]
 story: >
   For a while nearly every message arrives twice, the second time late, and some arrive damaged. Repeated messages
   must change nothing.

@@ -10,7 +10,7 @@
 #
 # What to look at: the first reads after the long pause, of keys that were written or deleted just before it.
 name: everyone-slept
-tags: [machines, disks, cache]
+tags: [machines, disks, features]
 story: >
   All machines lose power or are paused for longer than they remember deletions, and then continue. Nothing that was
   acknowledged is lost, and nothing that was deleted comes back.

@@ -9,7 +9,7 @@
 #
 # What to look at: that all nodes name the same members in the end, and how long the first client had to wait.
 name: first-start
-tags: [connections, members, cache]
+tags: [connections, members, features]
 story: >
   Nodes that only know addresses start together in any order, while some of them are cut off, slow or restarted. They
   must find each other and form one cluster, and never two.

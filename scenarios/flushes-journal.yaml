@@ -7,7 +7,7 @@
 #
 # What to look at: in which epoch a node crashed, and in which it came back.
 name: flushes-journal
-tags: [network, machines, disks, cache]
+tags: [network, machines, disks, features]
 story: >
   Clients delete all keys at once while nodes restart from their logs. No restart may bring a flushed value back.
 

@@ -8,7 +8,7 @@
 #
 # What to look at: when each node entered the epoch of the flush, and what it had under way then.
 name: flushes
-tags: [network, machines, members, cache]
+tags: [network, machines, members, features]
 story: >
   Clients delete all keys at once while nodes are away. Nobody may find a value from before, and no later write may be lost.
 

@@ -8,7 +8,7 @@
 #
 # What to look at: which machines had evicted the generation, and which still had the old value.
 name: full-caches-groups
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   Machines are full and evict values, while clients clear namespaces. A value may be gone at any time, but what was
   cleared must not come back.

@@ -8,7 +8,7 @@
 #
 # What to look at: which machines had evicted the key before the wrong answer.
 name: full-caches
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   Machines are full and evict values, while clients write and delete. A value may be gone at any time, but nobody may find
   an older one.

@@ -12,7 +12,7 @@
 # while two are; `DISK FULL` in the event log, and whether the store before it was confirmed. After the disk is
 # cleared, all replicas must hold the same.
 name: full-disk
-tags: [disks, cache]
+tags: [disks, features]
 story: >
   Disks are full for a while, one and sometimes two at a time, and machines are cut off in turn. A machine with a full disk must
   refuse new writes, and continue to answer reads.

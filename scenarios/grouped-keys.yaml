@@ -8,7 +8,7 @@
 #
 # What to look at: when each machine heard of the clearing, and what it did in between.
 name: grouped-keys
-tags: [network, machines, cache]
+tags: [network, machines, features]
 story: >
   Clients do not delete keys one by one: they clear a namespace. Nobody may find a value that was there before.
 

@@ -8,7 +8,7 @@
 #
 # What to look at: which values are deleted without a client, and what the other owners of these keys held.
 name: half-forgotten
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   Two machines lose their memory together, and with it the majority of some keys. Only the values of these keys may be given up,
   and clients must be able to go on with all keys.

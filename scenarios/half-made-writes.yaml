@@ -10,7 +10,7 @@
 #
 # What to look at: for how long a write was under way when a wrong value was read, and which replicas had it by then.
 name: half-made-writes
-tags: [network, machines, cache]
+tags: [network, machines, features]
 story: >
   A write takes longer than several reads, or stops half-way. Once a client has found the new value, or heard that there
   is none, nobody may find the old one.

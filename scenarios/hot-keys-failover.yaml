@@ -8,7 +8,7 @@
 #
 # What to look at: which machines had evicted the hot key when the machine failed that served it.
 name: hot-keys-failover
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   Full machines evict values, while clients read one key again and again. It must still be there when any one machine fails, also
   after another one has restarted.

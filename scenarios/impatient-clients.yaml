@@ -8,7 +8,7 @@
 #
 # What to look at: who asked the owners, and for whom.
 name: impatient-clients
-tags: [calm, load, cache]
+tags: [calm, load, features]
 story: >
   Everything works, but some clients give up after a few milliseconds. The others must be served all the same.
 

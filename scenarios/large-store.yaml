@@ -7,7 +7,7 @@
 #
 # What to look at: the most records that a node touched in one event. Store and steps are scaled down, so that a run stays cheap.
 name: large-store
-tags: [machines, members, cache]
+tags: [machines, members, features]
 story: >
   Nodes with many keys join, leave and catch up while clients use them. No single event may touch more than a part of the store.
 

@@ -8,7 +8,7 @@
 #
 # What to look at: at which moment the cluster "has moved", and who answered what around it.
 name: last-one-left
-tags: [members, cache]
+tags: [members, features]
 story: >
   All machines but one leave while clients write, and others join soon after. The last one must know all that was confirmed, and answer
   for itself only while it is alone.

@@ -9,7 +9,7 @@
 #
 # What to look at: the life and the number in a request, and how often it was carried out.
 name: late-requests
-tags: [network, disks, machines, cache]
+tags: [network, disks, machines, features]
 story: >
   Writes wait for slow disks, while those who have asked for them restart and ask for others. Late and repeated requests must
   not change anything a second time.

@@ -10,7 +10,7 @@
 # What to look at: values that were loaded and are gone before their time (`linearizable`,
 # `acknowledged-writes-survive`). In the event log, `forget` says that all have held what is over.
 name: loads-forgotten
-tags: [load, machines, cache]
+tags: [load, machines, features]
 story: >
   Keys are loaded, expire and are removed, again and again, while some machine misses the removal. Values that are
   loaded later must stay.

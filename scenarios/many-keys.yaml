@@ -8,7 +8,7 @@
 #
 # What to look at: that each key of a call keeps the same promises as if it had been asked for alone.
 name: many-keys
-tags: [machines, network, cache]
+tags: [machines, network, features]
 story: >
   Clients ask for several keys in one call while machines are cut off and crash. Each key must get its own answer:
   confirmed values are there, and a key that cannot be reached does not affect the others.

@@ -10,7 +10,7 @@
 #
 # What to look at: in which epoch a page was asked for, and in which one it was kept.
 name: moved-meanwhile
-tags: [members, disks, cache]
+tags: [members, disks, features]
 story: >
   Disks are slow or full, and members change again and again while machines still write down what they have taken over from others.
   Every answer must be right, and in the end all owners hold the same.

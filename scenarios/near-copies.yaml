@@ -9,7 +9,7 @@
 #
 # What to look at: when the node last heard of each owner before the wrong read, and which owners were cut off or down.
 name: near-copies
-tags: [network, clocks, cache]
+tags: [network, clocks, features]
 story: >
   Nodes read copies of what others own, and links between them break for moments. No copy may outlive its value, or be served
   for long after another value has replaced it.

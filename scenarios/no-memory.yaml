@@ -8,7 +8,7 @@
 #
 # What to look at: the bytes that the owners held when they refused.
 name: no-memory
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   Machines have no memory left and refuse values, while clients write and delete. Nothing that was confirmed is lost, and no
   machine holds much more than it may.

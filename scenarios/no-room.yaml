@@ -8,7 +8,7 @@
 #
 # What to look at: what the owners held when they refused.
 name: no-room
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   Machines are full and refuse new keys, while clients write and delete. What is there can be changed and deleted, and nothing that
   was confirmed is lost.

@@ -9,7 +9,7 @@
 #
 # What to look at: which nodes each one still knows when the run ends, and how long each node needs to leave.
 name: nodes-come-and-go
-tags: [connections, members, cache]
+tags: [connections, members, features]
 story: >
   Nodes of a cluster are replaced by others, leave and come back, and one is lost for good while another one joins. The
   cluster must forget those that are gone, and never wait for them.

@@ -9,7 +9,7 @@
 #
 # What to look at: how long each node needs to leave, and which callers a node still waits for when the run ends.
 name: nodes-restart-in-turn
-tags: [connections, members, cache]
+tags: [connections, members, features]
 story: >
   Two rollouts follow each other in a cluster of three nodes, while strangers connect to their ports. Each node must be
   able to leave and to come back, and no value may be lost.

@@ -8,7 +8,7 @@
 #
 # What to look at: the answers right after each restart, beside those before. A miss is fine, and an error is not.
 name: only-copies
-tags: [machines, disks, cache]
+tags: [machines, disks, features]
 story: >
   There is one copy of each value, and machines lose their disks. What was on them is gone, and clients must be able to go on with the
   same keys.

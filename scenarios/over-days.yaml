@@ -8,7 +8,7 @@
 #
 # What to look at: which time is too short or too long, and what else takes as long.
 name: over-days
-tags: [clocks, cache]
+tags: [clocks, features]
 story: >
   Values live for days, and locks are held for hours, while clocks slowly drift apart. Nothing may end too early or too late.
 

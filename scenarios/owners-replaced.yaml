@@ -8,7 +8,7 @@
 #
 # What to look at: who owned the key when the copy was made, and who did when it was read.
 name: owners-replaced
-tags: [calm, members, cache]
+tags: [calm, members, features]
 story: >
   The owners of all keys are replaced, and come back later. Programs that keep copies must hear of every change all the time.
 

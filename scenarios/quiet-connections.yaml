@@ -9,7 +9,7 @@
 # What to look at: the time of the late operation, in round trips of 10 ms. Close to 100 ms it waited for a retry. Then look for
 # the last message that it needed, and for what happened when its answer was used.
 name: quiet-connections
-tags: [calm, connections, cache]
+tags: [calm, connections, features]
 story: >
   Nodes talk over connections on which every message takes the same time, and nothing goes wrong. No operation may take
   longer than its policy needs.

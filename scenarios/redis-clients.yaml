@@ -9,7 +9,7 @@
 # What to look at: that a service sees the same promises through Redis as a program that embeds the cache. Writes of which
 # nobody can know (UNCERTAIN) should be few.
 name: redis-clients
-tags: [connections, redis, cache]
+tags: [connections, redis, features]
 story: >
   Services use the cache as Redis clients while machines are cut off, crash and lose their connections. Everything
   that was answered with OK must be there, and clients may repeat a command after the error CLUSTERDOWN.

@@ -10,7 +10,7 @@
 # What to look at: from whom the newcomer has pulled before the change is complete; and what the machine that came
 # back answers (that it is behind, then that it owns nothing).
 name: replace-dead-node
-tags: [members, cache]
+tags: [members, features]
 story: >
   A machine crashes, and a spare one replaces it. Later it returns without knowing this. Everything that it helped to
   confirm must survive without it.

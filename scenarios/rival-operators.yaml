@@ -9,7 +9,7 @@
 #
 # What to look at: "refused-vote" and "finished-change" among the probes, and who proposes which members in which epoch.
 name: rival-operators
-tags: [members, cache]
+tags: [members, features]
 story: >
   Several operators replace machines at the same moment, and some do not wait for the end. Machines restart or are cut off at
   any step of these changes. In the end all must know the same members, and every answer must be right.

@@ -10,7 +10,7 @@
 # What to look at: machines that answer nothing after a restart, in the log with their reason. Give the release that runs
 # in production today with --release old=PATH.
 name: rolling-upgrade-journal
-tags: [machines, disks, upgrades, cache]
+tags: [machines, disks, upgrades, features]
 story: >
   Machines with a journal are upgraded, rolled back and upgraded again, and each release continues the journal of the
   other. Nothing that was confirmed may be lost.

@@ -11,7 +11,7 @@
 # What to look at: give the release that runs in production today with --release old=PATH, its folder or the unpacked
 # package, built. Without it all machines run this release, and what is left is three rolling restarts.
 name: rolling-upgrade
-tags: [machines, upgrades, cache]
+tags: [machines, upgrades, features]
 story: >
   Machines are upgraded, rolled back and upgraded again, one by one, while clients work and other faults happen.
   Clients must never notice which release a machine runs.

@@ -10,7 +10,7 @@
 # What to look at: values that come back, and misses of what was there (`linearizable`, `regular`), values that live too
 # long (`no-expired-hit`). `abd` and `quorum` refuse to compare and set; then such an operation only reads.
 name: short-lives
-tags: [load, cache]
+tags: [load, features]
 story: >
   Values live for less time than some messages take, while clients load, touch and replace them. Replaced values must
   not come back, and values that were touched in time must be there.

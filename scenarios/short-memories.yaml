@@ -9,7 +9,7 @@
 #
 # What to look at: when the last message came to the machine of the wrong read, and what it said.
 name: short-memories
-tags: [network, clocks, cache]
+tags: [network, clocks, features]
 story: >
   Machines remember few of the changes that they have to tell others of. Messages come late, twice and in any order. Nobody may go
   on with a value that was replaced long ago.

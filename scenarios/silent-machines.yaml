@@ -9,7 +9,7 @@
 #
 # What to look at: who was silent when the operation began, and who was suspected when it ended.
 name: silent-machines
-tags: [network, cache]
+tags: [network, features]
 story: >
   Clients count, load and delete many keys at once, while one machine after the other falls silent. Every answer must be
   right, and nothing of what has failed may stay behind.

@@ -9,7 +9,7 @@
 #
 # What to look at: how long each sync took, and what each journal contained at the last power loss.
 name: small-journals
-tags: [everything, machines, disks, members, cache]
+tags: [everything, machines, disks, members, features]
 story: >
   Limits and periods of the cache are small, and machines keep their data on disks that are slow, fail and lose power.
   Clients use everything that the cache can do. What was confirmed must be there.

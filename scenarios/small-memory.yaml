@@ -8,7 +8,7 @@
 #
 # What to look at: the bytes that each machine held, and what it evicted.
 name: small-memory
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   Machines have little memory and evict values, while clients write and delete. A value may be gone at any time, but nobody may
   find an older one, and no machine holds more than it may.

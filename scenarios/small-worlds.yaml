@@ -10,7 +10,7 @@
 #
 # What to look at: "settings" in the summary of a plan, and for which step a fault has waited.
 name: small-worlds
-tags: [everything, machines, members, cache]
+tags: [everything, machines, members, features]
 story: >
   Limits and periods of the cache are small, and faults happen right after steps of its protocol. Clients use everything that
   the cache can do. Every answer must be right.

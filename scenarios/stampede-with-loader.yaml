@@ -12,7 +12,7 @@
 # What to look at: two loads of a key at a time on one machine (`single-flight`), values that come back
 # (`linearizable`), values that live too long (`no-expired-hit`).
 name: stampede-with-loader
-tags: [cache]
+tags: [features]
 story: >
   Popular keys expire again and again in front of a slow source, and all clients load them at once. Each machine must
   load a key once, and no load may overwrite a newer set or delete.

@@ -8,7 +8,7 @@
 #
 # What to look at: which keys a machine still holds when the run ends, and who had confirmed that they have ended.
 name: swept-in-steps
-tags: [machines, members, cache]
+tags: [machines, members, features]
 story: >
   Many keys expire or are deleted, and machines clear them away in small steps, while clients write some of them again. Soon after
   the last one has ended, nothing may be left of them.

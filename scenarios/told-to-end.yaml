@@ -7,7 +7,7 @@
 #
 # What to look at: which machines confirmed the lost write, and when they were told to end.
 name: told-to-end
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   All programs are told to end, one after the other, and start again with empty memory. Whoever has stopped does nothing more,
   and nothing may be lost.

@@ -12,7 +12,7 @@
 # of the values expire just when all clients act, so that reads fall on both sides of the expiry; the others
 # expire at any moment.
 name: ttl-expiry
-tags: [clocks, cache]
+tags: [clocks, features]
 story: >
   Values live between 200 ms and 2 s, and clients read them close to the moment at which they expire. No copy may
   outlive its value, and no older value may come back after it.

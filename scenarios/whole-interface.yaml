@@ -7,7 +7,7 @@
 #
 # What to look at: the message of the operation that got a wrong answer. It names the steps before.
 name: whole-interface
-tags: [calm, cache]
+tags: [calm, features]
 story: >
   Clients use everything that the cache can do, on healthy machines. Every answer must be right.
 

@@ -13,7 +13,7 @@
 # What to look at: "hook.crashpoint" in the event log says where the machine died. The operation that it was
 # serving is indeterminate: follow its value through the reads that come after.
 name: worst-moment
-tags: [machines, cache]
+tags: [machines, features]
 story: >
   Machines crash in the middle of their own code, between two steps that belong together, and restart with empty
   memory. Each operation must have happened completely or not at all.

@@ -8,7 +8,7 @@
 #
 # What to look at: the versions of the write, and what its owners held when it began.
 name: writers-behind
-tags: [clocks, network, cache]
+tags: [clocks, network, features]
 story: >
   The clocks of some machines are behind while all clients write the same few keys. A write that was confirmed must not be lost.
 

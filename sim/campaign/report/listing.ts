@@ -71,12 +71,12 @@ export function renderOverview({ sets, timedFlags, trials, own, policies }: Over
     style.strong(`Sets of scenarios (${command})`),
     ...indented(table, INDENT),
     ...paragraph(
-      "The times were measured with the cache, on one core of a server. A service takes longer.",
+      "The times are of the default policies, on one core of a server. A service takes longer.",
       page,
     ).map(style.faint),
     ...described("Searches in your Node.js service (cache-sim run NAME --system FILE)", trials),
     ...described("Your scenarios (cache-sim run NAME)", own),
-    ...names("Policies of the cache (--policy NAME)", policies, page),
+    ...names("Policies (--policy NAME)", policies, page),
     "",
     ...wrap("cache-sim list --full describes every scenario, policy, fault and invariant.", page.width),
   ];

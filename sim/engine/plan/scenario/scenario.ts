@@ -233,7 +233,7 @@ export const SCENARIO_SETS = {
   general: "general",
   dense: "dense",
   replicas: "replicas",
-  cache: "cache",
+  features: "features",
   fuzz: "fuzz",
 } as const;
 
