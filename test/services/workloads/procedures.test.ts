@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { buildSchema, execute, parse, validate } from "graphql";
+import { buildSchema, execute, graphql, introspectionFromSchema, parse, validate } from "graphql";
 import { expect, test } from "vitest";
 import { graphqlProcedures } from "../../../sim/services/workloads/graphql/graphql-procedures.ts";
-import { readSchema } from "../../../sim/services/workloads/graphql/read-schema.ts";
+import { askForSchema, readSchema } from "../../../sim/services/workloads/graphql/read-schema.ts";
 import { encodeRequest } from "../../../sim/services/workloads/openapi/encode-request.ts";
 import { drawInput } from "../../../sim/services/workloads/openapi/inputs.ts";
 import { procedureRoutes } from "../../../sim/services/workloads/openapi/procedures.ts";
@@ -70,6 +70,38 @@ test("every request is valid, as the reference implementation judges", async () 
     }
   }
 });
+
+test.each(["has isOneOf", "lacks isOneOf", "is refused"])(
+  "an input with @oneOf gets one field if the introspection %s",
+  async (kind) => {
+    const shop = buildSchema(`
+      input Method @oneOf { card: String, transfer: String, voucher: String }
+      type Query { count: Int }
+      type Mutation { pay(method: Method!): Int }`);
+    const served = await askForSchema(
+      async (_, body) => {
+        const source = String(Object(body).query);
+        return kind === "is refused" || (kind === "lacks isOneOf" && source.includes("isOneOf"))
+          ? { status: 400, text: '{"errors":[{"message":"no"}]}', location: undefined }
+          : {
+              status: 200,
+              text: JSON.stringify(await graphql({ schema: shop, source })),
+              location: undefined,
+            };
+      },
+      "/graphql",
+      {
+        start: () => undefined,
+        introspect: async () => (kind === "has isOneOf" ? undefined : introspectionFromSchema(shop)),
+      },
+    );
+    const counts = procedureRoutes(graphqlProcedures(served, "/graphql"), new Set())
+      .filter(({ label }) => label === "mutation pay")
+      .flatMap((route) => [0, 1, 2, 3].map((seed) => encodeRequest(route, drawInput(route, new Map(), seed))))
+      .map(({ body }) => Object.keys(Object(JSON.parse(body ?? "")).variables.method).length);
+    expect(counts).toEqual([1, 1, 1, 1]);
+  },
+);
 
 test("a schema may be spread over files, and a mistake in one has its place", () => {
   const folder = writeProject({

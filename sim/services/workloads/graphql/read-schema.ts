@@ -69,12 +69,24 @@ export const askForSchema = (ask: Ask, path: string, watch: SchemaWatch): Promis
 
 /** @throws WorkloadError */
 export async function introspect(ask: Ask, path: string, watch: SchemaWatch): Promise<IntrospectionQuery> {
-  const query = getIntrospectionQuery({ descriptions: false });
-  const { status, text } = await ask(path, { query });
-  const served = introspected(jsonOf(text));
+  const askWith = (oneOf: boolean): ReturnType<Ask> =>
+    ask(path, { query: getIntrospectionQuery({ descriptions: false, oneOf }) });
+  const served = introspected(jsonOf((await askWith(true)).text));
   if (served !== undefined) return served;
+  // Before graphql 16.9, a server refuses the field `isOneOf`.
+  const { status, text } = await askWith(false);
+  const older = introspected(jsonOf(text));
   // Most servers refuse introspection in production.
   const own = introspected(await watch.introspect((document) => ask(path, { query: document })));
+  if (older !== undefined) {
+    const marked = new Set(
+      own?.__schema.types.flatMap((type) => ("isOneOf" in type && type.isOneOf ? type.name : [])),
+    );
+    const types = older.__schema.types.map((type) =>
+      marked.has(type.name) ? { ...type, isOneOf: true } : type,
+    );
+    return { __schema: { ...older.__schema, types } };
+  }
   if (own !== undefined) return own;
   throw new WorkloadError(
     `the introspection of ${path} got HTTP ${status} ${shortened(text, ANSWER_LENGTH_MAX)}: check the path, or name a file with the option schema`,

@@ -1,4 +1,4 @@
-/** Reads the schema from a running program that refuses introspection. */
+/** Reads the schema from a running program that refuses introspection, or whose introspection lacks `isOneOf`. */
 import type { Modules } from "../../nodejs/program/modules.ts";
 import { onCall, type Watch, watchPackage } from "../watch-package.ts";
 
@@ -9,7 +9,35 @@ export interface SchemaWatch extends Watch {
 
 interface Graphql {
   readonly GraphQLSchema: { readonly prototype: object };
-  introspectionFromSchema(schema: object): unknown;
+  introspectionFromSchema(schema: Schema): {
+    readonly __schema: { readonly types: { readonly name: string }[] };
+  };
+}
+
+interface Definition {
+  readonly directives?: readonly { readonly name: { readonly value: string } }[];
+}
+
+interface Schema {
+  getType(name: string):
+    | {
+        readonly astNode?: Definition | null;
+        readonly extensionASTNodes?: readonly Definition[] | null;
+        readonly extensions?: { readonly oneOf?: unknown } | null;
+      }
+    | undefined;
+}
+
+/** Before graphql 16.9, plugins such as Envelop's enforce `@oneOf`. They find it in the SDL, or among the extensions of a type. */
+function introspectionOf(graphql: Graphql, schema: Schema): unknown {
+  const { __schema } = graphql.introspectionFromSchema(schema);
+  const types = __schema.types.map((type) => {
+    const { astNode, extensionASTNodes, extensions } = schema.getType(type.name) ?? {};
+    const directives = [astNode, ...(extensionASTNodes ?? [])].flatMap((node) => node?.directives ?? []);
+    const isOneOf = Boolean(extensions?.oneOf) || directives.some(({ name }) => name.value === "oneOf");
+    return isOneOf ? { ...type, isOneOf } : type;
+  });
+  return { __schema: { ...__schema, types } };
 }
 
 export function watchSchema(): SchemaWatch {
@@ -20,7 +48,7 @@ export function watchSchema(): SchemaWatch {
       watchPackage(modules, file, "graphql", (exports) => {
         const graphql = exports as Graphql;
         onCall(graphql.GraphQLSchema.prototype, "getQueryType", (schema: object) => {
-          last = () => graphql.introspectionFromSchema(schema);
+          last = () => introspectionOf(graphql, schema as Schema);
         });
       }),
     async introspect(send) {
@@ -28,7 +56,12 @@ export function watchSchema(): SchemaWatch {
       // A server validates each document only once.
       await send(`query Schema${++count} { __typename }`);
       const read = last as (() => unknown) | undefined;
-      return read && (JSON.parse(JSON.stringify(read())) as unknown);
+      try {
+        return read && (JSON.parse(JSON.stringify(read())) as unknown);
+      } catch {
+        // The library refuses a schema that it takes for invalid, though the server may serve it.
+        return undefined;
+      }
     },
   };
 }
