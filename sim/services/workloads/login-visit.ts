@@ -1,5 +1,14 @@
 /** What a browser does during a login: it keeps cookies, and sends a CSRF token back. */
 import { isErrorBody } from "../calls/error-body.ts";
+import {
+  cookieHeader,
+  type CookieJar,
+  cookiesFor,
+  cookiesOf,
+  headersFor,
+  keepCookies,
+  withCookies,
+} from "./cookies.ts";
 import { jsonOf, leavesOf } from "./openapi/json.ts";
 
 export interface LoginAnswer {
@@ -12,8 +21,8 @@ export interface LoginAnswer {
 }
 
 export interface LoginVisit {
-  /** The fixed headers, the cookies and the CSRF token. */
-  headers(): Record<string, string>;
+  /** The fixed headers, the cookies and the CSRF token, for `headersFor`. */
+  headers(): Readonly<Record<string, string>>;
   /** Posts if there is a body. */
   send(path: string, body?: object, isForm?: boolean): Promise<LoginAnswer>;
   /** @returns whether the page or its cookies have a token */
@@ -28,14 +37,14 @@ export function createLoginVisit(
   { url, fetch, signal }: { url: string; fetch: typeof globalThis.fetch; signal: AbortSignal },
   fixed: Readonly<Record<string, string>> = {},
 ): LoginVisit {
-  const cookies = new Map<string, string>();
+  const cookies: CookieJar = new Map();
   let csrf: { readonly header: string; readonly field?: string; readonly token: string } | undefined;
 
-  const headers = (): Record<string, string> => ({
-    ...fixed,
-    ...(cookies.size > 0 && { cookie: [...cookies].map((pair) => pair.join("=")).join("; ") }),
-    ...(csrf && { [csrf.header]: csrf.token }),
-  });
+  const headers = (): Readonly<Record<string, string>> =>
+    withCookies(
+      { ...fixed, ...(csrf && { [csrf.header]: csrf.token }) },
+      (target) => cookieHeader(cookies, target) || cookiesOf(fixed)(target),
+    );
 
   async function send(path: string, fields?: object, isForm = false, hasMoved = false): Promise<LoginAnswer> {
     const form = { ...fields, ...(csrf?.field !== undefined && { [csrf.field]: csrf.token }) };
@@ -43,7 +52,7 @@ export function createLoginVisit(
     const method = fields === undefined ? "GET" : "POST";
     const response = await fetch(path.startsWith("/") ? url + path : path, {
       method,
-      headers: { ...(fields && { "content-type": type }), ...headers() },
+      headers: { ...(fields && { "content-type": type }), ...headersFor(headers(), path) },
       ...(fields && { body: isForm ? String(new URLSearchParams(form)) : JSON.stringify(fields) }),
       // The cookies of a redirect would be lost.
       redirect: "manual",
@@ -51,7 +60,8 @@ export function createLoginVisit(
     });
     const { status } = response;
     const text = await response.text();
-    keepCookies(cookies, response.headers);
+    // A login is for all routes, so a cookie that names no path is too.
+    keepCookies(cookies, response.headers, "/");
     const location = response.headers.get("location");
     const target = location === null ? "" : targetOf(location, url + path);
     if ((status === 307 || status === 308) && !hasMoved) return send(target, fields, isForm, true);
@@ -75,7 +85,10 @@ export function createLoginVisit(
     const [field, token] =
       named.find(([name]) => isAccepted && (CSRF.test(name) || (CSRF.test(path) && name === "token"))) ?? [];
     // `_csrf` holds the secret from which tokens are made.
-    const [name = "", value] = [...cookies].find(([each]) => CSRF.test(each) && each !== "_csrf") ?? [];
+    const { name = "", value } =
+      cookiesFor(cookies).find(
+        (each) => CSRF.test(each.name) && each.name !== "_csrf" && each.value !== "",
+      ) ?? {};
     if (field !== undefined) csrf = { header: "x-csrf-token", field, token: String(token) };
     else if (value !== undefined)
       csrf = {
@@ -86,23 +99,6 @@ export function createLoginVisit(
   }
 
   return { headers, send, fetchCsrf };
-}
-
-/** A cookie that is removed has an empty value. Domains, paths and `Secure` do not count: there is only the one service. */
-export function cookiesIn(headers: readonly (readonly [string, string])[]): [name: string, value: string][] {
-  return headers
-    .flatMap(([name, value]) => (name === "set-cookie" ? value.split("\n") : []))
-    .map((line) => {
-      const [, name = "", value = ""] = /^\s*([^=;]*)=?([^;]*)/.exec(line) ?? [];
-      return [name, /;\s*(?:max-age=(?:0|-)|expires=[^;]* 19\d\d )/i.test(line) ? "" : value];
-    });
-}
-
-export function keepCookies(jar: Map<string, string>, headers: Headers): void {
-  for (const [name, value] of cookiesIn([...headers])) {
-    if (value === "") jar.delete(name);
-    else jar.set(name, value);
-  }
 }
 
 /** How a form is answered, whether it was accepted or not. */

@@ -1,4 +1,5 @@
 /** The most common `login`: post a password, and send back the token or the cookies of the response. */
+import { cookiesOf, withCookies } from "./cookies.ts";
 import type { OpenapiSettings } from "./declarations.ts";
 import { createLoginVisit, type LoginAnswer, type LoginVisit, targetOf } from "./login-visit.ts";
 import { fieldsOf, isObject, leavesOf, listOf, textOf } from "./openapi/json.ts";
@@ -103,8 +104,10 @@ export function withToken(
   if (token === undefined) return headers;
   const [name = "", form = "*"] = header.split(/: */);
   const value = form.replace("*", () => token);
-  const { cookie } = headers;
-  return { ...headers, [name]: name === "cookie" && cookie !== undefined ? `${cookie}; ${value}` : value };
+  const cookieOf = cookiesOf(headers);
+  return name === "cookie"
+    ? withCookies(headers, (target) => [cookieOf(target), value].filter(Boolean).join("; "))
+    : withCookies({ ...headers, [name]: value }, cookieOf);
 }
 
 function withOtherName(body: object): object {

@@ -1,6 +1,7 @@
 /** Sends the requests with which `init` explores a simulated program. They are drawn and encoded as those of `routes()` will be. */
 import type { Client } from "../../workloads/generated-workload.ts";
 import { waitUntilListening } from "../../workloads/listening.ts";
+import { headersFor } from "../../workloads/cookies.ts";
 import { isFormRedirect } from "../../workloads/login-visit.ts";
 import { encodeRequest, pathOf } from "../../workloads/openapi/encode-request.ts";
 import { drawInput } from "../../workloads/openapi/inputs.ts";
@@ -60,7 +61,7 @@ export function createCaller(client: Client, machine: string, port: number, read
   ): Promise<Answer> {
     let answer: Omit<Answer, "reads"> = { status: 0, text: "" };
     try {
-      const headers = { ...init.headers, ...caller.credentials };
+      const headers = { ...init.headers, ...headersFor(caller.credentials, target) };
       const response = await fetch(caller.url + target, { ...init, headers, redirect: "manual" });
       const location = response.headers.get("location") ?? undefined;
       answer = { status: response.status, text: await response.text(), location };

@@ -1,6 +1,7 @@
 /** Tries one way to log in after another, and keeps the one that opens most of the guarded routes. */
 import { isDeepStrictEqual } from "node:util";
 import type { OpenapiSettings } from "../../workloads/declarations.ts";
+import { cookiesOf, withCookies } from "../../workloads/cookies.ts";
 import { createLoginVisit, LOGIN_PAGE } from "../../workloads/login-visit.ts";
 import { fieldsOf, isObject, mapFields } from "../../workloads/openapi/json.ts";
 import { loginFetch } from "../../workloads/openapi/login-fetch.ts";
@@ -241,7 +242,7 @@ const callOf = ({ caller: { url, client, fetch }, routes }: Search) => ({
 
 async function tryOwn(search: Search, own: NonNullable<LoginLeads["own"]>): Promise<void> {
   try {
-    await rate(search, {}, Object.fromEntries(await credentialsOf(own, callOf(search))));
+    await rate(search, {}, await credentialsOf(own, callOf(search)));
   } catch (error) {
     search.refused = { problem: String(fieldsOf(error)["message"] ?? error) };
   }
@@ -323,7 +324,7 @@ async function trySettings(
   let best: Tried | undefined;
   for (const header of new Set(headers)) {
     const login = { settings: { ...settings, ...(header !== undefined && { header }) }, isPrivate };
-    const tried = await rate(search, login, withToken(others, token, header));
+    const tried = await rate(search, login, withToken(withCookies(others, cookiesOf(given)), token, header));
     if (best === undefined || tried.score > best.score) best = tried;
     if (tried.score > Math.max(search.guards.length, fixed?.score ?? 0) || search.guards.length === 0) break;
   }

@@ -1,4 +1,5 @@
 /** Finds where the operations of a running program are listed: in a description, a GraphQL schema, a tRPC router, or its framework. */
+import { headersFor } from "../../workloads/cookies.ts";
 import type { Ask } from "../../workloads/openapi/served-description.ts";
 import type { Caller } from "./caller.ts";
 import { ABOUT_DOCS, chooseDescription, type Description, servedDescription } from "./descriptions.ts";
@@ -33,7 +34,10 @@ export async function findOperations(caller: Caller, leads: Leads, chosen?: stri
   const ask: Ask = async (target, body) => {
     try {
       const response = await caller.fetch(caller.url + target, {
-        headers: { ...caller.credentials, ...(body && { "content-type": "application/json" }) },
+        headers: {
+          ...headersFor(caller.credentials, target),
+          ...(body && { "content-type": "application/json" }),
+        },
         ...(body && { method: "POST", body: JSON.stringify(body) }),
         redirect: "manual",
       });

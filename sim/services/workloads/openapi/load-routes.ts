@@ -16,6 +16,7 @@ import { type Procedure, procedureRoutes } from "./procedures.ts";
 import { readDescription } from "./read-description.ts";
 import { type Route, routesOf } from "./routes.ts";
 import { type Ask, findDescription } from "./served-description.ts";
+import { headersFor } from "../cookies.ts";
 import { credentialsOf } from "./session.ts";
 
 interface Sources {
@@ -82,10 +83,10 @@ function askService<T>(
   async function asUser({ declared, fetch, timeout }: Client): Promise<T> {
     const { login } = (declared as { readonly $openapi: OpenapiSettings }).$openapi;
     const call = { url, fetch, signal: timeout(3 * TIMEOUT_MS_MIN) };
-    const credentials = await credentialsOf(login, call).catch(() => []);
+    const credentials = await credentialsOf(login, call).catch(() => ({}));
     return work(async (target, body) => {
       const response = await fetch(url + target, {
-        headers: { ...Object.fromEntries(credentials), ...(body && { "content-type": "application/json" }) },
+        headers: { ...headersFor(credentials, target), ...(body && { "content-type": "application/json" }) },
         ...(body && { method: "POST", body: JSON.stringify(body) }),
         redirect: "manual",
         signal: timeout(TIMEOUT_MS_MIN),

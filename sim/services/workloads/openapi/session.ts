@@ -1,4 +1,5 @@
 /** The requests of one run. All clients act as one user, so whatever one of them creates is read with the same rights. */
+import { cookiesOf, headersFor, withCookies } from "../cookies.ts";
 import type { OpenapiSettings } from "../declarations.ts";
 import type { Client } from "../generated-workload.ts";
 import { encodeRequest, pathOf } from "./encode-request.ts";
@@ -57,7 +58,7 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
   const earlierMs = (memory.lastMs ?? 0) + 1 - client.nowMs();
   const nowMs = (): number => (memory.lastMs = earlierMs + client.nowMs());
   const urlOf = ({ machine }: Caller): string => `http://${machine}:${api.port}`;
-  let credentials: [string, string][] | undefined = login === undefined ? [] : undefined;
+  let credentials: Credentials | undefined = login === undefined ? {} : undefined;
   let loggingIn: { readonly done: Promise<void>; readonly signal: AbortSignal } | undefined;
   /** A route such as `POST /login` answers 401 to fresh credentials too. */
   const unauthorized = new Set<Route>();
@@ -99,7 +100,7 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
     };
     exchanges.push(exchange);
     const named = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value] as const);
-    const given = (credentials ?? []).map(([name, value]) => {
+    const given = Object.entries(headersFor(credentials ?? {}, target)).map(([name, value]) => {
       const hasBoth = name === "cookie" && headers["cookie"] !== undefined;
       return [name, hasBoth ? `${value}; ${headers["cookie"]}` : value] as const;
     });
@@ -154,12 +155,13 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
 }
 
 type Login = NonNullable<OpenapiSettings["login"]>;
+type Credentials = Readonly<Record<string, string>>;
 
-/** The headers that `login` returns, with their names in lower case. */
+/** The headers that `login` returns, with their names in lower case, for `headersFor`. */
 export async function credentialsOf(
   login: Login | undefined,
   call: Parameters<Login>[0],
-): Promise<[string, string][]> {
+): Promise<Credentials> {
   const headers: unknown = login === undefined ? {} : await login(call);
   const entries =
     Symbol.iterator in fieldsOf(headers) ? [...(headers as Headers)] : Object.entries(fieldsOf(headers));
@@ -167,7 +169,8 @@ export async function credentialsOf(
     throw new Error('expected it to return headers, such as { authorization: "..." }');
   const missing = entries.find(([, value]) => /^$|\b(?:undefined|null)$/.test(textOf(value)));
   if (missing !== undefined) throw new Error(`the header "${missing[0]}" lacks its value`);
-  return entries.map(([name, value]) => [name.toLowerCase(), textOf(value)]);
+  const named = Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), textOf(value)]));
+  return withCookies(named, cookiesOf(Symbol.iterator in headers ? named : headers));
 }
 
 async function readResponse(response: Response, exchange: Exchange, { mismatchOf }: Api): Promise<void> {

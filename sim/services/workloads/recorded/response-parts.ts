@@ -3,7 +3,8 @@ import { unescape } from "node:querystring";
 import { Parser } from "htmlparser2";
 import { isErrorBody } from "../../calls/error-body.ts";
 import { graphqlStatus } from "../../calls/procedure-calls.ts";
-import { cookiesIn, CSRF } from "../login-visit.ts";
+import { cookiesIn } from "../cookies.ts";
+import { CSRF } from "../login-visit.ts";
 import { type Fields, fieldsOf, leavesOf, parsedJson } from "../openapi/json.ts";
 import { embeddedValues, type Texts } from "./embedded-values.ts";
 import { graphqlOf, type HttpRequest, isGenerated, isRead } from "./http-request.ts";
@@ -75,7 +76,9 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
   const parts: Parts = {
     ...ofBody,
     header: Object.fromEntries(headers.filter(([name]) => !USUAL_HEADER.test(name))),
-    cookie: Object.fromEntries(cookiesIn(headers).map(([name, value]) => [name, unescape(value)])),
+    cookie: Object.fromEntries(
+      cookiesIn(headers).map(({ name, value, isRemoved }) => [name, isRemoved ? "" : unescape(value)]),
+    ),
     location: location && Object.fromEntries([...location.searchParams, ...namedSegments(location.pathname)]),
     sent: request.body ?? request.query,
     request: isRead(request) ? undefined : requestPart(request),

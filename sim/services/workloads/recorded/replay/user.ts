@@ -2,9 +2,18 @@
 import { unescape } from "node:querystring";
 import { givenSecrets } from "../../../../engine/text/secrets.ts";
 import { shortened } from "../../../../engine/text/shortened.ts";
+import {
+  cookieHeader,
+  type CookieJar,
+  cookiesFor,
+  cookiesOf,
+  headersFor,
+  keepCookies,
+  withCookies,
+} from "../../cookies.ts";
 import type { OpenapiSettings } from "../../declarations.ts";
 import type { Client } from "../../generated-workload.ts";
-import { keepCookies, LOGIN_PAGE } from "../../login-visit.ts";
+import { LOGIN_PAGE } from "../../login-visit.ts";
 import { errorText } from "../../openapi/exchange.ts";
 import type { HttpRequest } from "../http-request.ts";
 import { isRefusal, type Reply, replyOf } from "../response-parts.ts";
@@ -44,7 +53,7 @@ export interface Sent {
 }
 
 interface Session {
-  readonly cookies: Map<string, string>;
+  readonly cookies: CookieJar;
   readonly tokens: Map<string, unknown>;
 }
 
@@ -163,9 +172,8 @@ export class User {
         return asked();
       },
     });
-    this.state.headers = Object.fromEntries(
-      Object.entries(headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]),
-    );
+    const named = Object.entries(headers ?? {}).map(([name, value]) => [name.toLowerCase(), value] as const);
+    this.state.headers = withCookies(Object.fromEntries(named), cookiesOf(headers ?? {}));
   }
 
   async sendToSignIn(template: Template, caller: Caller): Promise<Sent> {
@@ -226,8 +234,8 @@ export class User {
     const current = withNewestVersions(this.state.versions, template, input, planned);
     const request = current === input ? planned : fill(current);
     const { target, headers, body } = encoded(request);
-    const given = step.account === VISITOR ? {} : this.state.headers;
-    const cookie = [headers["cookie"], given["cookie"], ...[...session.cookies].map((pair) => pair.join("="))]
+    const given = step.account === VISITOR ? {} : headersFor(this.state.headers, target);
+    const cookie = [headers["cookie"], given["cookie"], cookieHeader(session.cookies, target)]
       .filter(Boolean)
       .join("; ");
     let reply: Reply;
@@ -249,7 +257,7 @@ export class User {
       reply = replyOf(request, raw);
       // A visitor who signs up stays a visitor.
       if (keepsSession && (step.account !== VISITOR || template.isRead)) {
-        keepCookies(session.cookies, response.headers);
+        keepCookies(session.cookies, response.headers, target);
         this.noteTokens(template, reply, this.service.templates.values());
         if (!isRefusal(reply))
           noteVersions(this.state.versions, this.service.templates.values(), request, reply.parts);
@@ -364,8 +372,11 @@ export class User {
     const sessions = [step.account, this.stepOf(content.step)?.account ?? step.account].map((account) =>
       this.sessionOf(account),
     );
+    // A page reads the cookie for its own path, which the request need not share.
+    const cookieIn = (jar: CookieJar): string =>
+      [...cookiesFor(jar, step.path), ...cookiesFor(jar)].find((each) => each.name === name)?.value ?? "";
     const values = sessions.map(({ cookies, tokens }) =>
-      part === "cookie" ? unescape(cookies.get(name) ?? "") : tokens.get(this.tokenKey(content)),
+      part === "cookie" ? unescape(cookieIn(cookies)) : tokens.get(this.tokenKey(content)),
     );
     return values.find(Boolean) ?? this.linked(content) ?? "";
   }
