@@ -72,6 +72,7 @@ export {
   tests,
   type TestsSettings,
 } from "../../services/workloads/declarations.ts";
+export { parseEnvFile } from "../../engine/files/env-file.ts";
 export { passwordLogin, type PasswordLoginSettings } from "../../services/workloads/password-login.ts";
 export {
   graphql,

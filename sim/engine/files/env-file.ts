@@ -20,6 +20,19 @@ export function readUserText(path: string, name: string): string {
   }
 }
 
+/**
+ * The variables of an env file, whatever program saved it: UTF-8 or UTF-16, with or without a byte order mark. Nothing is expanded.
+ *
+ * @throws Error if the bytes are no text. Its message shows nothing of them
+ */
+export function parseEnvFile(bytes: Uint8Array): Record<string, string> {
+  try {
+    return parse(decodeText(bytes));
+  } catch (error) {
+    throw error instanceof TextError ? new UnreadableError(error.describe("env file")) : error;
+  }
+}
+
 /** `${NAME}` stands for another variable of the file. Any other `$` stays, since passwords have them. @throws UnreadableError */
 export function readEnvFile(path: string, name: string): Record<string, string> {
   const values = new Map(Object.entries(parse(readUserText(path, name))));

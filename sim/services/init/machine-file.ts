@@ -146,17 +146,16 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
     `// Without these, races and partial failures are only warnings.\nchecks: ${literal({ [NO_RACES]: "fail", [ALL_OR_NONE]: "fail", [NO_DUPLICATE_EFFECTS]: "fail" })}`,
   ]);
   const shares = isShared ? `\nconst settings = ${literal(shared)};\n` : "";
+  const hasSecrets = (shares + system).includes(`${SECRETS}.`);
+  if (hasSecrets) imports.add("parseEnvFile");
   const secrets = `import { readFileSync } from "node:fs";
-import { parseEnv } from "node:util";
 
 // Git ignores this file. Another checkout needs a copy of it, or the same answers to init.
-const ${SECRETS} = parseEnv(
-  readFileSync(new URL(${quoted(secretsFileOf(file))}, import.meta.url), "utf8"),
-)${/\.[cm]?ts$/.test(file) ? " as Record<string, string>" : ""};
+const ${SECRETS} = parseEnvFile(readFileSync(new URL(${quoted(secretsFileOf(file))}, import.meta.url)));
 `;
   return `// Change what is not as in production, and run: npx cache-sim run --system ./${file}
 import { ${[...imports].toSorted().join(", ")} } from "cache-sim/node";
-${(shares + system).includes(`${SECRETS}.`) ? secrets : ""}${shares}
+${hasSecrets ? secrets : ""}${shares}
 export const system = defineSystem(${system});
 `;
 }

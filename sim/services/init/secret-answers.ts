@@ -1,6 +1,5 @@
 /** Keeps the secrets among the user's answers out of the machine file, in a file beside it that git ignores. */
-import { parseEnv } from "node:util";
-import { readUserText } from "../../engine/files/env-file.ts";
+import { parseEnvFile, readUserText } from "../../engine/files/env-file.ts";
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
 import { isSetting } from "../../engine/text/secret-names.ts";
 import { mapLeaves } from "../../engine/text/secrets.ts";
@@ -139,7 +138,7 @@ export function keepRecordedValues(path: string, values: string): void {
 /** @param file the machine file, from `root` */
 export function keptSecrets(root: string, file: string): Variables {
   const path = join(root, secretsFileOf(file));
-  return isFile(path) ? (parseEnv(readUserText(path, path)) as Variables) : {};
+  return isFile(path) ? parseEnvFile(Buffer.from(readUserText(path, path))) : {};
 }
 
 /** Adds them to those that are there. @param file the machine file, from `root` @throws InitError */
@@ -150,7 +149,7 @@ export function keepSecrets(root: string, file: string, secrets: Variables): voi
   const lines = Object.entries(all).map(([name, value]) => {
     const line = ["'", "`", '"', ""]
       .map((quote) => `${name}=${quote}${value}${quote}\n`)
-      .find((each) => Reflect.get(parseEnv(each), name) === value);
+      .find((each) => parseEnvFile(Buffer.from(each))[name] === value);
     if (line === undefined)
       throw new InitError(
         `${name} has all three kinds of quotes, which an env file cannot hold: use another value`,

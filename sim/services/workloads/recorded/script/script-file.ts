@@ -4,6 +4,7 @@ import { z } from "zod";
 import { didYouMean } from "../../../../engine/text/suggest.ts";
 import { settingsOf, WorkloadError } from "../../generated-workload.ts";
 import { ENCODINGS, labelOf } from "../http-request.ts";
+import { asWritten } from "./written-values.ts";
 import { MAIN_ACCOUNT, placeholderOf, placeholdersIn, type Step, uniqueName } from "./script.ts";
 
 const HEADING = ` The requests of recorded(), in an order in which they work. Each user sends those of signIn first.
@@ -95,7 +96,8 @@ export function parseScript(text: string): Step[] {
       : error.message.replace(/ at line \d.*/s, "");
     throw new WorkloadError(`line ${line}: ${problem}`);
   }
-  const { signIn, requests } = settingsOf(fileSchema, document.toJS());
+  const texts = parseDocument(text, { logLevel: "silent", stringKeys: true, schema: "failsafe" });
+  const { signIn, requests } = settingsOf(fileSchema, asWritten(document.toJS(), texts.toJS()));
   const entries = [...(signIn ?? []), ...(requests ?? [])];
   const taken = new Set(entries.flatMap(({ name }) => name ?? []));
   const steps: Step[] = [];
@@ -105,7 +107,7 @@ export function parseScript(text: string): Step[] {
     const request = {
       method,
       path,
-      query: { ...Object.fromEntries(new URLSearchParams(search)), ...entry.query },
+      query: { ...queryOf(search), ...entry.query },
       headers: Object.fromEntries(
         Object.entries(entry.headers).map(([name, value]) => [name.toLowerCase(), value]),
       ),
@@ -135,6 +137,13 @@ export function parseScript(text: string): Step[] {
     });
   }
   return steps;
+}
+
+function queryOf(search: string | undefined): Record<string, string | string[]> {
+  const pairs = new URLSearchParams(search);
+  return Object.fromEntries(
+    [...pairs].map(([name, value]) => [name, pairs.getAll(name).length > 1 ? pairs.getAll(name) : value]),
+  );
 }
 
 function problemOf(text: string, earlier: readonly string[]): string | undefined {

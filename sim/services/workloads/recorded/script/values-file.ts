@@ -1,5 +1,6 @@
 /** The file beside a file of requests that has the recorded values of its placeholders. Git ignores it, so it may be missing. */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
+import { readUserText, UnreadableError } from "../../../../engine/files/env-file.ts";
 import { WorkloadError } from "../../generated-workload.ts";
 import { isId, isObject, parsedJson } from "../../openapi/json.ts";
 import type { RecordedValues } from "./script.ts";
@@ -18,7 +19,12 @@ export const valuesText = (recorded: ReadonlyMap<string, RecordedValues>): strin
 export function readValues(requestsFile: string): Map<string, RecordedValues> {
   const path = valuesFileOf(requestsFile);
   if (!existsSync(path)) return new Map();
-  const data = parsedJson(readFileSync(path, "utf8"));
+  let data: unknown;
+  try {
+    data = parsedJson(readUserText(path, path));
+  } catch (error) {
+    throw error instanceof UnreadableError ? new WorkloadError(error.message) : error;
+  }
   if (!isObject(data) || !Object.values(data).every(isValues))
     throw new WorkloadError(`${path} is damaged: delete it, or run init --from again`);
   return new Map(Object.entries(data as Record<string, RecordedValues>));

@@ -1,0 +1,65 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { parseEnvFile } from "../../../sim/engine/files/env-file.ts";
+import { encoded } from "../../../sim/services/workloads/recorded/replay/template.ts";
+import { parseScript, scriptText } from "../../../sim/services/workloads/recorded/script/script-file.ts";
+import { readValues } from "../../../sim/services/workloads/recorded/script/values-file.ts";
+import { defined } from "../../support/defined.ts";
+import { writeProject } from "../../support/project.ts";
+
+const stepsOf = (fields: string, request = "POST /a") =>
+  parseScript(`requests:\n  - request: ${request}\n    ${fields.replaceAll("\n", "\n    ")}\n`);
+const sent = (fields: string, request?: string) => encoded(defined(stepsOf(fields, request)[0]));
+
+test.each(
+  "01234 1e3 0x10 0o17 1.10 1.0 -0 +4860123 9007199254740993 .inf 12e999 True false null ~ 7".split(" "),
+)("%s is sent as it is written", (value) => {
+  const pair = `v=${encodeURIComponent(value)}`;
+  expect(
+    sent(`query: { v: ${value} }\nheaders: { v: ${value} }\nform: { v: [${value}, ${value}] }`),
+  ).toMatchObject({
+    target: `/a?${pair}`,
+    headers: { v: value },
+    body: `${pair}&${pair}`,
+  });
+  expect(Buffer.from(defined(sent(`multipart: { v: ${value} }`).body)).toString()).toContain(
+    `\r\n\r\n${value}\r\n`,
+  );
+  expect(sent(`text: ${value}`).body).toBe(value);
+  const steps = stepsOf(`form: { v: ${value} }`);
+  expect(parseScript(scriptText(steps))).toEqual(steps);
+});
+
+test("an empty field is empty, an alias keeps its digits, and a name may repeat after the path", () => {
+  expect(sent("query: { a: &zip 007 }\nform:\n  note:\n  zip: *zip", "POST /a/01?t=1&t=02")).toMatchObject({
+    target: "/a/01?t=1&t=02&a=007",
+    body: "note=&zip=007",
+  });
+});
+
+test("in JSON, what is no JSON number is a string", () => {
+  const list = "[01234, +4860123, 0x10, 9007199254740993, .nan, 1.10, 1e3, -2, 0, true, ~]";
+  const json = '["01234","+4860123","0x10","9007199254740993",".nan",1.1,1000,-2,0,true,null]';
+  expect(sent(`json: ${list}`).body).toBe(json);
+  expect(sent(`query: { input: { a: ${list} } }`).target).toBe(
+    `/a?input=${encodeURIComponent(`{"a":${json}}`)}`,
+  );
+});
+
+const SAVED: [string, (text: string) => Buffer][] = [
+  ["a byte order mark", (text) => Buffer.from(`\uFEFF${text}`)],
+  ["UTF-16 and CRLF", (text) => Buffer.from(`\uFEFF${text.replaceAll("\n", "\r\n")}`, "utf16le")],
+  ["lines of spaces", (text) => Buffer.from(` \t\n${text.replaceAll("\n", " \n  \n")}`)],
+];
+
+test.each(SAVED)("the private files beside a machine file may have %s", (_, save) => {
+  expect(parseEnvFile(save("A='pä$s#'\nB='${A}'\nC=3\n"))).toEqual({ A: "pä$s#", B: "${A}", C: "3" });
+  const folder = writeProject({ ".cache-sim/a.json": "" });
+  writeFileSync(join(folder, ".cache-sim/a.json"), save('{"post":\n["ä"]}\n'));
+  expect(readValues(join(folder, "a.yaml"))).toEqual(new Map([["post", ["ä"]]]));
+});
+
+test("an env file in another encoding is refused with the place", () => {
+  expect(() => parseEnvFile(Buffer.from("A=1\nB=pä\n", "latin1"))).toThrow("env file:2:4: not UTF-8 text");
+});
