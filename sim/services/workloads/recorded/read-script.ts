@@ -25,9 +25,12 @@ export async function readScript(
   { name, env = {}, host }: ScriptOptions,
 ): Promise<Script> {
   const selector = new Selector();
+  const leftOut: string[] = [];
   const text =
     typeof source === "string"
-      ? await readRecording(source, name, selector.add)
+      ? await readRecording(source, name, selector.add, (problem) =>
+          leftOut.push(`left out of ${name}, ${problem}`),
+        )
       : source.forEach(selector.add);
   try {
     const script =
@@ -45,9 +48,11 @@ export async function readScript(
           "; ",
         ),
       );
-    return script;
+    return { ...script, notes: [...leftOut, ...script.notes] };
   } catch (error) {
-    throw error instanceof WorkloadError ? new WorkloadError(`${name}: ${error.message}`) : error;
+    throw error instanceof WorkloadError
+      ? new WorkloadError([`${name}: ${error.message}`, ...leftOut].join("; "))
+      : error;
   }
 }
 

@@ -1,12 +1,13 @@
 /** Reads a recording, whatever its format and its name. */
 import { createReadStream, readFileSync, statSync } from "node:fs";
-import { decodeStream, TextError } from "@phyxius/text";
+import { decodeStream, decodeText, TextError } from "@phyxius/text";
 import { unpack } from "../../../../engine/files/unpack.ts";
 import { WorkloadError } from "../../generated-workload.ts";
 import { parsedJson } from "../../openapi/json.ts";
 import { type Attachments, BODY_BYTES_MAX, readHar } from "./har.ts";
 import type { RecordedRequest } from "./recorded-request.ts";
-import { basename, dirname, join } from "../../../nodejs/host/paths.ts";
+import { readInput, statInput } from "../../../nodejs/files/inputs.ts";
+import { basename, dirname, join, resolve } from "../../../nodejs/host/paths.ts";
 
 const MB = 1_000_000;
 const HAR_BYTES_MAX = 500 * MB;
@@ -19,6 +20,7 @@ const SNIFF_LENGTH = 4096;
  * Calls `onRequest` with each request of a HAR file (also in a zip or gzip file), of `curl` commands or of a Postman collection.
  *
  * @param name for messages, which show nothing of the content
+ * @param onLeftOut is told of each line that is not understood
  * @returns its text instead, if it is a file of requests such as `init` writes
  * @throws WorkloadError
  */
@@ -26,6 +28,7 @@ export async function readRecording(
   path: string,
   name: string,
   onRequest: (request: RecordedRequest) => void,
+  onLeftOut: (problem: string) => void,
 ): Promise<string | undefined> {
   try {
     if (statSync(path).size > HAR_BYTES_MAX) throw tooLarge(HAR_BYTES_MAX);
@@ -51,7 +54,10 @@ export async function readRecording(
     }
     if (text.length >= TEXT_BYTES_MAX) throw tooLarge(TEXT_BYTES_MAX);
     if (/^["']?(?:requests|signIn)["']? *:/m.test(text)) return text;
-    for (const request of await requestsIn(text)) onRequest(request);
+    const { requests, leftOut = [] } = await requestsIn(text, dirname(path));
+    if (requests.length === 0 && leftOut.length > 0) throw new WorkloadError(leftOut.join("; "));
+    for (const request of requests) onRequest(request);
+    for (const problem of leftOut) onLeftOut(problem);
     return undefined;
   } catch (error) {
     if (error instanceof TextError) throw new WorkloadError(error.describe(name));
@@ -66,20 +72,43 @@ const tooLarge = (limit: number): WorkloadError =>
     `it is larger than the limit of ${limit / MB} MB: record less, or export only the requests to the service`,
   );
 
-async function requestsIn(text: string): Promise<RecordedRequest[]> {
-  if (/^\s*[[{]/.test(text)) {
+async function requestsIn(
+  text: string,
+  folder: string,
+): Promise<{ requests: RecordedRequest[]; leftOut?: string[] }> {
+  const hasCurl = /\bcurl\b/i.test(text);
+  // A script may begin with a test or a block.
+  if ((hasCurl ? /^[\s[]*\{\s*"/ : /^\s*[[{]/).test(text)) {
     const document = parsedJson(text);
     if (document === undefined)
       throw new WorkloadError("it is no valid JSON, or it is cut off: export it again");
-    return (await import("./postman.ts")).parsePostman(document);
+    return { requests: (await import("./postman.ts")).parsePostman(document) };
   }
-  if (/\bcurl(?:\.exe)?\s/.test(text)) return (await import("./curl.ts")).parseCurl(text);
+  if (hasCurl)
+    return (await import("./curl.ts")).readCurl(
+      text,
+      (name) => namedFile(resolve(folder, name)) ?? namedFile(resolve(name)),
+    );
   if (text.trim() === "") throw new WorkloadError("it is empty");
   throw new WorkloadError(
     /Invoke-WebRequest|\bfetch\(/.test(text)
       ? 'in the browser, choose "Copy as cURL" in place of PowerShell or fetch'
       : "expected a HAR file, curl commands, a Postman collection, or the requests that init writes",
   );
+}
+
+/** One that a script names, as in `-d @body.json`. */
+function namedFile(path: string): string | undefined {
+  let bytes: Buffer | undefined;
+  try {
+    const found = statInput(path);
+    if (found?.isFile() !== true || found.size > BODY_BYTES_MAX) return undefined;
+    bytes = readInput(path);
+    // Line ends are a part of a body, so only what Windows has marked or encoded is converted.
+    return bytes.includes(0) || bytes[0] === 0xef ? decodeText(bytes) : bytes.toString();
+  } catch {
+    return bytes?.toString().replaceAll("\0", "\uFFFD");
+  }
 }
 
 async function* following(first: string, rest: AsyncIterable<string>): AsyncGenerator<string> {

@@ -34,6 +34,9 @@ export function createUnknowns(): (variable: string) => string {
 export const isUnknown = (value: unknown): boolean =>
   Number(value) >= UNKNOWN_FIRST && Number(value) < UNKNOWN_FIRST + UNKNOWN_COUNT_MAX;
 
+/** Whether one of them stands anywhere in the text. */
+export const hasUnknown = (text: string): boolean => /987650000\d{6}/.test(text);
+
 /** Completes an address that has no scheme, or that has a variable for its host or port. Undefined if it is none. */
 export function absoluteUrl(address: string): string | undefined {
   const [, scheme = "http", host = "", rest = ""] =

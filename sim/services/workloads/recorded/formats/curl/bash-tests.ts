@@ -1,0 +1,62 @@
+/** Decides the conditions of bash, as far as their values are known. */
+import type { TestExpression } from "unbash";
+import { computed, isOpen, patternOf, type Scope, textOf } from "./bash-words.ts";
+
+/** Whether a command succeeds. Undefined if only a real run would show it. */
+export type Status = boolean | undefined;
+
+export const not = (status: Status): Status => (status === undefined ? undefined : !status);
+
+export const joined = (isAnd: boolean, all: readonly Status[]): Status =>
+  all.includes(!isAnd) ? !isAnd : all.includes(undefined) ? undefined : isAnd;
+
+const COMPARISONS: Readonly<Record<string, string>> = {
+  "-eq": "==",
+  "-ne": "!=",
+  "-lt": "<",
+  "-le": "<=",
+  "-gt": ">",
+  "-ge": ">=",
+};
+
+/** Of `test` and `[`. What a program prints is taken not to be empty. */
+export function testOf(words: readonly string[]): Status {
+  const [first = "", second = "", third = ""] = words;
+  for (const joint of words.length > 3 ? ["-o", "-a"] : []) {
+    const at = words.indexOf(joint, 1);
+    if (at > 0) return joined(joint === "-a", [testOf(words.slice(0, at)), testOf(words.slice(at + 1))]);
+  }
+  if (words.length < 2) return first !== "";
+  if (first === "!") return not(testOf(words.slice(1)));
+  if (words.length === 2) return /^-[zn]$/.test(first) ? (second === "") === (first === "-z") : undefined;
+  if (words.length > 3 || words.some(isOpen)) return undefined;
+  if (/^[!=]?=$/.test(second)) return (first === third) === (second !== "!=");
+  const result = computed(COMPARISONS[second] ?? "", Number(first), Number(third));
+  return result === undefined ? undefined : result === 1;
+}
+
+/** Of `[[`. */
+export function conditionOf(node: TestExpression, scope: Scope): Status {
+  switch (node.type) {
+    case "TestUnary":
+      return testOf([node.operator, textOf(node.operand, scope)]);
+    case "TestBinary": {
+      const left = textOf(node.left, scope);
+      if (!/^[!=]?=$/.test(node.operator)) return testOf([left, node.operator, textOf(node.right, scope)]);
+      const status = matches(left, patternOf(node.right, scope));
+      return node.operator === "!=" ? not(status) : status;
+    }
+    case "TestGroup":
+      return conditionOf(node.expression, scope);
+    case "TestNot":
+      return node.negations.reduce(not, conditionOf(node.operand, scope));
+    case "TestLogical":
+      return joined(
+        node.operator === "&&",
+        node.operands.map((each) => conditionOf(each, scope)),
+      );
+  }
+}
+
+export const matches = (text: string, pattern: string): Status =>
+  pattern === "[^]*" || (isOpen(text + pattern) ? undefined : new RegExp(`^${pattern}$`).test(text));
