@@ -26,12 +26,16 @@ test.each([
     "Markdown",
     `# It's easy\n\`\`\`sh\ncurl -X PUT http://a/n --json '${BODY}'\n\`\`\`\nYou'll get (if so):\n\`\`\`\n{ "a": (\n\`\`\`\n`,
   ],
+  [
+    "a here-document with a space behind its end",
+    `B=$(cat <<END \n${BODY}\nEND \n)\ncurl -X PUT http://a/n --json "$B"`,
+  ],
   ["values after =", `curl --request=PUT --url=http://a/n --json='${BODY}'`],
   ["cmd", `curl -X PUT http://a/n ^ \n  ${TYPE} ^\n  -d "${ESCAPED}" > out.txt 2>&1`],
   ["cmd, with doubled quotes", `curl -X PUT http://a/n --json "${BODY.replaceAll('"', '""')}"`],
   [
     "a batch file",
-    `@echo off\nrem curl http://a/old\nset "HOST=http://a"\nset M=PUT\n@curl -X %m% %HOST%/n --json "${ESCAPED}" | jq .`,
+    `@echo off\nrem curl http://a/old\nset "HOST=http://a"\nset M=PUT \n@curl -X %m% %HOST%/n --json "${ESCAPED}" | jq .`,
   ],
   ["PowerShell", `curl.exe -X PUT http://a/n \`\n  ${TYPE} \` \n  -d '${BODY}' # it's done`],
   ["PowerShell 5", `PS C:\\shop> curl.exe -X PUT http://a/n --json '${ESCAPED}'`],
@@ -39,7 +43,7 @@ test.each([
   ["PowerShell, with --%", `curl.exe --% -X PUT http://a/n --json "${ESCAPED}"`],
   [
     "PowerShell, with variables",
-    `$Base = "http://a"\n$body = @'\n${BODY}\n'@\n$r = (& curl.exe -X PUT "$base/n" --json $body) | ConvertFrom-Json`,
+    `$Base = "http://a"\n$body = @' \n${BODY}\n'@\n$r = (& curl.exe -X PUT "$base/n" --json $body) | ConvertFrom-Json`,
   ],
   ["PowerShell, with a pipe", `$b='${BODY}'; $b | curl.exe -X PUT http://a/n ${TYPE} -d '@-' 2>$null`],
 ])("a command is read from %s", (_, text) => {
@@ -139,6 +143,12 @@ test("the notes of a recording name what is left out, in a function also its cal
   expect(notes).toEqual([
     "left out of s.sh, line 2 (called in line 4): --json names a file that cannot be read: put it beside the recording",
   ]);
+});
+
+test("a here-document without an end is refused, since it would take the commands after it", () => {
+  expect(() => readCurl("\ncurl http://a/b -d @- <<END\na=1\n  END\ncurl http://a/c")).toThrow(
+    "line 2: no valid shell command",
+  );
 });
 
 test("a script without an end is stopped", () => {

@@ -47,6 +47,14 @@ test("in JSON, what is no JSON number is a string", () => {
   );
 });
 
+test("a no-break space or a fence is named", () => {
+  expect(() => stepsOf("form:\n  a: 1\n  \u00A0b: 2")).toThrow("line 5: a no-break space");
+  expect(() => stepsOf("form:\u00A0{ a: 1 }\nas: b")).toThrow("line 3: a no-break space");
+  expect(() => parseScript("```yaml\nrequests:\n  - request: GET /a\n```\n")).toThrow(
+    "line 1: a fence of Markdown",
+  );
+});
+
 const SAVED: [string, (text: string) => Buffer][] = [
   ["a byte order mark", (text) => Buffer.from(`\uFEFF${text}`)],
   ["UTF-16 and CRLF", (text) => Buffer.from(`\uFEFF${text.replaceAll("\n", "\r\n")}`, "utf16le")],

@@ -88,6 +88,7 @@ export function scriptText(steps: readonly Step[]): string {
 export function parseScript(text: string): Step[] {
   const document = parseDocument(text, { logLevel: "silent", stringKeys: true });
   const [error] = document.errors;
+  refusePasted(text, document);
   if (error !== undefined) {
     const line = error.linePos?.[0].line ?? 1;
     const isBare = /[:-] +\{\{/.test(text.split("\n")[line - 1] ?? "");
@@ -137,6 +138,22 @@ export function parseScript(text: string): Step[] {
     });
   }
   return steps;
+}
+
+/** YAML takes a no-break space for a letter, so it may become a part of a key without any error. */
+function refusePasted(text: string, document: Document): void {
+  const PASTED = /^```|^[ -]*\u00A0|:\u00A0/m;
+  let offset = document.errors.length > 0 ? text.search(PASTED) : -1;
+  visit(document, {
+    Pair(_, { key }) {
+      if (offset < 0 && isScalar(key) && key.type === "PLAIN" && PASTED.test(String(key.value)))
+        offset = key.range?.[0] ?? 0;
+    },
+  });
+  if (offset < 0) return;
+  const problem =
+    text[offset] === "`" ? "a fence of Markdown: remove it" : "a no-break space: type a plain one";
+  throw new WorkloadError(`line ${text.slice(0, offset).split("\n").length}: ${problem}`);
 }
 
 function queryOf(search: string | undefined): Record<string, string | string[]> {

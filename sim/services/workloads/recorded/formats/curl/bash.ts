@@ -39,7 +39,12 @@ const SHELL = /^(?:ba|da|z)?sh$/;
 
 /** @throws WorkloadError */
 export function readBash(source: string, transcript: Transcript, readFile: ReadFile): void {
-  const text = repaired(source, "\\", quotedIn);
+  // With a space behind its last word, a here-document would take the rest of the script.
+  const ends = new Set([...source.matchAll(/<<-? *['"\\]?(\w+)/g)].map(([, word]) => word));
+  const closed = source.replaceAll(/^(\t*(\w+))[^\S\n]+$/gm, (line, kept: string, word: string) =>
+    ends.has(word) ? kept : line,
+  );
+  const text = repaired(closed, "\\", quotedIn);
   new Bash(transcript, new State(readFile), text).readAll();
 }
 
@@ -81,7 +86,9 @@ class Bash {
     const placeAt = placesIn(this.text);
     const script = this.load(this.text, placeAt);
     if (typeof script === "number")
-      throw new WorkloadError(`${placeAt(script)}: no valid shell command: is a quote missing?`);
+      throw new WorkloadError(
+        `${placeAt(script)}: no valid shell command: is a quote missing, or the end of a here-document?`,
+      );
     this.run(script);
     this.state.jump = undefined;
     if (this.onExit !== undefined) {
@@ -104,6 +111,7 @@ class Bash {
       // The offsets in such a script are not those of the text.
       const [error] = node.type === "Script" ? (node.errors ?? []) : [];
       if (error !== undefined) return outer ?? error.pos;
+      if (node.type === "HereDoc" && node.closing === undefined) return outer ?? node.pos;
       if (node.type === "Command") this.places.set(node, placeAt(outer ?? node.pos));
       forEachChild(node, (child) => {
         queue.push([

@@ -27,7 +27,7 @@ export function readCmd(source: string, transcript: Transcript, readFile: ReadFi
       .replaceAll(/%%|%([A-Za-z_]\w*(?::[^%\n]*)?)%|!(\w+)!/g, expand)
       .replaceAll(SYNTAX, "$1$2$3")
       .replace(/^[\s@]+/, "");
-    const [, computed, quoted, bare] = /^set\s+(\/[ap]\s+)?(?:"(.*)"\s*|(.*))$/is.exec(plain) ?? [];
+    const [, computed, quoted, bare] = /^set\s+(\/[ap]\s+)?(?:"(.*)"|(.*?))\s*$/is.exec(plain) ?? [];
     const [variable = "", value] = (quoted ?? bare ?? "").split(/=(.*)/s);
     const words = programWords(plain);
     if (value !== undefined)

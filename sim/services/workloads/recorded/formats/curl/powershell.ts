@@ -4,7 +4,7 @@ import { type ReadFile, UNREAD } from "./options.ts";
 import { rangesOf, repaired } from "./pasted.ts";
 import { isCurl, placesIn, type Transcript } from "./transcript.ts";
 
-const STRING = /@'\n[^]*?\n'@|@"\n[^]*?\n"@|'(?:[^']|'')*'|"(?:`[^]|""|\$\([^()]*\)|[^"`])*"/;
+const STRING = /@' *\n[^]*?\n'@|@" *\n[^]*?\n"@|'(?:[^']|'')*'|"(?:`[^]|""|\$\([^()]*\)|[^"`])*"/;
 const COMMENT = /<#[^]*?#>|(?<!\S)#.*/;
 const TOKEN = new RegExp(
   String.raw`(${COMMENT.source}|\x60\n|[ \t]+|[\d*]?>&\d|[\d*]?>>? *(?:${STRING.source}|[^\s;|)]+))|(--%.*)|([\n;|(){}]|&&|[@$]\()|(?:${STRING.source}|\$\{[^}]*\}|\x60.|[^\s;|(){}\x60])+|[^]`,
@@ -45,7 +45,8 @@ export function readPowerShell(source: string, transcript: Transcript, readFile:
     // A field of an object, or an array that is spread.
     if (/^\$\w+[.[]|^@\w+$/.test(word)) return transcript.unknown(word);
     return word.replaceAll(PIECE, (piece) => {
-      if (/^@['"]\n/.test(piece)) return piece[1] === "'" ? piece.slice(3, -3) : expanded(piece.slice(3, -3));
+      const [, quote, lines = ""] = /^@(['"]) *\n(.*)\n.@$/s.exec(piece) ?? [];
+      if (quote !== undefined) return quote === "'" ? lines : expanded(lines);
       if (piece === "'" || piece === '"') return UNREAD;
       if (piece.startsWith("'")) return piece.slice(1, -1).replaceAll("''", "'");
       if (!piece.startsWith('"')) return expanded(piece);
