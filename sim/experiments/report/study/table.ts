@@ -5,7 +5,7 @@ import type { Page } from "../../../campaign/report/text/page.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import { visible } from "../../../campaign/report/text/visible.ts";
 import { wrap } from "../../../campaign/report/text/wrap.ts";
-import { difference, extremeOf, valueText, withInterval } from "./figures.ts";
+import { difference, extremeOf, measured, modelText, valueText, withInterval } from "./figures.ts";
 import { measuresUnder } from "./filled-columns.ts";
 import { OUTSIDE, type PromiseTexts, promiseTexts } from "./promises.ts";
 import { type Series, seriesOf, tablesOf } from "./series.ts";
@@ -154,9 +154,14 @@ function widthOf(column: readonly Cell[]): number {
   return Math.max(...column.map(({ text }) => text.length));
 }
 
+/** Without an interval if all runs agree. */
 function estimateText(name: string, row: StudyRow, index: number): string {
   const estimate = row.estimates[index];
-  return estimate === undefined ? "-" : withInterval(name, estimate);
+  if (estimate === undefined) return "-";
+  const { value, low, high, isOpen, endlessCount } = estimate;
+  const isExact = low === value && high === value && isOpen !== true && endlessCount === undefined;
+  if (!isExact) return withInterval(name, estimate);
+  return [measured(name, value), modelText(name, estimate) ?? []].flat().join(", ");
 }
 
 function differenceText(name: string, row: StudyRow, index: number): string {
