@@ -20,8 +20,9 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
     process.exit(1);
   });
   tuneV8();
+  takeArgumentsOfHost(process);
   const context = { process: process as CliProcess, takeOver };
-  const [others, isUncached] = takeFlag(argumentsOf(process), "--no-cache");
+  const [others, isUncached] = takeFlag(process.argv.slice(2), "--no-cache");
   // Threads and processes find it in their environment.
   if (isUncached) process.env[CACHE_VARIABLE] = "off";
   const [args, wantsContainer] = takeFlag(others, "--container");
@@ -37,10 +38,11 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
   process.exit(code);
 }
 
-function argumentsOf({ argv, env }: NodeJS.Process): string[] {
+/** In a container, they come in a variable. */
+function takeArgumentsOfHost({ argv, env }: NodeJS.Process): void {
   const fromHost = env[ARGUMENTS_VARIABLE];
   delete env[ARGUMENTS_VARIABLE];
-  return fromHost === undefined ? argv.slice(2) : (JSON.parse(fromHost) as string[]);
+  if (fromHost !== undefined) argv.splice(2, Infinity, ...(JSON.parse(fromHost) as string[]));
 }
 
 /** For a flag that every command takes. */

@@ -19,6 +19,7 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import { realWords, refuseWithReal } from "./real-flags.ts";
 import { realPageName, type RealPlan, runReal, type RealOutcomes } from "./real-runs.ts";
+import { oneSeedRemark } from "../parse/parse-seeds.ts";
 
 const SEEDS_USUAL: SeedRange = { first: 1, last: 1 };
 
@@ -76,6 +77,7 @@ export async function runRealScenarios(
   const { stdout, env } = context.process;
   if (flags.compare)
     printLines(stdout, ["", ...renderWorlds(await compareWorlds(runs), pageFor(stdout, env))]);
+  printLines(stdout, oneSeedRemark(context.process.argv));
   return exitCode;
 }
 

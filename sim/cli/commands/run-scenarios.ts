@@ -15,7 +15,7 @@ import {
 } from "../../campaign/search/document/document.ts";
 import { type CliContext, pageFor, printLines, withoutStdout } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { RANDOM_SEEDS } from "../parse/parse-seeds.ts";
+import { oneSeedRemark, RANDOM_SEEDS } from "../parse/parse-seeds.ts";
 import { UsageError } from "../usage-error.ts";
 import { documentIn } from "./document-file.ts";
 import { prepareCampaign, requireFolder } from "./prepare-campaign.ts";
@@ -134,17 +134,19 @@ export async function runScenarios(
   const saved = await saveFindings(context, plans, flags);
   const report = { document, comparison, pageFolders: flags.html ? [flags.reports] : [] };
   const index = { format: "html", file: join(flags.reports, "index.html") } as const;
+  const oneSeed = oneSeedRemark(process.argv);
   const hasIndex = hasServices && flags.html && (await writeOutputs(context, [index], report));
   printLines(stdout, [
     "",
     ...saved,
     ...(hasIndex ? [visible(`The report of the campaign: ${index.file}`)] : []),
+    ...oneSeed.map((line) => page.style.notable(line)),
     campaignSummary(ran.report, { ...comparison, keptPlans: document.keptPlans }, page),
   ]);
   const isWritten = await writeOutputs(context, flags.output ?? [], report);
   if (flags.json) {
     const { runResult } = await import("../../campaign/report/campaign/run-result.ts");
-    const notes = [...jobs.flatMap(({ trials }) => trials?.notes ?? []), ...(ran.remarks ?? [])];
+    const notes = [...jobs.flatMap(({ trials }) => trials?.notes ?? []), ...(ran.remarks ?? []), ...oneSeed];
     given.process.stdout.write(`${JSON.stringify(runResult(document, comparison, notes), null, 2)}\n`);
   }
   if (ran.exitCode !== null) return ran.exitCode;

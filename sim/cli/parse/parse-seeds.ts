@@ -30,6 +30,15 @@ export function parseSeeds(input: string): SeedRange {
   return bounded({ first, last });
 }
 
+/** `--seeds 200` is easily taken for a count, as it is one for `explore`. @returns a line for the verdict, if it was given so */
+export function oneSeedRemark(argv: readonly string[]): string[] {
+  const given = argv.map((word, at) => (argv[at - 1] === "--seeds" ? word : /^--seeds=(.*)/.exec(word)?.[1]));
+  const seed = Number(/^\s*(\d+)\s*$/.exec(given.findLast((text) => text !== undefined) ?? "")?.[1]);
+  return seed > 1
+    ? [`--seeds ${seed} is one seed, not a count: --seeds 1..${seed} runs ${count(seed)} seeds`]
+    : [];
+}
+
 export function parseSeed(input: string): number {
   if (!/^\d+$/.test(input.trim())) throw new Error("expected a seed such as 17");
   return wholeSeed(input.trim());
