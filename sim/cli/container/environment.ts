@@ -1,7 +1,6 @@
 /** What a project needs in a container: an image, volumes, and its packages. `--container` and `init devcontainer` both use it. */
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { hashOf } from "../../engine/files/disk-cache.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { BACKEND_NAMES, type BackendName, type Need, NEEDS } from "../../services/backends/needs.ts";
 import { repositoryRoot } from "../ci/checkout.ts";
@@ -19,6 +18,7 @@ import {
 import { shellWords } from "../ci/shell-words.ts";
 import { systemCommands } from "../ci/templates.ts";
 import { UsageError } from "../usage-error.ts";
+import { installHash } from "./install-inputs.ts";
 import { readMachineFiles } from "./read-machine-files.ts";
 
 /** A volume, for the disk cache and for what package managers download. */
@@ -45,9 +45,10 @@ export interface Environment {
   readonly dockerfile: string;
   /** The `node_modules` of the host that volumes cover. */
   readonly covered: readonly string[];
-  /** Shell commands that install the packages: always, and unless they are up to date. */
+  /** A shell command that installs the packages. */
   readonly install: string;
-  readonly update: string;
+  /** One that does so unless they are up to date. @param outputs the files and folders that cache-sim writes */
+  readonly update: (outputs: readonly string[]) => string;
 }
 
 /** @throws UsageError */
@@ -80,7 +81,10 @@ export function environmentOf(wishes: Wishes): Environment {
     dockerfile: template.replaceAll(/__([A-Z]+)__/g, (_, name: string) => values[name] as string),
     covered,
     install: inEach(({ folder }) => installCommand(folder)),
-    update: inEach(updateCommand),
+    update(outputs) {
+      const own = [...files, ...outputs.map((path) => resolve(cwd, path))];
+      return inEach(({ folder, packages }) => updateCommand(folder, installHash({ root, packages, own })));
+    },
   };
 }
 
@@ -132,18 +136,7 @@ function imageSteps(
   ];
 }
 
-function updateCommand({ folder, packages }: Project): string {
-  const command = installCommand(folder);
-  const files = [
-    ...LOCKS.map((name) => join(folder, name)),
-    ...packages.map((each) => join(each, "package.json")),
-  ];
-  const hash = hashOf(
-    files
-      .filter((file) => existsSync(file))
-      .map((file) => hashOf(readFileSync(file)))
-      .join(),
-  );
-  const install = `rm -f ${STAMP} && ${command} && echo ${hash} > ${STAMP}`;
+function updateCommand(folder: string, hash: string): string {
+  const install = `rm -f ${STAMP} && ${installCommand(folder)} && echo ${hash} > ${STAMP}`;
   return `{ grep -qsx ${hash} ${STAMP} || { ${install}; }; }`;
 }

@@ -45,7 +45,7 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
   const { dockerfile, covered, update } = environmentOf({
     cwd,
     // That of `init` need not exist yet.
-    systems: isInit ? [] : systemsIn(args),
+    systems: isInit ? [] : valuesOf("--system", args),
     servers: isInit ? "all" : args.includes("--real") ? "real" : "used",
     nodeVersion: process.versions.node,
     isX64: engine.isX64,
@@ -86,7 +86,7 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
     "build its image": () => buildImage(process, engine, image, dockerfile),
     "install the packages": () =>
       callEngine(process, engine, {
-        args: runArgs([], ["CI=1", ...present(FOR_INSTALL)], update),
+        args: runArgs([], ["CI=1", ...present(FOR_INSTALL)], update(outputsIn(args))),
         mode: "step",
       }),
   };
@@ -113,10 +113,16 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
   return code as ExitCode;
 }
 
-function systemsIn(args: readonly string[]): string[] {
+function valuesOf(flag: string, args: readonly string[]): string[] {
   return args.flatMap((word, at) =>
-    args[at - 1] === "--system" ? word : (/^--system=(.+)/s.exec(word)?.[1] ?? []),
+    args[at - 1] === flag ? word : word.startsWith(`${flag}=`) ? word.slice(flag.length + 1) : [],
   );
+}
+
+function outputsIn(args: readonly string[]): string[] {
+  const folders = ["--reports", "--corpus", "--folder", "--out"].flatMap((flag) => valuesOf(flag, args));
+  const files = valuesOf("--output", args).map((output) => output.slice(output.indexOf("=") + 1));
+  return ["reports", "hunt", ...folders, ...files];
 }
 
 /** Its context is a folder with only the Dockerfile, so nothing of the project can get into it. */
