@@ -23,7 +23,7 @@ export function progressText(progress: CampaignProgress): string {
 export function slowRunText({ job: { scenario, policy }, neededMs, limitMs }: SlowRun): string {
   const machines = counted(scenario.cluster.machines.length, "machine");
   return visible(
-    `${scenario.name} ${subjectName(policy)}: a run of these ${machines} takes about ${span(neededMs)} here, and is stopped after ` +
+    `${scenario.name} ${subjectName(policy)}: a run of these ${machines} takes about ${span(neededMs)} of CPU time here, and cache-sim stops it after ` +
       `${span(limitMs)}: ${adviceFor(neededMs)}`,
   );
 }

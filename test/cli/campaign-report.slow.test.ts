@@ -103,6 +103,6 @@ test("a run that never ends costs its seed and nothing else", async () => {
   expect(isComplete).toBe(true);
   expect(rows[0].tally).toMatchObject({
     seedCount: 20,
-    errors: [{ seedCount: 1, seed: 7, example: expect.stringContaining("not ended after 1 s of real time") }],
+    errors: [{ seedCount: 1, seed: 7, example: expect.stringContaining("not ended after 1 s of CPU time") }],
   });
 });

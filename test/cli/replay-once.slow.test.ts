@@ -55,7 +55,7 @@ test("a replay loads the user's code once and runs it once, unless it is to chec
 
 describe("a replay ends", () => {
   test.each([
-    ["loops for ever", "for (;;);", "1s", /not ended after 1 s of real time.*something\s+loops/s],
+    ["loops for ever", "for (;;);", "1s", /not ended after 1 s of CPU time.*something\s+loops/s],
     [
       "ends the process",
       "process.exit(0)",

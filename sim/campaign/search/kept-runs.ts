@@ -2,6 +2,7 @@
 import type { Plan } from "../../engine/contract/plan.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
 import type { KeptRun } from "../../engine/regressions/run-kept.ts";
+import { LOOK_EVERY_MS } from "../../engine/threads/run-limit.ts";
 import { isDeath, performAll } from "../../engine/threads/worker-threads.ts";
 import { RUN_LIMIT_MS } from "./campaign.ts";
 import { createWatchdog } from "./watchdog.ts";
@@ -9,14 +10,12 @@ import type { WorkerPool } from "./worker-pool.ts";
 
 export interface KeptRunOptions {
   readonly workers: WorkerPool;
-  /** The time limit of each run, in real time. */
+  /** The time limit of each run, in CPU time. */
   readonly limitMs?: number | undefined;
   readonly signal: AbortSignal;
   /** Called at once, and then a few times a second. */
   readonly onProgress: (doneCount: number) => void;
 }
-
-const LOOK_EVERY_MS = 100;
 
 /** @returns for each plan its run, or the error that ended it, or undefined if the signal came first */
 export async function runKeptPlans(

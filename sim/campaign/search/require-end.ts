@@ -3,12 +3,18 @@ import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { RUN_LIMIT_MS } from "./campaign.ts";
+import {
+  overrunAdvice,
+  overrunSummary,
+  type RunLimit,
+  startRunLimit,
+} from "../../engine/threads/run-limit.ts";
 import { isDeath, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import type { Experiment } from "../explain/experiment.ts";
 import { type KeptTask, startWorkers } from "./worker-pool.ts";
 
 export interface RequireEndOptions {
-  /** The time limit of the run, in real time. Default: one minute. */
+  /** The time limit of the run, in CPU time. Default: one minute. */
   readonly limitMs?: number | undefined;
   readonly signal: AbortSignal;
 }
@@ -49,21 +55,20 @@ export async function requireEndIn(
   plan: Plan,
   { limitMs = RUN_LIMIT_MS, signal }: RequireEndOptions,
 ): Promise<void> {
-  let limit: AbortSignal | undefined;
+  let limit: RunLimit | undefined;
   try {
     // The limit is for the run, not for loading its code.
     await thread.perform({ kind: "load", plan }, AbortSignal.any([signal]));
-    limit = AbortSignal.timeout(limitMs);
-    await thread.perform({ kind: "kept", plan, slot: 0 }, AbortSignal.any([signal, limit]));
+    limit = startRunLimit(limitMs);
+    await thread.perform({ kind: "kept", plan, slot: 0 }, AbortSignal.any([signal, limit.signal]));
   } catch (error) {
     if (signal.aborted) throw new AbortedError("the run was stopped");
-    if (limit?.aborted === true) {
-      throw new RunawayError(
-        `the run had not ended after ${limitMs / 1000} s of real time, and was stopped: something loops without waiting`,
-      );
-    }
+    const overrun = limit?.overrun();
+    if (overrun) throw new RunawayError(`${overrunSummary(overrun)}: ${overrunAdvice(overrun)}`);
     if (isDeath(error)) throw new RunawayError(`the thread of the run died: ${error.message}`);
     // Other errors occur again in the thread of the caller, with more details.
+  } finally {
+    limit?.clear();
   }
 }
 

@@ -1,6 +1,15 @@
-import { performance } from "node:perf_hooks";
 import { DURATION_MS_MAX } from "../../engine/world/quantities/quantity-text.ts";
 import type { Control } from "../../engine/threads/control.ts";
+import {
+  addTimes,
+  createMeter,
+  NO_TIME,
+  type Overrun,
+  overrunAdvice,
+  overrunOf,
+  overrunSummary,
+  type Times,
+} from "../../engine/threads/run-limit.ts";
 import type { Job } from "../../engine/registry/job.ts";
 
 /**
@@ -25,7 +34,7 @@ export interface Watchdog<Work = Job> {
 
 export interface SlowRun<Work = Job> {
   readonly job: Work;
-  /** The real time that the run will take, roughly, and its limit. */
+  /** The CPU time that the run will take, roughly, and its limit. */
   readonly neededMs: number;
   readonly limitMs: number;
 }
@@ -39,9 +48,9 @@ export interface TooLong {
 interface Watched<Work> {
   readonly job: Work;
   readonly controller: AbortController;
-  /** The seed that was last seen running, and when it was first seen. */
+  /** The seed that was last seen running, and what it has spent since it was first seen. */
   seed: number | null;
-  sinceMs: number;
+  spent: Times;
   isReportedSlow: boolean;
   reason: TooLong | null;
 }
@@ -49,41 +58,43 @@ interface Watched<Work> {
 /** After this part of the limit, the watchdog can predict whether a run will exceed it. */
 const EARLY = 1 / 3;
 
-/** @param limitMs the time limit of a run, in real time */
+/** @param limitMs the CPU time of a run at most */
 export function createWatchdog<Work = Job>(
   control: Control,
   slotCount: number,
   limitMs: number,
-  now: () => number = () => performance.now(),
+  now?: () => Times,
 ): Watchdog<Work> {
   const watched = new Map<number, Watched<Work>>();
+  const meter = createMeter(now);
   return {
     watch(slot, job) {
       const controller = new AbortController();
-      const sinceMs = now();
-      watched.set(slot, { job, controller, seed: null, sinceMs, isReportedSlow: false, reason: null });
+      watched.set(slot, { job, controller, seed: null, spent: NO_TIME, isReportedSlow: false, reason: null });
       return controller.signal;
     },
     look() {
-      const nowMs = now();
+      const spent = meter(control.allProgress().length);
       const slow: SlowRun<Work>[] = [];
       for (let slot = 0; slot < slotCount; slot++) {
         const state = watched.get(slot);
         const running = control.progress(slot);
         if (state === undefined || running === null || state.reason !== null) continue;
         if (running.seed !== state.seed) {
-          Object.assign(state, { seed: running.seed, sinceMs: nowMs });
+          Object.assign(state, { seed: running.seed, spent: NO_TIME });
           continue;
         }
-        const elapsedMs = nowMs - state.sinceMs;
+        state.spent = addTimes(state.spent, spent);
+        const { cpuMs } = state.spent;
         const share = Math.min(1, control.share(slot));
-        if (elapsedMs > limitMs) {
-          state.reason = tooLong(limitMs, share);
+        const overrun = overrunOf(state.spent, limitMs);
+        if (overrun !== null) {
+          state.reason = tooLong(overrun, limitMs, share);
           state.controller.abort();
           continue;
         }
-        const neededMs = elapsedMs / share;
-        const isSlow = share > 0 && elapsedMs > limitMs * EARLY && neededMs > limitMs * 2;
+        const neededMs = cpuMs / share;
+        const isSlow = share > 0 && cpuMs > limitMs * EARLY && neededMs > limitMs * 2;
         if (isSlow && !state.isReportedSlow) slow.push({ job: state.job, neededMs, limitMs });
         state.isReportedSlow ||= isSlow;
       }
@@ -93,17 +104,17 @@ export function createWatchdog<Work = Job>(
   };
 }
 
-function tooLong(limitMs: number, share: number): TooLong {
+function tooLong(overrun: Overrun, limitMs: number, share: number): TooLong {
   return {
-    summary: `the run had not ended after ${limitMs / 1000} s of real time, and was stopped`,
+    summary: overrunSummary(overrun),
     advice:
-      share === 0
-        ? "something loops without waiting, or the run is very large and needs a longer --run-limit"
+      share === 0 || overrun.hasWaited
+        ? overrunAdvice(overrun)
         : `it had done ${Math.floor(share * 100)}% of its virtual time; ${adviceFor(limitMs / share)}`,
   };
 }
 
-/** Says what to do about runs that need this much real time. */
+/** Says what to do about runs that need this much CPU time. */
 export function adviceFor(neededMs: number): string {
   const minutes = Math.ceil(Math.min(neededMs * 1.5, DURATION_MS_MAX) / 60_000);
   return `--run-limit ${minutes}m is long enough, or take fewer machines, fewer operations or shorter phases`;

@@ -1,10 +1,19 @@
 /** Starts `replay-thread.ts`, prints its output, and ends it if its run does not end. */
-import { performance } from "node:perf_hooks";
 import { Worker } from "node:worker_threads";
 import { renderUnfinished } from "../../campaign/report/run/replay-report.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
 import { builtModule } from "../../engine/files/package-files.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
+import {
+  addTimes,
+  createMeter,
+  LOOK_EVERY_MS,
+  NO_TIME,
+  overrunAdvice,
+  overrunOf,
+  overrunSummary,
+  type Times,
+} from "../../engine/threads/run-limit.ts";
 import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
 import { type CliContext, hasColours, pageFor, printLines } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -29,7 +38,6 @@ export type ReplayMessage =
 
 /** The limit is that of a run in a campaign, which records nothing. */
 const RECORDING_FACTOR = 4;
-const LOOK_EVERY_MS = 100;
 
 export async function replayInThread(
   { process, takeOver }: CliContext,
@@ -113,21 +121,21 @@ const sharedCount = (): Int32Array => new Int32Array(new SharedArrayBuffer(Int32
 
 /** @returns a function to call regularly, which says why the run must be stopped, or else null */
 function createDeadline({ runs, heartbeats }: ReplaySetup["counts"], limitMs: number): () => string | null {
-  const [runMs, silentMs] = [unchangedMs(runs), unchangedMs(heartbeats)];
-  const stopped = (ms: number): string =>
-    `the run had not ended after ${ms / 1000} s of real time, and was stopped`;
+  const [ofRun, ofSilence] = [timeUnchanged(runs), timeUnchanged(heartbeats)];
   return () => {
-    if (silentMs() > limitMs) return `${stopped(limitMs)}: something loops without waiting`;
-    const recordingMs = limitMs * RECORDING_FACTOR;
-    return runMs() > recordingMs ? `${stopped(recordingMs)}: a longer --run-limit allows more` : null;
+    const silent = overrunOf(ofSilence(), limitMs);
+    if (silent !== null) return `${overrunSummary(silent)}: ${overrunAdvice(silent)}`;
+    const long = overrunOf(ofRun(), limitMs * RECORDING_FACTOR);
+    return long && `${overrunSummary(long)}: a longer --run-limit allows more`;
   };
 }
 
-function unchangedMs(count: Int32Array): () => number {
-  let last = { value: Atomics.load(count, 0), atMs: performance.now() };
+function timeUnchanged(count: Int32Array): () => Times {
+  const meter = createMeter();
+  let [value, spent] = [Atomics.load(count, 0), NO_TIME];
   return () => {
-    const now = { value: Atomics.load(count, 0), atMs: performance.now() };
-    if (now.value !== last.value) last = now;
-    return now.atMs - last.atMs;
+    const [before, step] = [value, meter()];
+    value = Atomics.load(count, 0);
+    return (spent = value === before ? addTimes(spent, step) : NO_TIME);
   };
 }

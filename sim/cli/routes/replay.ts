@@ -86,7 +86,7 @@ ${EXIT_CODES}`,
     export: parsed(oneName(EXPORT_KINDS), "FORMAT", "Write the run for another tool"),
     trace: text("FILE.jsonl.gz", "Write the whole trace"),
     twice: toggle("Compare two runs, event by event"),
-    runLimit: parsed(parseTimeBudget, "TIME", "Time limit for your own code (60s)"),
+    runLimit: parsed(parseTimeBudget, "TIME", "CPU time limit for your own code (60s)"),
     strict,
   },
   positional: manyArguments("FILE", "Plan, trace, or scenario with --policy and --seed; then OUT", {

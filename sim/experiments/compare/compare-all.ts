@@ -2,6 +2,7 @@ import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.
 import { isDeath, performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import type { Builds } from "./both-plans.ts";
 import { type Difference, DIFFERENCE_KINDS, type DifferenceKind } from "./difference.ts";
+import { startRunLimit } from "../../engine/threads/run-limit.ts";
 
 export interface CompareTask {
   readonly kind: "compare";
@@ -48,22 +49,25 @@ async function compareSeed<J extends Job>(
   seed: number,
   { threads, buildsOf, limitMs, signal }: ComparisonOptions<J>,
 ): Promise<Difference | null> {
-  const tooLong = AbortSignal.timeout(limitMs);
+  const limit = startRunLimit(limitMs, threads.slotCount);
   try {
     return await threads.perform(
       { kind: "compare", job, seed, builds: buildsOf(job) },
-      AbortSignal.any([signal, tooLong]),
+      AbortSignal.any([signal, limit.signal]),
     );
   } catch (error) {
     if (signal.aborted) throw error;
     if (isDeath(error))
       return { kind: "checks", summary: `the thread of the runs died: ${error.message}`, endsThread: true };
-    if (!tooLong.aborted) throw error;
+    const overrun = limit.overrun();
+    if (overrun === null) throw error;
     return {
       kind: "checks",
-      summary: `one of the runs did not end within ${limitMs / 1000} s`,
+      summary: `one of the runs did not end within ${overrun.limit}, the limit of cache-sim (--run-limit)`,
       endsThread: true,
     };
+  } finally {
+    limit.clear();
   }
 }
 

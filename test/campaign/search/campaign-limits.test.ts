@@ -183,7 +183,7 @@ test("a run that is too large is told early, and how long it would take; one tha
   const control = createControl(2);
   const limitMs = 60_000;
   let nowMs = 0;
-  const dog = createWatchdog(control, 2, limitMs, () => nowMs);
+  const dog = createWatchdog(control, 2, limitMs, () => ({ cpuMs: 2 * nowMs, wallMs: nowMs }));
   const job = { scenario: toyScenario("one"), policy: "central" };
   const [large, looping] = [dog.watch(0, job), dog.watch(1, job)];
   for (const slot of [0, 1]) control.show(slot, { seed: 1, doneCount: 0, violatingCount: 0 });
@@ -194,7 +194,7 @@ test("a run that is too large is told early, and how long it would take; one tha
   expect([large.aborted, looping.aborted]).toEqual([false, false]);
   expect(dog.look()).toEqual([]);
   expect([large.aborted, looping.aborted]).toEqual([true, true]);
-  const summary = "the run had not ended after 60 s of real time, and was stopped";
+  const summary = "the run had not ended after 60 s of CPU time, the limit of cache-sim";
   expect([0, 1].map((slot) => dog.reasonOf(slot))).toEqual([
     {
       summary,
@@ -207,4 +207,33 @@ test("a run that is too large is told early, and how long it would take; one tha
       advice: "something loops without waiting, or the run is very large and needs a longer --run-limit",
     },
   ]);
+});
+
+test.each([
+  { computer: "idle", cpuShare: 1, endsAtS: 61, limit: "60 s of CPU time" },
+  { computer: "busy", cpuShare: 0.25, endsAtS: 241, limit: "60 s of CPU time" },
+  { computer: "helping with other threads", cpuShare: 3, endsAtS: 61, limit: "60 s of CPU time" },
+  { computer: "waiting", cpuShare: 0, endsAtS: 601, limit: "600 s of real time" },
+])("on a computer that is $computer, a run is ended after $endsAtS s", ({ cpuShare, endsAtS, limit }) => {
+  const control = createControl(1);
+  let wallMs = 0;
+  const dog = createWatchdog<string>(control, 1, 60_000, () => ({ cpuMs: cpuShare * wallMs, wallMs }));
+  const signal = dog.watch(0, "job");
+  control.show(0, { seed: 1, doneCount: 0, violatingCount: 0 });
+  for (dog.look(); !signal.aborted && wallMs < 1e6; dog.look()) wallMs += 1000;
+  expect(wallMs / 1000).toBe(endsAtS);
+  expect(dog.reasonOf(0)).toEqual({
+    summary: `the run had not ended after ${limit}, the limit of cache-sim`,
+    advice: expect.stringMatching(cpuShare === 0 ? /^it got little CPU time/ : /^something loops/) as string,
+  });
+});
+
+test("an hour in which the process was suspended ends no run", () => {
+  const control = createControl(1);
+  let wallMs = 0;
+  const dog = createWatchdog<string>(control, 1, 60_000, () => ({ cpuMs: 0, wallMs }));
+  const signal = dog.watch(0, "job");
+  control.show(0, { seed: 1, doneCount: 0, violatingCount: 0 });
+  for (wallMs of [0, 3_600_000]) dog.look();
+  expect(signal.aborted).toBe(false);
 });
