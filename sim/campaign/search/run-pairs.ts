@@ -12,7 +12,7 @@ import type { Control } from "../../engine/threads/control.ts";
 import type { BatchTask } from "./executor.ts";
 import { expectedViolations } from "./findings.ts";
 import { type BatchResult, hasFailed, tallyFailure } from "./run-batch.ts";
-import { emptyTally, type JobTally, mergeTallies, tallyOutcome } from "./tally.ts";
+import { emptyTally, tallyError, type JobTally, mergeTallies, tallyOutcome } from "./tally.ts";
 import { mergeFaultCounts, mergeRaceCounts } from "./trial-tally.ts";
 
 const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
@@ -26,7 +26,12 @@ const tallyTrials: typeof tallyOutcome = (seed, outcome, isFailure) => {
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { job, seeds, slot } = task;
   const catalog = job.trials as TrialCatalog;
-  const { skipped = [] } = catalog;
+  const { skipped = [], failure } = catalog;
+  if (failure !== undefined) {
+    const tally = tallyError(seeds.first, "SearchNotStarted", failure);
+    const failedSeeds = hasFailed(task, tally, () => false) ? [seeds.first] : [];
+    return { tally, busyMs: 0, isComplete: true, failedSeeds };
+  }
   const isExpected = expectedViolations(registry, task.isStrict);
   const startedMs = performance.now();
   const failedSeeds: number[] = [];

@@ -145,10 +145,14 @@ export async function prepareCampaign(
     if (findSubject(registry.systems, subject)?.system.firstStart !== undefined)
       await preparer?.start(subject);
     const givenUp = searches.length > 0 ? await preparer?.survey(subject, searches, isUsual) : null;
+    const failed = typeof givenUp === "string" ? { failure: givenUp } : undefined;
     // The searches share what they have found out about the requests.
     const printed = new Set<string>();
     for (const name of searches) {
-      const job = givenUp ?? (await trialJobOf(registry, subjectPath(subject, cwd), name));
+      const job = await trialJobOf(registry, subjectPath(subject, cwd), name, {
+        failed,
+        isBesideOthers: isUsual,
+      });
       if (typeof job === "string" && !isUsual)
         throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
       const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);

@@ -10,7 +10,7 @@ import type { BootOptions, Exchange, Memory } from "./memory.ts";
 import type { Plan } from "./plan.ts";
 import type { Programs } from "./programs.ts";
 import type { OperationAnswer, OperationRequest, Workload } from "./workload.ts";
-import type { TrialCatalog, TrialScenario } from "./trials.ts";
+import type { FailedSurvey, TrialCatalog, TrialScenario } from "./trials.ts";
 import type { MessageWork } from "../world/machines/cpu-costs.ts";
 
 /**
@@ -245,12 +245,12 @@ export interface System {
    * @throws RangeError if the plan has other machines
    */
   host?(plan: Plan, calls?: CallSink, extras?: Extras): Host;
-  /** Finds the pairs of requests to try in a scenario of trials, in a run without faults. @returns a text if none can be looked for */
+  /** Finds the pairs of requests to try in a scenario of trials, in a run without faults. @returns a text if there is nothing to search */
   findPairs?(
     subject: string,
     scenario: TrialScenario,
     isAborted?: () => boolean,
-  ): Promise<TrialCatalog | string>;
+  ): Promise<TrialCatalog | FailedSurvey | string>;
   /** How the machines run as processes of this computer, if they can. */
   readonly programs?: Programs;
   /**

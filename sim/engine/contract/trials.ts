@@ -136,6 +136,13 @@ export interface TrialCatalog extends Pick<Trials, "readyMs" | "setup" | "ignore
   /** What is left out, and why. One line each. */
   readonly notes: readonly string[];
   readonly skipped?: readonly SkippedRequest[];
+  /** Why the search could not start. It has no pairs then, and its first seed is an error. */
+  readonly failure?: string;
+}
+
+/** The system had something to search, but did not come up, or accepted no request. */
+export interface FailedSurvey {
+  readonly failure: string;
 }
 
 /** A request that is in no trial. */

@@ -39,6 +39,7 @@ export const PAIRS_PER_RUN = 16;
 
 /** The numbers of the pairs that a shard tries. Null if it gets none. */
 export function pairsOfShard(trials: TrialCatalog, shard: Shard = { index: 1, count: 1 }): SeedRange | null {
+  if (trials.failure !== undefined) return { first: 1, last: 1 };
   const blocks = seedsOfShard({ first: 0, last: Math.ceil(trials.pairs.length / PAIRS_PER_RUN) - 1 }, shard);
   return (
     blocks && {

@@ -1,22 +1,44 @@
 /** Scenarios of trials have no file: their plans come from the requests that a system accepts. */
-import { TRIAL_SCENARIOS, type TrialScenario } from "../contract/trials.ts";
+import {
+  type FailedSurvey,
+  TRIAL_SCENARIOS,
+  type TrialCatalog,
+  type TrialScenario,
+} from "../contract/trials.ts";
 import { valueOf } from "../plan/load/load-problem.ts";
 import { loadScenario } from "../plan/load/load-scenario.ts";
 import type { Job } from "./job.ts";
 import { findSubject, namesOf, type Registry } from "./registry.ts";
+
+export interface SearchOptions {
+  /** Takes the place of the survey. */
+  readonly failed?: FailedSurvey | undefined;
+  /** Other scenarios run too. If a check is set to fail and its search cannot start, that gives a job that reports it as an error. */
+  readonly isBesideOthers?: boolean;
+}
 
 /** Starts the system to find its pairs of requests. @returns why it cannot be searched, if so */
 export async function trialJobOf(
   registry: Registry,
   subject: string,
   name: TrialScenario,
+  { failed, isBesideOthers = false }: SearchOptions = {},
 ): Promise<Job | string> {
   const system = findSubject(registry.systems, subject)?.system;
-  const trials =
-    (await system?.findPairs?.(subject, name)) ?? "only the services of a machine file have requests";
-  if (typeof trials === "string") return trials;
-  const scenario = valueOf(
-    loadScenario(JSON.stringify({ name, story: TRIAL_SCENARIOS[name].story }), name, namesOf(registry)),
-  );
-  return { scenario, policy: subject, system: system?.name, trials };
+  const found =
+    failed ??
+    (await system?.findPairs?.(subject, name)) ??
+    "only the services of a machine file have requests";
+  if (typeof found === "string") return found;
+  const { story, checks } = TRIAL_SCENARIOS[name];
+  const jobOf = (trials: TrialCatalog): Job => {
+    const scenario = valueOf(loadScenario(JSON.stringify({ name, story }), name, namesOf(registry)));
+    return { scenario, policy: subject, system: system?.name, trials };
+  };
+  if ("pairs" in found) return jobOf(found);
+  const failing = checks.find((check) => system?.invariants?.some((each) => each.name === check));
+  if (failing === undefined || !isBesideOthers) return found.failure;
+  const failure = `"${failing}" is set to "fail", and its search could not start: ${found.failure}`;
+  const nothing = { readyMs: 0, setup: [], ignoredTables: [], operations: [], pairs: [], notes: [] };
+  return jobOf({ ...nothing, scenario: name, failure });
 }

@@ -106,8 +106,8 @@ async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<
   const system = systemOf(options.registry, saved);
   const found = (await system.findPairs?.(saved.policy, scenario)) ?? "the system has no requests";
   const { subject: title } = TRIAL_SCENARIOS[scenario];
-  if (typeof found === "string") {
-    notes.add(`No search for ${title}: ${found}`);
+  if (typeof found === "string" || !("pairs" in found)) {
+    notes.add(`No search for ${title}: ${typeof found === "string" ? found : found.failure}`);
     return { end: null, plan: null };
   }
   const catalog = scenario === RACES ? thorough(found) : found;

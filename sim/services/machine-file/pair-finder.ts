@@ -1,12 +1,19 @@
 /** Lets a system of services find its pairs of requests for the scenarios of trials. */
 import type { System } from "../../engine/contract/system.ts";
-import { RACES, TRIAL_SCENARIOS, type TrialCatalog, type TrialCheck } from "../../engine/contract/trials.ts";
+import {
+  type FailedSurvey,
+  RACES,
+  TRIAL_SCENARIOS,
+  type TrialCatalog,
+  type TrialCheck,
+} from "../../engine/contract/trials.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { trialPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { run } from "../../engine/run/run.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
+import { noteUnknownInput } from "../nodejs/files/inputs.ts";
 import type { GeneratedWorkload } from "../workloads/generated-workload.ts";
 import { type RequestSource, type TrialRequest, USUAL_CHOICE } from "../workloads/request-source.ts";
 import { cachedRuns } from "./cached-runs.ts";
@@ -17,7 +24,9 @@ import type { ServiceSystem } from "./service-system.ts";
 const DRAWS = 4;
 
 /** Or why there are none. */
-type Catalogs = readonly TrialCatalog[] | string;
+type Catalogs = readonly TrialCatalog[] | FailedSurvey | string;
+
+const hasCatalogs = (found: Catalogs): found is readonly TrialCatalog[] => Array.isArray(found);
 
 /** @param services with the hand-written operations only @throws SystemFileError */
 export function withPairFinder(
@@ -49,11 +58,11 @@ export function withPairFinder(
     const times = after ? { readyMs: after.startupMs, firstReadyMs } : { readyMs: firstReadyMs };
     const { readyMs } = times;
     const labelOf = (f: string): string => generated?.labels.get(f) ?? f;
-    let found: Catalogs = "the system did not start";
+    let found: Catalogs = { failure: "the system did not start" };
     const work: ServiceExtras["survey"] = async (site) => {
       found = await findPairs(site, { sources, readyMs, labelOf, settings: services, listsRaces }).catch(
         (error: unknown) => {
-          if (error instanceof LabError) return error.message;
+          if (error instanceof LabError) return { failure: error.message };
           throw error;
         },
       );
@@ -62,7 +71,9 @@ export function withPairFinder(
     const options = { system, invariants: [], survey: work, isAborted };
     await run(trialPlan(trialSubjectOf(system, subject), empty, 1, { setup: [], pairs: [] }), options);
     const catalogs = found as Catalogs;
-    return typeof catalogs === "string" ? catalogs : catalogs.map((catalog) => ({ ...catalog, ...times }));
+    if (hasCatalogs(catalogs)) return catalogs.map((catalog) => ({ ...catalog, ...times }));
+    noteUnknownInput();
+    return catalogs;
   }
 
   const known = new Map<string, { readonly listsRaces: boolean; readonly found: Catalogs }>();
@@ -80,7 +91,7 @@ export function withPairFinder(
         known.set(subject, (surveyed = { listsRaces, found: catalogs }));
       }
       const { found } = surveyed;
-      if (typeof found === "string") return found;
+      if (!hasCatalogs(found)) return found;
       const catalog = found.find((each) => each.scenario === scenario) as TrialCatalog;
       const why = listsRaces
         ? "no accepted request waits for anything while another could change its data"

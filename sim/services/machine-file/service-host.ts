@@ -1,5 +1,6 @@
 /** One run of a system of services: starts their programs, and those of the clients, and starts again what has ended. */
 import { inspect } from "node:util";
+import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import type { CallSink } from "../../engine/contract/call.ts";
 import type { Extras, Host } from "../../engine/contract/host.ts";
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
@@ -171,6 +172,8 @@ export function createServiceHost(
   }
   const watchEffects = async (): Promise<SystemEffects> => (await loadEffects()).watch();
 
+  const unreachable = () => (deadEnds === null ? [] : unreachableIn(deadEnds, machines));
+
   function programOf({ file, service }: ServiceMachine): Program {
     return (file === null ? backendPrograms.get(service) : programs.get(service)) as Program;
   }
@@ -274,6 +277,15 @@ export function createServiceHost(
         nowUs,
         isListening: () => called.every((name) => begun.world.sockets.isListening(begun.world.machine(name))),
         endings: () => endings.all,
+        troubles: () =>
+          programTroubles(
+            {
+              endings: endings.all,
+              unreachable: unreachable(),
+              machines: machines.map(({ name }) => ({ machine: name, isUp: begun.world.machine(name).isUp })),
+            },
+            { callUs: nowUs(), returnUs: nowUs() },
+          ),
         watchEffects,
       };
       if (extras.survey !== undefined) return extras.survey(site).then(() => []);
@@ -320,7 +332,7 @@ export function createServiceHost(
       };
     },
     endings: () => endings.all,
-    unreachable: () => (deadEnds === null ? [] : unreachableIn(deadEnds, machines)),
+    unreachable,
     contents: () => held,
     secrets: () => secrets,
     calls: () => (deployment.recordsCalls ? watch?.calls() : undefined),

@@ -2,7 +2,8 @@
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
-import { AbortedError } from "../../engine/kernel/kernel.ts";
+import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
+import { noteUnknownInput } from "../nodejs/files/inputs.ts";
 import type { Client } from "../workloads/generated-workload.ts";
 import { RESTART_MS, waitUntil } from "../workloads/listening.ts";
 import { answerOf, answerOfError, unknownOutcome } from "./service-answer.ts";
@@ -37,10 +38,12 @@ export function createStartupTimer(
         isAborted,
         eventsMax: EVENTS_MAX,
       });
+      if (latestMs === 0) noteUnknownInput();
       return latestMs;
     }).catch((error: unknown) => {
       // Any other error is for the plan's own run to report.
       if (error instanceof AbortedError) throw error;
+      if (!(error instanceof RunawayError)) noteUnknownInput();
       return latestMs;
     });
     known.set(variant, readyMs);

@@ -70,6 +70,10 @@ export async function findPairs(
 
   const all = sources.flatMap((source) => source.operations.map((f) => [source, f] as const));
   const refused = await survey.survey(all.slice(0, OPERATIONS_MAX), userCount);
+  if (survey.operations.length === 0 && refused.size > 0) {
+    const [why] = noteOf("no request was accepted", refusalsOf(refused, labelOf));
+    throw new LabError(`${why}${site.troubles()}`);
+  }
   const ignoredTables = [...new Set([...background, ...logsOf(survey.operations)])].sort();
   const { isIgnored } = stateFilter(ignoredTables);
   const places = await listPlaces(lab, survey, { labelOf, isIgnored, webhooks: partialFailures.webhooks });
@@ -130,10 +134,7 @@ export async function findPairs(
           .map(([, f]) => ({ request: labelOf(f), why: `beyond the limit of ${OPERATIONS_MAX} operations` })),
       ],
       notes: [
-        ...noteOf(
-          "never accepted, so not tried",
-          [...refused].map(([f, answer]) => `${labelOf(f)}${answer ? ` (${refusalText(answer)})` : ""}`),
-        ),
+        ...noteOf("never accepted, so not tried", refusalsOf(refused, labelOf)),
         ...noteOf("not one request each, so not tried", survey.composite.map(labelOf)),
         ...noteOf(
           `beyond the limit of ${OPERATIONS_MAX} operations (see exclude)`,
@@ -163,6 +164,11 @@ export async function findPairs(
 /** Without the body, which may hold secrets. */
 const refusalText = ({ status }: Answer): string =>
   status === 0 ? "it threw an error" : status < 400 ? "an error in the body" : `HTTP ${status}`;
+
+const refusalsOf = (
+  refused: ReadonlyMap<string, Answer | null | undefined>,
+  labelOf: (f: string) => string,
+): string[] => [...refused].map(([f, answer]) => `${labelOf(f)}${answer ? ` (${refusalText(answer)})` : ""}`);
 
 function logsOf(operations: readonly Surveyed[]): string[] {
   const effects = operations.flatMap(({ seen, request }) =>

@@ -1,7 +1,7 @@
 /** Keeps a system in a known state, sends it requests in a given order, and puts it back afterwards. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { Effect, SystemEffects } from "../effects/effect.ts";
-import { STARTUP_MS } from "../workloads/listening.ts";
+import { STARTS_MAX, STARTUP_MS } from "../workloads/listening.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";
 import { type Aliases, aliasesBetween, renamed } from "./aliases.ts";
 import { type Answer, hasHung, type HoldPoint, type Observation, type Order } from "./observation.ts";
@@ -59,7 +59,11 @@ export class Lab {
   /** @throws LabError */
   static async open(site: Site, readyMs: number): Promise<Lab> {
     await site.driver.wait(readyMs);
-    await untilListening(site);
+    const endingCount = site.endings().length;
+    await untilListening(site, () => {
+      if (site.endings().length - endingCount > STARTS_MAX) throw notListening(site);
+      return false;
+    });
     return new Lab(site, await site.watchEffects());
   }
 
@@ -249,9 +253,12 @@ export class Lab {
   }
 }
 
+const notListening = (site: Site): LabError =>
+  new LabError(`${site.machines[0]} did not start listening${site.troubles()}`);
+
 async function untilListening(site: Site, hasGivenUp = (): boolean => false): Promise<void> {
   for (let waitedMs = 0; !site.isListening() && !hasGivenUp(); waitedMs += 50) {
-    if (waitedMs >= STARTUP_MS) throw new LabError(`${site.machines[0]} did not start listening`);
+    if (waitedMs >= STARTUP_MS) throw notListening(site);
     await site.driver.wait(50);
   }
   await site.driver.wait(WARM_UP_MS);

@@ -18,5 +18,7 @@ export interface Site {
   nowUs(): number;
   isListening(): boolean;
   endings(): readonly ProgramEnding[];
+  /** Why programs may be down now, as the end of a sentence. */
+  troubles(): string;
   watchEffects(): Promise<SystemEffects>;
 }

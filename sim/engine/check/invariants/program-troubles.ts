@@ -7,11 +7,15 @@ import { groupBy } from "../../kernel/collections.ts";
 const RECENT_US = 2_000_000;
 const WORDS_MAX = 400;
 
+type Troubled = Pick<RunRecord, "endings" | "unreachable"> & {
+  readonly machines: readonly { readonly machine: string; readonly isUp: boolean }[];
+};
+
 /**
  * Says why programs could not help with an operation: they had ended, or waited for something that does not exist. A
  * program that cannot start lets others fail, and only its own words tell why. The text follows another sentence.
  */
-export function programTroubles(run: RunRecord, operation: Pick<Operation, "callUs" | "returnUs">): string {
+export function programTroubles(run: Troubled, operation: Pick<Operation, "callUs" | "returnUs">): string {
   const ended = endedPrograms(run, operation);
   const texts = [
     ...(ended.length === 0 ? [] : [listed(ended)]),
@@ -21,7 +25,7 @@ export function programTroubles(run: RunRecord, operation: Pick<Operation, "call
 }
 
 function endedPrograms(
-  { endings = [], machines }: RunRecord,
+  { endings = [], machines }: Troubled,
   { callUs, returnUs }: Pick<Operation, "callUs" | "returnUs">,
 ): string[] {
   const byMachine = groupBy(endings, ({ machine, atUs }) => (atUs <= returnUs ? machine : null));
