@@ -3,10 +3,12 @@ import type { CommandContext } from "@stricli/core";
 import type { Page } from "../campaign/report/text/page.ts";
 import { createStyle } from "../campaign/report/text/style.ts";
 import { visible } from "../campaign/report/text/visible.ts";
+import { FullDiskError, watchForFullDisk } from "../engine/files/full-disk.ts";
 import { guardStream } from "../engine/files/output.ts";
 import { WorkerStartError } from "../engine/threads/worker-start-error.ts";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import { UsageError } from "./usage-error.ts";
+import { isNoRoom, writeProblem } from "./write-problem.ts";
 
 /** The process as the argument parser wants to see it, which is how it is, but not how it is declared. */
 export type CliProcess = Omit<NodeJS.Process, "exitCode"> & { exitCode?: number | string | null };
@@ -59,6 +61,17 @@ export const printedNotes = new Set<string>();
 /** A command as it is written: gives the exit code, and throws a UsageError for the user's mistakes. */
 type Command<Args extends readonly unknown[]> = (context: CliContext, ...args: Args) => Promise<ExitCode>;
 
+/** A verdict or an error may be an effect of a full disk. Any other exit code has come with its own message. */
+async function unlessDiskWasFull(command: () => Promise<ExitCode>): Promise<ExitCode> {
+  const requireRoom = watchForFullDisk();
+  const code = await command().catch((error: unknown) => {
+    requireRoom();
+    throw error;
+  });
+  if (code === EXIT.ok || code === EXIT.violation) requireRoom();
+  return code;
+}
+
 /** A command as the argument parser wants it. Its output loses its secrets, and every way to end becomes an exit code. */
 export function toAction<Args extends readonly unknown[]>(
   command: Command<Args>,
@@ -69,13 +82,16 @@ export function toAction<Args extends readonly unknown[]>(
     guardStream(stderr, env);
     printedNotes.clear();
     try {
-      this.process.exitCode = await command(this, ...args);
+      this.process.exitCode = await unlessDiskWasFull(() => command(this, ...args));
     } catch (error) {
       if (error instanceof UsageError) {
         printLines(stderr, error.lines);
         this.process.exitCode = EXIT.usage;
-      } else if (error instanceof WorkerStartError) {
+      } else if (error instanceof WorkerStartError || error instanceof FullDiskError) {
         printLines(stderr, [visible(`cache-sim: ${error.message}`)]);
+        this.process.exitCode = EXIT.usage;
+      } else if (isNoRoom(error)) {
+        printLines(stderr, [writeProblem(error.path ?? "a file", error)]);
         this.process.exitCode = EXIT.usage;
       } else {
         const stack = error instanceof Error ? error.stack : String(error);

@@ -13,6 +13,9 @@ const WORDS: Readonly<Record<string, string>> = {
   ENOENT: "the folder does not exist and cannot be made",
 };
 
+export const isNoRoom = (error: unknown): error is NodeJS.ErrnoException =>
+  ["ENOSPC", "EDQUOT"].includes((error as NodeJS.ErrnoException | null)?.code ?? "");
+
 /** One line about a file or folder that could not be written. */
 export function writeProblem(path: string, error: unknown, advice = ""): string {
   const { code = "", message } = error as NodeJS.ErrnoException;

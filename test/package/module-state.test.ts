@@ -96,6 +96,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/services/nodejs/files/inputs.ts readFiles": "only decides what reports hide",
   "sim/services/nodejs/files/inputs.ts seen": "only decides how long results on disk hold",
   "sim/services/nodejs/files/inputs.ts recent": "as above",
+  "sim/services/nodejs/files/inputs.ts watchers": "as above",
   "sim/services/nodejs/files/cached-result.ts usedEntries": "as above",
   "sim/services/nodejs/files/cached-result.ts trustedEntries": "as above",
   "sim/engine/plan/secret-references.ts namedSecrets": "by the system, and written when that is loaded",

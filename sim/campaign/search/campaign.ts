@@ -1,4 +1,5 @@
 import { performance } from "node:perf_hooks";
+import { watchForFullDisk } from "../../engine/files/full-disk.ts";
 import { builtModule } from "../../engine/files/package-files.ts";
 import { countSeeds, type Job, type SeedRange, SEEDS_MAX } from "../../engine/registry/job.ts";
 import { type Batch, batchesOf, without } from "./batches.ts";
@@ -32,7 +33,7 @@ export interface CampaignOptions {
   readonly known?: ReadonlySet<string> | undefined;
   /** Ends the campaign after this much real time, which the jobs share, but not before one run has ended. */
   readonly timeBudgetMs?: number | undefined;
-  /** Ends a run after this much real time, and counts it as an error. Default: 60 s. */
+  /** Ends a run after this much CPU time, or ten times as much real time, and counts it as an error. Default: 60 s. */
   readonly runLimitMs?: number | undefined;
   /** How often a worker hands over its results, in real time. Default: 2 s. */
   readonly batchMs?: number | undefined;
@@ -111,7 +112,7 @@ const TIMER_MS_MAX = 2_147_483_647;
  */
 const STOP_PATIENCE_MS = 3000;
 
-/** Runs every job with every seed. */
+/** Runs every job with every seed. @throws FullDiskError */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
   const { jobs, seeds, slice = seeds, isStrict = false, failuresMax = null } = options;
   const { signal, timeBudgetMs, known, earlier, workers, systemsModule = builtModule("systems") } = options;
@@ -217,6 +218,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
       ledger,
       add,
       watchdog,
+      requireRoom: watchForFullDisk(),
       stopper,
       isStrict,
       known,
@@ -248,6 +250,8 @@ interface CampaignContext {
   /** Adds to the ledger, and reports the progress. */
   readonly add: (jobIndex: number, results: SeedResults) => void;
   readonly watchdog: Watchdog;
+  /** What runs find while a disk is full says nothing about their system. */
+  readonly requireRoom: () => void;
   readonly stopper: Stopper;
   readonly isStrict: boolean;
   readonly known: ReadonlySet<string> | undefined;
@@ -260,7 +264,7 @@ async function runSlot(slot: number, context: CampaignContext): Promise<void> {
   const { queue, ledger, add, stopper } = context;
   for (let batch = await queue.take(); batch !== undefined; batch = await queue.take()) {
     ledger.begin(batch.jobIndex);
-    const parts = await runOne(slot, batch, context);
+    const parts = await runOne(slot, batch, context).finally(context.requireRoom);
     for (const part of parts) add(batch.jobIndex, part);
     queue.noteResults();
     if (ledger.cut !== null) stopper.stop("failures");

@@ -1,6 +1,8 @@
 import { readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { Document, isMap, parseDocument } from "yaml";
+import { FullDiskError } from "../../engine/files/full-disk.ts";
 import { readScenario, whyUnreadable } from "../../engine/plan/load/load-file.ts";
 import { decodeText } from "@phyxius/text";
 import { type LatencyPoints, pointsOf } from "../../experiments/real/calibrate/latency-points.ts";
@@ -12,6 +14,7 @@ import { knownNames } from "../known.ts";
 import type { CalibrateFlags } from "../routes/calibrate.ts";
 import { scenarioFile } from "../scenario-files.ts";
 import { asUsageError, loadedOrThrow, UsageError } from "../usage-error.ts";
+import { isNoRoom } from "../write-problem.ts";
 
 async function calibrate(context: CliContext, flags: CalibrateFlags, word?: string): Promise<ExitCode> {
   if (flags.cpu !== undefined) {
@@ -49,7 +52,7 @@ async function measured(folder: string | undefined): Promise<number[]> {
   try {
     return await measureDisk(folder);
   } catch (error) {
-    if (folder === undefined) throw error;
+    if (folder === undefined) throw isNoRoom(error) ? new FullDiskError(tmpdir()) : error;
     throw new UsageError(`--folder ${folder}: ${(error as Error).message}`);
   }
 }

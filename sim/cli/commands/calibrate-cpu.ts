@@ -19,6 +19,7 @@ import { UsageError } from "../usage-error.ts";
 import { registryFor, subjectPath } from "../user-subjects.ts";
 import { requireWritableFolder, tryWrite, writeProblem } from "../write-problem.ts";
 import { readCalibration } from "../../engine/files/read-calibration.ts";
+import { saysNoRoom } from "../../engine/files/full-disk.ts";
 
 const REPLICAS = 3;
 
@@ -55,6 +56,10 @@ export async function calibrateCpuCosts(
     return EXIT.ok;
   } catch (error) {
     status.clear();
+    if (saysNoRoom(String(error)))
+      throw new UsageError(
+        `the disk of ${folder} is full: make room, or give another --folder; ${file} was not written`,
+      );
     if (interrupt.exitCode === null && !(error instanceof CalibrationError)) throw error;
     printLines(stderr, [
       visible(

@@ -4,14 +4,16 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { TrialScenario } from "../../engine/contract/trials.ts";
+import { watchForFullDisk } from "../../engine/files/full-disk.ts";
 import { DISTURBED_EVERY } from "../../engine/plan/startup.ts";
+import { startRunLimit } from "../../engine/threads/run-limit.ts";
 import { trustedEntries } from "../../services/nodejs/files/cached-result.ts";
 import { type CliContext, printLines } from "../context.ts";
 import { UsageError } from "../usage-error.ts";
 import type { Prepared, PrepareTask } from "./prepare-task.ts";
 
 export interface PreparationLimits {
-  /** In milliseconds of real time, as the flags give them. */
+  /** In milliseconds, as the flags give them. */
   readonly timeBudget?: number | undefined;
   readonly runLimit?: number | undefined;
 }
@@ -43,7 +45,9 @@ export function createPreparer(
   /** After an error, whoever needs the result does the work again, and reports it. */
   async function perform(task: PrepareTask, signal?: AbortSignal): Promise<Prepared | undefined> {
     const pool = workers as unknown as WorkerPool<PrepareTask, Prepared>;
+    const requireRoom = watchForFullDisk();
     const prepared = await pool.perform(task, signal).catch(() => undefined);
+    requireRoom();
     for (const id of prepared?.entries ?? []) trustedEntries.add(id);
     return prepared;
   }
@@ -67,8 +71,10 @@ export function createPreparer(
       if (problem !== undefined) throw new UsageError(problem);
     },
     async start(subject) {
-      const signal = AbortSignal.timeout(Math.min(2 ** 30, Math.ceil(STARTS_PER_LIMIT * runLimit)));
-      const prepared = await required({ kind: "prepare", step: "start", subject }, signal);
+      const limit = startRunLimit(STARTS_PER_LIMIT * runLimit);
+      const prepared = await required({ kind: "prepare", step: "start", subject }, limit.signal).finally(
+        limit.clear,
+      );
       const { firstStart: found, firstStartError: error } = prepared ?? {};
       if (error !== undefined)
         printLines(stderr, [

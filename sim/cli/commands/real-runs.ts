@@ -27,6 +27,7 @@ import { catchInterrupt } from "../interrupt.ts";
 import type { Replayable } from "../load-replayable.ts";
 import { asUsageError, UsageError } from "../usage-error.ts";
 import { tryWrite } from "../write-problem.ts";
+import { watchForFullDisk } from "../../engine/files/full-disk.ts";
 
 export interface RealPlan extends Replayable {
   /** The command that runs it again. */
@@ -86,7 +87,7 @@ export async function runReal(
       const results: RealResult[] = [];
       let example: Shown | null = null;
       for (let index = 1; index <= flags.times; index++) {
-        const ran = await runOnce(real, () => interrupt.signal.aborted);
+        const ran = await runOnce(real, () => interrupt.signal.aborted).finally(watchForFullDisk());
         if (ran === null) break;
         const result = "error" in ran ? ran : { outcome: ran.outcome };
         results.push(result);

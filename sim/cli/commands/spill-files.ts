@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Spill } from "../../engine/check/large-history.ts";
 import { HISTORY_BYTES_MAX } from "../../engine/check/formats/text-chunks.ts";
+import { inTemporaryFolder } from "../../engine/files/full-disk.ts";
 
 /** Small enough for a heap of a gigabyte, large enough for few files. */
 const PART_BYTES_USUAL = 33_554_432;
@@ -21,7 +22,7 @@ export interface SpillFiles extends Spill {
  * left however this process ends. Windows removes them at the end.
  */
 export function createSpillFiles(historyBytes: number): SpillFiles {
-  const folder = mkdtempSync(join(tmpdir(), "cache-sim-check-"));
+  const folder = inTemporaryFolder(tmpdir(), () => mkdtempSync(join(tmpdir(), "cache-sim-check-")));
   const partCount = Math.min(PARTS_MAX, Math.max(2, Math.ceil(historyBytes / PART_BYTES_USUAL)));
   const buffers = Array.from({ length: partCount }, () => "");
   const files = buffers.map((_, part) => openSync(join(folder, `${part}.jsonl`), "a+"));
@@ -29,7 +30,7 @@ export function createSpillFiles(historyBytes: number): SpillFiles {
   if (process.platform !== "win32") removeFolder();
 
   function flush(part: number): void {
-    appendFileSync(files[part] as number, buffers[part] ?? "");
+    inTemporaryFolder(tmpdir(), () => appendFileSync(files[part] as number, buffers[part] ?? ""));
     buffers[part] = "";
   }
 

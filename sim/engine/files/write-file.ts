@@ -9,7 +9,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { open, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
@@ -28,6 +28,8 @@ export async function writeFileWhole(path: string, content: Content): Promise<vo
   try {
     await write(draft?.path ?? path, content);
     draft?.publish();
+  } catch (error) {
+    throw withPath(error, path);
   } finally {
     draft?.discard();
   }
@@ -45,6 +47,8 @@ export function writeFileWholeSync(path: string, text: string): void {
   try {
     writeFileSync(draft?.path ?? path, outputText(text));
     draft?.publish();
+  } catch (error) {
+    throw withPath(error, path);
   } finally {
     draft?.discard();
   }
@@ -55,9 +59,19 @@ export function writeFileWholeSync(path: string, text: string): void {
  *
  * @throws EEXIST instead of replacing a file
  */
-export function writeNewSource(path: string, text: string): Promise<void> {
-  return writeFile(path, text, { flag: "wx" });
+export async function writeNewSource(path: string, text: string): Promise<void> {
+  const file = await open(path, "wx");
+  try {
+    await file.writeFile(text).finally(() => file.close());
+  } catch (error) {
+    rmSync(path, { force: true });
+    throw withPath(error, path);
+  }
 }
+
+/** An error of writing names no file, and one of opening names the draft. */
+const withPath = (error: unknown, path: string): unknown =>
+  error instanceof Error && "syscall" in error ? Object.assign(error, { path }) : error;
 
 /** As {@link writeNewSource}, but it replaces a file, whole or not at all. By default that keeps its mode. */
 export function writeSourceWhole(
@@ -69,6 +83,8 @@ export function writeSourceWhole(
   try {
     writeFileSync(draft?.path ?? path, text, { mode });
     draft?.publish();
+  } catch (error) {
+    throw withPath(error, path);
   } finally {
     draft?.discard();
   }

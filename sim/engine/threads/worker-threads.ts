@@ -1,6 +1,8 @@
 import { Tinypool, type TinypoolWorker } from "tinypool";
 // oxlint-disable-next-line import/no-unassigned-import -- Threads inherit what it chooses.
 import "../files/disk-cache-settings.ts";
+// oxlint-disable-next-line import/no-unassigned-import -- Threads share its memory.
+import "../files/full-disk.ts";
 import { WorkerStartError } from "./worker-start-error.ts";
 
 /** Threads that perform several tasks at once. The tasks may end in any order. */

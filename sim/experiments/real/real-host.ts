@@ -20,6 +20,7 @@ import { ProcessPause } from "./process-pause.ts";
 import { RealKernel } from "./real-kernel.ts";
 import { RealMachine } from "./real-machine.ts";
 import { startReaper, type Reaper } from "./reaper.ts";
+import { isFull, noteFullDisk } from "../../engine/files/full-disk.ts";
 
 /** Programs may start slowly on a computer that has much else to do. */
 const STARTING_MS_MAX = 90_000;
@@ -117,6 +118,8 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
       return { ...NOT_SEEN, perform: (request) => inKernel(perform(request, id)) };
     },
     async end() {
+      // What the processes did without room says nothing about them.
+      if (folder !== null && isFull(folder)) noteFullDisk(tmpdir());
       await Promise.all([...machines.values()].map((machine) => machine.close()));
       await reaper?.close();
       if (folder !== null) await rm(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });

@@ -125,7 +125,12 @@ export function renderFailedReplay(plan: Plan, error: unknown, page: Page): stri
 /** The stack is only shown if it may lead into the system under test. */
 export function renderUnfinished(error: unknown, page: Page): string[] {
   const { name, message, stack = "" } = error instanceof Error ? error : new Error(String(error));
-  const isSelfExplaining = ["NondeterminismError", "RunawayError", "SystemFileError"].includes(name);
+  const isSelfExplaining = [
+    "NondeterminismError",
+    "RunawayError",
+    "SystemFileError",
+    "FullDiskError",
+  ].includes(name);
   const frames = stack.split("\n").filter((line) => /^\s+at /.test(line));
   return [
     ...wrap(`the run could not be finished: ${visible(`${name}: ${message}`)}`, page.width).map(

@@ -17,6 +17,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { inTemporaryFolder } from "../../../engine/files/full-disk.ts";
 import { BackendError } from "../backend-error.ts";
 import { CONTROLLER, installNative, LIBRARY } from "./native-build.ts";
 
@@ -34,6 +35,8 @@ const TYPES = [
   "run", // body: the monotonic and the wall clock; all that follows is an answer to this
   "dialed", // id: of a connection that the server has opened; body: host and port
   "synced", // id: the length of a file; body: its path
+  "read", // body: a path outside of its folder; none if it has run a command
+  "failed", // this computer has failed the server; id: the error number, or 0 for a process that was killed
   "exited", // id: the exit code
   "busy", // twice a second; id: the thread that has the turn
   "idle", // the last answer; body: when the server wakes by itself, if ever
@@ -58,13 +61,15 @@ export function giveToServer(path: string): void {
   if (OWNER !== null) chownSync(path, OWNER.uid, OWNER.gid);
 }
 
+/** The folders of all servers lie in it. */
+export const serversFolder = (): string =>
+  USABLE_FOLDER.test(tmpdir()) && isReachable(resolve(tmpdir())) ? resolve(tmpdir()) : "/tmp";
+
+/** For work that writes files of a server. @throws FullDiskError */
+export const inServersFolder = <T>(work: () => T): T => inTemporaryFolder(serversFolder(), work);
+
 export class Controller {
-  readonly folder = mkdtempSync(
-    resolve(
-      USABLE_FOLDER.test(tmpdir()) && isReachable(resolve(tmpdir())) ? tmpdir() : "/tmp",
-      "cache-sim-server-",
-    ),
-  );
+  readonly folder = mkdtempSync(join(serversFolder(), "cache-sim-server-"));
   private readonly requests: number;
   private readonly replies: number;
   private readonly chunk = Buffer.alloc(1 << 16);
@@ -75,7 +80,7 @@ export class Controller {
     const { folder } = this;
     const program = join(folder, CONTROLLER);
     try {
-      installNative(folder);
+      inServersFolder(() => installNative(folder));
       for (const name of [CONTROLLER, LIBRARY]) chmodSync(join(folder, name), 0o755);
       const [requests, replies] = [openPipe(join(folder, "requests")), openPipe(join(folder, "replies"))];
       const child = spawn(program, [folder], {
@@ -132,7 +137,7 @@ function isReachable(folder: string): boolean {
 
 /** The pipes of `spawn` cannot be read synchronously. */
 function openPipe(path: string): { readonly reader: number; readonly writer: number } {
-  execFileSync("mkfifo", [path]);
+  inServersFolder(() => execFileSync("mkfifo", [path], { stdio: "pipe" }));
   // Opening one end blocks while nobody has the other.
   const both = openSync(path, "r+");
   const ends = { reader: openSync(path, "r"), writer: openSync(path, "w") };

@@ -1,12 +1,15 @@
 /** An installed server as a machine of the simulation: reset before each run, killed by a crash, and recovered by a restart. */
 import { renameSync } from "node:fs";
+import { FullDiskError } from "../../../engine/files/full-disk.ts";
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
 import { cachedResult } from "../../nodejs/files/cached-result.ts";
+import { noteUnknownInput } from "../../nodejs/files/inputs.ts";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
 import { BackendError } from "../backend-error.ts";
 import type { KeptDatabase, BackendMachine } from "../backend-machine.ts";
 import type { ServerAccess } from "../store-access.ts";
+import { inServersFolder } from "./controller.ts";
 import {
   readServerFiles,
   type ServerFiles,
@@ -94,7 +97,7 @@ function createProcesses(
     if (made !== undefined) return made;
     const first = idle ?? new ServerProcess(server);
     const path = `${first.data.path}-snapshot`;
-    writeServerFiles(files, path);
+    inServersFolder(() => writeServerFiles(files, path));
     const snapshot = snapshotOf(path);
     return (made = {
       processes: [first, ...machines.slice(1).map(() => new ServerProcess(server))],
@@ -127,7 +130,11 @@ function createMachine(
       trafficCount: () => processes.reduce((sum, { trafficCount }) => sum + trafficCount, 0),
     };
     const failed = (error: unknown): void =>
-      run.abort(new BackendError(`${service}: ${(error as Error).message}`, { cause: error }));
+      run.abort(
+        error instanceof FullDiskError
+          ? error
+          : new BackendError(`${service}: ${(error as Error).message}`, { cause: error }),
+      );
 
     function primaryServer(): RunningServer | undefined {
       const process = processes[machines.indexOf(pair.primary)] as ServerProcess;
@@ -166,7 +173,10 @@ function createMachine(
 
       const own = instance.builtIn("process") as NodeJS.Process;
       function exited(code: number): void {
-        if (code !== 0) own.stderr.write(`${process.lastWords()}\n`);
+        if (code !== 0) {
+          own.stderr.write(`${process.lastWords()}\n`);
+          noteUnknownInput();
+        }
         surroundings.at(surroundings.now().monoMs + EXIT_MS, () => own.exit(code));
       }
       const beforeData = (): void => void (pair.primary === machine.id && store.beforeClient?.());
@@ -233,7 +243,7 @@ function updateFiles(
   before?: MachineEnv["disk"],
 ): void {
   const { number, powerLossCount } = machine.disk;
-  if (number !== before?.number) data.restore(snapshot);
+  if (number !== before?.number) inServersFolder(() => data.restore(snapshot));
   else if (powerLossCount !== before.powerLossCount && server.isAppendOnly)
     data.losePower(server.isAppendOnly, () => machine.random());
 }
@@ -246,7 +256,7 @@ function updateFiles(
 function createTemplate(process: ServerProcess, snapshot: Snapshot, templateCount: number): Snapshot | null {
   const { data, server } = process;
   const { bootMs = 0 } = server;
-  data.restore(snapshot);
+  inServersFolder(() => data.restore(snapshot));
   // MongoDB dies if it starts twice in the same millisecond, or draws the same name for two collections.
   const wallMs = WALL_START_MS - bootMs * (1 + templateCount / 2);
   process.start({}, { seed: TEMPLATE_SEED + templateCount, wallMs });

@@ -25,6 +25,8 @@ export interface InstalledServer {
   readonly replication?: Replication | undefined;
   /** A command, with its arguments, that fills the empty data folder. It runs once, in real time. */
   initialize?(paths: ServerPaths): readonly string[];
+  /** The room that this command needs, if it does not say when it has none. */
+  readonly initialBytes?: number;
   /** It has to stay in the foreground, and listen only on `paths.socket`. */
   args(paths: ServerPaths, role: Role): readonly string[];
   /** What `prepare` reads from files, as JSON data. @throws BackendError */

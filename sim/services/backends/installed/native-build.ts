@@ -1,9 +1,11 @@
 /** Compiles `native/` on first use, and keeps the result on disk, by the hash of the source. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cached, hashOf } from "../../../engine/files/disk-cache.ts";
+import { noteFullDisk, saysNoRoom } from "../../../engine/files/full-disk.ts";
 import { packageFile } from "../../../engine/files/package-files.ts";
 import { BackendError } from "../backend-error.ts";
 import { COMPILER, findProgram, installCommand } from "./software.ts";
@@ -32,14 +34,16 @@ export function installNative(folder: string): void {
     const build = (): Buffer => compile(source, args, wanted);
     const input = cached(["native", args, process.arch, system, texts], build, { isOfTool: true });
     // If we wrote it ourselves while another thread forks, it could not be executed (ETXTBSY).
-    if (!existsSync(wanted)) execFileSync("/bin/sh", ["-c", 'cat > "$0"', wanted], { input });
+    if (!existsSync(wanted)) execFileSync("/bin/sh", ["-c", 'cat > "$0"', wanted], { input, stdio: "pipe" });
   }
 }
 
 function compile(cwd: string, args: readonly string[], output: string): Buffer {
   const compiler = findProgram(COMPILER);
-  const { status, stderr, error } = spawnSync(compiler, [...args, "-o", output], { cwd, encoding: "utf8" });
+  const options = { cwd, env: { ...process.env, LC_ALL: "C" }, encoding: "utf8" } as const;
+  const { status, stderr, error } = spawnSync(compiler, [...args, "-o", output], options);
   if (status === 0) return readFileSync(output);
+  if (saysNoRoom(stderr)) throw noteFullDisk(tmpdir());
   const reason = error?.message ?? stderr.split("\n").find((line) => line.includes("error")) ?? stderr.trim();
   throw new BackendError(
     `${compiler} cannot compile ${cwd}: ${reason}. If headers are missing: ${installCommand([COMPILER])}`,

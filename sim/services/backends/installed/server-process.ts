@@ -1,15 +1,20 @@
 /** An installed server under its controller. It runs only within `step`, and its clock moves only as far as `step` says. */
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readFileSync, realpathSync } from "node:fs";
 import { constants } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { cached } from "../../../engine/files/disk-cache.ts";
+import { isFull, noteFullDisk, saysNoRoom } from "../../../engine/files/full-disk.ts";
+import { type Overrun, overrunOf } from "../../../engine/threads/run-limit.ts";
+import { noteUnknownInput } from "../../nodejs/files/inputs.ts";
 import { BackendError } from "../backend-error.ts";
-import { Controller, type Message, OWNER } from "./controller.ts";
+import { Controller, inServersFolder, type Message, OWNER, serversFolder } from "./controller.ts";
 import { DataFolder, readServerFiles, type ServerFiles, writeServerFiles } from "./data-folder.ts";
 import type { InstalledServer, Role, ServerPaths } from "./installed-server.ts";
 import { LIBRARY } from "./native-build.ts";
+import { noteServerInput } from "./server-inputs.ts";
 import { findProgram, versionOf } from "./software.ts";
+import { createStepMeter } from "./step-meter.ts";
 
 /** The other end of one of the server's connections. */
 export interface Peer {
@@ -31,9 +36,12 @@ export interface Connection {
 const UPTIME_US = 1_000_000_000;
 /** Virtual time, for starting, stopping, or one answer. */
 const WAIT_US_MAX = 600_000_000;
-/** Real time, for one step. Restoring a dump may take long. */
+/** CPU time, for one step. Restoring a dump may take long. */
 const STEP_S_MAX = { running: 60, preparing: 1800 };
+/** Real time. It takes seconds, unless the disk has filled up meanwhile. */
+const INITIALIZE_MS_MAX = 600_000;
 const LOG_LINES = 4;
+const NO_ROOM: ReadonlySet<number> = new Set([constants.errno.ENOSPC, constants.errno.EDQUOT]);
 
 export class ServerProcess {
   readonly server: InstalledServer;
@@ -54,14 +62,15 @@ export class ServerProcess {
   private readonly controller: Controller;
   private readonly paths: ServerPaths;
   private readonly peers = new Map<number, Peer>();
+  private readonly readPaths = new Set<string>();
 
   /** @param data by default a temporary folder */
   constructor(server: InstalledServer, data?: string) {
     const program = findProgram(server.software);
     this.server = server;
-    this.controller = new Controller();
+    this.controller = inServersFolder(() => new Controller());
     const { folder } = this.controller;
-    this.data = new DataFolder(data ?? join(folder, "data"));
+    this.data = inServersFolder(() => new DataFolder(data ?? join(folder, "data")));
     this.paths = { program, data: this.data.path, socket: join(folder, server.socketName ?? "socket") };
   }
 
@@ -73,16 +82,18 @@ export class ServerProcess {
     const { data, program } = this.paths;
     let isFilled = false;
     const fill = (): ServerFiles => {
-      const options = { ...OWNER, cwd: folder, env: this.environment() };
+      if (isFull(folder, this.server.initialBytes)) throw noteFullDisk(serversFolder());
+      const options = { ...OWNER, cwd: folder, env: this.environment(), timeout: INITIALIZE_MS_MAX };
       const { status, error, stdout, stderr } = spawnSync(command, args, { ...options, encoding: "utf8" });
+      if (saysNoRoom(`${stdout}${stderr}`)) throw noteFullDisk(serversFolder());
       if (status !== 0)
         throw new BackendError(`${command} has failed: ${error?.message ?? lastLines(stderr || stdout)}`);
       isFilled = true;
       return readServerFiles(data);
     };
     const key = ["empty server", versionOf(program), command, args.map((each) => each.replace(data, ""))];
-    const files = cached(key, fill, { isOfTool: true });
-    if (!isFilled) writeServerFiles(files, data);
+    const files = inServersFolder(() => cached(key, fill, { isOfTool: true }));
+    if (!isFilled) inServersFolder(() => writeServerFiles(files, data));
   }
 
   /** Lets time pass for the server alone, until it has ended cleanly. */
@@ -138,21 +149,26 @@ export class ServerProcess {
     controller.send("run", 0, new Uint8Array(Float64Array.of(monoUs, wallUs).buffer));
     controller.flush();
     const messages: Message[] = [];
-    let busyS = 0;
+    let meter: ReturnType<typeof createStepMeter> | undefined;
+    let overrun: Overrun | null = null;
     while (messages.at(-1)?.type !== "idle") {
       const message = controller.receive();
       messages.push(message);
-      if (message.type !== "busy" || (busyS += 0.5) !== stepSMax) continue;
+      if (message.type !== "busy" || overrun !== null) continue;
+      overrun = overrunOf((meter ??= createStepMeter())(message.id), stepSMax * 1000);
+      if (overrun === null) continue;
       controller.send("kill");
       controller.flush();
     }
-    if (busyS >= stepSMax) {
+    if (overrun !== null) {
       throw new BackendError(
-        `${this.server.software.name} has worked for ${stepSMax} s of real time without waiting. Work takes no virtual time, ` +
+        `${this.server.software.name} has worked for ${overrun.limit} without waiting, the limit of cache-sim. Work takes no virtual time, ` +
           "so no time-out can end it: look for an endless query or script",
       );
     }
     for (const message of messages) this.handle(message);
+    if (messages.some(({ type, id }) => type === "failed" && NO_ROOM.has(id)))
+      throw noteFullDisk(serversFolder());
   }
 
   /** Lets time pass for the server alone. @param goal as in "did not start" */
@@ -224,7 +240,18 @@ export class ServerProcess {
     };
   }
 
+  private noteRead(given: string): void {
+    if (given === "") return noteUnknownInput();
+    if (this.readPaths.has(given)) return;
+    this.readPaths.add(given);
+    const path = resolve(this.data.path, given);
+    const own = [this.data.path, this.controller.folder, realpathSync(this.controller.folder)];
+    if (!own.some((folder) => `${path}/`.startsWith(`${folder}/`))) noteServerInput(path);
+  }
+
   private handle({ type, id, body }: Message): void {
+    if (type === "read") return this.noteRead(body.toString());
+    if (type === "failed") return noteUnknownInput();
     if (type !== "idle" && type !== "synced" && type !== "busy") this.trafficCount++;
     if (type === "idle") this.deadlineUs = body.length === 0 ? Infinity : body.readDoubleLE(0);
     else if (type === "data") this.peers.get(id)?.data(body);

@@ -1,6 +1,7 @@
 /** Keeps on disk what it took a run of programs to find out. It holds for as long as all that its thread had read is unchanged. */
 import { randomUUID } from "node:crypto";
 import { type EntryKey, readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
+import { watchForFullDisk } from "../../../engine/files/full-disk.ts";
 import { givenSecrets, knownSecrets } from "../../../engine/text/secrets.ts";
 import {
   adoptInputs,
@@ -10,6 +11,7 @@ import {
   inputsSoFar,
   noteRead,
   readFiles,
+  withOwnInputs,
 } from "./inputs.ts";
 
 interface Entry {
@@ -25,7 +27,7 @@ interface Entry {
 export interface ResultOptions {
   /** Objects that the caller makes anew each time, in the same order. The result may refer to them. */
   readonly shared?: readonly object[] | undefined;
-  /** False if the key has all that the result depends on. */
+  /** False if it runs no program. Then it depends only on the key, and on what is read while it is computed. */
   readonly readsFiles?: boolean;
   /** Computes it in any case, for a caller that watches the work. */
   readonly isRenewed?: boolean;
@@ -40,7 +42,12 @@ export const trustedEntries = new Set<string>();
 /** What programs can learn from Node.js itself, such as the default locale. */
 const VARIABLES = ["TZ", "LANG", "LC_ALL", "LC_MESSAGES", "NODE_OPTIONS", "CACHE_SIM_SHOW_SECRETS"];
 
-/** A result with functions or instances of classes is not kept, and neither is an error. */
+/**
+ * A result with functions or instances of classes is not kept, and neither is an error. Work that makes a result of an error calls
+ * `noteUnknownInput`.
+ *
+ * @throws FullDiskError in place of any result
+ */
 export async function cachedResult<T>(
   key: EntryKey,
   compute: () => Promise<T>,
@@ -57,7 +64,8 @@ export async function cachedResult<T>(
     const { value, standIns } = found.result as { value: T; standIns: object[] };
     return copyOf(value, new Map(standIns.map((standIn, at) => [standIn, shared[at]]))) as T;
   }
-  const result = await compute();
+  const requireRoom = watchForFullDisk();
+  const [result, ownInputs] = await withOwnInputs(compute).finally(requireRoom);
   const standIns = shared.map(() => ({}));
   let value: unknown;
   try {
@@ -67,7 +75,7 @@ export async function cachedResult<T>(
   }
   const entry: Entry = {
     id: randomUUID(),
-    inputs: readsFiles ? inputsSoFar() : new Map(),
+    inputs: readsFiles ? inputsSoFar() : ownInputs,
     readFiles: readsFiles ? readFiles : new Set(),
     givenSecrets: readsFiles ? givenSecrets.values : new Set(),
     secrets: readsFiles ? knownSecrets.values : new Set(),

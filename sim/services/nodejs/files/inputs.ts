@@ -20,6 +20,8 @@ export const readFiles = new Set<string>();
 const seen = new Map<string, string>();
 /** What the disk has shown since `lookAgain`. */
 const recent = new Map<string, string>();
+/** Each gets what is noted during one piece of work. */
+const watchers = new Set<Map<string, string>>();
 
 /** No look shows this. */
 const CHANGED = "changed meanwhile";
@@ -30,7 +32,8 @@ export function noteRead(path: string): void {
 }
 
 function note(input: string, shown: string): void {
-  seen.set(input, (seen.get(input) ?? shown) === shown ? shown : CHANGED);
+  for (const notes of [seen, ...watchers])
+    notes.set(input, (notes.get(input) ?? shown) === shown ? shown : CHANGED);
 }
 
 const codeOf = (error: unknown): string => String((error as NodeJS.ErrnoException).code);
@@ -88,7 +91,10 @@ export function noteInput(path: string): void {
   note(`file ${path}`, shownBy(`file ${path}`));
 }
 
-/** Something has read what nobody knows, as a real process does. So nothing that follows from it holds beyond this process. */
+/**
+ * Something has read what nobody knows, as a real process does. Or something has gone wrong whose cause may lie in this computer, and
+ * may pass. So nothing that follows from it holds beyond this process.
+ */
 export function noteUnknownInput(): void {
   note(UNKNOWN, shownBy(UNKNOWN));
 }
@@ -106,6 +112,17 @@ function shownBy(input: string): string {
 }
 
 export const inputsSoFar = (): Inputs => seen;
+
+/** For work that reads all its files anew, so that it depends on nothing that the thread has seen before. */
+export async function withOwnInputs<T>(work: () => Promise<T>): Promise<readonly [T, Inputs]> {
+  const notes = new Map<string, string>();
+  watchers.add(notes);
+  try {
+    return [await work(), notes];
+  } finally {
+    watchers.delete(notes);
+  }
+}
 
 export function areUnchanged(inputs: Inputs): boolean {
   for (const [input, shown] of inputs) {

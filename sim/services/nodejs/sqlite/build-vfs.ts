@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cached, fileWith } from "../../../engine/files/disk-cache.ts";
+import { inTemporaryFolder, noteFullDisk, saysNoRoom } from "../../../engine/files/full-disk.ts";
 import { packageFile } from "../../../engine/files/package-files.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 
@@ -26,13 +27,17 @@ export function buildVfs(): string {
   const key = ["sqlite-vfs", readFileSync(source, "utf8"), args, system, process.arch];
   const file = fileWith(
     key,
-    cached(key, () => compile([...args, source], install), { isOfTool: true }),
+    cached(key, () => inTemporaryFolder(tmpdir(), () => compile([...args, source], install)), {
+      isOfTool: true,
+    }),
   );
   if (file !== undefined) return file;
-  throw new UnsimulatedError(
-    "SQLite",
-    "its library cannot be saved; set CACHE_SIM_CACHE to a writable folder",
-  );
+  return inTemporaryFolder(tmpdir(), () => {
+    throw new UnsimulatedError(
+      "SQLite",
+      "its library cannot be saved; set CACHE_SIM_CACHE to a writable folder",
+    );
+  });
 }
 
 /** @param install the command that installs a compiler */
@@ -40,8 +45,10 @@ function compile(args: readonly string[], install: string): Buffer {
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-vfs-"));
   try {
     const library = join(folder, "sqlite-vfs.so");
-    const { status, error, stderr } = spawnSync("cc", [...args, "-o", library], { encoding: "utf8" });
+    const options = { env: { ...process.env, LC_ALL: "C" }, encoding: "utf8" } as const;
+    const { status, error, stderr } = spawnSync("cc", [...args, "-o", library], options);
     if (status === 0) return readFileSync(library);
+    if (saysNoRoom(stderr)) throw noteFullDisk(tmpdir());
     const reason =
       error === undefined ? `cc has failed (${stderr.split("\n")[0]})` : "there is no cc in PATH";
     throw new UnsimulatedError("SQLite", `${reason}. Install a C compiler: ${install}`);

@@ -231,6 +231,8 @@ static void run_tasks(void) {
     if (task->ending == STAYS) real_futex(&shared->bell, FUTEX_WAIT, 0, &(struct timespec){0, CHECK_MS * 1000000});
     if (shared->turn == CONTROLLER) break;
     if (has_ended(task->pid, task->ending == PROCESS_ENDS ? CHECK_MS : 0) && shared->turn == turn) {
+      /* It has not ended by itself: perhaps Linux has killed it for its memory. */
+      if (task->ending == STAYS) emit(FAILED, 0, "", 0);
       forget_process(task->pid);
       pass_turn();
     } else if (task->ending == THREAD_ENDS) {

@@ -31,6 +31,14 @@ bool await_wake(const void *object, int64_t deadline_us);
 /* Wakes those that have waited longest, and returns how many. */
 int wake(const void *object, int count_max, bool is_across_processes);
 void note(uint32_t type, uint32_t id, const char *text);
+/* Tells the simulator if the call that has just returned has failed for lack of room or memory. It leaves `errno` as it is. */
+void note_failure(bool has_failed, int code);
+#define CHECKED(call) \
+  ({ \
+    __auto_type result = (call); \
+    note_failure(result < 0, errno); \
+    result; \
+  })
 
 /* Null is never. */
 int64_t deadline_after(const struct timespec *duration);

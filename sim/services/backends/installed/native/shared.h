@@ -42,7 +42,7 @@
 #define FORK_SIGNAL SIGRTMAX
 
 /* Messages between the simulator and the controller. `controller.ts` has the same list, and describes them. */
-enum { START, OPEN, DATA, END, CLOSE, SIGNAL, KILL, FREEZE, FORK, RUN, DIALED, SYNCED, EXITED, BUSY, IDLE };
+enum { START, OPEN, DATA, END, CLOSE, SIGNAL, KILL, FREEZE, FORK, RUN, DIALED, SYNCED, READ, FAILED, EXITED, BUSY, IDLE };
 typedef struct {
   uint32_t type, id, length;
 } Header;

@@ -146,7 +146,7 @@ HOOK ssize_t send(int fd, const void *bytes, size_t length, int flags) {
 }
 
 HOOK ssize_t write(int fd, const void *bytes, size_t length) {
-  if (!current() || !(known(fd) || is_internal(fd))) return REAL(write)(fd, bytes, length);
+  if (!current() || !(known(fd) || is_internal(fd))) return CHECKED(REAL(write)(fd, bytes, length));
   if (!is_blocking(fd, 0)) return transferred(fd, REAL(write)(fd, bytes, length), ON_INTERNAL);
   /* What is ready has room for PIPE_BUF bytes. */
   for (size_t done = 0; done < length;) {
@@ -162,7 +162,7 @@ HOOK int eventfd_write(int fd, uint64_t value) { return write(fd, &value, sizeof
 HOOK ssize_t writev(int fd, const struct iovec *parts, int count) {
   if (known(fd)) return sendmsg(fd, &(struct msghdr){.msg_iov = (struct iovec *)parts, .msg_iovlen = count}, 0);
   if (current() && is_internal(fd)) wake_on(ON_INTERNAL);
-  return REAL(writev)(fd, parts, count);
+  return CHECKED(REAL(writev)(fd, parts, count));
 }
 
 HOOK int close(int fd) {

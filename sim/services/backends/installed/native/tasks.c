@@ -191,6 +191,7 @@ HOOK pid_t fork(void) {
   *task = (Task){UNBORN, .virtual_pid = FIRST_PID + shared->process_count++, .alarm_us = NEVER};
   sigset_t blocked = block_signals();
   pid_t pid = REAL(fork)();
+  note_failure(pid < 0, ENOMEM);
   if (pid == 0) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     virtual_parent = parent->virtual_pid;

@@ -51,6 +51,8 @@ export function mysqlServer(
     bootMs: 5000,
     isForked: true,
     env: { CACHE_SIM_SPINS: "1" },
+    // MariaDB writes 32 MB, and waits for room without end. Runs need more than two copies.
+    initialBytes: 2 ** 26,
     initialize({ program, data }) {
       const installer = join(dirname(realpathSync(program)), "../bin/mariadb-install-db");
       const common = ["--no-defaults", `--datadir=${data}`, ...OPTIONS];

@@ -54,6 +54,8 @@ export function postgresServer(
       "-D",
       data,
       ...INITDB,
+      // Otherwise it would remove the sign of a full disk.
+      "--no-clean",
     ],
     args({ data, socket }) {
       const all = {

@@ -1,0 +1,66 @@
+/**
+ * Tells all threads that the temporary folder had no room. A server that cannot write answers with errors, and a service passes them
+ * on, so the cause would look like a finding. Whoever keeps or reports a result asks here first.
+ */
+import { statfsSync } from "node:fs";
+import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+
+export class FullDiskError extends Error {
+  override readonly name = "FullDiskError";
+
+  constructor(folder: string) {
+    super(`the disk of the temporary folder ${folder} is full: make room, or set TMPDIR to another folder`);
+  }
+}
+
+const NAME = "cache-sim-full-disk";
+const [COUNT, LENGTH] = [0, 1];
+const HEADER_BYTES = 8;
+const PATH_BYTES_MAX = 4096;
+
+/** How often a disk was full, and the latest folder. A thread imports this before it starts others. */
+const memory =
+  (getEnvironmentData(NAME) as SharedArrayBuffer | undefined) ??
+  new SharedArrayBuffer(HEADER_BYTES + PATH_BYTES_MAX);
+setEnvironmentData(NAME, memory);
+const header = new Int32Array(memory, 0, 2);
+
+/** @returns the error to throw */
+export function noteFullDisk(folder: string): FullDiskError {
+  Atomics.store(header, LENGTH, Buffer.from(memory, HEADER_BYTES).write(folder));
+  Atomics.add(header, COUNT, 1);
+  return new FullDiskError(folder);
+}
+
+/** @returns a function that throws a FullDiskError if any thread has met a full disk since this call */
+export function watchForFullDisk(): () => void {
+  const count = Atomics.load(header, COUNT);
+  return () => {
+    if (Atomics.load(header, COUNT) === count) return;
+    throw new FullDiskError(Buffer.from(memory, HEADER_BYTES, Atomics.load(header, LENGTH)).toString());
+  };
+}
+
+/** What libuv and libc call ENOSPC and EDQUOT. Only the text of an error is left after another thread or process. */
+const NO_ROOM = /no space left on device|disk quota exceeded/i;
+
+export const saysNoRoom = (text: string): boolean => NO_ROOM.test(text);
+
+/** For work that writes below a temporary folder, by itself or through other programs. @throws FullDiskError */
+export function inTemporaryFolder<T>(folder: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof FullDiskError) throw error;
+    throw saysNoRoom(String(error)) || isFull(folder) ? noteFullDisk(folder) : error;
+  }
+}
+
+export function isFull(folder: string, neededBytes = 1): boolean {
+  try {
+    const { blocks, bsize, bavail, files, ffree } = statfsSync(folder);
+    return (blocks > 0 && bavail * bsize < neededBytes) || (files > 0 && ffree === 0);
+  } catch {
+    return false;
+  }
+}
