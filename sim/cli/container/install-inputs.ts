@@ -41,10 +41,10 @@ export function installHash({ root, packages, own }: Installation): string {
     (file) => readsModules || !MODULE.test(file) || SETTINGS.test(file),
   );
   // Git may ignore these, as it often does an `.npmrc` with a token.
-  const locks: readonly string[] = Object.values(LOCK_FILES).flat();
+  const locks = new Set<string>(Object.values(LOCK_FILES).flat());
   const settings = [root, ...packages].flatMap((folder) =>
     readdirSync(folder)
-      .filter((name) => name.startsWith(".") || name === "package.json" || locks.includes(name))
+      .filter((name) => name.startsWith(".") || name === "package.json" || locks.has(name))
       .map((name) => join(folder, name)),
   );
   // `--reports .` names a folder that has more than reports.

@@ -9,8 +9,9 @@ export interface Times {
   readonly wallMs: number;
 }
 
-/** The limit of real time is so many times that of CPU time. */
-export const WALL_FACTOR = 10;
+/** The limit of real time is so many times that of CPU time, and at least a minute. */
+const WALL_FACTOR = 10;
+const WALL_MS_MIN = 60_000;
 export const LOOK_EVERY_MS = 100;
 export const NO_TIME: Times = { cpuMs: 0, wallMs: 0 };
 /** After a longer time between two looks, this process has been suspended. */
@@ -47,7 +48,7 @@ export interface Overrun {
 
 export function overrunOf({ cpuMs, wallMs }: Times, limitMs: number): Overrun | null {
   if (cpuMs > limitMs) return { limit: `${limitMs / 1000} s of CPU time`, hasWaited: false };
-  const wallMsMax = WALL_FACTOR * limitMs;
+  const wallMsMax = Math.max(WALL_MS_MIN, WALL_FACTOR * limitMs);
   return wallMs > wallMsMax ? { limit: `${wallMsMax / 1000} s of real time`, hasWaited: true } : null;
 }
 
@@ -65,7 +66,7 @@ export interface RunLimit {
   readonly signal: AbortSignal;
   /** Null until the signal is aborted. */
   overrun(): Overrun | null;
-  clear(): void;
+  readonly clear: () => void;
 }
 
 /** For one run in another thread, which begins now. @param runCount how many run at once */
