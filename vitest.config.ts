@@ -25,7 +25,7 @@ const CACHE = fileURLToPath(new URL("node_modules/.cache/tests", import.meta.url
 const ENTRIES = join(CACHE, "cache-sim/entries");
 process.env["CACHE_SIM_CACHE"] = CACHE;
 for (const name of existsSync(ENTRIES) ? readdirSync(ENTRIES) : [])
-  if (name !== "tools") rmSync(join(ENTRIES, name), { recursive: true, force: true });
+  if (name !== "tools") rmSync(join(ENTRIES, name), { recursive: true, force: true, maxRetries: 5 });
 
 /** Measure, patch or kill the thread or process that they run in, which no other test may see. */
 const APART = [

@@ -77,7 +77,7 @@ async function tryTarball({ node, vitest }) {
   }
   for (const kind of ["policy", "invariant", "system"]) {
     await run(`npx cache-sim init ${kind} my-${kind}`);
-    await run(`npx cache-sim run calm --${kind} ./my-${kind}.ts --seeds 1..2`);
+    await run(`npx cache-sim run calm --${kind} ./my-${kind}.ts --seeds 1..2 --workers 1`);
   }
 
   for (const file of readdirSync(trial)) copyFileSync(join(trial, file), join(project, file));

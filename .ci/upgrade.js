@@ -1,6 +1,6 @@
 // Upgrades a simulated cluster from the oldest release that docs/compatibility.md names, and back, under faults.
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -26,6 +26,10 @@ function upgradeFrom(release) {
     const archive = join(folder, "release.tar");
     execFileSync("git", ["archive", "--output", archive, release]);
     execFileSync("tar", ["-xf", archive, "-C", folder]);
+    // Its types were checked when it was made.
+    const settings = JSON.parse(readFileSync(join(folder, "tsconfig.json"), "utf8"));
+    settings.compilerOptions.noCheck = true;
+    writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(settings));
     // Builds it as well.
     execFileSync("npm", ["ci", "--no-audit", "--no-fund"], { cwd: folder, stdio: "inherit" });
     const policies = POLICIES.flatMap((policy) => ["--policy", policy]);
@@ -34,8 +38,8 @@ function upgradeFrom(release) {
       "run",
       ...SCENARIOS,
       ...policies,
-      "--seeds",
-      process.env.FULL === "1" ? "1..30" : "1..3",
+      // Each worker would load and compile both releases for a few runs.
+      ...(process.env.FULL === "1" ? ["--seeds", "1..30"] : ["--seeds", "1..3", "--workers", "1"]),
       "--reports",
       folder,
     ];

@@ -89,7 +89,16 @@ async function observeOnNode24(store: StoreUnderTest): Promise<Observed[]> {
   const { nodeBinary } = (await import(resolve(".ci/node-binary.js"))) as {
     readonly nodeBinary: (major: string) => string;
   };
-  const code = `const { observeEffects } = await import("./test/support/observe-effects.ts");
+  // Stripping the types of the simulator's sources would take longer than the runs.
+  const code = `import { registerHooks } from "node:module";
+    import { fileURLToPath, pathToFileURL } from "node:url";
+    import { compiledOf } from "./test/support/compiled-code.ts";
+    registerHooks({ resolve(specifier, context, next) {
+      const found = next(specifier, context);
+      const compiled = found.url.startsWith("file:") ? compiledOf(fileURLToPath(found.url)) : null;
+      return compiled === null ? found : { url: pathToFileURL(compiled).href, format: "module" };
+    } });
+    const { observeEffects } = await import("./test/support/observe-effects.ts");
     console.log(JSON.stringify(await observeEffects(${JSON.stringify(store)})));`;
   const args = ["--no-warnings", "--input-type=module", "--eval", code];
   return JSON.parse(execFileSync(nodeBinary("24"), args, { encoding: "utf8" })) as Observed[];

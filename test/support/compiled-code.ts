@@ -11,7 +11,7 @@ const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 /** What Vitest must leave to Node.js. */
 export const COMPILED_FILES = /\/dist\/.*\.js$/;
 
-function compiledOf(source: string): string | null {
+export function compiledOf(source: string): string | null {
   if (!source.endsWith(".ts") || source.endsWith(".test.ts")) return null;
   const file = relative(ROOT, source).replace(/ts$/, "js");
   if (/^packages\/[^/]+\/src\//.test(file)) return join(ROOT, file.replace("/src/", "/dist/"));
