@@ -21,8 +21,7 @@ const modules = {
   systems: "dist/sim/cache/index.js",
   bugs: "dist/scenarios/bugs/index.js",
   fuzz: "dist/test/fuzz/index.js",
-  // Tests that run several commands in one process ask whether one has left secrets behind.
-  secrets: "dist/sim/engine/text/secrets.js",
+  "project-state": "dist/sim/cli/project-state.js",
   index: "dist/src/index.js",
   sim: "dist/sim/cli/entries/index.js",
   system: "dist/sim/cli/entries/system.js",

@@ -86,6 +86,12 @@ export class Secrets {
     this.unsearched = [];
   }
 
+  /** Also the names that it has kept. */
+  forgetAll(): void {
+    this.forget();
+    this.names.clear();
+  }
+
   private isKept(value: string): boolean {
     for (const name of this.names) if (name.includes(value)) return true;
     return this.base?.isKept(value) === true;

@@ -39,6 +39,8 @@ import { resolve } from "../nodejs/host/paths.ts";
 /** Loading programs takes as long as hundreds of runs, and several commands and tests of a process may want the same. */
 const loaded = new Map<string, Promise<System>>();
 
+export const forgetSystems = (): void => loaded.clear();
+
 /**
  * The system of a file that imports `cache-sim/node`, under the file's path as its name.
  *

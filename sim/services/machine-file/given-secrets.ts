@@ -22,6 +22,8 @@ const BUILT = /[\\/](?:dist|build|out|\.next|\.output|generated|public|coverage)
 /** By the path of a file. */
 const ofFiles = new Map<string, readonly Named[]>();
 
+export const forgetFileSecrets = (): void => ofFiles.clear();
+
 /** Notes the secrets of the files that have been read since the last call. It may start git, so not during a run. */
 export function noteFileSecrets(): void {
   if (readFiles.size === ofFiles.size) return;

@@ -3,11 +3,12 @@
  * time to load and compile the bundle, and most commands of the tests then need a tenth of that.
  */
 import { fork } from "node:child_process";
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { LATE_WASM_TIERING } from "../v8-flags.ts";
+import { Projects } from "./projects.ts";
 
 export interface Ended {
   readonly code: number | null;
@@ -25,8 +26,8 @@ export interface Command {
 /** The variables that may differ between the commands of a process. Its threads keep the environment of their start. */
 export const DISPLAY_VARIABLES = ["COLUMNS", "FORCE_COLOR", "NO_COLOR"];
 
-/** What `process.js` writes to both streams after a command, with its exit code, and whether it has loaded services. */
-const END = /\0end (\d+)( services)?\n$/;
+/** What `process.js` writes to both streams after a command, with its exit code, and whether it knows secrets. */
+const END = /\0end (\d+)( secrets)?\n$/;
 
 /** A command that hangs is killed. */
 export const LIMIT_MS = 600_000;
@@ -65,10 +66,9 @@ function startProcess(env: NodeJS.ProcessEnv): WarmProcess {
     stdio: ["ignore", "pipe", "pipe", "ipc"],
   });
   const printed = { stdout: "", stderr: "" };
-  /** When each file that it may have loaded was last changed. */
-  const loaded = new Map<string, number>();
-  /** Services change what later commands hide, and that must not depend on the order of the test files. */
-  let onlyTestFile: string | undefined;
+  /** The text of each file that it may have loaded. */
+  const loaded = new Map<string, string | null>();
+  const projects = new Projects();
   let finish: ((code: number | null) => void) | undefined;
 
   for (const name of ["stdout", "stderr"] as const) {
@@ -81,17 +81,17 @@ function startProcess(env: NodeJS.ProcessEnv): WarmProcess {
   child.on("close", (code) => finish?.(code));
 
   const remember = (folder: string): void => {
-    for (const [file, changedMs] of sourcesIn(folder)) if (!loaded.has(file)) loaded.set(file, changedMs);
+    for (const file of sourcesIn(folder)) if (!loaded.has(file)) loaded.set(file, textOf(file));
   };
 
   const isUnchanged = (folder: string): boolean =>
-    [...loaded].every(([file, changedMs]) => !file.startsWith(`${folder}/`) || changedMs === changedAt(file));
+    [...loaded].every(([file, text]) => !file.startsWith(`${folder}/`) || text === textOf(file));
 
   return {
     suits: (command) =>
       child.connected &&
       !child.killed &&
-      (onlyTestFile ?? command.testFile) === command.testFile &&
+      projects.admits(foldersOf(command), command.testFile) &&
       fixedPartOf(command.env) === fixedPartOf(env) &&
       foldersOf(command).every(isUnchanged),
     async run(command) {
@@ -100,10 +100,10 @@ function startProcess(env: NodeJS.ProcessEnv): WarmProcess {
       const limit = setTimeout(() => child.kill("SIGKILL"), LIMIT_MS);
       const code = await new Promise<number | null>((done) => {
         finish = done;
-        child.send(command);
+        child.send({ ...command, project: projects.enter(foldersOf(command), command.testFile) });
       });
       clearTimeout(limit);
-      if (END.exec(printed.stderr)?.[2] !== undefined) onlyTestFile = command.testFile;
+      projects.hasSecrets = END.exec(printed.stderr)?.[2] !== undefined;
       foldersOf(command).forEach(remember);
       return { code, stdout: printed.stdout.replace(END, ""), stderr: printed.stderr.replace(END, "") };
     },
@@ -130,15 +130,15 @@ function foldersOf({ args, cwd }: Command): string[] {
   );
 }
 
-function sourcesIn(folder: string): (readonly [file: string, changedMs: number])[] {
+function sourcesIn(folder: string): string[] {
   if (!existsSync(folder)) return [];
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);
     if (entry.isDirectory()) return entry.name === "node_modules" ? [] : sourcesIn(path);
-    return SOURCE.test(entry.name) ? [[path, changedAt(path)] as const] : [];
+    return SOURCE.test(entry.name) ? [path] : [];
   });
 }
 
-function changedAt(path: string): number {
-  return statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? -1;
+function textOf(path: string): string | null {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() === true ? readFileSync(path, "latin1") : null;
 }

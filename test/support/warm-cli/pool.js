@@ -1,5 +1,6 @@
 // What `sim/engine/threads/worker-threads.ts` uses of Tinypool, with threads that outlive their command.
 import { Tinypool as Pool } from "tinypool";
+import { project } from "./forget.js";
 
 /** Pools of one thread each. The first has worked most, so its code is the best optimized. */
 const idle = [];
@@ -22,7 +23,7 @@ export class Tinypool {
 
   constructor({ filename, workerData, ...options }) {
     // The query makes a thread evaluate the entry again. It keeps all that the entry imports.
-    this.#start = { entry: `${filename}?pool=${++count}`, setup: workerData };
+    this.#start = { entry: `${filename}?pool=${++count}`, setup: workerData, project };
     this.#slots = Array.from({ length: options.maxThreads }, () => ({
       pool: takeThread(options),
       openTasks: 0,

@@ -3,12 +3,16 @@ import { register, syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { setImmediate } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { hasSecrets } from "../../../dist/bundle/project-state.js";
+import { enterProject } from "./forget.js";
 
 const bin = fileURLToPath(new URL("../../../bin/cache-sim.js", import.meta.url));
 const { stdout, stderr } = process;
 
 /** A process that has one of these after a command ends, as the real one would. */
 const LEFTOVER = /^(?:Timeout|ProcessWrap|TCP|UDP)/;
+/** The modules and databases of all its projects stay in memory. */
+const BYTES_MAX = 2e9;
 
 // The other cores run other tests, and each further thread would compile the same code again.
 os.availableParallelism = () => 1;
@@ -18,8 +22,9 @@ register("./hooks.js", import.meta.url);
 const loading = import("../../../dist/bundle/cli.js");
 
 process.on("disconnect", () => process.exit());
-process.on("message", async ({ args, cwd, env }) => {
+process.on("message", async ({ args, cwd, env, project }) => {
   const { main } = await loading;
+  await enterProject(project);
   process.chdir(cwd);
   for (const name of Object.keys(process.env)) if (!(name in env)) delete process.env[name];
   Object.assign(process.env, env);
@@ -36,11 +41,9 @@ process.on("message", async ({ args, cwd, env }) => {
   // An uncaught error has ended the command.
   if (!hasReturned) process.exit(code);
 
-  // The next command must find its secrets by itself.
-  const { givenSecrets, knownSecrets } = await import("../../../dist/bundle/secrets.js");
-  if (givenSecrets.values.size + knownSecrets.values.size > 0) process.exit(code);
+  if (process.memoryUsage.rss() > BYTES_MAX) process.exit(code);
   if (process.getActiveResourcesInfo().some((kind) => LEFTOVER.test(kind))) process.exit(code);
-  const end = `\0end ${code}${knownSecrets.isUsed ? " services" : ""}\n`;
+  const end = `\0end ${code}${hasSecrets() ? " secrets" : ""}\n`;
   process.removeAllListeners("uncaughtException");
   for (const stream of [stdout, stderr]) stream.removeAllListeners("error").write(end);
 });

@@ -137,6 +137,10 @@ export function lookAgain(): void {
   recent.clear();
 }
 
+export function forgetInputs(): void {
+  for (const notes of [readFiles, seen, recent]) notes.clear();
+}
+
 /** This thread uses a result that followed from these. */
 export function adoptInputs(inputs: Inputs): void {
   for (const [input, shown] of inputs) note(input, shown);
