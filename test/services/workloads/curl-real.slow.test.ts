@@ -17,7 +17,7 @@ import { writeProject } from "../../support/project.ts";
 const FILES = {
   "body.json": '{\r\n  "title": "Grüße"\n}\n',
   "note.txt": "a & b\n",
-  "headers.txt": "X-A: 1\r\n\nX-B: 2\n",
+  "headers.txt": "X-A: 1\n\nX-B: 2\n",
   "curl.conf": '# Options\nheader = "X-A: a b"\n--data x=1\nsilent\n',
   "library.sh": 'post() { curl "$B$1" --json "$2"; }\n',
   "folder/inner.txt": "inner",

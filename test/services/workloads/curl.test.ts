@@ -145,6 +145,11 @@ test("the notes of a recording name what is left out, in a function also its cal
   ]);
 });
 
+test("a file of headers may have the line ends of Windows", () => {
+  const [request] = parseCurl("curl http://a/b -H @headers.txt", () => "X-A: 1\r\nX-B: 2\r\n");
+  expect(request).toHaveProperty("headers", { "x-a": "1", "x-b": "2" });
+});
+
 test("a here-document without an end is refused, since it would take the commands after it", () => {
   expect(() => readCurl("\ncurl http://a/b -d @- <<END\na=1\n  END\ncurl http://a/c")).toThrow(
     "line 2: no valid shell command",
