@@ -1,4 +1,4 @@
-import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { format } from "prettier";
 import { expect, test } from "vitest";
@@ -169,6 +169,35 @@ test("a recording becomes the operations, without its password", async () => {
     /Rec0rded|ann@/,
   );
   expect(await init()).toMatchObject({ code: 0, changes: [] });
+});
+
+test("init says what a new checkout lacks, and there run fails until fewer writes are accepted", async () => {
+  const { cwd, init, text, edit } = project({
+    "server.js": serverOf(
+      "true",
+      `app.post("/visits", (q, r) => btoa(q.body.born) === "${btoa("1984-07-19")}" ? r.json(notes.push(1)) : r.sendStatus(401));`,
+    ),
+    "session.sh": `curl http://a/notes --json '{"title":"Call Ann"}'
+      curl http://a/visits --json '{"born":"1984-07-19"}'\ncurl http://a/notes`,
+    "one.yaml":
+      "{ name: one, story: One., workload: { clients: 1, operations: 9 }, phases: { safety: 1s, settle: 1s, audit: 2s } }",
+  });
+  const run = () => cli("run one.yaml --system ./shop.sim.ts --seed 1 --workers 1".split(" "), { cwd });
+  const { writes, needs } = await init("--from", "session.sh");
+  expect(writes).toMatchObject({ count: 2, workedCount: 2 });
+  expect(needs).toEqual([
+    expect.stringMatching(/^\.cache-sim\/shop\.requests\.json: without it 1 of 2 .* for POST \/visits$/),
+  ]);
+  expect(text()).toContain("workingWrites: 2,");
+
+  rmSync(join(cwd, ".cache-sim"), { recursive: true });
+  const { code, stderr } = await run();
+  expect(stderr.replaceAll(/\s+/g, " ")).toMatch(
+    /expects 2 writing .* POST \/visits \(HTTP 401.* lacks \.cache-sim\/shop\.requests\.json.* set workingWrites: 1/,
+  );
+  expect(code).toBe(2);
+  edit("workingWrites: 2,", "");
+  expect(await run()).toMatchObject({ code: 0 });
 });
 
 const SIGN_UP = "(q, r) => { const { email, password } = q.body; users.set(email, password); r.json({}); }";

@@ -99,6 +99,8 @@ export async function checkScenario(
   const { first, last } = seedsOf(options.seeds ?? SEEDS_USUAL);
   const subject = subjectOf(options);
   const withSystem = await withSubjectFiles(among, [subject]);
+  const { shortfall } = findSubject(withSystem.systems, subject)?.system ?? {};
+  if (shortfall !== undefined) return outputText(shortfall);
   const isNamed = typeof scenario === "string" && isTrialScenario(scenario);
   const trials = isNamed && !existsSync(scenarioFileOf(scenario)) ? scenario : undefined;
   const job: Job | string =

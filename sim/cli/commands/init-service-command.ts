@@ -11,13 +11,16 @@ import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { mapLeaves } from "../../engine/text/secrets.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import { InitError, isFile } from "../../services/init/draft.ts";
+import type { Change } from "../../services/init/existing/merge.ts";
+import { hasWorkingWrites, withWorkingWrites } from "../../services/init/existing/working-writes.ts";
+import { needsOfNewCheckout } from "../../services/init/new-checkout.ts";
 import { type Proposal, propose } from "../../services/init/propose.ts";
 import { failedProof, prove } from "../../services/init/prove.ts";
 import { type Answers, BlockedError, type Question } from "../../services/init/questions.ts";
 import type { InitResult } from "../../services/init/result.ts";
 import { keepRecordedValues, keepSecrets } from "../../services/init/secret-answers.ts";
 import { verdictOf } from "../../services/init/verdict.ts";
-import { writesOf } from "../../services/init/writes.ts";
+import { writesOf } from "../../services/machine-file/tested/writes.ts";
 import { ProgramError } from "../../services/nodejs/program/program-error.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -26,7 +29,7 @@ import { INIT_WAYS, type InitServiceFlags } from "../routes/init.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
-import { proposalLines, questionLines, summaryOf, trialLines } from "./init-text.ts";
+import { changeLines, proposalLines, questionLines, summaryOf, trialLines } from "./init-text.ts";
 import { answersOf, type Terminal, terminalOf } from "./init-ways.ts";
 import { writeNew } from "./write-skeleton.ts";
 import {
@@ -152,23 +155,30 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   status.show("A run without faults");
   const problem = discovery.refusalLoop ?? discovery.problem;
   const proof = problem === undefined ? await prove(path) : failedProof(problem);
-  status.clear();
   const writes = writesOf(proof.outcomes);
   const verdict = verdictOf(discovery, proof, writes);
+  const isBlocked = verdict.status === "blocked";
+  const needs = isBlocked ? [] : await needsOfNewCheckout(path, isAllowed ? text : (before ?? ""), proof);
+  status.clear();
+  // A file that has done without the number gets it only along with other changes.
+  const notesWrites =
+    isAllowed && !isBlocked && proof.isGenerated && (isChanged || hasWorkingWrites(proposal.file, text));
+  const noted = notesWrites ? noteWorkingWrites(conversation, proposal, writes.workedCount) : [];
+  print(noted.length === 0 ? [] : [...noted.flatMap(changeLines), ""]);
   // The changes may be all that it needs.
   const question = isPending ? undefined : verdict.question;
   const command = commandOf(conversation, answers, path);
-  const isBlocked = verdict.status === "blocked";
   const result: InitResult = {
     ...NOTHING,
     file: path,
     status: verdict.status,
-    isWritten: isChanged && isAllowed,
+    isWritten: (isChanged && isAllowed) || noted.length > 0,
     summary: summaryOf(proposal),
-    changes: [...proposal.changes],
+    changes: [...proposal.changes, ...noted],
     notes: [...discovery.draft.notes],
     trial: [...proof.lines],
     writes,
+    needs,
     question: question === undefined ? null : questionOf(question, command),
     next: isPending
       ? `${command} --write`
@@ -217,6 +227,7 @@ const NOTHING: InitResult = {
   notes: [],
   trial: [],
   writes: { count: 0, workedCount: 0, causes: [] },
+  needs: [],
   question: null,
   next: null,
 };
@@ -239,6 +250,23 @@ async function write(
     throw error instanceof InitError ? error : new UsageError(writeProblem(file, error));
   }
   if (before === undefined) await writeNew(context, relative(context.process.cwd(), path), text);
+}
+
+/** @returns the changes to a file that was there before */
+function noteWorkingWrites(
+  { root }: Conversation,
+  { file, before, text }: Proposal,
+  count: number,
+): Change[] {
+  const path = join(root, file);
+  if (count === 0 || readUserText(path, file) !== text) return [];
+  const noted = withWorkingWrites(file, text, count);
+  try {
+    if (noted.text !== text) writeSourceWhole(path, noted.text);
+  } catch (error) {
+    throw new UsageError(writeProblem(file, error));
+  }
+  return before === undefined || noted.text === text ? [] : noted.changes;
 }
 
 /** The command that comes to the same machine file. */

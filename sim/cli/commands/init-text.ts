@@ -37,7 +37,7 @@ export function summaryOf({ file, read, discovery: { draft, api } }: Proposal): 
   ];
 }
 
-function changeLines({ action, place, code }: Change): string[] {
+export function changeLines({ action, place, code }: Change): string[] {
   const lines = `${place}: ${code}`.split("\n");
   const rest = lines.length - CHANGE_LINES_MAX;
   const shown =
@@ -64,7 +64,12 @@ export function proposalLines(proposal: Proposal, willWrite: boolean): string[] 
   ];
 }
 
-export function trialLines({ status, trial, writes: { count, workedCount, causes } }: InitResult): string[] {
+export function trialLines({
+  status,
+  trial,
+  needs = [],
+  writes: { count, workedCount, causes },
+}: InitResult): string[] {
   const groups = causes.map(({ summary, operations }) => {
     const named = operations
       .slice(0, NAMED_MAX)
@@ -75,7 +80,15 @@ export function trialLines({ status, trial, writes: { count, workedCount, causes
     return `${operations.length}, ${summary}: ${named.join(", ")}${rest > 0 ? ` and ${rest} more` : ""}`;
   });
   const heading = `${workedCount} of ${counted(count, "writing operation")} ${count === 1 || workedCount === 1 ? "works" : "work"}${groups.length > 0 ? ". The others:" : "."}`;
-  return [HEADINGS[status], ...items(trial), "", ...(count === 0 ? [] : [heading, ...items(groups), ""])];
+  return [
+    HEADINGS[status],
+    ...items(trial),
+    "",
+    ...(count === 0 ? [] : [heading, ...items(groups), ""]),
+    ...(needs.length === 0
+      ? []
+      : ["Git does not get all that this needs. A new checkout, as in CI, needs:", ...items(needs), ""]),
+  ];
 }
 
 /** @param isAsked whether the terminal offers the ways */

@@ -118,6 +118,8 @@ export async function prepareCampaign(
       releases: drawn.map(({ scenario }) => scenario.releases),
     },
   );
+  const shortfalls = registry.systems.flatMap(({ shortfall }) => shortfall ?? []);
+  if (shortfalls.length > 0) throw new UsageError(shortfalls);
   const jobs = drawn.map((job): FileJob => {
     const tested = findSubject(registry.systems, job.policy)?.system;
     if (tested === undefined || !isSubjectFile(tested.name)) return job;

@@ -228,6 +228,8 @@ export interface System {
   readonly policies: readonly SubjectGuarantees[];
   /** What its user should know about how it was loaded, such as files that were skipped. One line each. */
   readonly notes?: readonly string[];
+  /** Why it would be tested less than its file demands, and what to do. Then no campaign starts, but plans can be replayed. */
+  readonly shortfall?: string | undefined;
   /** Called after two runs of one plan have differed. Names the cause if it lies outside of the code under test, as in a real server. */
   outsideDivergence?(): string | null;
   readonly hooks?: SystemHooks;

@@ -127,8 +127,7 @@ async function bootUntilSettled(
   const { source, host } = answered.recording
     ? { source: answered.recording.path, host: undefined }
     : (existing?.recorded ?? {});
-  const { load, script } =
-    typeof source === "string" ? await loaderOf({ source, host }, file, startVariables(draft.apps[0])) : {};
+  const { load, script } = typeof source === "string" ? await loaderOf({ source, host }, file, draft) : {};
   const user = script && userOf(script);
   const setsUp = script?.steps.some(
     ({ isSignIn, method, path }) => isSignIn && method !== "GET" && SET_UP.some((each) => each.test(path)),

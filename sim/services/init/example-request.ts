@@ -3,7 +3,10 @@ import { WorkloadError } from "../workloads/generated-workload.ts";
 import { isObject, jsonOf, leavesOf, mapFields } from "../workloads/openapi/json.ts";
 import { parseCurl } from "../workloads/recorded/formats/curl.ts";
 import { isGenerated } from "../workloads/recorded/http-request.ts";
-import { People, standInFor } from "../workloads/recorded/script/stand-ins.ts";
+import { handlesIn } from "../workloads/recorded/script/names.ts";
+import { NO_SOURCES, type Sources } from "../workloads/recorded/script/project-sources.ts";
+import { placeholderOf } from "../workloads/recorded/script/script.ts";
+import { StandIns } from "../workloads/recorded/script/stand-ins.ts";
 import { type Shape, TEXT_LENGTH } from "../workloads/route-table.ts";
 import { InitError, type Variables } from "./draft.ts";
 import type { KnownAccount } from "./known-accounts.ts";
@@ -31,7 +34,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
 };
 
 /** Nothing is sent to its host. @throws InitError, which shows nothing of the line */
-export function exampleOf(curl: string): ExampleRequest {
+export function exampleOf(curl: string, sources: Sources = NO_SOURCES): ExampleRequest {
   const { method, url, headers: all, body: given } = onlyRequest(curl);
   const { pathname, search } = new URL(url);
   const json = typeof given === "string" ? jsonOf(given) : undefined;
@@ -39,14 +42,17 @@ export function exampleOf(curl: string): ExampleRequest {
   const body: unknown = isForm
     ? Object.fromEntries(typeof given === "string" ? new URLSearchParams(given) : given)
     : json;
-  const people = new People();
-  people.note(body);
+  const handles = new Set(handlesIn(body).filter((handle) => !sources.hasName(handle)));
+  const standIns = new StandIns(
+    sources,
+    leavesOf(body).map(([, value]) => String(value)),
+  );
   let count = 0;
   const path = pathname.replaceAll(/[^/]+/g, (part) =>
-    isGenerated(part) || people.isHandle(part) || /@|%40/.test(part) ? `:id${count++ || ""}` : part,
+    isGenerated(part) || handles.has(part.toLowerCase()) || /@|%40/.test(part) ? `:id${count++ || ""}` : part,
   );
   const headers = Object.fromEntries(Object.entries(all).filter(([name]) => !USUAL_HEADER.test(name)));
-  const example = { request: `${method} ${path}`, shape: shapeLike(body, [], people), headers };
+  const example = { request: `${method} ${path}`, shape: shapeLike(body, [], standIns), headers };
   if (method !== "POST" || !isObject(body) || !hasPassword(body) || !signsIn(pathname, body)) return example;
   const [, password] = leavesOf(body).find(([name]) => /pass|pwd/i.test(name)) ?? [];
   const account = { password: String(password) };
@@ -71,16 +77,19 @@ function onlyRequest(curl: string): ReturnType<typeof parseCurl>[number] {
   }
 }
 
-/** A value stays only if it is a choice among the program's own, such as a currency. */
-function shapeLike(value: unknown, path: readonly string[], people: People): Shape {
-  if (Array.isArray(value)) return value.slice(0, 1).map((item) => shapeLike(item, path, people));
-  if (isObject(value)) return mapFields(value, (field, name) => shapeLike(field, [...path, name], people));
+/** A value stays only if the project's sources have it, as a currency that they list. */
+function shapeLike(value: unknown, path: readonly string[], standIns: StandIns): Shape {
+  if (Array.isArray(value)) return value.slice(0, 1).map((item) => shapeLike(item, path, standIns));
+  if (isObject(value)) return mapFields(value, (field, name) => shapeLike(field, [...path, name], standIns));
   if (typeof value !== "string" && typeof value !== "number")
     return typeof value === "boolean" ? value : null;
   const name = path.at(-1) ?? "";
   const isId = /(?:^|_)ids?$|Ids?$/.test(name);
-  const standIn = standInFor(value, { part: "body", path, name }, people);
+  const standIn = standIns.of(value, { part: "body", path, name });
   if (standIn === undefined && !isId) return value;
+  const placeholder = placeholderOf(String(standIn).slice(2, -2));
+  if (placeholder?.kind === "sample" && !isId)
+    return typeof value === "number" ? Number(placeholder.value) : placeholder.value;
   if (typeof value === "number") return "integer";
   return SHAPES[String(standIn)] ?? (value.length >= TEXT_LENGTH && !isId ? "text" : "string");
 }

@@ -12,6 +12,7 @@ import { type Existing, readExisting } from "./existing/read-existing.ts";
 import { variablesForAccount } from "./first-account.ts";
 import { machineFile, usualPortOf } from "./machine-file.ts";
 import type { CacheMaker } from "./observe/boot.ts";
+import { sourcesOfDraft } from "./project/draft-sources.ts";
 import { requireInstalled } from "./project/manifest.ts";
 import { readProject } from "./project/read-project.ts";
 import { type Answers, BlockedError } from "./questions.ts";
@@ -79,7 +80,12 @@ export async function propose(request: Request): Promise<Proposal> {
   const account = accountVariables(answers, answered.recording?.variables, existing);
   if (answers.setup !== undefined) draft.setup = setupOf(draft, answers, account, existing);
 
-  const found = await discover(draft, { file: path, cache, existing, port: answers.port }, answered, onBoot);
+  const example =
+    answers.curl === undefined
+      ? undefined
+      : (await import("./example-request.ts")).exampleOf(answers.curl, sourcesOfDraft(draft));
+  const setting = { file: path, cache, existing, port: answers.port };
+  const found = await discover(draft, setting, { ...answered, example }, onBoot);
   const { discovery, requests, variables } = await withRecording(found, answers.from, file, existing);
   const { discovery: plain, secrets } = withoutSecrets(discovery, answers, {
     ofRecording: variables,
@@ -133,7 +139,7 @@ function locate({ root, file, entry, answers }: Request): {
 }
 
 /** Mistakes in them show before anything boots. */
-async function answeredIn({ account, header, curl, from }: Answers): Promise<Answered> {
+async function answeredIn({ account, header, curl, from }: Answers): Promise<Omit<Answered, "example">> {
   const example = curl === undefined ? undefined : (await import("./example-request.ts")).exampleOf(curl);
   const { signIn } = example ?? {};
   const named = account && {
@@ -151,7 +157,6 @@ async function answeredIn({ account, header, curl, from }: Answers): Promise<Ans
     headers: header,
     likelyHeaders: likely.length === 0 ? undefined : Object.fromEntries(likely),
     signIn,
-    example,
     recording: script && {
       path: resolve(from ?? ""),
       variables: Object.fromEntries(script.variables),
@@ -182,7 +187,7 @@ async function withRecording(
   if (from === undefined || api?.recorded === undefined) return { discovery, requests: undefined };
   const env = startVariables(draft.apps[0]);
   const { text, values, variables, notes } = await readOrSay(({ requestsFileOf }) =>
-    requestsFileOf(from, { name: from, env }),
+    requestsFileOf(from, { name: from, env, sources: () => sourcesOfDraft(draft, resolve(from), true) }),
   );
   for (const note of notes) draft.notes.add(`${from}: ${note}`);
   const stem = machineFileName.replace(/(?:\.sim)?\.\w+$/, "");

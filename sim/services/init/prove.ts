@@ -5,7 +5,7 @@ import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { bindServices } from "../machine-file/bind-services.ts";
 import { forgetOwnCode } from "../nodejs/program/module-code.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
-import type { Outcome } from "../workloads/generated-workload.ts";
+import type { GeneratedWorkload, Outcome } from "../workloads/generated-workload.ts";
 import { runCalm } from "./run-calm.ts";
 
 export interface Proof {
@@ -13,6 +13,10 @@ export interface Proof {
   /** Of the operations, how many succeed: from 0 to 1. It is 0 too if those that do would test nothing. */
   readonly share: number;
   readonly lines: readonly string[];
+  /** See `GeneratedWorkload`. */
+  readonly privateFiles: readonly string[];
+  /** Whether the outcomes are those that `workingWrites` is compared with. */
+  readonly isGenerated: boolean;
   /** Why the file cannot be run. */
   readonly problem?: string;
 }
@@ -21,29 +25,37 @@ export const failedProof = (problem: string): Proof => ({
   outcomes: [],
   share: 0,
   lines: [problem],
+  privateFiles: [],
+  isGenerated: false,
   problem,
 });
 
-export async function prove(file: string): Promise<Proof> {
+export async function prove(file: string, { isNewCheckout = false } = {}): Promise<Proof> {
   const plain = (text: string): string =>
     text.replace(`${file}: `, "").replace(/^system\.(?:machines\.|operations: )/, "");
   forgetOwnCode();
   try {
     let blocked: string | undefined;
-    let outcomes: readonly Outcome[] | undefined;
+    let generated: GeneratedWorkload | undefined;
     const system: System = await bindServices(file, {
       onBaseline: (record) => void (blocked = record.blocked && blockedText(record, record.blocked)),
-      onWorkload: (workload) => void (outcomes = workload.outcomes ?? []),
+      onWorkload: (workload) => void (generated = workload),
+      isNewCheckout,
     });
+    let outcomes = generated && (generated.outcomes ?? []);
+    const about = {
+      privateFiles: generated?.privateFiles ?? [],
+      isGenerated: generated?.outcomes !== undefined,
+    };
     const lines = (system.notes ?? []).map(plain);
     if (outcomes === undefined) {
       ({ outcomes, blocked } = await runCalm(system));
       const count = outcomes.filter(({ refusal }) => refusal === undefined).length;
       lines.push(`without faults, ${count} of ${outcomes.length} operations succeed`);
     }
-    if (blocked !== undefined) return { outcomes, share: 0, lines: [blocked, ...lines] };
+    if (blocked !== undefined) return { ...about, outcomes, share: 0, lines: [blocked, ...lines] };
     const [, succeeded = 0, all = 1] = /^without faults, (\d+) of (\d+)/m.exec(lines.join("\n")) ?? [];
-    return { outcomes, share: Number(succeeded) / Number(all), lines };
+    return { ...about, outcomes, share: Number(succeeded) / Number(all), lines };
   } catch (error) {
     if (error instanceof SystemFileError || error instanceof ProgramError)
       return failedProof(plain(error.message));

@@ -1,7 +1,7 @@
 /** What `init --json` prints. The schema is published as docs/schemas/init.schema.json. */
 import { z } from "zod";
 import { STATUSES } from "./verdict.ts";
-import { CAUSE_NAMES } from "./writes.ts";
+import { CAUSE_NAMES } from "../machine-file/tested/writes.ts";
 
 const count = z.int().min(0);
 const text = z.string();
@@ -42,6 +42,10 @@ export const initResultSchema = z
         ),
       })
       .describe("The operations that write, and why some do not work. Signing in is not counted."),
+    needs: z
+      .array(text)
+      .optional()
+      .describe("What a new checkout, such as that of CI, needs besides the files that git gets."),
     question: z
       .strictObject({
         problem: text,

@@ -4,7 +4,7 @@ import type { Discovery } from "./discover.ts";
 import type { Proof } from "./prove.ts";
 import type { Question, Way } from "./questions.ts";
 import { installQuestion, whyNotStarted } from "./why-not-started.ts";
-import type { Cause, Writes } from "./writes.ts";
+import type { Cause, Writes } from "../machine-file/tested/writes.ts";
 
 export const STATUSES = ["works", "works-in-part", "blocked"] as const;
 

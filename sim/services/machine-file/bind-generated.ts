@@ -1,4 +1,5 @@
 /** Binds services whose operations are generated. Only such systems load this module. */
+import { existsSync } from "node:fs";
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
@@ -18,18 +19,22 @@ import { isUnavailable, STARTUP_MS, waitUntil, waitUntilListening } from "../wor
 import type { Watch } from "../workloads/watch-package.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { Deployment } from "./service-host.ts";
-import { loadSettingsOf, textsOf } from "./service-machines.ts";
+import { loadSettingsOf, type ServiceMachine, textsOf } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { type Assemble, clientOf, runWithoutFaults } from "./without-faults.ts";
 import { withPairFinder } from "./pair-finder.ts";
 import { cachedRuns } from "./cached-runs.ts";
 import { withFirstStart } from "./first-start.ts";
-import { resolve } from "../nodejs/host/paths.ts";
+import { shortfallOf } from "./tested/working-writes.ts";
+import { writesOf } from "./tested/writes.ts";
+import { dirname, hostPath, relative, resolve } from "../nodejs/host/paths.ts";
 
 export interface BindListeners {
   /** Gets the runs without faults of a generated workload, with what they have tested. */
   readonly onBaseline?: (record: RunRecord) => void;
   readonly onWorkload?: (workload: GeneratedWorkload) => void;
+  /** See `WorkloadContext`. */
+  readonly isNewCheckout?: boolean;
 }
 
 /** @throws SystemFileError */
@@ -37,7 +42,7 @@ export async function bindGenerated(
   services: ServiceSystem,
   deployment: Deployment,
   assemble: Assemble,
-  { onBaseline, onWorkload }: BindListeners,
+  { onBaseline, onWorkload, isNewCheckout }: BindListeners,
 ): Promise<System> {
   const { file } = deployment;
   const { $openapi, $tests, $recorded, ...own } = services.operations;
@@ -59,7 +64,9 @@ export async function bindGenerated(
     workload = $tests
       ? await (await import("../workloads/tests/load-tests.ts")).loadTests($tests, context)
       : $recorded
-        ? await (await import("../workloads/recorded/load-recorded.ts")).loadRecorded($recorded, context)
+        ? await (
+            await import("../workloads/recorded/load-recorded.ts")
+          ).loadRecorded($recorded, { ...context, isNewCheckout })
         : await (await import("../workloads/openapi/load-openapi.ts")).loadOpenapi($openapi, context);
     const taken = Object.keys(own).find((f) => Object.hasOwn(workload.operations, f));
     if (taken !== undefined)
@@ -94,8 +101,14 @@ export async function bindGenerated(
     assemble,
   };
   const system = assemble(parts.services, parts.deployment, workload.invariants);
+  const { outcomes, privateFiles = [] } = workload;
+  const missing = privateFiles
+    .filter((path) => !existsSync(hostPath(path)))
+    .map((path) => relative(dirname(resolve(file)), path));
+  const shortfall = outcomes && shortfallOf(writesOf(outcomes), services.workingWrites ?? 0, missing);
   const bound: System = {
     ...system,
+    shortfall: shortfall && `${file}: ${shortfall}`,
     startupMs: (subject) => Promise.resolve(startups.get(variantOf(subject)) ?? 0),
     notes: [
       ...(system.notes ?? []),
@@ -150,6 +163,13 @@ function watched(deployment: Deployment, watch: Watch): Deployment {
   const start: Program["start"] = (modules) =>
     watch.start(modules, program.file)?.then(() => program.start(modules)) ?? program.start(modules);
   return { ...deployment, programs: new Map(deployment.programs).set(service, { ...program, start }) };
+}
+
+/** That of the machine file, unless the program lies elsewhere. */
+function folderOf(file: string, machine: ServiceMachine | undefined): string {
+  const program = machine?.file ?? file;
+  const isHere = program.startsWith(`${dirname(file)}/`) || program.includes("/node_modules/");
+  return isHere ? dirname(file) : (machine?.folder ?? dirname(program));
 }
 
 function contextOf(
@@ -255,6 +275,7 @@ function contextOf(
 
   return {
     file: resolve(file),
+    folders: [folderOf(resolve(file), machines[0])],
     machines: [first, ...others],
     envOf,
     loading: loadSettingsOf(file, machines[0]?.settings ?? {}),

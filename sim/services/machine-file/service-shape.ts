@@ -240,6 +240,7 @@ const systemSchema = z.looseObject({
   clientsWait: z.boolean().optional(),
   clockDriftPpm: z.int().min(0).max(200_000).optional(),
   isReadOnly: z.boolean().optional(),
+  workingWrites: z.int().min(0).optional(),
   survives: z.array(z.literal("disk-loss")).optional(),
   variants: z.record(z.string(), z.looseObject({ env: environment.optional() })).optional(),
   invariants: z
@@ -257,9 +258,15 @@ export function servicesOf(file: string, module: object): ServiceSystem {
   const checked = systemSchema.safeParse(module.system);
   if (checked.success) {
     // Other fields are the user's own. But a slip in one of these would check less, without a word.
-    const missing = ["checks", "clockDriftPpm", "invariants", "partialFailures", "races", "variants"].filter(
-      (name) => !(name in checked.data),
-    );
+    const missing = [
+      "checks",
+      "clockDriftPpm",
+      "invariants",
+      "partialFailures",
+      "races",
+      "variants",
+      "workingWrites",
+    ].filter((name) => !(name in checked.data));
     const slip = Object.keys(checked.data).find(
       (name) => !(name in systemSchema.shape) && suggest(name, missing) !== undefined,
     );

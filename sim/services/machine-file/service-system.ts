@@ -170,6 +170,11 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
   readonly clientsWait?: boolean;
   /** True if no write is meant to succeed. Otherwise a campaign in which clients write, and always in vain, fails. */
   readonly isReadOnly?: boolean;
+  /**
+   * How many generated writing operations work without faults, as `init` has counted them. A campaign does not start if fewer do.
+   * Default: any number.
+   */
+  readonly workingWrites?: number;
   /** Makes built-in checks failures or turns them off, as `{ "no-leaks": "fail" }`. By default they warn. */
   readonly checks?: CheckLevels;
   /** Settings of the search for races, and the findings that are accepted. */

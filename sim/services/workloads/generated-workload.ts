@@ -46,6 +46,10 @@ export interface WorkloadCall extends OperationRequest {
 export interface WorkloadContext {
   /** The absolute path of the machine file. */
   readonly file: string;
+  /** Where the project's sources are. */
+  readonly folders: readonly string[];
+  /** Does without the recorded values that git does not get. */
+  readonly isNewCheckout?: boolean | undefined;
   /** The machines of the first service, with their environment and port. */
   readonly machines: readonly [string, ...string[]];
   readonly envOf: (variant: string) => Readonly<Record<string, string>>;
@@ -108,6 +112,8 @@ export interface Outcome {
 export interface GeneratedWorkload {
   /** Of the first variant. */
   readonly outcomes?: readonly Outcome[];
+  /** Files that git does not get, and that it uses if they are there. Absolute. */
+  readonly privateFiles?: readonly string[];
   readonly operations: Readonly<
     Record<string, { readonly weight: number; readonly input?: (draw: Draw) => Data }>
   >;

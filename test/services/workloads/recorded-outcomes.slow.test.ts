@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { run } from "../../../sim/engine/run/run.ts";
 import { prove } from "../../../sim/services/init/prove.ts";
-import { writesOf } from "../../../sim/services/init/writes.ts";
+import { writesOf } from "../../../sim/services/machine-file/tested/writes.ts";
 import { requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
 import { entry } from "../../support/har.ts";
 import { createServiceFiles, drawn } from "../../support/service-files.ts";

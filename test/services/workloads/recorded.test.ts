@@ -10,6 +10,7 @@ import { textOf } from "../../../sim/services/workloads/openapi/json.ts";
 import { parseCurl } from "../../../sim/services/workloads/recorded/formats/curl.ts";
 import { isRead } from "../../../sim/services/workloads/recorded/http-request.ts";
 import { readScript, requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
+import { sourcesOf } from "../../../sim/services/workloads/recorded/script/project-sources.ts";
 import { entry, pairs } from "../../support/har.ts";
 
 const FIXTURES = "test/fixtures/recorded";
@@ -23,8 +24,10 @@ function fileOf(content: string | Uint8Array, name = "recording"): string {
 
 type Entries = Record<string, unknown>[];
 
+const ownSources = () => sourcesOf(['["to do", "In Progress"], ["EUR"], ["PL"], invite']);
+
 async function written(path: string, env: Record<string, string> = {}) {
-  const file = await requestsFileOf(path, { name: "FILE", env });
+  const file = await requestsFileOf(path, { name: "FILE", env, sources: ownSources });
   return { ...file, ...(parse(file.text) as { signIn?: Entries; requests: Entries }) };
 }
 
@@ -78,7 +81,8 @@ describe("a HAR file that Playwright has written", () => {
   });
 
   test("gives the same steps as the file that is written of it", async () => {
-    const stepsOf = async (file: string) => (await readScript(file, { name: "FILE" })).steps;
+    const stepsOf = async (file: string) =>
+      (await readScript(file, { name: "FILE", sources: ownSources })).steps;
     expect(await stepsOf(fileOf((await written(path)).text))).toEqual(await stepsOf(path));
   });
 
@@ -213,8 +217,8 @@ describe("other HAR files", () => {
     ]);
   });
 
-  test("keep choices and amounts, and lose personal data wherever it is", async () => {
-    const kept = { currency: "EUR", status: "In Progress", amount: 1250, due: "2027-03-01", country: "PL" };
+  test("keep the project's choices and small amounts, and lose personal data wherever it is", async () => {
+    const kept = { currency: "EUR", status: "In Progress", amount: 12, country: "PL" };
     const personal = {
       firstName: "marta",
       street: "Lipowa 14",

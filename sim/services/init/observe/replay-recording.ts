@@ -7,7 +7,8 @@ import {
   WorkloadError,
 } from "../../workloads/generated-workload.ts";
 import type { Script } from "../../workloads/recorded/script/to-script.ts";
-import type { Variables } from "../draft.ts";
+import { type Draft, startVariables, type Variables } from "../draft.ts";
+import { sourcesOfDraft } from "../project/draft-sources.ts";
 import type { KnownAccount } from "../known-accounts.ts";
 import type { Caller } from "./caller.ts";
 import type { Api } from "./explore-api.ts";
@@ -40,11 +41,13 @@ type Loader = (given: object, context: WorkloadContext) => Promise<GeneratedWork
 export async function loaderOf(
   { source, host }: { source: string; host: string | undefined },
   file: string,
-  env: Variables,
+  draft: Draft,
 ): Promise<{ load: Loader; script: Script | undefined }> {
   const { loadRecorded } = await import("../../workloads/recorded/load-recorded.ts");
   const { readScript } = await import("../../workloads/recorded/read-script.ts");
-  const script = readScript(resolve(dirname(file), source), { name: source, env, host });
+  const path = resolve(dirname(file), source);
+  const env = startVariables(draft.apps[0]);
+  const script = readScript(path, { name: source, env, host, sources: () => sourcesOfDraft(draft, path) });
   return {
     load: async (given, context) => loadRecorded(given, context, await script),
     script: await script.catch(() => undefined),
@@ -79,6 +82,7 @@ export async function replayRecording(
       work({ ...client, watchChanges: undefined, declared: { $recorded: given } });
     const context = {
       file,
+      folders: [],
       machines: [machine],
       port,
       envOf: () => env,

@@ -41,9 +41,11 @@ import {
   User,
   type UserState,
 } from "./replay/user.ts";
+import { readSources, type Sources } from "./script/project-sources.ts";
 import { placeholdersIn, type Step, VISITOR } from "./script/script.ts";
 import { PASSWORD } from "./script/stand-ins.ts";
 import { formOf, type Script } from "./script/to-script.ts";
+import { valuesFileOf } from "./script/values-file.ts";
 import { dirname, resolve } from "../../nodejs/host/paths.ts";
 
 const settingsSchema = z.strictObject({
@@ -83,18 +85,20 @@ export async function loadRecorded(
   const { source, host, basePath, exclude, skip, login, variables } = settingsOf(settingsSchema, given);
   const { machines, port, variants } = context;
   const isFile = typeof source === "string";
+  const recording = isFile ? resolve(dirname(context.file), source) : undefined;
+  const sources = (): Sources => readSources({ folders: context.folders, recording, countsTests: !isFile });
   const script =
     read ??
     (await readScript(
       isFile
-        ? resolve(dirname(context.file), source)
+        ? (recording as string)
         : await (await import("./formats/of-tests.ts")).requestsOfTests(source.$tests, context),
-      { name: isFile ? source : "the requests of the tests", env: context.envOf(variants[0]), host },
+      { name: isFile ? source : "the requests of the tests", env: context.envOf(variants[0]), host, sources },
     ));
   const all = script.steps.map((step) => ({
     ...step,
     path: basePath.replace(/\/$/, "") + step.path,
-    recorded: script.recorded.get(step.name),
+    recorded: context.isNewCheckout === true ? undefined : script.recorded.get(step.name),
   }));
   const excluded = new Set(exclude.flatMap((pattern) => matching(all, pattern)));
   const steps = all.filter((step) => !excluded.has(step) && !(step.isSignIn && login !== undefined));
@@ -162,6 +166,8 @@ export async function loadRecorded(
       ...outcomesOf(operations, first),
       ...[...new Set([...excluded].map(labelOf))].map((label) => ({ label, isExcluded: true })),
     ],
+    privateFiles:
+      recording === undefined || script.privateValues !== undefined ? [] : [valuesFileOf(recording)],
     invariants: RECORDED_CHECKS.filter((name) => !skip.includes(name)).map(invariantOf),
     idleChecks(variant) {
       const { durable, deleting, healthy } = baselines.get(variant) as Baseline;

@@ -2,6 +2,7 @@
 import { WorkloadError } from "../generated-workload.ts";
 import { readRecording } from "./formats/read-recording.ts";
 import type { RecordedRequest } from "./formats/recorded-request.ts";
+import { NO_SOURCES, type Sources } from "./script/project-sources.ts";
 import { parseScript, scriptText } from "./script/script-file.ts";
 import { Selector } from "./script/select-requests.ts";
 import { type Script, toScript } from "./script/to-script.ts";
@@ -14,6 +15,8 @@ export interface ScriptOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** The recorded host of the service. Default: the one with the most kinds of writes. */
   readonly host?: string | undefined;
+  /** Decides which values stay. It is not called for a file of requests. Default: none. */
+  readonly sources?: () => Sources;
 }
 
 /**
@@ -22,7 +25,7 @@ export interface ScriptOptions {
  */
 export async function readScript(
   source: string | readonly RecordedRequest[],
-  { name, env = {}, host }: ScriptOptions,
+  { name, env = {}, host, sources = () => NO_SOURCES }: ScriptOptions,
 ): Promise<Script> {
   const selector = new Selector();
   const leftOut: string[] = [];
@@ -35,7 +38,7 @@ export async function readScript(
   try {
     const script =
       text === undefined
-        ? toScript(selector.select(host), env)
+        ? toScript(selector.select(host), env, sources())
         : {
             steps: parseScript(text),
             variables: new Map(),

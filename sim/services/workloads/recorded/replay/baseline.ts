@@ -8,9 +8,10 @@ import { LinkFinder, type Origins } from "./find-links.ts";
 import { learnLinks } from "./learn-links.ts";
 import { type Known, type Played, type Player } from "./player.ts";
 import { playAbout, readerOf, type Sight, sightOf } from "./read-back.ts";
+import { withFewerRecorded } from "./recorded-values.ts";
 import { seeEffects, WatchingPlayer } from "./see-effects.ts";
 import { isDeletion, linksTo, sourcesOf } from "./sources.ts";
-import type { Template } from "./template.ts";
+import { hasKeys, type Template } from "./template.ts";
 import { type Caller, isFailure, type Sent, type Service, User } from "./user.ts";
 
 export interface Baseline {
@@ -166,16 +167,12 @@ async function learnToRepeat(
     );
     return { learned: creation === undefined ? template : { ...template, needs: [creation.step.name] } };
   }
-  const hasKeys = template.slots.some(
-    ({ content }) =>
-      content.kind === "literal" && typeof content.value === "string" && content.isGuess !== true,
-  );
   const withKeys = (each: Template): Template[] =>
-    hasKeys && each.variesKeys !== true ? [each, { ...each, variesKeys: true }] : [each];
+    hasKeys(each) && each.variesKeys !== true ? [each, { ...each, variesKeys: true }] : [each];
   const withNeeds = writes
     .slice(-NEEDS_MAX)
     .map((_, at) => ({ ...template, needs: writes.slice(-at - 1).map(({ step }) => step.name) }));
-  for (const learned of [template, ...withNeeds].flatMap(withKeys)) {
+  for (const learned of [...[template, ...withNeeds].flatMap(withKeys), ...withFewerRecorded(template)]) {
     const witness = await player.playAnew(learned, caller);
     if (witness.refusal !== undefined) continue;
     if (linksTo(template, service).length === 0) return { learned };

@@ -1,53 +1,13 @@
 /** Fills the slots of a template: with made-up values, and with those of earlier responses. */
 import type { Data } from "../../../../engine/contract/history.ts";
-import { createDraw } from "../../../../engine/kernel/draw.ts";
 import { type Id, isId } from "../../openapi/json.ts";
+import { madeUp } from "../made-up.ts";
 import type { Parts } from "../response-parts.ts";
 import type { Link, Step } from "../script/script.ts";
-import { AMOUNT, type Input, isToken, type Slot, type Template } from "./template.ts";
+import { AMOUNT, type Input, isToken, mayVary, sampleValue, type Slot, type Template } from "./template.ts";
 
 /** It fits the usual rules for passwords. */
 export const MADE_UP_PASSWORD = "vK7!rq2-Zm9x#Tb4";
-
-const [LETTERS, DIGITS] = ["bcdfghjklmnprstvz", "123456789"];
-const ALPHABETS: Readonly<Record<string, string>> = {
-  a: LETTERS,
-  A: LETTERS.toUpperCase(),
-  0: DIGITS,
-  x: `${DIGITS}abcdef`,
-  e: "aeiou",
-};
-const WORD = "aeaeaeaea";
-/** Each letter is drawn from its alphabet, and the rest stays. */
-const FORMS: Readonly<Record<string, readonly [before: string, pattern: string, after?: string]>> = {
-  word: ["", WORD],
-  text: ["", `Aeae ${WORD}`],
-
-  email: ["", WORD, "@example.com"],
-  phone: ["+1202", "5550000"],
-  url: ["https://example.com/", WORD],
-  uuid: ["", "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx"],
-  token: ["", "x".repeat(32)],
-};
-
-/** Equal seeds give equal values. */
-export function madeUp(form: string, seed: string): string {
-  const [, name = "", rest = ""] = /^(\w+)\.?(.*)$/.exec(form) ?? [];
-  const [before, usual, after = ""] = FORMS[name] ?? ["", rest];
-  const pattern =
-    name === "like" || rest === ""
-      ? usual
-      : ""
-          .padEnd(Number(rest), usual)
-          .replace(/ $/, "a")
-          .replaceAll(/(?<=.)A/g, " ");
-  const draw = createDraw(seed);
-  const drawn = pattern.replaceAll(/./g, (sign, at: number) => {
-    const alphabet = ALPHABETS[sign] ?? sign;
-    return alphabet.charAt(draw.at(at).int("letter", 0, alphabet.length - 1));
-  });
-  return before + drawn + after;
-}
 
 export interface Filling {
   readonly seed: string | number;
@@ -61,7 +21,7 @@ export interface Filling {
 
 /** Without what only the sender knows: its tokens, its account and the variables. */
 export function inputOf(
-  { slots, kind, variesKeys }: Template,
+  { slots, kind, variesKeys, isRead }: Template,
   { seed, amount, offset = 0, stepOf, linked }: Filling,
 ): Input {
   function valueOf(slot: Slot): Data | undefined {
@@ -71,10 +31,10 @@ export function inputOf(
       return isToken(slot, stepOf(content.step)) ? undefined : (linked(content) ?? null);
     if (content.kind === "made-up")
       return content.form === "password" ? undefined : madeUp(content.form, own);
-    if (content.kind !== "literal") return undefined;
-    const { value } = content;
+    if (content.kind !== "literal" && content.kind !== "sample") return undefined;
+    const value = content.kind === "sample" ? sampleValue(content) : content.value;
     // A guessed id stays as it is.
-    if (content.isGuess === true) return value;
+    if (content.kind === "sample" ? isRead || !mayVary(value, place) : content.isGuess === true) return value;
     if (AMOUNT.test(place.name) && amount !== undefined)
       return typeof value === "number" ? amount : String(amount);
     if (typeof value === "number") return value + offset;

@@ -7,9 +7,17 @@ import { isCredentialName } from "../script/offers.ts";
 import { type Step, VISITOR } from "../script/script.ts";
 import type { LinkFinder } from "./find-links.ts";
 import type { Known, Played, Player } from "./player.ts";
-import { hasRecorded, withNamedValues, withOtherValues } from "./recorded-values.ts";
+import { hasRecorded, withNamedValues, withOtherValues, withUnlinkedValues } from "./recorded-values.ts";
 import { isDeletion, sourcesOf } from "./sources.ts";
-import { ADDED_TOKEN, type Content, linksOf, type Slot, type Template, templateOf } from "./template.ts";
+import {
+  ADDED_TOKEN,
+  type Content,
+  hasKeys,
+  linksOf,
+  type Slot,
+  type Template,
+  templateOf,
+} from "./template.ts";
 import { type Caller, isUnauthorized, type Sent } from "./user.ts";
 
 const LINK_ATTEMPTS_MAX = 12;
@@ -79,14 +87,7 @@ export async function learnLinks(
     // Its resource may be deleted by now, or in another state.
     if (!wasRejected && sourcesOf(best, user.service).length > 0)
       yield { template: best, recorded, isAnew: true };
-    if (
-      !wasRejected &&
-      best.slots.some(
-        ({ content }) =>
-          content.kind === "literal" && typeof content.value === "string" && content.isGuess !== true,
-      )
-    )
-      yield { template: { ...best, variesKeys: true }, recorded };
+    if (!wasRejected && hasKeys(best)) yield { template: { ...best, variesKeys: true }, recorded };
     const slots = recorded.slots
       .filter(({ content }) => content.kind === "link" || content.kind === "find")
       .filter((slot) => wasRejected || telling.reply.status >= 500 || !isAboutAccess(slot))
@@ -96,8 +97,12 @@ export async function learnLinks(
       if (count++ === LINK_ATTEMPTS_MAX) break;
       yield { template, recorded };
     }
-    if (step.isSignIn || !isUnauthorized(telling))
-      for (const template of withOtherValues(best)) yield { template, recorded };
+    // A 401 is mostly about the session, and many wrong attempts may lock the account.
+    const others = withOtherValues(best);
+    for (const template of step.isSignIn || !isUnauthorized(telling) ? others : others.slice(-1))
+      yield { template, recorded };
+    // No response may have what the recording has named, such as a row of the seed data.
+    for (const template of withUnlinkedValues(best, recorded)) yield { template, recorded };
   }
 
   /** All places of the origin change together. */

@@ -5,6 +5,8 @@ import type { Content, Slot, Template } from "./template.ts";
 import type { Sent } from "./user.ts";
 
 const ROUNDS_MAX = 4;
+/** Of the fields that are tried one by one. */
+const SINGLES_MAX = 12;
 
 export const recordedContent = ({ recorded, content }: Slot): Content[] =>
   recorded === undefined ? [] : [{ kind: "recorded", value: recorded, as: content.as }];
@@ -18,6 +20,7 @@ const replaceable = ({ slots, step }: Template): Slot[] =>
     ({ content, recorded }) =>
       recorded !== undefined &&
       (content.kind === "made-up" ||
+        content.kind === "sample" ||
         (content.kind === "user" && step.isSignIn) ||
         (content.kind === "literal" && content.isGuess === true)),
   );
@@ -28,7 +31,7 @@ function withRecorded(template: Template, chosen: readonly Slot[]): Template {
     replaceable(template).filter((slot) => chosen.some(({ recorded }) => recorded === slot.recorded)),
   );
   const slots = template.slots.map((slot) =>
-    all.has(slot) ? { ...slot, content: recordedContent(slot)[0] as Content } : slot,
+    all.has(slot) ? { ...slot, content: recordedContent(slot)[0] as Content, replaced: slot.content } : slot,
   );
   return { ...template, slots };
 }
@@ -50,7 +53,7 @@ export function* withNamedValues(template: Template, last: () => Sent): Generato
 }
 
 /** For a refusal that names nothing. Names and texts come last: they may have to be unique, and are the most private. */
-export function* withOtherValues(template: Template): Generator<Template> {
+export function withOtherValues(template: Template): Template[] {
   const all = replaceable(template);
   const isFree = ({ content, place }: Slot): boolean =>
     content.kind === "user" ||
@@ -58,10 +61,39 @@ export function* withOtherValues(template: Template): Generator<Template> {
     (content.kind === "made-up" && /^(?:text|email|uuid)/.test(content.form));
   const [strict, free] = [all.filter((slot) => !isFree(slot)), all.filter(isFree)];
   const choices = [
-    ...(strict.length > ROUNDS_MAX ? [] : strict.map((slot) => [slot])),
+    ...(strict.length > SINGLES_MAX ? [] : strict.map((slot) => [slot])),
     ...(strict.length > 1 ? [strict] : []),
     ...(free.length > ROUNDS_MAX ? [] : free.map((slot) => [...strict, slot])),
     ...(free.length > 1 ? [all] : []),
   ];
-  for (const chosen of choices) yield withRecorded(template, chosen);
+  return choices.map((chosen) => withRecorded(template, chosen));
+}
+
+/** The request as it was recorded, but for the links that the recording itself has shown. @param script its slots as the script has them */
+export function withUnlinkedValues(template: Template, script: Template): Template[] {
+  const isOpen = ({ key, content, recorded }: Slot): boolean =>
+    recorded !== undefined &&
+    content.kind === "link" &&
+    script.slots.some((slot) => slot.key === key && slot.content.kind === "find");
+  if (!template.slots.some(isOpen)) return [];
+  const slots = template.slots.map((slot) =>
+    isOpen(slot) ? { ...slot, content: recordedContent(slot)[0] as Content } : slot,
+  );
+  const unlinked = { ...template, slots };
+  return [unlinked, ...withOtherValues(unlinked).slice(-1)];
+}
+
+/** For a write that is refused the second time: a field that must be unique may have got its recorded value along with others. */
+export function withFewerRecorded(template: Template): Template[] {
+  const taken = template.slots.filter(({ replaced }) => replaced?.kind === "made-up").slice(0, SINGLES_MAX);
+  const restored = (chosen: readonly Slot[]): Template => ({
+    ...template,
+    slots: template.slots.map((slot) =>
+      chosen.includes(slot) ? { ...slot, content: slot.replaced as Content } : slot,
+    ),
+  });
+  if (template.slots.filter(({ replaced }) => replaced !== undefined).length < 2) return [];
+  const singles = taken.map((slot) => [slot]);
+  const allButOne = taken.length > 2 ? taken.map((slot) => taken.filter((each) => each !== slot)) : [];
+  return [...(taken.length > 1 ? [taken] : []), ...allButOne, ...singles].map(restored);
 }

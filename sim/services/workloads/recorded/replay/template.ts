@@ -4,7 +4,14 @@ import { CSRF } from "../../login-visit.ts";
 import { type Fields, fieldsOf, type Id, isId, isObject, textOf } from "../../openapi/json.ts";
 import { type HttpRequest, isRead, labelOf, mapValues, type Place } from "../http-request.ts";
 import { ID_NAME, isCredentialName, KEY_NAME, VERSION } from "../script/offers.ts";
-import { type Link, PLACEHOLDER, type Placeholder, placeholderOf, type Step } from "../script/script.ts";
+import {
+  type Link,
+  PLACEHOLDER,
+  type Placeholder,
+  placeholderOf,
+  RECORDED_ID,
+  type Step,
+} from "../script/script.ts";
 
 export type Content =
   | Placeholder
@@ -19,6 +26,8 @@ export interface Slot {
   readonly content: Content;
   /** What the recording had here. */
   readonly recorded?: Id | undefined;
+  /** The content that the recorded value has taken the place of. */
+  readonly replaced?: Content;
 }
 
 export interface Template {
@@ -45,21 +54,35 @@ export type Input = Readonly<Record<string, Data>>;
 
 export const AMOUNT = /^(?:amount|quantity|qty|count|seats|units|points|credits)(?:_?cents)?$/i;
 
+/** Whether a constant of a write is a number or a key that requests may differ in. */
+export function mayVary(value: Id, { name, part, isKey }: Place): boolean {
+  if (part !== "body" || isKey === true) return false;
+  if (typeof value === "number" || /^\d+$/.test(value))
+    return !ID_NAME.test(name) && !VERSION.test(name) && (typeof value === "number" || AMOUNT.test(name));
+  return (
+    value !== "" &&
+    (KEY_NAME.test(name) || name === "id") &&
+    !/^(?:operationName|sha256Hash|__typename)$/.test(name)
+  );
+}
+
+export const sampleValue = ({ value, as }: Extract<Placeholder, { kind: "sample" }>): Id =>
+  converted(value, as) as Id;
+
+/** Whether `variesKeys` changes it. */
+export const hasKeys = ({ slots, isRead: reads }: Template): boolean =>
+  slots.some(({ content, place }) =>
+    content.kind === "sample"
+      ? !reads && content.as !== "number" && mayVary(content.value, place)
+      : content.kind === "literal" && typeof content.value === "string" && content.isGuess !== true,
+  );
+
 function visit(step: Step, fill: (content: Content, place: Place) => unknown): HttpRequest {
   const isWrite = !isRead(step);
   return mapValues(step, (value, place) => {
-    const { name, part, isKey } = place;
-    if (typeof value === "number" || !value.includes("{{")) {
-      const mayVary =
-        typeof value === "number" || /^\d+$/.test(value)
-          ? !ID_NAME.test(name) && !VERSION.test(name) && (typeof value === "number" || AMOUNT.test(name))
-          : value !== "" &&
-            (KEY_NAME.test(name) || name === "id") &&
-            !/^(?:operationName|sha256Hash|__typename)$/.test(name);
-      return isWrite && part === "body" && isKey !== true && mayVary
-        ? fill({ kind: "literal", value }, place)
-        : value;
-    }
+    const { part, isKey } = place;
+    if (typeof value === "number" || !value.includes("{{"))
+      return isWrite && mayVary(value, place) ? fill({ kind: "literal", value }, place) : value;
     const whole =
       part !== "path" && /^\{\{[^{}]+\}\}$/.test(value) ? placeholderOf(value.slice(2, -2)) : undefined;
     if (whole !== undefined) return fill(whole, isKey === true ? { ...place, name: "id" } : place);
@@ -95,7 +118,7 @@ export function templateOf(step: Step): Template {
     label,
     kind: `${step.account} ${label}`,
     isRead: isRead(step),
-    slots: withRecorded(slots, step),
+    slots: withRecorded(slots, step).map(withRecordedId),
   };
 }
 
@@ -111,6 +134,13 @@ function withRecorded(slots: readonly Slot[], { recorded = [] }: Step): readonly
   if (placeholders.length !== recorded.length) return slots;
   const values = new Map(placeholders.map((slot, at) => [slot, recorded[at] ?? undefined]));
   return slots.map((slot) => ({ ...slot, recorded: values.get(slot) }));
+}
+
+/** Without the recorded values it is 1, where seed data begins. */
+function withRecordedId(slot: Slot): Slot {
+  const { content, recorded = 1 } = slot;
+  const isOpen = content.kind === "find" && content.fallback === RECORDED_ID;
+  return isOpen ? { ...slot, content: { ...content, fallback: String(recorded) } } : slot;
 }
 
 /** @param valueOf gives `""` for a header that is to be left out */
@@ -136,7 +166,7 @@ export function filled(
 
 function converted(value: unknown, as: Link["as"]): unknown {
   if (!isId(value) || as === undefined) return value;
-  if (as === "number") return /^-?\d{1,15}$/.test(String(value)) ? Number(value) : value;
+  if (as === "number") return /^-?\d{1,15}(?:\.\d+)?$/.test(String(value)) ? Number(value) : value;
   return as === "text" ? String(value) : encodeURIComponent(value);
 }
 

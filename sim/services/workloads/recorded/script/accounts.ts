@@ -30,7 +30,8 @@ const SIGN_UP =
 const LOGIN =
   /log.?in|sign.?in|authenticat|\bsessions?$|\btokens?$|\bauth(?:\/\w+)?$|create_?(?:token|session)$|callback\/credentials|auth.with.password/i;
 const LOGOUT = /log.?out|sign.?out|^DELETE .*\/(?:sessions?|login)$/i;
-const IDENTITY = /e-?mail|^(?:user(?:_?name|_?id)?|login|identifier|identity|handle|account|nick(?:name)?)$/i;
+export const IDENTITY =
+  /e-?mail|^(?:user(?:_?name|_?id)?|login|identifier|identity|handle|account|nick(?:name)?)$/i;
 const TOKEN_LENGTH_MIN = 16;
 const SESSION = /sess|sid|token|auth|jwt|login|remember/i;
 const LOGIN_VALUES_MAX = 5;

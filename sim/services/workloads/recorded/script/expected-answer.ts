@@ -30,7 +30,7 @@ function signalsOf(body: Fields): [string, unknown][] {
   });
 }
 
-/** @param mayStay whether a name of a field, or a segment of a path, says nothing of the recording's people */
+/** @param mayStay whether a name of a field, or a segment of a path, may be written */
 export function expectedOf(
   { request, reply }: Exchange,
   isSignIn: boolean,

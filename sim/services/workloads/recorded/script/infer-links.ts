@@ -1,14 +1,17 @@
 /** Turns each recorded request into a step: a value that an earlier response gave becomes a link, and a private one a placeholder. */
 import { unescape } from "node:querystring";
+import { memoized } from "../../../../engine/kernel/collections.ts";
 import { isCommon, isRandom, isSecret } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
 import { type Fields, type Id, stemOf, textOf } from "../../openapi/json.ts";
 import { isUnknown } from "../formats/recorded-request.ts";
 import { type HttpRequest, isGenerated, isRead, labelOf, onlyAsks, type Place } from "../http-request.ts";
 import { requestPart } from "../response-parts.ts";
+import { madeUp } from "../made-up.ts";
 import { type Account, type Attributed, passwordKey } from "./accounts.ts";
 import { chooseOffer, namesResource } from "./choose-offer.ts";
 import { mapInnerValues, valuesOf } from "./inner-values.ts";
+import { Names } from "./names.ts";
 import {
   ID_NAME,
   isCredentialName,
@@ -22,8 +25,10 @@ import {
   VERSION,
 } from "./offers.ts";
 import type { PrivateValues } from "./private-values.ts";
-import { MAIN_ACCOUNT, PLACEHOLDER, type Step } from "./script.ts";
-import { EMAIL, formLike, GENERIC, PASSWORD, People, standInFor, UUID } from "./stand-ins.ts";
+import type { Sources } from "./project-sources.ts";
+import { isSmall } from "./samples.ts";
+import { MAIN_ACCOUNT, PLACEHOLDER, RECORDED_ID, sampleText, type Step } from "./script.ts";
+import { EMAIL, formLike, GENERIC, PASSWORD, StandIns, UUID } from "./stand-ins.ts";
 
 export interface Surroundings {
   /** The recorded one. */
@@ -31,15 +36,16 @@ export interface Surroundings {
   /** The variables of the service. A secret that one of them has is named after it. */
   readonly env: Readonly<Record<string, string>>;
   readonly privateValues: PrivateValues;
+  readonly sources: Sources;
 }
 
 /** What a browser, a proxy or a tracer adds. */
 const DROPPED_PREFIX = /^(?:sec-|accept-|x-forwarded-|x-b3-|x-datadog-|cf-|proxy-|hx-(?!request|boosted))/;
 const DROPPED_HEADERS = new Set(
-  `cache-control host cookie content-length content-encoding transfer-encoding user-agent referer connection
-  keep-alive te dnt pragma priority purpose range expect alt-used upgrade-insecure-requests if-none-match if-
-  modified-since traceparent tracestate sentry-trace baggage postman-token forwarded x-real-ip trpc-accept
-  x-client-data next-router-state-tree next-url`.split(/\s+/),
+  `cache-control pragma if-none-match if-modified-since if-range range
+  host cookie content-length content-encoding transfer-encoding user-agent referer connection keep-alive te dnt priority purpose
+  expect alt-used upgrade-insecure-requests traceparent tracestate sentry-trace baggage postman-token forwarded x-real-ip
+  trpc-accept x-client-data next-router-state-tree next-url`.split(/\s+/),
 );
 /** The client makes up a new one for each request. */
 const REQUEST_ID = /idempoten|(?:request|correlation|trace|mutation)[-_]?id$/i;
@@ -50,6 +56,8 @@ const SCHEME = /^(?:Bearer|Token|JWT) /;
 const NAMES_LATER = /(?:validate|check(?!out)|exists|available|preview|search)\w*\/?$/i;
 const SMALL_ID = /^[1-9]\d{0,5}$/;
 const OBJECT_ID = /^[\da-f]{24}$/;
+/** Of `{{word}}`. */
+const WORD_LENGTH = 9;
 const OFFERS_MAX = 60;
 const HEADER_VALUES_MAX = 5;
 const FIXED_KEY = /key|secret|application|client/i;
@@ -58,7 +66,10 @@ export class Linker {
   /** The recorded value of each variable that the steps name. */
   readonly variables = new Map<string, string>();
   private readonly surroundings: Surroundings;
-  private readonly people = new People();
+  readonly names: Names;
+  private readonly standIns: StandIns;
+  /** Words that need not be unique, since one kind of write has sent them twice. With a number for each. */
+  private readonly choices = new Map<string, number>();
   private readonly accounts: (Account | undefined)[];
   /** Only values that some request has are looked for in responses. */
   private readonly offers = new Map<string, Offer[]>();
@@ -77,18 +88,30 @@ export class Linker {
   constructor(exchanges: readonly Attributed[], surroundings: Surroundings) {
     this.surroundings = surroundings;
     this.accounts = [...new Set(exchanges.map(({ account }) => account))];
-    for (const { request, reply } of exchanges) {
-      this.people.note([request.body, reply?.parts.body]);
-      for (const { text, place } of valuesOf(request)) {
+    const { sources, privateValues } = surroundings;
+    const values = exchanges.map(({ request }) => valuesOf(request));
+    const data = exchanges.map(({ request, reply }) => [request.query, request.body, reply?.parts.body]);
+    this.names = new Names(sources, privateValues, data);
+    this.standIns = new StandIns(
+      sources,
+      values.flat().map(({ text }) => text),
+    );
+    const firstUses = new Map<string, { readonly at: number; readonly use: string }>();
+    for (const [at, { request }] of exchanges.entries()) {
+      const label = isRead(request) ? undefined : labelOf(request);
+      for (const { text, place } of values[at] ?? []) {
         const inner =
           place.name === "cookie"
             ? cookiePairs(text).map(([, value]) => value)
             : text.split(INNER_ID).filter((_, at) => at % 2 === 1);
         for (const each of [text, ...inner]) this.offers.set(each, []);
         // A client may ask whether a slug is free before it sends the title.
-        if (place.part === "body" && /\w \w/.test(text) && standInFor(text, place, this.people) !== undefined)
+        if (place.part === "body" && /\w \w/.test(text) && !sources.has(text))
           this.slugs.add(text.toLowerCase().replaceAll(/\W+/g, "-").replace(/-$/, ""));
-        if (place.part !== "path" && place.part !== "headers") this.people.noteText(place.name, text);
+        if (label === undefined || place.part !== "body" || !/^[\p{L}_/-]+$/u.test(text)) continue;
+        const use = `${label} ${place.name}`;
+        const first = memoized(firstUses, text, () => ({ at, use }));
+        if (first.at < at && first.use === use) memoized(this.choices, text, () => this.choices.size);
       }
     }
   }
@@ -98,19 +121,25 @@ export class Linker {
     const { request, reply, account, role } = exchange;
     const isSignIn = role === "sign-up" || role === "login";
     const replaced = new Set<string>();
-    const madeUp = new Set<string>();
+    const chosen = new Set<string>();
+    const keys = new Set<string>();
     const recorded: (Id | null)[] = [];
     const write = (value: Id, place: Place): Id => {
-      const written = this.write(value, place, exchange);
-      if (written !== value && !PASSWORD.test(place.name)) replaced.add(String(value));
-      if (/^\{\{(?:uuid|like\.)/.test(String(written))) madeUp.add(String(value));
+      const written =
+        place.isKey === true
+          ? this.writeKey(String(value), place, request, keys)
+          : this.write(value, place, exchange);
+      if (written !== value && !PASSWORD.test(place.name) && !isSample(written)) replaced.add(String(value));
+      if (/^\{\{(?:uuid|like\.)/.test(String(written))) chosen.add(String(value));
       recorded.push(...replacedBy(String(written), value, place));
       return written;
     };
     const { privateValues } = this.surroundings;
     // What follows a colon would be taken for a verb of the route, as in `/notes/7:archive`.
     const path = request.path.replaceAll(/([^/]+):([A-Za-z]+)(?=\/|$)/g, (all, id: string, verb: string) =>
-      privateValues.isIn(all, true) && !privateValues.isIn(id, true) ? `${id}%3A${verb}` : all,
+      (privateValues.isIn(all, true) && !privateValues.isIn(id, true)) || !this.names.isRouteWord(verb)
+        ? `${id}%3A${verb}`
+        : all,
     );
     const template = mapInnerValues(
       { ...request, path, headers: this.headersOf(exchange) },
@@ -135,7 +164,7 @@ export class Linker {
       reply?.parts ?? { sent: request.body, request: requestPart(request) },
     )) {
       const text = String(offer.value);
-      if (offer.path[0] === "request" && !madeUp.has(text)) continue;
+      if (offer.path[0] === "request" && !chosen.has(text)) continue;
       const isSent = offer.path[0] === "sent";
       if (
         isSent &&
@@ -150,11 +179,10 @@ export class Linker {
           ))
       )
         continue;
-      if (offer.path.some(this.people.isHandle)) continue;
       const isWanted = [text, encodeURIComponent(text), text.replace(SCHEME, "")].some((each) =>
         this.offers.has(each),
       );
-      if (!isWanted || offer.path.some((key) => privateValues.isIn(key))) continue;
+      if (!isWanted || !this.mayName(offer, request)) continue;
       const forms =
         offer.path[0] === "cookie" ? [text, encodeURIComponent(text)] : [text, text.replace(SCHEME, "")];
       for (const form of new Set(forms)) {
@@ -174,9 +202,20 @@ export class Linker {
     return step;
   }
 
-  /** Whether a word says nothing of the recording's people. */
-  readonly mayStay = (word: string): boolean =>
-    !this.people.isIn(word) && !this.surroundings.privateValues.isIn(word);
+  /** A link has the keys that lead to its value in its text. */
+  private mayName({ path: [part, ...keys] }: Offer, request: HttpRequest): boolean {
+    const { names, surroundings } = this;
+    if (keys.some((key) => names.isHandle(key) || surroundings.privateValues.isIn(key))) return false;
+    if (part === "sent")
+      return keys.every((key, at) =>
+        names.isField(key, { part: "body", path: keys.slice(0, at), name: "" }, request),
+      );
+    if (part === "header" || part === "cookie" || part === "html" || part === "request") return true;
+    return keys.every(
+      (key, at) =>
+        /^\d+$/.test(key) || names.isKnown(key) || (at === 0 && part === "body" && ID_NAME.test(key)),
+    );
+  }
 
   private nameOf(account: Account | undefined): string {
     const index = this.accounts.indexOf(account);
@@ -228,22 +267,32 @@ export class Linker {
     return headers;
   }
 
+  /** @param taken the placeholders of the request's other keys: equal ones would become one field */
+  private writeKey(key: string, place: Place, request: HttpRequest, taken: Set<string>): string {
+    if (this.names.isField(key, place, request)) return key;
+    const link = this.linkTo(key, { ...place, name: "id" }, request, true);
+    if (link !== undefined) return link;
+    const word = taken.size === 0 ? "{{word}}" : `{{word.${WORD_LENGTH + taken.size}}}`;
+    taken.add(word);
+    const [, outer] = /^([^[\]]+)\[[^[\]]+\]$/.exec(key) ?? [];
+    return outer !== undefined && this.names.isField(outer, place, request) ? `${outer}[${word}]` : word;
+  }
+
+  private standInFor(value: Id, place: Place): Id | undefined {
+    const standIn = this.standIns.of(value, place);
+    const [, form] = /^\{\{((?:word|like)[^|}]*)\}\}$/.exec(String(standIn)) ?? [];
+    const choice = this.choices.get(String(value));
+    return form === undefined || choice === undefined
+      ? standIn
+      : `{{${sampleText(madeUp(form, `choice ${choice}`))}}}`;
+  }
+
   private write(value: Id, place: Place, exchange: Attributed): Id {
     const text = String(value);
     const { part, name } = place;
     if (text === "") return value;
     const { privateValues } = this.surroundings;
-    if (place.isKey === true) {
-      const isPlain =
-        /^\/?[\w$.[\]:-]*$/.test(text) &&
-        (/^\d{1,2}$|\$ACTION_/.test(text) || !isGenerated(text)) &&
-        !this.people.isHandle(text) &&
-        !privateValues.isIn(text);
-      return isPlain || part === "headers"
-        ? value
-        : (this.linkTo(value, { ...place, name: "id" }, exchange.request, true) ?? "{{word}}");
-    }
-    if (name === "$file") return `file${/\.\w{1,5}$/.exec(text)?.[0].toLowerCase() ?? ".txt"}`;
+    if (name === "$file") return `file${/\.\w{1,4}$/.exec(text)?.[0].toLowerCase() ?? ".txt"}`;
     if (part === "headers" && name === "origin") return "{{origin}}";
     if (part === "headers" && name === "cookie" && exchange.account !== undefined)
       return cookiePairs(text)
@@ -251,20 +300,30 @@ export class Linker {
         .join("; ");
     const own = this.ofAccount(text, place, exchange);
     if (own !== undefined) return own;
-    const usual = part === "path" ? this.inPath(text) : standInFor(value, place, this.people);
+    const usual = part === "path" ? this.inPath(text, place) : this.standInFor(value, place);
     const isPrivate = privateValues.isIn(text, part === "path");
     const hidden = typeof value === "number" ? `{{${formLike(text)}|number}}` : "{{token}}";
-    const standIn = usual ?? (isPrivate ? hidden : undefined);
+    const standIn = isPrivate && (usual === undefined || isSample(usual)) ? hidden : usual;
     if (PASSWORD.test(name) && part !== "path" && part !== "headers" && !exchange.issued.has(text))
       return standIn ?? value;
     if (REQUEST_ID.test(name) && part !== "path") return "{{uuid}}";
     const { request } = exchange;
-    const link = this.linkTo(value, place, request, standIn !== undefined);
+    // A constant needs no link to stay equal.
+    const link = this.linkTo(
+      value,
+      place,
+      request,
+      standIn !== undefined && (part === "path" || !isSample(standIn)),
+    );
     if (link !== undefined) return link;
     if (this.isChosenByClient(text, place, request)) return `{{${formLike(text)}}}`;
     if (part === "headers") return this.unlinkedHeader(value, place, request, standIn);
     if (part !== "path") return this.unlinkedField(value, place, request, standIn);
-    return standIn === undefined ? value : EMAIL.test(text) ? standIn : this.find(value, place);
+    return standIn === undefined
+      ? value
+      : EMAIL.test(text) || isSample(standIn)
+        ? standIn
+        : this.find(value, place);
   }
 
   /** The id of a new resource, which no response has given. */
@@ -293,7 +352,8 @@ export class Linker {
     const owner = [created, account, ...this.accounts].find((each) => each?.fields.has(key) === true);
     const field = owner?.fields.get(key);
     if (owner === undefined || field === undefined) return undefined;
-    const isWord = field === "name" && (GENERIC.test(text) || /^\d+$/.test(text));
+    const isWord =
+      field === "name" && (GENERIC.test(text) || /^\d+$/.test(text) || this.surroundings.sources.has(text));
     if (
       isWord &&
       (role === undefined || place.part === "path") &&
@@ -325,21 +385,19 @@ export class Linker {
   }
 
   /** Undefined for a word of the route. */
-  private inPath(text: string): string | undefined {
+  private inPath(text: string, place: Place): Id | undefined {
     if (EMAIL.test(text)) return "{{email}}";
-    if (/^(?:0|\d\.\d|\d{4}-\d\d-\d\d)$/.test(text)) return undefined;
-    const isWord = /^[A-Za-z_$~.][\w$~.,:*-]*$/.test(text) && !isGenerated(text);
-    const isPrivate =
-      this.people.isHandle(text) ||
-      [...this.slugs].some((slug) => text.toLowerCase().startsWith(slug)) ||
-      (isRandom(text) && text.length > 11);
-    return isWord && !isPrivate ? undefined : "{{word}}";
+    const { sources } = this.surroundings;
+    const isSlug =
+      !sources.hasName(text) && [...this.slugs].some((slug) => text.toLowerCase().startsWith(slug));
+    if (!isSlug && this.names.isRouteWord(text)) return undefined;
+    return /^\d{4}-\d\d-\d\d$/.test(text) ? this.standIns.of(text, place) : "{{word}}";
   }
 
   /** @param isPrivate whether the value must not stay */
   private linkTo(value: Id, place: Place, request: HttpRequest, isPrivate: boolean): string | undefined {
     const text = String(value);
-    const use = { text, place, request, isPrivate, isHandle: this.people.isHandle(text) };
+    const use = { text, place, request, isPrivate, isHandle: this.names.isHandle(text) };
     const offer = chooseOffer(use, this.offers.get(text) ?? []);
     if (offer === undefined) return undefined;
     const type =
@@ -355,9 +413,11 @@ export class Linker {
     const text = String(value);
     if (!this.numbers.has(text)) this.numbers.set(text, this.numbers.size + 1);
     // Such an id may be of the seed data.
-    const fallback =
-      (mayStay || SMALL_ID.test(text)) && !this.surroundings.privateValues.isIn(text) ? `=${text}` : "";
-    return `{{find.${place.name.replaceAll(/[^\w-]/g, "") || "id"}.${this.numbers.get(text)}${fallback}${typeOf(value, place)}}}`;
+    const { privateValues, sources } = this.surroundings;
+    const shown = mayStay || isSmall(text) || sources.has(text) ? text : RECORDED_ID;
+    const fallback = (mayStay || SMALL_ID.test(text)) && !privateValues.isIn(text) ? `=${shown}` : "";
+    const isNamed = place.part === "headers" || place.path.length < 2 || this.names.isKnown(place.name);
+    return `{{find.${(isNamed && place.name.replaceAll(/[^\w-]/g, "")) || "id"}.${this.numbers.get(text)}${fallback}${typeOf(value, place)}}}`;
   }
 
   /** Whether a response that the recording lacks may have given it. Keys of an API and passwords come from none. */
@@ -378,6 +438,9 @@ export class Linker {
     )
       return this.find(value, place);
     if (standIn === undefined) return value;
+    // Only what may be a key has to come from a variable, without which the machine file cannot be loaded.
+    const isOfService = Object.values(this.surroundings.env).includes(text);
+    if (!isOfService && !isRandom(text) && !UUID.test(text)) return standIn;
     // Such a header may have another value in each request.
     const values = this.headerValues.get(name) ?? [];
     if (!values.includes(text)) this.headerValues.set(name, [...values, text]);
@@ -401,17 +464,20 @@ export class Linker {
       place.path.length < 4
     )
       return this.find(value, place);
-    const isId = standIn !== undefined && !EMAIL.test(text) && (ID_NAME.test(name) || isGenerated(text));
+    const isId =
+      standIn !== undefined &&
+      !EMAIL.test(text) &&
+      (ID_NAME.test(name) || (isGenerated(text) && !isSample(standIn)));
     if (namesResource(place) && (SMALL_ID.test(text) || isId)) return this.find(value, place);
     // `product: 7` names one, if a response that is missing may have given it.
     const namesKind = this.lacksResponse && this.written.has(stemOf(name));
     if (OBJECT_ID.test(text) || (namesKind && (SMALL_ID.test(text) || UUID.test(text))))
       return this.find(value, place);
-    if (this.lacksResponse && standIn === undefined && this.kinds.has(stemOf(name)) && ODD_WORD.test(text))
-      return this.find(value, place, true);
+    if (this.lacksResponse && this.kinds.has(stemOf(name)) && ODD_WORD.test(text))
+      return this.find(value, place, standIn === undefined);
     // Where the service is to send the browser next.
     const [, host, path = ""] = /^(?:https?:\/\/([^/]+))?((?:\/[a-z-]*)*)$/.exec(text) ?? [];
-    if (!this.mayStay(path)) return standIn ?? value;
+    if (!path.split("/").every(this.names.isKnown)) return standIn ?? value;
     return host === this.surroundings.host ? `{{origin}}${path}` : path === text ? value : (standIn ?? value);
   }
 }
@@ -426,15 +492,17 @@ function replacedBy(written: string, value: Id, { part, name }: Place): (Id | nu
     // A service may trust the port of its web client by default.
     if (name === "origin" && /^https?:\/\/(?:localhost|127\.0\.0\.1)(?::\d+)?$/.test(text)) return text;
     const isToken = CSRF.test(name) || JWT.test(text) || (part === "headers" && isCredentialName(name));
-    if (length > 1 || isToken || isUnknown(value) || /^\{\{(?:env\.|origin)/.test(all)) return null;
-    const after = written.slice(index + all.length);
-    return all === written
-      ? value
-      : index === 0 && text.endsWith(after)
-        ? text.slice(0, -after.length)
-        : null;
+    const isIssued = isToken && all !== "{{token}}";
+    if (length > 1 || isIssued || isUnknown(value) || /^\{\{(?:env\.|origin)/.test(all)) return null;
+    if (all === written) return value;
+    const [before, after] = [written.slice(0, index), written.slice(index + all.length)];
+    return text.startsWith(before) && text.endsWith(after)
+      ? text.slice(index, text.length - after.length)
+      : null;
   });
 }
+
+const isSample = (written: Id): boolean => String(written).startsWith("{{sample.");
 
 const isCredential = (name: string, text: string): boolean =>
   JWT.test(text) || (isCredentialName(name) && isSecret(name, text));

@@ -25,6 +25,19 @@ export function mapInnerValues(request: HttpRequest, change: Change): HttpReques
       .trim();
   }
 
+  function inJson(json: unknown, outer: Place): string {
+    const bare = new Set<string>();
+    const changed = mapData(json, outer, (value, place) => {
+      const result = inner(value, place);
+      if (typeof value === "number" && typeof result === "string") bare.add(result);
+      return result;
+    });
+    return [...bare].reduce(
+      (text, each) => text.replaceAll(JSON.stringify(each), () => each),
+      JSON.stringify(changed),
+    );
+  }
+
   const inner: Change = (value, place) => {
     if (typeof value === "number" || place.isKey === true) return change(value, place);
     if (place.part === "path") {
@@ -38,7 +51,7 @@ export function mapInnerValues(request: HttpRequest, change: Change): HttpReques
       (place.part === "headers" && /^(Bearer|Basic|Token|JWT|ApiKey|Api-Key) +(.+)$/i.exec(value)) || [];
     if (scheme !== undefined) return `${scheme} ${String(change(token, place))}`;
     const json = place.part !== "headers" && /^(?:[[{]|".*"$)/.test(value) ? parsedJson(value) : undefined;
-    return json === undefined ? change(value, place) : JSON.stringify(mapData(json, place, inner));
+    return json === undefined ? change(value, place) : inJson(json, place);
   };
   return mapValues(request, inner);
 }

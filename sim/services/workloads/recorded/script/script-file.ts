@@ -8,7 +8,7 @@ import { asWritten } from "./written-values.ts";
 import { MAIN_ACCOUNT, placeholderOf, placeholdersIn, type Step, uniqueName } from "./script.ts";
 
 const HEADING = ` The requests of recorded(), in an order in which they work. Each user sends those of signIn first.
- {{post-notes.body.id}} is a value from an earlier response, {{text}} is made up, and {{env.NAME}} is a variable.
+ {{post-notes.body.id}} is a value from an earlier response, {{text}} and {{sample.700}} are made up, and {{env.NAME}} is a variable.
  See docs/simulator/recorded.md in the package cache-sim.`;
 
 const REQUEST = /^(GET|HEAD|POST|PUT|PATCH|DELETE) (\/[^\s?]*)(?:\?(\S*))?$/;

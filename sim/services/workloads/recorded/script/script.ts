@@ -48,11 +48,16 @@ export interface Find extends Typed {
   readonly fallback: string | undefined;
 }
 
+/** In place of the 17: the recorded id, which is private. */
+export const RECORDED_ID = "?";
+
 export type Placeholder =
   | Link
   | Find
   /** `{{email}}`, `{{text.20}}` for so many characters, or `{{like.AAA-000}}` for letters and digits in a pattern. */
   | (Typed & { readonly kind: "made-up"; readonly form: string })
+  /** `{{sample.700}}`: a constant in place of the recorded value. */
+  | (Typed & { readonly kind: "sample"; readonly value: string })
   /** `{{user.email}}` of the account that sends it, or `{{user2.email}}` of the one that it creates. */
   | (Typed & { readonly kind: "user"; readonly field: string; readonly account?: string })
   /** `{{env.API_KEY}}` */
@@ -82,6 +87,8 @@ export function placeholderOf(text: string): Placeholder | undefined {
     second === "embedded"
   )
     return { kind: "link", step: first, path: [second, ...rest], as };
+  if (first === "sample" && second !== "" && !/^(?:header|cookie|location|html|request)$/.test(second))
+    return { kind: "sample", value: plain.slice("sample.".length).replaceAll("%20", " "), as };
   const isNamed =
     second === "header" ||
     second === "cookie" ||
@@ -92,6 +99,8 @@ export function placeholderOf(text: string): Placeholder | undefined {
     ? { kind: "link", step: first, path: [second, rest.join(".")], as }
     : undefined;
 }
+
+export const sampleText = (value: string): string => `sample.${value.replaceAll(" ", "%20")}`;
 
 const contentOf = ({ path, query, headers, body }: HttpRequest): string =>
   JSON.stringify([path, query, headers, body]);
@@ -124,7 +133,7 @@ export function uniqueName(label: string, taken: Set<string>): string {
     .slice(0, 54)
     .replaceAll(/^-|-$/g, "");
   let name = base;
-  for (let count = 2; taken.has(name) || /^(?:user|env|find|like)$/.test(name); count++)
+  for (let count = 2; taken.has(name) || /^(?:user|env|find|like|sample)$/.test(name); count++)
     name = `${base}-${count}`;
   taken.add(name);
   return name;

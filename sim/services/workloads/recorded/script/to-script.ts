@@ -12,6 +12,7 @@ import { Linker } from "./infer-links.ts";
 import { valuesOf } from "./inner-values.ts";
 import { isCredentialName } from "./offers.ts";
 import { PrivateValues } from "./private-values.ts";
+import type { Sources } from "./project-sources.ts";
 import { placeholdersIn, type RecordedValues, sourcesOf, type Step, uniqueName, VISITOR } from "./script.ts";
 import type { Exchange, Selection } from "./select-requests.ts";
 import { PASSWORD } from "./stand-ins.ts";
@@ -38,17 +39,21 @@ const SOURCES_MAX = 3;
 /** Of writes that differ only in their values. Others stay if a later request links to them. */
 const REPEATS_MAX = 2;
 
-export function toScript(selection: Selection, env: Readonly<Record<string, string>>): Script {
+export function toScript(
+  selection: Selection,
+  env: Readonly<Record<string, string>>,
+  sources: Sources,
+): Script {
   const failed = new Set(
     selection.exchanges.filter((each, at, all) => isRefused(each) && !leadsOn(each, all.slice(at + 1))),
   );
   const exchanges = attribute(withFormPages(selection.exchanges.filter((each) => !failed.has(each))));
   const privateValues = new PrivateValues(selection.exchanges);
-  const linker = new Linker(exchanges, { host: selection.host, env, privateValues });
+  const linker = new Linker(exchanges, { host: selection.host, env, privateValues, sources });
   const linked = exchanges.map((exchange, at) => linker.stepOf(exchange, `s${at}`));
   const routeWords = new Set(linked.flatMap(({ path }) => path.split("/")));
   const mayStay = {
-    field: linker.mayStay,
+    field: linker.names.isKnown,
     segment: (word: string) => routeWords.has(word) && !/\d/.test(word),
   };
   let drafts = exchanges.map((exchange, at): Draft => ({
@@ -354,7 +359,10 @@ function asVisitor(signUp: Step, signIn: readonly Step[]): Step[] {
     name: `${step.name}v`,
     account: VISITOR,
     isSignIn: false,
-    recorded: undefined,
+    // The recorded account may exist by then.
+    recorded: placeholdersIn(step).map((text, at) =>
+      /^user\d*\./.test(text) ? null : (step.recorded?.[at] ?? null),
+    ),
   }));
 }
 

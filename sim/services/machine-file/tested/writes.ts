@@ -1,6 +1,6 @@
 /** How many of a service's writing operations work, and why the others do not. Signing in is not counted. */
-import { isWriteKind } from "../machine-file/tested/requests.ts";
-import type { Outcome } from "../workloads/generated-workload.ts";
+import { isWriteKind } from "./requests.ts";
+import type { Outcome } from "../../workloads/generated-workload.ts";
 
 /** The first that fits a status. */
 const CAUSES = [

@@ -1,0 +1,69 @@
+/** Which words of routes and names of fields may stay in a script. A key or a segment can be data too, as in `/people/marta`. */
+import { isRandom } from "../../../../engine/text/secret-names.ts";
+import { leavesOf } from "../../openapi/json.ts";
+import { graphqlOf, type HttpRequest, isGenerated, type Place } from "../http-request.ts";
+import { IDENTITY } from "./accounts.ts";
+import type { PrivateValues } from "./private-values.ts";
+import type { Sources } from "./project-sources.ts";
+import { EMAIL, GENERIC } from "./stand-ins.ts";
+
+/** The names by which a path may mean an account: user names, and what stands before the `@` of an address. */
+export const handlesIn = (data: unknown): string[] =>
+  leavesOf(data).flatMap(([name, value]) => {
+    const text = String(value).toLowerCase();
+    const isHandle =
+      EMAIL.test(text) || (IDENTITY.test(name.replace(/^.*\[(\w+)\]$/, "$1")) && /\p{L}/u.test(text));
+    const handle = text.replace(/@.*/, "");
+    return isHandle && !GENERIC.test(handle) ? handle : [];
+  });
+
+export class Names {
+  private readonly sources: Sources;
+  private readonly privateValues: PrivateValues;
+  private readonly handles: ReadonlySet<string>;
+
+  /** @param data what the recording has sent and received */
+  constructor(sources: Sources, privateValues: PrivateValues, data: readonly unknown[]) {
+    [this.sources, this.privateValues] = [sources, privateValues];
+    this.handles = new Set(data.flatMap(handlesIn).filter((handle) => !sources.hasName(handle)));
+  }
+
+  readonly isHandle = (text: string): boolean => this.handles.has(text.toLowerCase());
+
+  /** Before the program has run, nobody knows which names its packages bring. Then nothing is written for git, and any may be one. */
+  readonly isKnown = (name: string): boolean =>
+    !this.isPrivate(name) && (this.sources.hasName(name) || (this.sources.packagesHaveName?.(name) ?? true));
+
+  private isPrivate = (name: string): boolean => this.isHandle(name) || this.privateValues.isIn(name);
+
+  isRouteWord(text: string): boolean {
+    if (/^\d+$/.test(text)) return text === "0";
+    // Such as `2fa`, `1.0` or `2024-10`.
+    if (this.sources.has(text) && !isRandom(text) && !this.isHandle(text)) return true;
+    if (isGenerated(text) || this.isHandle(text) || (isRandom(text) && text.length > 11)) return false;
+    if (/^\d\.\d$/.test(text) || this.sources.hasName(text)) return /^[\w$~.,:*-]+$/.test(text);
+    const isWord = /^[A-Za-z_$~.][\w$~.,:*-]*$/.test(text);
+    return this.sources.packagesHaveName?.(text) === undefined
+      ? isWord
+      : /^[\w$~.,:*-]+$/.test(text) && this.sources.packagesHaveName(text);
+  }
+
+  /**
+   * The client's author has chosen the outermost names, which a service may store without naming them. But `epilepsy: true` says
+   * all by its name.
+   *
+   * @param place of the object that has the key
+   */
+  isField(key: string, { part, path }: Place, request: HttpRequest): boolean {
+    if (part === "headers" || key === "$file" || /^\d{1,2}$|\$ACTION_/.test(key)) return true;
+    if (this.isPrivate(key)) return false;
+    if (this.sources.has(key) && /\p{L}/u.test(key)) return true;
+    if (!/^\/?[\w$.[\]:-]*$/.test(key) || isGenerated(key)) return false;
+    if (path.join() === "variables" && graphqlOf(request) !== undefined) return true;
+    const value: unknown = Reflect.get(Object(request[part]), key);
+    const isOutermost =
+      path.length === 0 && !/^(?:true|false|on)$/.test(JSON.stringify(value ?? "").replaceAll('"', ""));
+    // Forms write `note[title]`.
+    return this.isKnown(isOutermost ? key.replace(/^[^.[]*/, "") : key);
+  }
+}

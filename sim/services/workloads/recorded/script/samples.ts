@@ -1,0 +1,54 @@
+/** Constants that stand in for recorded numbers and dates. They keep their order, which services check. */
+
+/** Quantities, pages and ratings. The search needs them as they are, and they identify nobody. */
+const SMALL_MAX = 20;
+export const NUMBER = /^-?(?:0|[1-9]\d{0,8})(?:\.\d+)?$/;
+export const isSmall = (text: string): boolean => /^-?\d+$/.test(text) && Math.abs(Number(text)) <= SMALL_MAX;
+
+/**
+ * The first digit stays, so that two withdrawals of 80 still overdraw 100. A text of digits that is not round may be a code, and
+ * keeps only its length.
+ */
+export function sampleNumber(value: string | number): string {
+  const [, sign = "", first = "", rest = "", fraction] =
+    /^(-?)(\d)(\d*)(?:\.(\d+))?$/.exec(String(value)) ?? [];
+  const isCode = typeof value === "string" && /^\d*[1-9]$/.test(value);
+  const whole = sign + (isCode ? "1" : first) + "0".repeat(rest.length);
+  return fraction === undefined
+    ? whole
+    : `${whole}.${"5".padEnd(typeof value === "string" ? fraction.length : 1, "0")}`;
+}
+
+/** ISO 8601: a day, a time, or both. */
+const MOMENT = /^(?=.)(\d{4}-\d\d-\d\d)?(?:(^|[T ])(\d\d?:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/;
+/** A day before the simulated clock begins stays in the past, far enough for the birthday of an adult. */
+const [TODAY, PAST, FUTURE] = ["2026-01-01", Date.UTC(1990, 0, 1), Date.UTC(2030, 0, 1)];
+const DAY_MS = 86_400_000;
+const [FIRST_MINUTE, MINUTES] = [9 * 60, 8 * 60];
+
+/** @param texts all values of a recording. @returns a function that gives undefined for what is no day or time */
+export function createSampleDates(texts: readonly string[]): (text: string) => string | undefined {
+  const moments = texts.map((text) => MOMENT.exec(text) ?? []);
+  const sorted = (all: readonly string[]): string[] => [...new Set(all)].sort();
+  const days = sorted(moments.flatMap(([, day]) => day ?? []));
+  const times = sorted(moments.flatMap((parts) => parts[3]?.padStart(5, "0") ?? []));
+  const pastCount = days.filter((day) => day < TODAY).length;
+
+  function dayFor(day: string): string {
+    const rank = days.filter((each) => each < day).length;
+    const ms = day < TODAY ? PAST + rank * DAY_MS : FUTURE + (rank - pastCount) * DAY_MS;
+    return new Date(ms).toISOString().slice(0, 10);
+  }
+  function timeFor(time: string): string {
+    const step = Math.min(60, MINUTES / Math.max(1, times.length));
+    const minute =
+      FIRST_MINUTE + Math.floor(step * times.filter((each) => each < time.padStart(5, "0")).length);
+    return new Date(minute * 60_000).toISOString().slice(11, 16);
+  }
+  return (text) => {
+    const [all, day, gap = "", time, seconds = "", zone = ""] = MOMENT.exec(text) ?? [];
+    if (all === undefined) return undefined;
+    const rest = (seconds + zone).replaceAll(/\d/g, "0").replace("-", "+");
+    return (day === undefined ? "" : dayFor(day)) + (time === undefined ? "" : gap + timeFor(time) + rest);
+  };
+}
