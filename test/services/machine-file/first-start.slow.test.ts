@@ -62,7 +62,7 @@ test.runIf(isFull)(
       "env: { STEPS: 150 } }), idle: program('./idle.mjs', { count: 2",
     );
     const catalog = await system.findPairs?.(policy, "partial-failures");
-    if (typeof catalog !== "object") throw new Error(catalog);
+    if (typeof catalog !== "object" || !("pairs" in catalog)) throw new Error(JSON.stringify(catalog));
     const plans = [1, 2].map((first) => searchPlan(trialSubjectOf(system, policy), catalog, first, 99));
     expect(plans.map(({ rules }) => defined(rules).includes(RULE))).toEqual([false, true]);
     expect(defined(plans[0]?.trials).pairs.map(({ fault }) => fault)).toEqual([{ kind: "start" }]);
