@@ -36,7 +36,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   const startedMs = performance.now();
   const failedSeeds: number[] = [];
   /** Other pairs with the same cause would be the same finding. */
-  const convicted = new Set<string>();
+  const confirmedCauses = new Set<string>();
   let tally = emptyTally;
   let wasStopped = false;
 
@@ -71,14 +71,14 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
 
   const subject = trialSubjectOf(systemOf(registry, { system: job.system as string }), job.policy);
   const ordersInAll = catalog.pairs.reduce((sum, { orderCount }) => sum + orderCount, 0);
-  const isNew = ({ isSuspect, cause = "" }: PairResult): boolean => isSuspect && !convicted.has(cause);
+  const isNew = ({ isSuspect, cause = "" }: PairResult): boolean => isSuspect && !confirmedCauses.has(cause);
 
   /** Runs the small plan of a new suspect. */
   async function tallyOf(seed: number, result: PairResult): Promise<JobTally> {
     const confirmed = isNew(result) ? await runPlan(planOf(registry, job, seed)).catch(unlessStopped) : null;
     const last = confirmed?.record.pairs?.[0] ?? result;
     const { orderCount: orders, faults = [], races = [], isUntested } = last;
-    if (confirmed && last.isSuspect) convicted.add(result.cause ?? "");
+    if (confirmed && last.isSuspect) confirmedCauses.add(result.cause ?? "");
     const warning = confirmed === undefined ? NOT_CONFIRMED : last.warning;
     const counts = {
       pairs: confirmed === undefined ? 0 : Math.sign(orders),

@@ -100,7 +100,7 @@ function thorough(catalog: TrialCatalog): TrialCatalog {
   return { ...catalog, pairs };
 }
 
-/** As in a campaign, one run nominates a suspect among many pairs, and its own plan convicts it. */
+/** As in a campaign, one run nominates a suspect among many pairs, and its own plan confirms it. */
 async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<Search> {
   const { saved, options, notes, tried } = runs;
   const system = systemOf(options.registry, saved);

@@ -49,9 +49,9 @@ export function withPairFinder(
     const sources = [...(generated ? [await generated.createSource()] : []), handWritten(services)];
     if (sources.every((source) => source.operations.length === 0))
       return "tests() has no single requests: add routes() in another machine file";
-    const [{ findPairs }, { LabError }] = await Promise.all([
+    const [{ findPairs }, { NotReadyError }] = await Promise.all([
       import("../trials/catalog.ts"),
-      import("../trials/lab.ts"),
+      import("../trials/trial-runner.ts"),
     ]);
     const firstReadyMs = (await system.startupMs?.(subject, isAborted)) ?? 0;
     const after = await system.firstStart?.(subject, isAborted);
@@ -62,7 +62,7 @@ export function withPairFinder(
     const work: ServiceExtras["survey"] = async (site) => {
       found = await findPairs(site, { sources, readyMs, labelOf, settings: services, listsRaces }).catch(
         (error: unknown) => {
-          if (error instanceof LabError) return { failure: error.message };
+          if (error instanceof NotReadyError) return { failure: error.message };
           throw error;
         },
       );

@@ -10,7 +10,7 @@ import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
 import { listPlaces } from "./faults/places.ts";
 import { START } from "./faults/replicas.ts";
-import { Lab, LabError } from "./lab.ts";
+import { TrialRunner, NotReadyError } from "./trial-runner.ts";
 import type { Answer } from "./observation.ts";
 import { PairList } from "./races/pairs.ts";
 import { isSamePair, pairName, stateFilter, type TrialSettings } from "./settings.ts";
@@ -38,23 +38,23 @@ export interface CatalogOptions {
   readonly listsRaces: boolean;
 }
 
-/** @throws LabError */
+/** @throws NotReadyError */
 export async function findPairs(
   site: Site,
   { sources, readyMs, labelOf, settings: { races = {}, partialFailures = {} }, listsRaces }: CatalogOptions,
 ): Promise<TrialCatalog[]> {
   const { setup = [] } = races;
-  const lab = await Lab.open(site, readyMs);
+  const runner = await TrialRunner.open(site, readyMs);
   const background: string[] = [];
-  const survey = new Survey(lab, (table) => stateFilter(background).isIgnored(table));
+  const survey = new Survey(runner, (table) => stateFilter(background).isIgnored(table));
   const tablesOfSetup = new Map<PlanOperation, string[]>();
   let userCount = 1;
   for (const source of sources) {
     const count = await source.prepare(async (made) => {
       const request = survey.planned(made, true);
-      const { answer, effects } = await lab.keep(request);
+      const { answer, effects } = await runner.keep(request);
       if (!answer.isAccepted && source.needsSetup === true)
-        throw new LabError(`races.setup: ${request.f} was refused: ${refusalText(answer)}`);
+        throw new NotReadyError(`races.setup: ${request.f} was refused: ${refusalText(answer)}`);
       tablesOfSetup.set(
         request,
         effects.map(({ table }) => table.toLowerCase()),
@@ -63,20 +63,22 @@ export async function findPairs(
     });
     userCount = Math.max(userCount, count);
   }
-  await lab.idle(SETTLE_MS);
+  await runner.idle(SETTLE_MS);
   background.push(
-    ...new Set((await lab.idle(IDLE_MS)).filter(({ isTemporary }) => !isTemporary).map(({ table }) => table)),
+    ...new Set(
+      (await runner.idle(IDLE_MS)).filter(({ isTemporary }) => !isTemporary).map(({ table }) => table),
+    ),
   );
 
   const all = sources.flatMap((source) => source.operations.map((f) => [source, f] as const));
   const refused = await survey.survey(all.slice(0, OPERATIONS_MAX), userCount);
   if (survey.operations.length === 0 && refused.size > 0) {
     const [why] = noteOf("no request was accepted", refusalsOf(refused, labelOf));
-    throw new LabError(`${why}${site.troubles()}`);
+    throw new NotReadyError(`${why}${site.troubles()}`);
   }
   const ignoredTables = [...new Set([...background, ...logsOf(survey.operations)])].sort();
   const { isIgnored } = stateFilter(ignoredTables);
-  const places = await listPlaces(lab, survey, { labelOf, isIgnored, webhooks: partialFailures.webhooks });
+  const places = await listPlaces(runner, survey, { labelOf, isIgnored, webhooks: partialFailures.webhooks });
   const pairs = new PairList(survey, isIgnored);
   if (listsRaces) await pairs.addAll(userCount);
 
@@ -89,7 +91,7 @@ export async function findPairs(
     const used = new Set(candidates.flatMap(({ reads, writes }) => [...reads, ...writes]));
     const needed = new Set(requests.flatMap(referencesOf));
     const users = new Set(requests.map(({ user }) => user ?? 1));
-    for (const request of lab.setup.toReversed()) {
+    for (const request of runner.setup.toReversed()) {
       const isOfUser = users.has(request.user ?? 1);
       const hasFilled =
         tablesOfSetup.get(request)?.some((table) => used.has(table) && !ignoredTables.includes(table)) ===
@@ -99,7 +101,7 @@ export async function findPairs(
       for (const id of referencesOf(request)) needed.add(id);
       users.add(request.user ?? 1);
     }
-    return lab.setup.map(({ id }) => id).filter((id) => needed.has(id));
+    return runner.setup.map(({ id }) => id).filter((id) => needed.has(id));
   }
 
   function catalogOf(scenario: TrialScenario, listed: readonly ListedPair[]): TrialCatalog {
@@ -109,13 +111,13 @@ export async function findPairs(
       requests.filter(({ id }) => pair.requests.includes(id)).map(({ f }) => labelOf(f));
     const names = listed.map((each) => (each.pair.fault?.kind === START ? START : pairName(labelsOf(each))));
     const isKnown = (entry: string): boolean => names.some((name) => isSamePair(entry, name));
-    const used = new Set([...lab.setup, ...listed.flatMap(({ requests }) => requests)]);
+    const used = new Set([...runner.setup, ...listed.flatMap(({ requests }) => requests)]);
     const writes = survey.operations.filter(({ isRead }) => !isRead).map(({ request }) => labelOf(request.f));
     return {
       scenario,
       readyMs,
       ignoredTables,
-      setup: lab.setup.map(({ id }) => id),
+      setup: runner.setup.map(({ id }) => id),
       operations: survey.allRequests.filter((request) => used.has(request)),
       pairs: listed.map(({ pair, candidates, requests, orderCount }) => ({
         pair,

@@ -12,10 +12,10 @@ import {
   type Trials,
 } from "../../engine/contract/trials.ts";
 import { excerptAt } from "../calls/source-secrets.ts";
-import type { Bench, TrialFinding, TriedPair, Wording } from "./bench.ts";
+import type { TrialContext, TrialFinding, TriedPair, Wording } from "./trial-context.ts";
 import { FaultSearch } from "./faults/try-faults.ts";
 import { START, watchFirstStart } from "./faults/replicas.ts";
-import { Lab } from "./lab.ts";
+import { TrialRunner } from "./trial-runner.ts";
 import { Variation } from "./outcome.ts";
 import { tryPair } from "./races/try-pair.ts";
 import { isSamePair, pairName, stateFilter, type TrialSettings } from "./settings.ts";
@@ -44,25 +44,31 @@ export async function runTrials(
   const { checks, warning: warningName } = TRIAL_SCENARIOS[fault === undefined ? RACES : PARTIAL_FAILURES];
   const { accept = [], ignore = [] } = fault === undefined ? races : partialFailures;
   const started = fault?.kind === START ? watchFirstStart(site, trials.isSearch !== true) : undefined;
-  const lab = await Lab.open(site, trials.readyMs);
+  const runner = await TrialRunner.open(site, trials.readyMs);
   started?.();
-  lab.setupSettleMs = Math.max(0, ...trials.pairs.map(({ settleMs }) => settleMs));
-  for (const request of trials.setup.map(requestOf)) await lab.keep(request);
-  await lab.idle(lab.setupSettleMs);
+  runner.setupSettleMs = Math.max(0, ...trials.pairs.map(({ settleMs }) => settleMs));
+  for (const request of trials.setup.map(requestOf)) await runner.keep(request);
+  await runner.idle(runner.setupSettleMs);
 
   const { isIgnored, isState } = stateFilter([...trials.ignoredTables, ...ignore]);
-  const bench: Bench = { ...wording, lab, variation: new Variation(isState), isIgnored, requestOf };
-  const faults = new FaultSearch(bench, { ...partialFailures, isOff: (check) => levels[check] === "off" });
+  const context: TrialContext = {
+    ...wording,
+    runner,
+    variation: new Variation(isState),
+    isIgnored,
+    requestOf,
+  };
+  const faults = new FaultSearch(context, { ...partialFailures, isOff: (check) => levels[check] === "off" });
   const pairs: PairResult[] = [];
   const found: TrialFinding[] = [];
   for (const pair of trials.pairs) {
     const labels = pair.requests.map((id) => wording.labelOf(requestOf(id).f));
     const name = pair.fault?.kind === START ? START : pairName(labels);
     const isAccepted = accept.some((each) => isSamePair(each, name));
-    const convicts = trials.isSearch !== true && !isAccepted;
+    const confirms = trials.isSearch !== true && !isAccepted;
     const { suspect, ...result } = await (pair.fault === undefined
-      ? tryPair(bench, pair, convicts)
-      : faults.try(pair, convicts));
+      ? tryPair(context, pair, confirms)
+      : faults.try(pair, confirms));
     const { warning } = suspect ?? {};
     const isReported = suspect !== null && !isAccepted;
     pairs.push({
@@ -73,7 +79,7 @@ export async function runTrials(
       ...(isReported && warning !== undefined && { warning }),
     });
     if (afterPair?.(pairs.at(-1) as PairResult) === false) break;
-    if (result.isUntested === true && convicts) {
+    if (result.isUntested === true && confirms) {
       const why =
         pair.fault === undefined
           ? `one after the other, the requests of ${name} are refused, or do not repeat their answers`
@@ -81,7 +87,7 @@ export async function runTrials(
       const summary = `Nothing was tested: ${why}. If the API has changed, search again and save the new plan.`;
       found.push({ invariant: checks[0], summary, notes: [], operations: [] });
     }
-    if (suspect === null || !convicts) continue;
+    if (suspect === null || !confirms) continue;
     const { evidence, ...finding } = suspect.describe();
     if (evidence !== undefined) pairs.push({ ...(pairs.pop() as PairResult), evidence });
     if (warning !== undefined) found.push({ ...finding, invariant: warningName, summary: warning });

@@ -9,7 +9,7 @@ import {
   type TrialRequest,
   USUAL_CHOICE,
 } from "../workloads/request-source.ts";
-import type { Lab } from "./lab.ts";
+import type { TrialRunner } from "./trial-runner.ts";
 import { type Answer, inSequence, type Observation } from "./observation.ts";
 import { conflict, type Profile, profileOf } from "./orders.ts";
 import { textOf, Variation } from "./outcome.ts";
@@ -58,7 +58,7 @@ export class Survey {
   readonly operations: Surveyed[] = [];
   /** The operations that clients make of several requests. Those are not meant to be atomic. */
   readonly composite: string[] = [];
-  private readonly lab: Lab;
+  private readonly runner: TrialRunner;
   private readonly isIgnored: (table: string) => boolean;
   private readonly requests = new Map<string, PlanOperation>();
   private readonly counts = new Map<string, number>();
@@ -67,8 +67,8 @@ export class Survey {
   /** What each read shows after the setup. */
   private readonly untouched = new Map<PlanOperation, Observation>();
 
-  constructor(lab: Lab, isIgnored: (table: string) => boolean) {
-    this.lab = lab;
+  constructor(runner: TrialRunner, isIgnored: (table: string) => boolean) {
+    this.runner = runner;
     this.isIgnored = isIgnored;
   }
 
@@ -249,7 +249,7 @@ export class Survey {
       isRemembered ||=
         shown(await this.observe([], [read])) !== shown(this.untouched.get(read) as Observation);
     }
-    if (isRemembered) this.lab.spoil();
+    if (isRemembered) this.runner.requireRestart();
     const countOf = ({ effects }: Observation): number =>
       effects.filter(({ table }) => !this.isIgnored(table)).length;
     const tablesOf = ({ effects }: Observation): string =>
@@ -272,12 +272,12 @@ export class Survey {
         settleMs: 2 * settleMs,
         writes: profileOf(again, 0, this.isIgnored).writes,
       });
-    this.lab.setupSettleMs = Math.max(this.lab.setupSettleMs, operation.settleMs);
+    this.runner.setupSettleMs = Math.max(this.runner.setupSettleMs, operation.settleMs);
   }
 
   private enter(before: readonly PlanOperation[]): Promise<void> {
-    if (this.isRemembered(this.lab.before) && this.lab.before !== before) this.lab.spoil();
-    return this.lab.enter(before);
+    if (this.isRemembered(this.runner.before) && this.runner.before !== before) this.runner.requireRestart();
+    return this.runner.enter(before);
   }
 
   private isRemembered(requests: readonly (PlanOperation | undefined)[]): boolean {
@@ -293,13 +293,13 @@ export class Survey {
     endsAtRefusal = false,
   ) {
     const trial = { requests, order: inSequence(...requests.keys()), reads, settleMs, endsAtRefusal };
-    const seen = await this.lab.observe(trial);
+    const seen = await this.runner.observe(trial);
     if (
       this.isRemembered(
         seen.answers.map((answer) => (answer?.isAccepted === true ? answer.request : undefined)),
       )
     )
-      this.lab.spoil();
+      this.runner.requireRestart();
     return seen;
   }
 }

@@ -11,13 +11,13 @@ import { namelessText } from "../../../engine/shrink/signature.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { renamed } from "../aliases.ts";
-import type { Bench, TrialFinding, Wording } from "../bench.ts";
+import type { TrialContext, TrialFinding, Wording } from "../trial-context.ts";
 import { evidenceOf } from "../evidence.ts";
 import { type Answer, answersOf, hasHung } from "../observation.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import { placeOf, stepLines, STEPS_MAX, withoutSharedItems } from "../steps.ts";
 import { type Fault, isMail, NO_CHANGE, writesTo } from "./points.ts";
-import type { Left, ReadDifference } from "./remains.ts";
+import type { Left, ReadDifference } from "./effect-diff.ts";
 import { type Attempt, hasAllTables, lastAnswerOf, missingRouteIn, type Verdict } from "./verdict.ts";
 
 export interface Suspect {
@@ -143,7 +143,7 @@ function summaryOf(
   const { fault, identity, retry } = attempt;
   const answer = firstAnswerOf(attempt);
   const name = labelOf(answer.request.f);
-  const { missing, rows, doubled, extra } = stage.remains;
+  const { missing, rows, doubled, extra } = stage.diff;
   const again = retry === null ? null : lastAnswerOf(retry);
   const repeat =
     identity === "event"
@@ -184,11 +184,11 @@ function summaryOf(
         again === null
           ? ""
           : again.isAccepted
-            ? retry !== null && hasAllTables(retry.remains)
+            ? retry !== null && hasAllTables(retry.diff)
               ? `, which ${repeat} leaves behind`
               : `, and ${repeat} does not repair that`
             : `, and ${repeat} gets ${statusText(again)}`;
-      const how = stage.remains.extent === "recorded" ? "records a failure, but keeps" : "leaves only";
+      const how = stage.diff.extent === "recorded" ? "records a failure, but keeps" : "leaves only";
       return `${when}${name} ${how} a part of its effect (${tablesOf(rows)})${end}.`;
     }
     case "repaired":
@@ -198,7 +198,7 @@ function summaryOf(
   }
 }
 
-export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
+export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding {
   const { attempt, verdict } = suspect;
   const { fault, hit, retry, first } = attempt;
   const { seen } = retry ?? first;
@@ -207,20 +207,18 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
   const endedUs =
     seen.crash === null
       ? Infinity
-      : wording.lab.site.endings().find(({ atUs }) => atUs >= (seen.calls[0]?.sentAt.timeUs ?? 0))?.atUs;
+      : wording.runner.site.endings().find(({ atUs }) => atUs >= (seen.calls[0]?.sentAt.timeUs ?? 0))?.atUs;
   const live = seen.calls
     .filter(({ sentAt }) => sentAt.timeUs <= (endedUs ?? Infinity))
     .toSorted((a, b) => a.sentAt.order - b.sentAt.order);
   // The lines of a provider are the simulator's.
   const calls = finishCalls(live, wording.secrets).map((call) =>
-    wording.lab.site.roleOf(call.from) === "program" ? call : { ...call, source: null },
+    wording.runner.site.roleOf(call.from) === "program" ? call : { ...call, source: null },
   );
   const target = hit === null ? undefined : calls[live.indexOf(hit)];
   const shown = chosenCalls(calls, target, suspect);
   const isDamage = (call: Call): boolean =>
-    [...verdict.stage.remains.doubled, ...verdict.stage.remains.extra].some(({ table }) =>
-      writesTo(call, table),
-    );
+    [...verdict.stage.diff.doubled, ...verdict.stage.diff.extra].some(({ table }) => writesTo(call, table));
   const isHandover = ({ id, to, access }: Call): boolean =>
     verdict.kind === "early-job" && id < (target?.id ?? 0) && to !== target?.to && access.writes.length > 0;
   const near = [
@@ -239,7 +237,7 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
   const place = target === undefined || target.source === null ? "" : ` (${placeOf(target)})`;
   const when = fault === null || hit === null ? "" : `When ${FAULT_TEXTS[fault](callText(hit) + place)}, `;
   const name = wording.labelOf(firstAnswerOf(attempt).request.f);
-  const isOutside = verdict.kind === "half-done" && verdict.stage.remains.rows.some((row) => row.isOutside);
+  const isOutside = verdict.kind === "half-done" && verdict.stage.diff.rows.some((row) => row.isOutside);
   const mark = fault === null ? "" : MARKS[fault];
   const markOf = (call: Call): string =>
     call === target
@@ -252,7 +250,7 @@ export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
     damage: DAMAGES[verdict.kind],
     evidence: evidenceOf(
       verdict.stage.seen,
-      (table) => verdict.stage.remains.rows.some((row) => row.table === table),
+      (table) => verdict.stage.diff.rows.some((row) => row.table === table),
       shown,
       markOf,
     ),
@@ -279,9 +277,9 @@ function chosenCalls(
   target: Call | undefined,
   { attempt, verdict }: Suspect,
 ): Call[] {
-  const { seen, remains } = verdict.stage;
+  const { seen, diff } = verdict.stage;
   const operations = new Set(answersOf(seen).map(({ operation }) => operation));
-  const tables = [...remains.rows, ...remains.missing].map(({ table }) => table);
+  const tables = [...diff.rows, ...diff.missing].map(({ table }) => table);
   const isEffect = (call: Call): boolean =>
     (tables.some((table) => writesTo(call, table)) && !NO_CHANGE.test(call.answer?.summary ?? "")) ||
     (call.protocol === "tcp" && isMail(call));
@@ -321,7 +319,7 @@ function chosenCalls(
 
 function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: Wording): string[] {
   if (kind === "crash" || kind === "hang") return [];
-  const { rows, missing, extra, doubled, unlikeAll } = stage.remains;
+  const { rows, missing, extra, doubled, unlikeAll } = stage.diff;
   const asSent = new Map([...stage.seen.aliases].map(([now, first]) => [String(first), now]));
   const counterpartOf = (row: Left): Left | undefined =>
     (missing.includes(row) ? extra : kind !== "twice" && extra.includes(row) ? missing : []).find(
@@ -345,7 +343,7 @@ function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { labelOf }: W
       : `${labelOf(read.request.f)} shows ${field || "the body"} as ${value(got)}; ${attempt.fault === null ? "expected" : kind === "early-job" ? "with a slow commit, it is" : "without the fault, it is"} ${value(expected)}.`;
   }
   const isVisible =
-    unlikeAll !== null && kind !== "stuck" && (kind !== "half-done" || stage.remains.unlikeNone !== null);
+    unlikeAll !== null && kind !== "stuck" && (kind !== "half-done" || stage.diff.unlikeNone !== null);
   const seconds = Math.round(attempt.waitedMs / 1000);
   const state =
     kind === "twice"

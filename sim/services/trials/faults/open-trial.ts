@@ -3,7 +3,7 @@ import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { type Effect, netOf } from "../../effects/effect.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
-import type { Lab } from "../lab.ts";
+import type { TrialRunner } from "../trial-runner.ts";
 import { type Answer, hasHung, inSequence, type Observation } from "../observation.ts";
 import { isWrite, writesTo } from "./points.ts";
 
@@ -11,7 +11,7 @@ import { isWrite, writesTo } from "./points.ts";
 export const LATEST = "trial";
 
 export class OpenTrial {
-  private readonly lab: Lab;
+  private readonly runner: TrialRunner;
   private readonly fromUs: number;
   private readonly endingCount: number;
   private readonly answers: Answer[] = [];
@@ -19,17 +19,17 @@ export class OpenTrial {
   private readonly effectsOfReads: Effect[] = [];
   private hasEnded = false;
 
-  /** Call `enter` of the lab first. */
-  constructor(lab: Lab) {
-    this.lab = lab;
-    this.fromUs = lab.site.nowUs();
-    this.endingCount = lab.site.endings().length;
-    lab.requester.outputs.delete(LATEST);
+  /** Call `enter` of the runner first. */
+  constructor(runner: TrialRunner) {
+    this.runner = runner;
+    this.fromUs = runner.site.nowUs();
+    this.endingCount = runner.site.endings().length;
+    runner.requester.outputs.delete(LATEST);
   }
 
   /** Returns as soon as it is answered. @param onSent gets the id of the operation before anything has happened */
   async ask(request: PlanOperation, onSent?: (operation: string) => void): Promise<Answer> {
-    const { requester } = this.lab;
+    const { requester } = this.runner;
     const open = requester.send(request, this.answers.length === 0 ? "A" : "B", 0);
     onSent?.(open.operation);
     const answer = await requester.answerTo(open);
@@ -40,36 +40,36 @@ export class OpenTrial {
 
   /** Waits until the calls of its requests have ended, then so long, and then until the service listens. */
   async settle(ms: number): Promise<void> {
-    const { site, requester } = this.lab;
+    const { site, requester } = this.runner;
     await requester.untilQuiet(
       this.answers.map(({ operation }) => operation),
       this.fromUs,
     );
     await site.driver.wait(ms);
-    if (!site.isListening()) await this.lab.untilUp(() => this.crash !== null);
+    if (!site.isListening()) await this.runner.untilUp(() => this.crash !== null);
   }
 
   get crash(): string | null {
-    return this.lab.crashSince(this.endingCount);
+    return this.runner.crashSince(this.endingCount);
   }
 
   /** All that has happened since the trial began. Reads of what nobody was told of are left out. */
   async look(reads: readonly PlanOperation[]): Promise<Observation> {
-    const { lab, answers, crash } = this;
-    const calls = lab.requester.callsSince(this.fromUs);
-    this.effects = netOf([...this.effects, ...(await lab.effects.take())]);
+    const { runner, answers, crash } = this;
+    const calls = runner.requester.callsSince(this.fromUs);
+    this.effects = netOf([...this.effects, ...(await runner.effects.take())]);
     const isKnown = ({ input }: PlanOperation): boolean =>
-      lab.requester.outputs.has(LATEST) || !referencesIn(input).includes(LATEST);
+      runner.requester.outputs.has(LATEST) || !referencesIn(input).includes(LATEST);
     const shown: Answer[] = [];
     for (const read of crash === null ? reads.filter(isKnown) : []) {
-      shown.push(await lab.requester.ask(read, "reader"));
+      shown.push(await runner.requester.ask(read, "reader"));
       if (shown.some(hasHung)) break;
     }
-    const [effects, meanwhile] = [this.effects, await lab.effects.take()];
+    const [effects, meanwhile] = [this.effects, await runner.effects.take()];
     this.effects = [...effects, ...meanwhile.filter((effect) => !this.isOfReads(effect))];
     this.effectsOfReads.push(...meanwhile.filter((effect) => this.isOfReads(effect)));
     const order = inSequence(...answers.keys());
-    return lab.asAtFirst({
+    return runner.asAtFirst({
       order,
       answers: [...answers],
       effects,
@@ -82,7 +82,7 @@ export class OpenTrial {
 
   /** Reads may fill a table of sessions or count views. But a worker may also finish while they run. */
   private isOfReads({ machine, table }: Effect): boolean {
-    const { site, requester } = this.lab;
+    const { site, requester } = this.runner;
     const isOfRead = (call: LiveCall): boolean =>
       call.activity.startsWith("reader") &&
       (call.request.protocol === "redis" ? isWrite(call) : writesTo(call.request, table));
@@ -93,8 +93,9 @@ export class OpenTrial {
   async end(): Promise<void> {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    const { lab } = this;
-    const effects = [...this.effects, ...this.effectsOfReads, ...(await lab.effects.take())];
-    if (this.crash !== null || this.answers.some(hasHung) || !(await lab.effects.undo(effects))) lab.spoil();
+    const { runner } = this;
+    const effects = [...this.effects, ...this.effectsOfReads, ...(await runner.effects.take())];
+    if (this.crash !== null || this.answers.some(hasHung) || !(await runner.effects.undo(effects)))
+      runner.requireRestart();
   }
 }

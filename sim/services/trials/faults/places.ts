@@ -4,7 +4,7 @@ import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../engine/contract/trials.ts";
 import type { Request } from "../../calls/decoder.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
-import type { Lab } from "../lab.ts";
+import type { TrialRunner } from "../trial-runner.ts";
 import type { Observation } from "../observation.ts";
 import { leavesOf } from "../outcome.ts";
 import { isSamePair } from "../settings.ts";
@@ -31,8 +31,12 @@ const KEY_NAME = /idempoten/i;
 const SEQUENCE =
   /^(?:created|timestamp|time|sequence|seq|version|revision)$|(?:created|occurred|updated|sent|event|changed)_?(?:at|on|time)$/i;
 
-export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions): Promise<ListedPair[]> {
-  const { site } = lab;
+export async function listPlaces(
+  runner: TrialRunner,
+  survey: Survey,
+  options: PlaceOptions,
+): Promise<ListedPair[]> {
+  const { site } = runner;
   const { isIgnored } = options;
   const [deliveries, calls, processes]: [ListedPair[], ListedPair[], ListedPair[]] = [[], [], []];
   const readCounts = new Map<string, number>();
@@ -42,17 +46,17 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
     requests: readonly PlanOperation[],
     settleMs: number,
   ): Promise<Observation> {
-    await lab.enter(of.before);
+    await runner.enter(of.before);
     // The work of an earlier request may still be under way.
-    await lab.idle(of.settleMs + 1000);
-    const trial = new OpenTrial(lab);
+    await runner.idle(of.settleMs + 1000);
+    const trial = new OpenTrial(runner);
     for (const request of requests) {
       await trial.ask(request);
       await trial.settle(settleMs);
     }
     const seen = await trial.look([]);
     await trial.end();
-    if (of.isRemembered) lab.spoil();
+    if (of.isRemembered) runner.requireRestart();
     return seen;
   }
 
@@ -143,7 +147,7 @@ export async function listPlaces(lab: Lab, survey: Survey, options: PlaceOptions
 
   /** The usual reads, and those of what the request creates. */
   function readsAfter(of: Surveyed, request: PlanOperation): PlanOperation[] {
-    const created = new Set(lab.setup.filter(({ f }) => f === request.f).map(({ id }) => id));
+    const created = new Set(runner.setup.filter(({ f }) => f === request.f).map(({ id }) => id));
     const ofNew = survey.operations.flatMap(({ isRead, before, request: read }) => {
       const id =
         isRead && before.length === 0 ? referencesOf(read).find((each) => created.has(each)) : undefined;

@@ -2,7 +2,7 @@
 import type { ProgramEnding } from "../../../engine/contract/invariant.ts";
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialPair } from "../../../engine/contract/trials.ts";
 import { finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
-import type { Bench, TrialFinding, TriedPair } from "../bench.ts";
+import type { TrialContext, TrialFinding, TriedPair } from "../trial-context.ts";
 import type { Site } from "../site.ts";
 import { inOrder, stepLines, STEPS_MAX } from "../steps.ts";
 import { OpenTrial } from "./open-trial.ts";
@@ -48,21 +48,21 @@ interface Failure {
   readonly calls: readonly LiveCall[];
 }
 
-export async function tryStart(bench: Bench, { requests }: TrialPair): Promise<TriedPair> {
-  const { lab } = bench;
-  const { site } = lab;
+export async function tryStart(context: TrialContext, { requests }: TrialPair): Promise<TriedPair> {
+  const { runner } = context;
+  const { site } = runner;
   let orderCount = 1;
-  let failure = deathIn(site, 0, lab.upUs, "for the first time") ?? (await seedsIn(bench));
+  let failure = deathIn(site, 0, runner.upUs, "for the first time") ?? (await seedsIn(context));
   if (failure === null) {
     const fromUs = site.nowUs();
-    lab.spoil();
-    await lab.enter([]);
-    failure = deathIn(site, fromUs, lab.upUs, "again");
+    runner.requireRestart();
+    await runner.enter([]);
+    failure = deathIn(site, fromUs, runner.upUs, "again");
     orderCount++;
   }
-  await lab.enter([]);
-  const trial = new OpenTrial(lab);
-  await trial.ask(bench.requestOf(requests[0]));
+  await runner.enter([]);
+  const trial = new OpenTrial(runner);
+  await trial.ask(context.requestOf(requests[0]));
   await trial.settle(0);
   await trial.end();
   const failed = Number(failure !== null);
@@ -70,7 +70,7 @@ export async function tryStart(bench: Bench, { requests }: TrialPair): Promise<T
     { request: "(replicas)", fault: START, held: orderCount - failed, warned: 0, failed },
   ] as const;
   const found = failure;
-  const suspect = found && { warning: undefined, describe: () => findingOf(found, bench) };
+  const suspect = found && { warning: undefined, describe: () => findingOf(found, context) };
   return { orderCount, faults, cause: START, suspect };
 }
 
@@ -95,15 +95,15 @@ function deathIn(site: Site, fromUs: number, toUs: number, when: string): Failur
 }
 
 /** Two replicas have made an insert that a replica which starts later does not make. */
-async function seedsIn({ lab }: Bench): Promise<Failure | null> {
-  const { site } = lab;
+async function seedsIn({ runner }: TrialContext): Promise<Failure | null> {
+  const { site } = runner;
   const isInsert = ({ request, answer }: LiveCall): boolean =>
     /^insert\b(?!.*\b(?:conflict|duplicate|ignore)\b)/i.test(request.kind) &&
     answer?.isError === false &&
     !/^(?:INSERT 0|OK, 0 affected)$/.test(answer.summary);
   for (const replicas of replicasIn(site)) {
     const calls = site.calls.all.filter(
-      ({ from, sentAt }) => replicas.includes(from) && sentAt.timeUs <= lab.upUs,
+      ({ from, sentAt }) => replicas.includes(from) && sentAt.timeUs <= runner.upUs,
     );
     const isKept = ({ transaction }: LiveCall): boolean =>
       transaction === null ||
@@ -121,9 +121,9 @@ async function seedsIn({ lab }: Bench): Promise<Failure | null> {
     if (shared.length === 0) continue;
     const [fromUs, machine] = [site.nowUs(), replicas[0] as string];
     site.driver.inject("crash", START, { machine, message: undefined, untilUs: fromUs + 1000 });
-    await site.driver.wait(lab.upUs / 1000 + 1000);
-    lab.spoil();
-    const later = lab.requester.callsSince(fromUs).filter(isInsert);
+    await site.driver.wait(runner.upUs / 1000 + 1000);
+    runner.requireRestart();
+    const later = runner.requester.callsSince(fromUs).filter(isInsert);
     const once = shared.find(({ request }) => !later.some((each) => each.request.kind === request.kind));
     if (once === undefined) continue;
     const summary = `${replicas.length} replicas of ${site.services.get(machine)} start together for the first time, and each inserts the first rows of ${once.request.access?.writes.join()}. One that starts later does not.`;
@@ -133,7 +133,7 @@ async function seedsIn({ lab }: Bench): Promise<Failure | null> {
   return null;
 }
 
-function findingOf({ invariant, summary, calls }: Failure, { secrets }: Bench): TrialFinding {
+function findingOf({ invariant, summary, calls }: Failure, { secrets }: TrialContext): TrialFinding {
   const made = finishCalls(calls, secrets).filter(
     ({ isHousekeeping, protocol }) => !isHousekeeping && protocol !== "tcp",
   );

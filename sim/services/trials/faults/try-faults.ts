@@ -1,7 +1,7 @@
-/** Tries the faults of one place. Trials nominate a suspect, and a run from a new start convicts it, after the longest wait. */
+/** Tries the faults of one place. Trials nominate a suspect, and a run from a new start confirms it, after the longest wait. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { FaultCount, TrialCheck, TrialFault, TrialPair } from "../../../engine/contract/trials.ts";
-import type { Bench, TriedPair } from "../bench.ts";
+import type { TrialContext, TriedPair } from "../trial-context.ts";
 import { type Answer, hasFailed, hasHung, type Observation } from "../observation.ts";
 import { isSamePair, type PartialFailureSettings } from "../settings.ts";
 import { causeOf, checkOf, findingOf, type Suspect, warningText } from "./finding.ts";
@@ -17,7 +17,7 @@ import {
   type Point,
   pointsOf,
 } from "./points.ts";
-import { type Controls, isAcknowledged, readDifference, remainsOf } from "./remains.ts";
+import { type Controls, isAcknowledged, readDifference, diffOf } from "./effect-diff.ts";
 import { START, tryStart } from "./replicas.ts";
 import { type Attempt, isTurnedAway, judge, missingRouteIn, type Stage, type Verdict } from "./verdict.ts";
 
@@ -49,30 +49,30 @@ interface LongControls {
 
 /** The controls of a request serve all of its places. */
 export class FaultSearch {
-  private readonly bench: Bench;
+  private readonly context: TrialContext;
   private readonly settings: Settings;
   private readonly known = new Map<string, FaultTrials | null>();
 
-  constructor(bench: Bench, settings: Settings) {
-    this.bench = bench;
+  constructor(context: TrialContext, settings: Settings) {
+    this.context = context;
     this.settings = settings;
   }
 
-  async try(pair: TrialPair, convicts: boolean): Promise<TriedPair> {
-    const { bench, settings, known } = this;
-    if (pair.fault?.kind === START) return tryStart(bench, pair);
+  async try(pair: TrialPair, confirms: boolean): Promise<TriedPair> {
+    const { context, settings, known } = this;
+    if (pair.fault?.kind === START) return tryStart(context, pair);
     const name = JSON.stringify([pair.before, pair.requests]);
     for (const restarts of new Set([pair.restarts === true, true])) {
       if (known.get(name)) break;
-      const trials = new FaultTrials(bench, settings, { ...pair, restarts });
+      const trials = new FaultTrials(context, settings, { ...pair, restarts });
       known.set(name, (await trials.prepare()) ? trials : null);
     }
-    return (await known.get(name)?.run(pair, convicts)) ?? { orderCount: 0, suspect: null, isUntested: true };
+    return (await known.get(name)?.run(pair, confirms)) ?? { orderCount: 0, suspect: null, isUntested: true };
   }
 }
 
 class FaultTrials {
-  private readonly bench: Bench;
+  private readonly context: TrialContext;
   private readonly settings: Settings;
   private readonly pair: TrialPair;
   private readonly requests: readonly [PlanOperation, PlanOperation];
@@ -84,18 +84,18 @@ class FaultTrials {
   /** By the length of the long wait. */
   private readonly controls = new Map<number, LongControls>();
 
-  constructor(bench: Bench, settings: Settings, pair: TrialPair) {
-    this.bench = bench;
+  constructor(context: TrialContext, settings: Settings, pair: TrialPair) {
+    this.context = context;
     this.settings = settings;
     this.pair = pair;
-    this.requests = [bench.requestOf(pair.requests[0]), bench.requestOf(pair.requests[1])];
-    this.reads = pair.reads.map(bench.requestOf);
+    this.requests = [context.requestOf(pair.requests[0]), context.requestOf(pair.requests[1])];
+    this.reads = pair.reads.map(context.requestOf);
     this.soonMs = pair.settleMs + RECOVERY_MS;
   }
 
   /** Runs the request without a fault, twice, to learn what differs anyway. False if it is refused, or does not repeat. */
   async prepare(): Promise<boolean> {
-    const { variation, lab, isIgnored } = this.bench;
+    const { variation, runner, isIgnored } = this.context;
     const [all, again] = [await this.control(true), await this.control(true)];
     const [none, idle] = [await this.control(false), await this.control(false)];
     variation.learn(all.soon, again.soon);
@@ -103,34 +103,34 @@ class FaultTrials {
     [this.all, this.none] = [all.soon, none.soon];
     const isSound = ({ soon }: Control): boolean =>
       soon.crash === null && soon.answers[0]?.isAccepted === true;
-    const { extent, unlikeAll } = this.stageOf(again.soon).remains;
+    const { extent, unlikeAll } = this.stageOf(again.soon).diff;
     const isRemembered = unlikeAll !== null && this.pair.restarts !== true;
     if (!isSound(all) || !isSound(again) || extent !== "all" || isRemembered) {
-      lab.spoil();
+      runner.requireRestart();
       return false;
     }
-    const others = pointsOf(lab.site, again.soon, isIgnored);
-    this.points = pointsOf(lab.site, all.soon, isIgnored).filter(({ at }) =>
+    const others = pointsOf(runner.site, again.soon, isIgnored);
+    this.points = pointsOf(runner.site, all.soon, isIgnored).filter(({ at }) =>
       others.some((other) => isSamePoint(other.at, at)),
     );
     return true;
   }
 
-  async run({ fault }: TrialPair, convicts: boolean): Promise<TriedPair> {
-    const { bench, settings } = this;
+  async run({ fault }: TrialPair, confirms: boolean): Promise<TriedPair> {
+    const { context, settings } = this;
     const faults: FaultCount[] = [];
-    const request = bench.labelOf(this.requests[0].f);
+    const request = context.labelOf(this.requests[0].f);
     let [orderCount, found] = [0, null as Suspect | null];
     for (const each of this.casesOf(fault as NonNullable<TrialPair["fault"]>)) {
       const longMs = Math.min(SEARCH_SETTLE_MS, settings.settleMs ?? Infinity);
       let tried = await this.judged(each, longMs, false);
       if (tried === null) {
         // A token may have expired, or an earlier fault may have left something in memory.
-        bench.lab.spoil();
+        context.runner.requireRestart();
         tried = await this.judged(each, longMs, false);
       }
-      if (tried?.verdict?.isFailure === true) bench.lab.spoil();
-      if (convicts && tried?.verdict) tried = await this.judged(each, settings.settleMs ?? SETTLE_MS, true);
+      if (tried?.verdict?.isFailure === true) context.runner.requireRestart();
+      if (confirms && tried?.verdict) tried = await this.judged(each, settings.settleMs ?? SETTLE_MS, true);
       if (tried === null) continue;
       const { attempt, verdict } = tried;
       orderCount++;
@@ -143,9 +143,9 @@ class FaultTrials {
     const isGone = at !== null && !this.points.some((point) => isSamePoint(point.at, at));
     const counts = { orderCount, faults, ...(isGone && { goneCall: at.name }) };
     if (suspect === null) return { ...counts, suspect, ...(orderCount === 0 && { isUntested: true }) };
-    const warning = suspect.verdict.isFailure ? undefined : warningText(suspect, bench);
-    const describe = () => findingOf(suspect, bench);
-    return { ...counts, cause: causeOf(suspect, bench), suspect: { warning, describe } };
+    const warning = suspect.verdict.isFailure ? undefined : warningText(suspect, context);
+    const describe = () => findingOf(suspect, context);
+    return { ...counts, cause: causeOf(suspect, context), suspect: { warning, describe } };
   }
 
   /** A repair changes the calls. A saved plan whose call is gone tries all of them. */
@@ -185,7 +185,7 @@ class FaultTrials {
           await this.control(true, longMs, isFresh),
           await this.control(false, longMs, isFresh),
         ];
-        this.bench.variation.learn(this.all, all.soon);
+        this.context.variation.learn(this.all, all.soon);
         this.controls.set(longMs, { all, none });
       }
       attempt = record(this.controls.get(longMs));
@@ -201,21 +201,20 @@ class FaultTrials {
 
   private verdictOf(tried: Case, attempt: Attempt): Verdict | null {
     const { first } = attempt;
-    const { extent, unlikeAll, unlikeNone } = first.remains;
+    const { extent, unlikeAll, unlikeNone } = first.diff;
     if (tried.fault === "slow-commit") {
       const isUnseen = unlikeAll !== null && (unlikeNone === null || unlikeAll.read.status === 404);
       return isUnseen && attempt.isAcknowledged ? { kind: "unseen", isFailure: true, stage: first } : null;
     }
     // Here the run without the fault is the one that goes wrong.
     if (tried.fault === "slow-worker" && first.seen.crash === null && attempt.isAcknowledged) {
-      const isFailure = unlikeAll !== null || first.remains.extra.some(({ isOutside }) => isOutside);
+      const isFailure = unlikeAll !== null || first.diff.extra.some(({ isOutside }) => isOutside);
       return extent === "all" ? null : { kind: "early-job", isFailure, stage: first };
     }
     const isReordered = tried.fault === "webhook-late" || (tried.fault === null && tried.isReordered);
     if (!isReordered || first.seen.crash !== null || extent === "more") return judge(attempt);
     const isHarmful =
-      unlikeAll !== null ||
-      (!attempt.isObservable && first.remains.extra.some(({ before }) => before !== null));
+      unlikeAll !== null || (!attempt.isObservable && first.diff.extra.some(({ before }) => before !== null));
     return extent === "all" ? null : { kind: "wrong-order", isFailure: isHarmful, stage: first };
   }
 
@@ -227,7 +226,7 @@ class FaultTrials {
     isFresh: boolean,
   ): Promise<((long: LongControls | undefined) => Attempt) | null> {
     const { requests, reads, soonMs, pair } = this;
-    const { site } = this.bench.lab;
+    const { site } = this.context.runner;
     const { fault } = tried;
     const [request, second] = requests;
     const isReordered = fault === null && tried.isReordered;
@@ -261,7 +260,7 @@ class FaultTrials {
       site.calls.traceSources(isFresh);
       waitedMs = Math.max(longMs, waitedMs);
     };
-    const { extent, unlikeAll } = this.stageOf(first).remains;
+    const { extent, unlikeAll } = this.stageOf(first).diff;
     const isWhole = extent === "all" && unlikeAll === null;
     const isSettled = (isWhole || (extent === "none" && !acknowledged)) && !this.isUnreadable(first);
     // A job whose worker was hit may run again much later.
@@ -275,7 +274,7 @@ class FaultTrials {
     const firstWaitedMs = waitedMs;
 
     let retry: Observation | null = null;
-    const isDone = this.stageOf(first).remains.extent === "all" && pair.identity === undefined;
+    const isDone = this.stageOf(first).diff.extent === "all" && pair.identity === undefined;
     if (!isOver() && (fault === null ? !isReordered : !acknowledged && !isDone)) {
       const again = await trial.ask(request);
       await trial.settle(soonMs);
@@ -298,7 +297,7 @@ class FaultTrials {
       identity: pair.identity,
       isAcknowledged: acknowledged,
       isUnreadable: this.isUnreadable(first),
-      isObservable: this.stageOf(this.all).remains.unlikeNone !== null,
+      isObservable: this.stageOf(this.all).diff.unlikeNone !== null,
       first: this.stageOf(first, firstWaitedMs < longMs ? undefined : long, { calm }),
       retry: retry && this.stageOf(retry, long, { isRetry: true }),
       waitedMs,
@@ -327,7 +326,7 @@ class FaultTrials {
       let armed: ArmedFault | undefined;
       const answer = await trial.ask(this.requests[0], (operation) => {
         armed = arm(
-          this.bench.lab.site,
+          this.context.runner.site,
           operation,
           next.at,
           next.faults.includes("error") ? "error" : "lost-request",
@@ -335,7 +334,7 @@ class FaultTrials {
       });
       await trial.settle(this.soonMs);
       armed?.disarm();
-      const { extent } = this.stageOf(await trial.look([])).remains;
+      const { extent } = this.stageOf(await trial.look([])).diff;
       return answer.isAccepted && extent !== "all";
     });
   }
@@ -345,7 +344,7 @@ class FaultTrials {
     long?: LongControls,
     { isRetry = false, calm = null }: { isRetry?: boolean; calm?: Observation | null } = {},
   ): Stage {
-    const { variation, lab } = this.bench;
+    const { variation, runner } = this.context;
     const moment = isRetry ? "soon" : "late";
     const controls: Controls = {
       all: variation.outcomeOf(long?.all[moment] ?? this.all),
@@ -353,13 +352,13 @@ class FaultTrials {
       beside: variation.outcomeOf(long?.none[moment] ?? this.none),
     };
     const outcome = variation.outcomeOf(seen);
-    const remains = remainsOf(outcome, controls, {
-      isProvider: (machine) => lab.site.roleOf(machine) === "provider",
+    const diff = diffOf(outcome, controls, {
+      isProvider: (machine) => runner.site.roleOf(machine) === "provider",
       isCritical: (table) => this.settings.critical?.some((each) => isSamePair(each, table)) === true,
     });
     // A write that a calm run does not show at once is not meant to be seen at once.
     const isMeant = calm === null || readDifference(variation.outcomeOf(calm), controls.all) === null;
-    return { seen, remains: isMeant ? remains : { ...remains, unlikeAll: null } };
+    return { seen, diff: isMeant ? diff : { ...diff, unlikeAll: null } };
   }
 
   private control(sends: boolean, longMs = 0, isFresh = false, slowCommit?: Point): Promise<Control> {
@@ -367,7 +366,7 @@ class FaultTrials {
       for (const request of sends ? new Set(this.requests) : []) {
         let armed: ArmedFault | undefined;
         await trial.ask(request, (operation) => {
-          armed = slowCommit && arm(this.bench.lab.site, operation, slowCommit.at, "slow-commit");
+          armed = slowCommit && arm(this.context.runner.site, operation, slowCommit.at, "slow-commit");
         });
         await trial.settle(this.soonMs);
         armed?.disarm();
@@ -381,14 +380,14 @@ class FaultTrials {
   }
 
   private async during<T>(isFresh: boolean, work: (trial: OpenTrial) => Promise<T>): Promise<T> {
-    const { lab, requestOf } = this.bench;
-    if (isFresh) lab.spoil();
-    await lab.enter(this.pair.before.map(requestOf));
-    const trial = new OpenTrial(lab);
+    const { runner, requestOf } = this.context;
+    if (isFresh) runner.requireRestart();
+    await runner.enter(this.pair.before.map(requestOf));
+    const trial = new OpenTrial(runner);
     const result = await work(trial);
-    lab.site.calls.traceSources(false);
+    runner.site.calls.traceSources(false);
     await trial.end();
-    if (this.pair.restarts === true) lab.spoil();
+    if (this.pair.restarts === true) runner.requireRestart();
     return result;
   }
 }

@@ -3,13 +3,13 @@ import type { TrialPair } from "../../../engine/contract/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { type Answer, answersOf, hasFailed, hasHung, type Observation } from "../observation.ts";
 import { endsProcess, type Fault } from "./points.ts";
-import { changesNumber, type Left, type Remains, wordsIn } from "./remains.ts";
+import { changesNumber, type Left, type EffectDiff, wordsIn } from "./effect-diff.ts";
 import { OTHER_ROUTE_HEADER } from "../../backends/store-access.ts";
 
 /** A trial at one moment, compared with its controls. */
 export interface Stage {
   readonly seen: Observation;
-  readonly remains: Remains;
+  readonly diff: EffectDiff;
 }
 
 export interface Attempt {
@@ -55,7 +55,7 @@ export interface Verdict {
 const REPLACEABLE = /\b(?:token|session|notification|audit|log)s?\b/;
 
 const isCritical = (rows: readonly Left[]): boolean => rows.some((row) => row.isCritical);
-export const hasAllTables = ({ missing, extra }: Remains): boolean =>
+export const hasAllTables = ({ missing, extra }: EffectDiff): boolean =>
   missing.every((row) => extra.some(({ table }) => table === row.table));
 export const lastAnswerOf = ({ seen }: Stage): Answer => answersOf(seen).at(-1) as Answer;
 /** Such as a session that a restart has ended. */
@@ -77,7 +77,7 @@ export function judge(attempt: Attempt): Verdict | null {
   const last = retry ?? first;
   if (last.seen.crash !== null) return { kind: "crash", isFailure: true, stage: last };
   if (answersOf(last.seen).some(hasHung)) return { kind: "hang", isFailure: true, stage: last };
-  if (first.remains.extent === "more") return twice(attempt, first);
+  if (first.diff.extent === "more") return twice(attempt, first);
   const verdict =
     isAcknowledged && retry === null ? judgeAcknowledged(attempt, first) : judgeRetried(attempt);
   return isUnreadable && verdict?.isFailure !== true
@@ -87,7 +87,7 @@ export function judge(attempt: Attempt): Verdict | null {
 
 /** After a fault, a mail or a notification can only be sent at least once or at most once. */
 function twice({ fault, isObservable, identity }: Attempt, stage: Stage): Verdict {
-  const { doubled, unlikeAll } = stage.remains;
+  const { doubled, unlikeAll } = stage.diff;
   const isAvoidable = fault === null || fault === "webhook-twice";
   const stored = doubled.filter(({ isOutside }) => !isOutside);
   const isFailure =
@@ -99,12 +99,12 @@ function twice({ fault, isObservable, identity }: Attempt, stage: Stage): Verdic
 }
 
 function judgeAcknowledged({ fault, hitsProvider }: Attempt, stage: Stage): Verdict | null {
-  const { extent, missing, extra, rows, unlikeAll } = stage.remains;
+  const { extent, missing, extra, rows, unlikeAll } = stage.diff;
   if (extent === "all") return unlikeAll === null ? null : { kind: "stale", isFailure: false, stage };
   if (extent === "recorded") {
     const isChargedAnyway =
       hitsProvider && fault !== null && !endsProcess(fault) && isChargedInVain(stage, fault);
-    return isChargedAnyway || (isCritical(missing) && lacksCompensation(stage.remains))
+    return isChargedAnyway || (isCritical(missing) && lacksCompensation(stage.diff))
       ? { kind: "half-done", isFailure: true, stage }
       : null;
   }
@@ -123,24 +123,24 @@ function judgeAcknowledged({ fault, hitsProvider }: Attempt, stage: Stage): Verd
 }
 
 /** The request has failed, and a stock or a balance stays as if it had not. */
-function lacksCompensation({ rows, extra, unlikeNone }: Remains): boolean {
+function lacksCompensation({ rows, extra, unlikeNone }: EffectDiff): boolean {
   return unlikeNone !== null && rows.some((row) => changesNumber(row) && !extra.includes(row));
 }
 
 /** The service took a call for failed that the provider has carried out. */
-function isChargedInVain({ remains, seen }: Stage, fault: Fault): boolean {
+function isChargedInVain({ diff, seen }: Stage, fault: Fault): boolean {
   const isDone = fault === "lost-answer" || fault === "slow";
   const unanswered = new Set(seen.calls.filter(({ end }) => end?.fate !== "answered").map(({ to }) => to));
-  const critical = new Set(remains.rows.filter((row) => row.isCritical).map(({ table }) => table));
+  const critical = new Set(diff.rows.filter((row) => row.isCritical).map(({ table }) => table));
   return isDone && seen.effects.some(({ machine, table }) => critical.has(table) && unanswered.has(machine));
 }
 
 function judgeRetried(attempt: Attempt): Verdict | null {
   const { first, retry, identity, hitsProvider, fault } = attempt;
-  const { extent, rows, unlikeAll, unlikeNone } = first.remains;
+  const { extent, rows, unlikeAll, unlikeNone } = first.diff;
   if (retry === null) return null;
   const answer = lastAnswerOf(retry);
-  const after = retry.remains;
+  const after = retry.diff;
   const isVisible = unlikeAll !== null && unlikeNone !== null;
   if (after.extent === "all") {
     const isNoted = extent !== "partial" || identity !== undefined || lastAnswerOf(first).isAccepted;
@@ -152,7 +152,7 @@ function judgeRetried(attempt: Attempt): Verdict | null {
     return twice(attempt, retry);
   if (extent === "all") return null;
   if (extent === "recorded")
-    return isCritical(rows) || lacksCompensation(first.remains)
+    return isCritical(rows) || lacksCompensation(first.diff)
       ? { kind: "half-done", isFailure: true, stage: first }
       : null;
   if (extent === "none") {
@@ -164,7 +164,7 @@ function judgeRetried(attempt: Attempt): Verdict | null {
   }
 
   // A part is there, and the retry has not made it whole.
-  const { missing } = first.remains;
+  const { missing } = first.diff;
   const isFinished = answer.isAccepted && hasAllTables(after);
   const isHarmful = isVisible || isCritical(isFinished ? after.doubled : [...rows, ...missing]);
   if (isHarmful || isTurnedAway(answer)) return { kind: "half-done", isFailure: isHarmful, stage: first };

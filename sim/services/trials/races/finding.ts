@@ -8,7 +8,7 @@ import { type Answer, answersOf, hasFailed, type Observation } from "../observat
 import { type Difference, LONG_SETTLE_MS, type Suspect, type Verdict } from "./verdict.ts";
 import { counted } from "../../../engine/check/wording.ts";
 import { renamed } from "../aliases.ts";
-import type { Bench, TrialFinding, Wording } from "../bench.ts";
+import type { TrialContext, TrialFinding, Wording } from "../trial-context.ts";
 import { evidenceOf } from "../evidence.ts";
 import { pairName } from "../settings.ts";
 import {
@@ -61,7 +61,7 @@ export function warningText(suspect: Suspect, { labelOf }: Wording): string {
   return summaryOf(suspect, ({ request }) => labelOf(request.f));
 }
 
-export function findingOf(suspect: Suspect, wording: Bench): TrialFinding {
+export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding {
   const { verdict, race } = suspect;
   const { observation } = race;
   const answers = answersOf(observation);

@@ -1,7 +1,7 @@
-/** Tries all orders of one pair. Trials nominate a suspect, and runs from a new start convict it: putting state back does not reach memory. */
+/** Tries all orders of one pair. Trials nominate a suspect, and runs from a new start confirm it: putting state back does not reach memory. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../engine/contract/trials.ts";
-import type { Bench, TriedPair } from "../bench.ts";
+import type { TrialContext, TriedPair } from "../trial-context.ts";
 import { answersOf, hasHung, inSequence, type Observation, type Order } from "../observation.ts";
 import { ordersOf, profileOf } from "../orders.ts";
 import { leavesOf, type Outcome, withReadsAsState } from "../outcome.ts";
@@ -18,44 +18,44 @@ interface Tried {
 
 const SUSPECTS_MAX = 2;
 
-export async function tryPair(bench: Bench, pair: TrialPair, convicts: boolean): Promise<TriedPair> {
-  const { suspect, ...counts } = await tryOrders(bench, pair, convicts);
+export async function tryPair(context: TrialContext, pair: TrialPair, confirms: boolean): Promise<TriedPair> {
+  const { suspect, ...counts } = await tryOrders(context, pair, confirms);
   if (suspect === null) return { ...counts, suspect };
-  const warning = isWarning(suspect.verdict) ? warningText(suspect, bench) : undefined;
-  const cause = [...new Set(pair.requests.map((id) => bench.requestOf(id).f))].sort().join();
-  return { ...counts, cause, suspect: { warning, describe: () => findingOf(suspect, bench) } };
+  const warning = isWarning(suspect.verdict) ? warningText(suspect, context) : undefined;
+  const cause = [...new Set(pair.requests.map((id) => context.requestOf(id).f))].sort().join();
+  return { ...counts, cause, suspect: { warning, describe: () => findingOf(suspect, context) } };
 }
 
-async function tryOrders(bench: Bench, pair: TrialPair, convicts: boolean): Promise<Tried> {
-  await bench.lab.enter(pair.before.map(bench.requestOf));
-  const tried = await new PairTrials(bench, pair).run(convicts);
+async function tryOrders(context: TrialContext, pair: TrialPair, confirms: boolean): Promise<Tried> {
+  await context.runner.enter(pair.before.map(context.requestOf));
+  const tried = await new PairTrials(context, pair).run(confirms);
   if (tried !== null || pair.restarts === true)
     return tried ?? { orderCount: 0, suspect: null, isUntested: true };
   // A control has disagreed: the programs remember earlier trials, or limit the rate of requests.
-  bench.lab.spoil();
-  return tryOrders(bench, { ...pair, restarts: true }, convicts);
+  context.runner.requireRestart();
+  return tryOrders(context, { ...pair, restarts: true }, confirms);
 }
 
 class PairTrials {
-  private readonly bench: Bench;
+  private readonly context: TrialContext;
   private readonly pair: TrialPair;
   private readonly requests: readonly PlanOperation[];
   /** The sequential orders that have run, by their requests. */
   private readonly sequences = new Map<string, Observation>();
   private hasParts = false;
 
-  constructor(bench: Bench, pair: TrialPair) {
-    this.bench = bench;
+  constructor(context: TrialContext, pair: TrialPair) {
+    this.context = context;
     this.pair = pair;
-    this.requests = pair.requests.map(bench.requestOf);
+    this.requests = pair.requests.map(context.requestOf);
   }
 
   /** Null if the sequential orders cannot be relied on. */
-  async run(convicts: boolean): Promise<Tried | null> {
-    const { pair, bench } = this;
+  async run(confirms: boolean): Promise<Tried | null> {
+    const { pair, context } = this;
     const both = [await this.sequence(0, 1), await this.sequence(1, 0)] as const;
     if (!both.every((control, first) => isSound(control) && control.answers[first]?.isAccepted)) return null;
-    const [a, b] = [profileOf(both[0], 0, bench.isIgnored), profileOf(both[1], 1, bench.isIgnored)];
+    const [a, b] = [profileOf(both[0], 0, context.isIgnored), profileOf(both[1], 1, context.isIgnored)];
     let [orderCount, suspectCount] = [0, 0];
     let warning: Suspect | null = null;
     const orders = ordersOf(a, b, pair);
@@ -70,10 +70,10 @@ class PairTrials {
       const suspect = this.judge(race, this.sequences);
       if (suspect === null) continue;
       if (isWarning(suspect.verdict)) warning ??= suspect;
-      else if (!convicts) return { orderCount, suspect };
+      else if (!confirms) return { orderCount, suspect };
       else if (suspectCount++ < SUSPECTS_MAX) {
-        const convicted = await this.convict(race);
-        if (convicted !== null && !isWarning(convicted.verdict)) return { orderCount, suspect: convicted };
+        const confirmed = await this.confirm(race);
+        if (confirmed !== null && !isWarning(confirmed.verdict)) return { orderCount, suspect: confirmed };
       }
     }
     return {
@@ -88,9 +88,9 @@ class PairTrials {
     settleMs = this.pair.settleMs,
     warmsUp = isTimed(order),
   ): Promise<Observation> {
-    const { bench, pair, requests } = this;
-    const reads = order.kind === "burst" ? [] : pair.reads.map(bench.requestOf);
-    const seen = await bench.lab.observe({
+    const { context, pair, requests } = this;
+    const reads = order.kind === "burst" ? [] : pair.reads.map(context.requestOf);
+    const seen = await context.runner.observe({
       requests,
       order,
       reads,
@@ -98,7 +98,7 @@ class PairTrials {
       warmsUp,
       isApart: pair.isPrivate !== true,
     });
-    if (pair.restarts === true) bench.lab.spoil();
+    if (pair.restarts === true) context.runner.requireRestart();
     return seen;
   }
 
@@ -111,29 +111,29 @@ class PairTrials {
   /** Runs each request alone, and everything twice, to learn what differs anyway. False if a status differs. */
   private async runParts(): Promise<boolean> {
     // Tokens hold the time in seconds.
-    await this.bench.lab.idle(1000);
+    await this.context.runner.idle(1000);
     for (const requests of [[0, 1], [1, 0], [0], [1], []]) {
       const first = await this.sequence(...requests);
       if (requests.length === 1 && this.pair.restarts === true) continue;
       const second = await this.observe(first.order);
       if (statusesOf(first) !== statusesOf(second)) return false;
-      this.bench.variation.learn(first, second);
+      this.context.variation.learn(first, second);
     }
     return (this.hasParts = true);
   }
 
   /** The race and its sequential orders, each from a new start. */
-  private async convict(nominated: Observation): Promise<Suspect | null> {
+  private async confirm(nominated: Observation): Promise<Suspect | null> {
     const { order } = nominated;
     // During the long wait, periodic jobs write to other tables.
     const tables = new Set(
       [nominated, ...this.sequences.values()].flatMap(({ effects }) => effects.map(({ table }) => table)),
     );
-    const { lab, variation } = this.bench;
-    const { traceSources } = lab.site.calls;
+    const { runner, variation } = this.context;
+    const { traceSources } = runner.site.calls;
     const fresh = async (each: Order, hasSources = false): Promise<Observation> => {
-      lab.spoil();
-      await lab.enter(this.pair.before.map(this.bench.requestOf));
+      runner.requireRestart();
+      await runner.enter(this.pair.before.map(this.context.requestOf));
       traceSources(hasSources);
       const seen = await this.observe(each, Math.max(LONG_SETTLE_MS, this.pair.settleMs), isTimed(order));
       traceSources(false);
@@ -160,15 +160,15 @@ class PairTrials {
   }
 
   private isInMemory(): boolean {
-    const { pair, bench, sequences } = this;
+    const { pair, context, sequences } = this;
     return (
       pair.restarts === true &&
-      [...sequences.values()].every((each) => bench.variation.stateIn(each).length === 0)
+      [...sequences.values()].every((each) => context.variation.stateIn(each).length === 0)
     );
   }
 
   private judge(observation: Observation, sequences: ReadonlyMap<string, Observation>): Suspect | null {
-    const { variation } = this.bench;
+    const { variation } = this.context;
     const untouched = this.hasParts ? variation.outcomeOf(sequences.get("") as Observation) : null;
     const outcomeOf = (seen: Observation | undefined): Outcome => {
       const outcome = variation.outcomeOf(seen as Observation);
@@ -186,12 +186,12 @@ class PairTrials {
   }
 
   private textsByUser(): Map<number, Set<unknown>> {
-    const { lab, requestOf } = this.bench;
-    const sent = [...lab.setup, ...this.pair.before.map(requestOf), ...this.requests];
+    const { runner, requestOf } = this.context;
+    const sent = [...runner.setup, ...this.pair.before.map(requestOf), ...this.requests];
     const textsOf = (user: number): unknown[] =>
       sent
         .filter((request) => (request.user ?? 1) === user)
-        .flatMap((request) => leavesOf([request.input, lab.accountOf(request)]).map(([, value]) => value));
+        .flatMap((request) => leavesOf([request.input, runner.accountOf(request)]).map(([, value]) => value));
     return new Map([1, 2].map((user) => [user, new Set(textsOf(user))]));
   }
 }

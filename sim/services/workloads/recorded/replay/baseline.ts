@@ -7,7 +7,7 @@ import { type Step, VISITOR } from "../script/script.ts";
 import { LinkFinder, type Origins } from "./find-links.ts";
 import { learnLinks } from "./learn-links.ts";
 import { type Known, type Played, type Player } from "./player.ts";
-import { playAbout, readerOf, type Sight, sightOf } from "./read-back.ts";
+import { playAbout, readerOf, type ReadResult, resultOfRead } from "./read-back.ts";
 import { withFewerRecorded } from "./recorded-values.ts";
 import { seeEffects, WatchingPlayer } from "./see-effects.ts";
 import { isDeletion, linksTo, sourcesOf } from "./sources.ts";
@@ -21,7 +21,7 @@ export interface Baseline {
   /** The steps that have worked, and have never failed since. */
   readonly healthy: ReadonlySet<string>;
   /** By the step that creates a resource: what its reader shows later, in a new session. */
-  readonly durable: ReadonlyMap<string, Sight>;
+  readonly durable: ReadonlyMap<string, ReadResult>;
   /** The steps after which the reader no longer shows it. */
   readonly deleting: ReadonlySet<string>;
   /** The writes that were seen to have an effect. */
@@ -92,15 +92,15 @@ export async function measureBaseline(
 
   if (witnesses.length > 0) await client.sleep(WAIT_MS);
   const second = user.canLogIn ? await user.signIn(caller) : undefined;
-  const see = async (resource: Played): Promise<Sight> =>
-    sightOf(
+  const see = async (resource: Played): Promise<ReadResult> =>
+    resultOfRead(
       await playAbout(player, readerOf(resource.template, service) as Template, resource, caller),
       resource,
     );
-  const durable = new Map<string, Sight>();
+  const durable = new Map<string, ReadResult>();
   for (const witness of witnesses) {
-    const sight = await see(witness);
-    if (sight === "shown" || sight === "other") durable.set(witness.template.step.name, sight);
+    const result = await see(witness);
+    if (result === "shown" || result === "other") durable.set(witness.template.step.name, result);
   }
   const deleting = new Set<string>();
   for (const [deletion, resource] of deletions) {

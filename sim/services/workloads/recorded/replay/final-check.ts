@@ -5,7 +5,7 @@ import { leavesOf } from "../../openapi/json.ts";
 import type { Baseline } from "./baseline.ts";
 import { locate } from "./inputs.ts";
 import { type Known, type Played, type Player, subjectOf } from "./player.ts";
-import { playAbout, readerOf, type Sight, sightOf } from "./read-back.ts";
+import { playAbout, readerOf, type ReadResult, resultOfRead } from "./read-back.ts";
 import { lineageOf, linksTo, sourcesOf } from "./sources.ts";
 import type { Template } from "./template.ts";
 import { type Caller, isFailure, type Sent } from "./user.ts";
@@ -66,20 +66,20 @@ export async function finalCheck(
     )) {
       const { label } = (deletion ?? resource).template;
       const usual = baseline.durable.get(resource.template.step.name);
-      const isWrong = (sight: Sight): boolean =>
+      const isWrong = (result: ReadResult): boolean =>
         deletion === undefined
-          ? sight === "missing" || (sight === "other" && usual === "shown")
-          : sight === "shown";
+          ? result === "missing" || (result === "other" && usual === "shown")
+          : result === "shown";
       for (const each of reported.has(label) ? [] : service.machines) {
         const read = await retried(
           () => playAbout(player, readerOf(resource.template, service) as Template, resource, callerAt(each)),
-          (sent) => !isFailure(sent) && !isWrong(sightOf(sent, resource)),
+          (sent) => !isFailure(sent) && !isWrong(resultOfRead(sent, resource)),
         );
-        const sight = sightOf(read, resource);
-        if (sight === "failed") return void checked.problems.push(lastingFailure(read));
-        if (sight !== "unknown") checked.reads++;
-        if (!isWrong(sight)) continue;
-        checked.problems.push(broken(resource, deletion, read, sight));
+        const result = resultOfRead(read, resource);
+        if (result === "failed") return void checked.problems.push(lastingFailure(read));
+        if (result !== "unknown") checked.reads++;
+        if (!isWrong(result)) continue;
+        checked.problems.push(broken(resource, deletion, read, result));
         reported.add(label);
         break;
       }
@@ -159,12 +159,12 @@ const requestText = ({ template, request }: Sent): string =>
 const lastAnswer = ({ refusal, reply }: Sent): string =>
   `The last answer: ${refusal ?? `HTTP ${reply.status}`}`;
 
-function broken(resource: Played, deletion: Played | undefined, read: Played, sight: Sight): Problem {
+function broken(resource: Played, deletion: Played | undefined, read: Played, result: ReadResult): Problem {
   const write = deletion ?? resource;
   const end =
-    sight === "shown"
+    result === "shown"
       ? "still finds it"
-      : sight === "missing"
+      : result === "missing"
         ? "finds nothing"
         : "finds another resource with the same id";
   return {

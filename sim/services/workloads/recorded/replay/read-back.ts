@@ -40,9 +40,9 @@ export function playAbout(
 }
 
 /** `other` has none of the texts that were made up for the resource. */
-export type Sight = "shown" | "other" | "missing" | "failed" | "unknown";
+export type ReadResult = "shown" | "other" | "missing" | "failed" | "unknown";
 
-export function sightOf(read: Played, { template, input }: Played): Sight {
+export function resultOfRead(read: Played, { template, input }: Played): ReadResult {
   const { status, parts } = read.reply;
   if (isFailure(read)) return "failed";
   // Some services answer 200 with `null` for what they do not have.

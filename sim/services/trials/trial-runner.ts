@@ -9,8 +9,8 @@ import { type Open, Requester } from "./requester.ts";
 import type { Site } from "./site.ts";
 
 /** The system does not come up, or not again. Trials cannot go on. */
-export class LabError extends Error {
-  override readonly name = "LabError";
+export class NotReadyError extends Error {
+  override readonly name = "NotReadyError";
 }
 
 export interface Trial {
@@ -30,7 +30,7 @@ export interface Trial {
 const WARM_UP_MS = 500;
 const STILL_STARTING = /\bECONNREFUSED\b|^HTTP 50[23]\b/;
 
-export class Lab {
+export class TrialRunner {
   readonly setup: PlanOperation[] = [];
   /** What has followed the setup. See `enter`. */
   before: readonly PlanOperation[] = [];
@@ -46,7 +46,7 @@ export class Lab {
   private readonly firstResults = new Map<PlanOperation, unknown>();
   private readonly results = new Map<PlanOperation, unknown>();
   private aliases: Aliases = new Map();
-  private isSpoilt = false;
+  private needsRestart = false;
   private hasSeparateIds = false;
 
   private constructor(site: Site, effects: SystemEffects) {
@@ -56,22 +56,22 @@ export class Lab {
     this.upUs = site.nowUs();
   }
 
-  /** @throws LabError */
-  static async open(site: Site, readyMs: number): Promise<Lab> {
+  /** @throws NotReadyError */
+  static async open(site: Site, readyMs: number): Promise<TrialRunner> {
     await site.driver.wait(readyMs);
     const endingCount = site.endings().length;
     await untilListening(site, () => {
       if (site.endings().length - endingCount > STARTS_MAX) throw notListening(site);
       return false;
     });
-    return new Lab(site, await site.watchEffects());
+    return new TrialRunner(site, await site.watchEffects());
   }
 
   /** Sends a request, and makes it a part of the setup if it is accepted. */
   async keep(request: PlanOperation): Promise<{ answer: Answer; effects: Effect[] }> {
     const { answer, effects } = await this.prepare(request);
     if (answer.isAccepted) this.setup.push(request);
-    else if (!(await this.effects.undo(effects))) this.spoil();
+    else if (!(await this.effects.undo(effects))) this.requireRestart();
     return { answer, effects };
   }
 
@@ -87,8 +87,8 @@ export class Lab {
   }
 
   /** Programs remember something that their stored state no longer has. They restart before the next trial. */
-  spoil(): void {
-    this.isSpoilt = true;
+  requireRestart(): void {
+    this.needsRestart = true;
   }
 
   /** Brings the system to the state after the setup and these requests. Trials return to it. */
@@ -96,11 +96,11 @@ export class Lab {
     const isThere =
       before.length === this.before.length && before.every((each, at) => each === this.before[at]);
     if (!isThere) {
-      if (!this.isSpoilt && !(await this.effects.undo(this.effectsOfBefore))) this.spoil();
+      if (!this.needsRestart && !(await this.effects.undo(this.effectsOfBefore))) this.requireRestart();
       for (const request of this.before) this.firstResults.delete(request);
       this.before = before;
     }
-    if (this.isSpoilt) await this.restart();
+    if (this.needsRestart) await this.restart();
     else if (isThere && this.hasSeparateIds) return;
     if (!this.hasSeparateIds) await this.effects.separateIds();
     this.hasSeparateIds = true;
@@ -137,7 +137,7 @@ export class Lab {
     const reads: Answer[] = [];
     for (const read of isBroken ? [] : trial.reads) reads.push(await this.requester.ask(read, "reader"));
     const ofReads = reads.length === 0 ? [] : await this.effects.take();
-    if (isBroken || !(await this.effects.undo([...effects, ...ofReads]))) this.spoil();
+    if (isBroken || !(await this.effects.undo([...effects, ...ofReads]))) this.requireRestart();
     return this.asAtFirst({
       order: trial.order,
       answers,
@@ -173,7 +173,7 @@ export class Lab {
     return ending === undefined ? null : `${ending.machine} ended ${ending.how}: ${ending.lastWords}`;
   }
 
-  /** After a fault. @throws LabError */
+  /** After a fault. @throws NotReadyError */
   untilUp(hasGivenUp: () => boolean): Promise<void> {
     return untilListening(this.site, hasGivenUp);
   }
@@ -247,14 +247,14 @@ export class Lab {
     await untilListening(this.site);
     this.upUs = this.site.nowUs();
     await this.effects.take();
-    [this.isSpoilt, this.hasSeparateIds] = [false, false];
+    [this.needsRestart, this.hasSeparateIds] = [false, false];
     for (const request of this.setup) await this.prepare(request);
     await this.idle(this.setupSettleMs);
   }
 }
 
-const notListening = (site: Site): LabError =>
-  new LabError(`${site.machines[0]} did not start listening${site.troubles()}`);
+const notListening = (site: Site): NotReadyError =>
+  new NotReadyError(`${site.machines[0]} did not start listening${site.troubles()}`);
 
 async function untilListening(site: Site, hasGivenUp = (): boolean => false): Promise<void> {
   for (let waitedMs = 0; !site.isListening() && !hasGivenUp(); waitedMs += 50) {

@@ -20,7 +20,7 @@ export interface Left extends RowChange {
   readonly isCritical: boolean;
 }
 
-export interface Remains {
+export interface EffectDiff {
   /** `recorded`: the service has noted that the request failed. `more`: something was done twice. */
   readonly extent: "all" | "none" | "recorded" | "partial" | "more";
   /** What is there. */
@@ -83,7 +83,7 @@ function without<T extends RowChange>(rows: readonly T[], others: readonly RowCh
   return rows.filter((row) => left.splice(left.indexOf(identityOf(row)) >>> 0, 1).length === 0);
 }
 
-export function remainsOf(outcome: Outcome, { all, none, beside }: Controls, judging: Judging): Remains {
+export function diffOf(outcome: Outcome, { all, none, beside }: Controls, judging: Judging): EffectDiff {
   const effects = [outcome, all].flatMap(({ observation }) => observation.effects);
   function leftIn({ rows }: Outcome, idle: Outcome): Left[] {
     const changed = rows.filter(

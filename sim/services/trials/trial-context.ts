@@ -3,7 +3,7 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { Evidence, PairResult } from "../../engine/contract/trials.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
-import type { Lab } from "./lab.ts";
+import type { TrialRunner } from "./trial-runner.ts";
 import type { Variation } from "./outcome.ts";
 
 export interface Wording {
@@ -12,8 +12,8 @@ export interface Wording {
   readonly secrets: Secrets;
 }
 
-export interface Bench extends Wording {
-  readonly lab: Lab;
+export interface TrialContext extends Wording {
+  readonly runner: TrialRunner;
   readonly variation: Variation;
   readonly isIgnored: (table: string) => boolean;
   readonly requestOf: (id: string) => PlanOperation;
