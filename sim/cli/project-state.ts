@@ -3,12 +3,13 @@ import { givenSecrets, knownSecrets } from "../engine/text/secrets.ts";
 import { forgetFileSecrets } from "../services/machine-file/given-secrets.ts";
 import { forgetInputs } from "../services/nodejs/files/inputs.ts";
 
+export const hasServices = (): boolean => knownSecrets.isUsed;
 export const hasSecrets = (): boolean => givenSecrets.values.size + knownSecrets.values.size > 0;
 
 /** Their modules stay loaded, and would not be read again. So the thread is then fit only for other projects. */
 export async function forgetProjects(): Promise<void> {
   // A system notes its secrets when it is loaded.
-  if (givenSecrets.isUsed) (await import("../services/machine-file/bind-services.ts")).forgetSystems();
+  if (hasServices()) (await import("../services/machine-file/bind-services.ts")).forgetSystems();
   givenSecrets.forgetAll();
   knownSecrets.forgetAll();
   forgetFileSecrets();

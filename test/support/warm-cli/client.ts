@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { LATE_WASM_TIERING } from "../v8-flags.ts";
-import { Projects } from "./projects.ts";
+import { type Knowledge, Projects } from "./projects.ts";
 
 export interface Ended {
   readonly code: number | null;
@@ -26,8 +26,8 @@ export interface Command {
 /** The variables that may differ between the commands of a process. Its threads keep the environment of their start. */
 export const DISPLAY_VARIABLES = ["COLUMNS", "FORCE_COLOR", "NO_COLOR"];
 
-/** What `process.js` writes to both streams after a command, with its exit code, and whether it knows secrets. */
-const END = /\0end (\d+)( secrets)?\n$/;
+/** What `process.js` writes to both streams after a command, with its exit code, and what it knows. */
+const END = /\0end (\d+) (\w+)\n$/;
 
 /** A command that hangs is killed. */
 export const LIMIT_MS = 600_000;
@@ -103,7 +103,7 @@ function startProcess(env: NodeJS.ProcessEnv): WarmProcess {
         child.send({ ...command, project: projects.enter(foldersOf(command), command.testFile) });
       });
       clearTimeout(limit);
-      projects.hasSecrets = END.exec(printed.stderr)?.[2] !== undefined;
+      projects.leave(foldersOf(command), END.exec(printed.stderr)?.[2] as Knowledge);
       foldersOf(command).forEach(remember);
       return { code, stdout: printed.stdout.replace(END, ""), stderr: printed.stderr.replace(END, "") };
     },

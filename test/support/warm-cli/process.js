@@ -3,7 +3,7 @@ import { register, syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { setImmediate } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { hasSecrets } from "../../../dist/bundle/project-state.js";
+import { hasSecrets, hasServices } from "../../../dist/bundle/project-state.js";
 import { enterProject } from "./forget.js";
 
 const bin = fileURLToPath(new URL("../../../bin/cache-sim.js", import.meta.url));
@@ -43,7 +43,7 @@ process.on("message", async ({ args, cwd, env, project }) => {
 
   if (process.memoryUsage.rss() > BYTES_MAX) process.exit(code);
   if (process.getActiveResourcesInfo().some((kind) => LEFTOVER.test(kind))) process.exit(code);
-  const end = `\0end ${code}${hasSecrets() ? " secrets" : ""}\n`;
+  const end = `\0end ${code} ${hasSecrets() ? "secrets" : hasServices() ? "services" : "nothing"}\n`;
   process.removeAllListeners("uncaughtException");
   for (const stream of [stdout, stderr]) stream.removeAllListeners("error").write(end);
 });
