@@ -11,7 +11,8 @@ const reports = mkdtempSync(join(tmpdir(), "races-"));
 afterAll(() => rmSync(reports, { recursive: true }));
 
 async function search(variant: string) {
-  const args = ["run", "races", "--system", "./shop.sim.ts", "--variant", variant, "--workers", "1"];
+  const system = isFull ? "./shop.sim.ts" : "./sample.sim.ts";
+  const args = ["run", "races", "--system", system, "--variant", variant, "--workers", "1"];
   const { code } = await cli(
     [...args, "--reports", reports, "--run-limit", "10m", "--output", `json=${reports}/report.json`],
     { cwd },
@@ -25,29 +26,38 @@ async function search(variant: string) {
   return { code, findings: summariesOf(findings), warnings: summariesOf(warnings) };
 }
 
-test("finds one race of each kind with its line, and nothing else", { timeout: 600_000 }, async () => {
+const SAMPLE = [
+  /^32 POST \/reports at once block each other/,
+  /^GET \/products\/ID and PUT \/products\/ID overlap, and reads still show the old state/,
+  /^POST \/folders\/ID\/uploads and DELETE \/folders\/ID both got 200, and left a row behind/,
+  /^POST \/orders with one slow call got 200, but a part of its work is lost/,
+  /^Two GET \/notes of different users overlap, and one user gets the data of the other/,
+  /^Two POST \/cards\/ID\/payouts both got 200. One after the other, the second gets 409/,
+  /^Two POST \/visits overlap, and api-\d ended/,
+];
+/** These differ from the sample only in their verdicts, which `race-verdicts.test.ts` has too. */
+const OTHERS = [
+  /^Two POST \/invoices both got the same number/,
+  /^Two POST \/labels both got 200, and did twice/,
+  /^Two POST \/seats\/ID\/hold both got 200. One after the other, the second gets 409/,
+  /^Two POST \/threads\/ID\/tags both got 200, but an acknowledged change is lost/,
+  /^Two POST \/tips deadlock in the database/,
+];
+
+test("finds one race of each kind with its line, and nothing else", async () => {
   const { code, findings, warnings } = await search("racy");
   expect(findings).toEqual(
-    [
-      /^32 POST \/reports at once block each other/,
-      /^GET \/products\/ID and PUT \/products\/ID overlap, and reads still show the old state/,
-      /^POST \/folders\/ID\/uploads and DELETE \/folders\/ID both got 200, and left a row behind/,
-      /^POST \/orders with one slow call got 200, but a part of its work is lost/,
-      /^Two GET \/notes of different users overlap, and one user gets the data of the other/,
-      /^Two POST \/cards\/ID\/payouts both got 200. One after the other, the second gets 409/,
-      /^Two POST \/invoices both got the same number/,
-      /^Two POST \/labels both got 200, and did twice/,
-      /^Two POST \/seats\/ID\/hold both got 200. One after the other, the second gets 409/,
-      /^Two POST \/threads\/ID\/tags both got 200, but an acknowledged change is lost/,
-      /^Two POST \/tips deadlock in the database/,
-      /^Two POST \/visits overlap, and api-\d ended/,
-    ].map((pattern): unknown => expect.stringMatching(pattern)),
+    [...SAMPLE, ...(isFull ? OTHERS : [])]
+      .sort((a, b) => (a.source < b.source ? -1 : 1))
+      .map((pattern): unknown => expect.stringMatching(pattern)),
   );
-  expect(warnings).toEqual([expect.stringMatching(/^Two POST \/handles overlap, and one got 500/)]);
+  expect(warnings).toEqual(
+    isFull ? [expect.stringMatching(/^Two POST \/handles overlap, and one got 500/)] : [],
+  );
   expect(farFromRepairs(join(reports, "report.json"), cwd, /FIXED|guarded\(/)).toEqual([]);
   expect(code).toBe(1);
 });
 
-test.runIf(isFull)("passes the same service with the usual repairs", { timeout: 600_000 }, async () => {
+test.runIf(isFull)("passes the same service with the usual repairs", async () => {
   expect(await search("fixed")).toEqual({ code: 0, findings: [], warnings: [] });
 });
