@@ -68,12 +68,8 @@ test("fractions of a microsecond add up", async () => {
 
 test("records are charged one by one, however they are batched", async () => {
   const costs = { setUs: 50, messages: { "policy append": { eachUs: 0, recordUs: 1000 } } };
-  const workload = { clients: 12, operations: 2, keys: 1000, mix: { set: 1 } };
-  const given = {
-    policy: "multi-paxos",
-    workload,
-    fields: { phases: { safety: "3s", settle: "2s", audit: "100s" } },
-  };
+  const workload = { clients: 12, operations: 2, keys: 24, mix: { set: 1 } };
+  const given = { policy: "multi-paxos", workload };
   const [charged, free] = [
     await simulate({ ...given, costs }),
     await simulate({ ...given, costs: { setUs: 50 } }),
