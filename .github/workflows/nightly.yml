@@ -15,6 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         step:
+          - format
           - slow
           - long
           - promises
