@@ -11,6 +11,7 @@ export const codeSchema = z
 export const findingStorySchema = z.strictObject({
   source: sourceSchema.nullable().describe("The line of the user's code that is nearest to the bug."),
   code: codeSchema.optional(),
+  rule: z.string().optional().describe("Of a trial: the rule of its judge that it breaks."),
   steps: z.array(z.string()).describe("The calls, faults and output that show it, one line each."),
   explanation: z.string().nullable().describe("Why it happens, if that is known."),
   isCertain: z.boolean().describe("False if the explanation and the line only fit the calls."),
@@ -57,10 +58,11 @@ export function diagnosisOf(all: readonly Diagnosis[] | undefined, of: Example):
 }
 
 /** A trial and a built-in check know their own story. */
-export function ownStoryOf({ source, code, steps, notes }: Violation): FindingStory {
+export function ownStoryOf({ source, code, rule, steps, notes }: Violation): FindingStory {
   return {
     source: source ?? null,
     ...(code !== undefined && { code }),
+    ...(rule !== undefined && { rule }),
     steps: [...(steps ?? [])],
     explanation: null,
     isCertain: true,

@@ -2,14 +2,12 @@
 import { isTrialScenario, NO_DUPLICATE_EFFECTS, NO_RACES } from "../../engine/contract/trials.ts";
 import type { Finding } from "./findings.ts";
 
-/** How `no-unhandled-rejection` and trials quote an error that has ended a program. */
-const DIED_OF = /\b(?:did not catch [\d,]+ errors?|end(?:ed|s) with code \d+): (.+)$/;
 const PLACE = / at \S+:\d+:\d+$/;
 const KINDS: Readonly<Record<string, string>> = { [NO_RACES]: "race", [NO_DUPLICATE_EFFECTS]: "repeat" };
 
 /** Findings that share a mark have the same bug. A line alone is none: a race and a missing transaction may meet in one. */
-export function marksOf({ scenario, policy, name, summary, violation, diagnosis }: Finding): string[] {
-  const [, error] = DIED_OF.exec(summary) ?? [];
+export function marksOf({ scenario, policy, name, violation, diagnosis }: Finding): string[] {
+  const error = violation?.error;
   const isTrial = isTrialScenario(scenario);
   const kind = isTrial ? (error === undefined ? KINDS[name] : undefined) : diagnosis?.kind;
   const source = isTrial ? violation?.source : diagnosis?.source;

@@ -176,7 +176,7 @@ async function written(
   const kept = { ...finding, regression: regressionFile === null ? null : await write(regressionFile) };
   if (verification.verdict === "repaired" || story === null) return kept;
   const { invariant, summary } = verification.violation;
-  const { source, steps, explanation, isCertain } = story;
+  const { source, steps, explanation, isCertain, rule } = story;
   const isSaved = planText(plan) === planText(saved);
   const shownBy = (isSaved ? null : await write(join(reports, "verify", `${id}.plan.json`))) ?? file;
   const { regression: was } = saved;
@@ -191,6 +191,7 @@ async function written(
       summary,
       isSame,
       source,
+      ...(rule !== undefined && { rule }),
       steps,
       explanation,
       isCertain,

@@ -5,7 +5,7 @@ import { byKey } from "./by-key.ts";
 
 /** A violation without the name of its invariant. By default it has no key, no operations and no notes. */
 export type Counterexample = Pick<Violation, "summary"> &
-  Partial<Pick<Violation, "key" | "operations" | "notes">>;
+  Partial<Pick<Violation, "key" | "operations" | "notes" | "error">>;
 
 export function defineInvariant(
   definition: Omit<Invariant, "check"> & { check(run: RunRecord): readonly Counterexample[] },
@@ -14,12 +14,13 @@ export function defineInvariant(
   return {
     ...definition,
     check: (run) =>
-      definition.check(run).map(({ key = null, summary, operations = [], notes = [] }) => ({
+      definition.check(run).map(({ key = null, summary, operations = [], notes = [], error }) => ({
         invariant,
         key,
         summary,
         operations,
         notes,
+        ...(error !== undefined && { error }),
       })),
   };
 }

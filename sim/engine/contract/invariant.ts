@@ -241,6 +241,10 @@ export interface Violation {
   readonly code?: CodeExcerpt | undefined;
   /** Of a trial: what it has done to the service or its users. */
   readonly damage?: Damage | undefined;
+  /** Of a trial: the rule of its judge that it breaks, as the manual names it. */
+  readonly rule?: string | undefined;
+  /** The error that nobody has caught, or the last words of the program that has ended. */
+  readonly error?: string | undefined;
   /** In a report of services: its run has another violation before it, so its command must name it. */
   readonly isLater?: boolean | undefined;
   /** Further facts a reader needs, one sentence each. */

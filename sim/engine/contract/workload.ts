@@ -24,6 +24,8 @@ export interface OperationAnswer {
   /** What the operation returned; null by default. */
   readonly output?: Data;
   readonly error: string | null;
+  /** The system's own client has given up at the deadline. */
+  readonly isTimedOut?: boolean;
 }
 
 /** One client's turn in a round: when it acts, and what the operation may depend on. */

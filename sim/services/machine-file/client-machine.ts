@@ -86,7 +86,10 @@ export function createClientMachine(
             });
         };
         const cancelDeadline = after(request.deadlineMs - EARLIER_MS, () => {
-          settle(unknownOutcome(`no answer within ${request.deadlineMs} ms${lastError}`));
+          settle({
+            ...unknownOutcome(`no answer within ${request.deadlineMs} ms${lastError}`),
+            isTimedOut: true,
+          });
           controller.abort();
         });
         open.add(settle);

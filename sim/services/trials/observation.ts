@@ -35,6 +35,8 @@ export interface Answer {
   /** Of the response, or else the error. */
   readonly body: Data;
   readonly tookMs: number;
+  /** No answer came before its deadline. */
+  readonly isTimedOut?: boolean;
 }
 
 export interface Observation {
@@ -55,7 +57,6 @@ export interface Observation {
 
 export const answersOf = ({ answers }: Observation): Answer[] => answers.flatMap((answer) => answer ?? []);
 
-export const hasHung = ({ status, body }: Answer): boolean =>
-  status === 0 && typeof body === "string" && /^(?:no answer within|deadline)/.test(body);
+export const hasHung = ({ isTimedOut }: Answer): boolean => isTimedOut === true;
 
 export const hasFailed = ({ status }: Answer): boolean => status === 0 || status >= 500;

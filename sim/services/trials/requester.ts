@@ -108,5 +108,7 @@ function answerOf({ request, operation, input, callUs, sent }: Open): Answer {
       : Number(/^HTTP (\d+)/.exec(error ?? "")?.[1] ?? 0);
   const body = result === "ok" ? (isResponse && "body" in fields ? (fields["body"] as Data) : output) : error;
   const isAccepted = status >= 200 && status < 400 && !isErrorBody(body);
-  return { request, operation, input, status, isAccepted, output, body, tookMs: (atUs - callUs) / 1000 };
+  const isTimedOut = answer.isTimedOut ?? error === "deadline";
+  const tookMs = (atUs - callUs) / 1000;
+  return { request, operation, input, status, isAccepted, output, body, tookMs, isTimedOut };
 }

@@ -103,7 +103,17 @@ export async function runTrials(
       found.map((each) => {
         const code = each.source && excerptAt(each.source, (data) => wording.secrets.hideIn(data));
         const operations = history.filter(({ id }) => each.operations.includes(id));
-        return { ...each, ...(code && { code }), key: null, operations };
+        const ending = site
+          .endings()
+          .findLast(({ lastWords }) => lastWords !== "" && each.summary.endsWith(lastWords));
+        const error = each.damage === "crash" ? ending?.lastWords : undefined;
+        return {
+          ...each,
+          ...(code && { code }),
+          ...(error !== undefined && { error }),
+          key: null,
+          operations,
+        };
       }),
   };
 }

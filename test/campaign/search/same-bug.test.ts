@@ -6,8 +6,9 @@ import type { Finding } from "../../../sim/campaign/search/findings.ts";
 function findingOf(
   scenario: string,
   name: string,
-  { summary = name, line = 7, kind }: { summary?: string; line?: number; kind?: Diagnosis["kind"] } = {},
+  { error, line = 7, kind }: { error?: string; line?: number; kind?: Diagnosis["kind"] } = {},
 ): Finding {
+  const summary = error ?? name;
   const source = { file: "api.mjs", line };
   const example = { scenario, policy: "./api.sim.ts", seed: 1, name, summary };
   return {
@@ -16,7 +17,7 @@ function findingOf(
     shape: [summary],
     seedCount: 1,
     seedsRun: 1,
-    violation: { invariant: name, key: null, summary, operations: [], notes: [], source },
+    violation: { invariant: name, key: null, summary, operations: [], notes: [], source, error },
     diagnosis: {
       ...example,
       source,
@@ -37,11 +38,8 @@ const scenariosOf = (...findings: Finding[]): string[] =>
 
 const died = (scenario: string, error: string): Finding =>
   scenario === "partial-failures"
-    ? findingOf(scenario, "all-or-none", { summary: `When it fails, api-1 ended with code 1: ${error}` })
-    : findingOf(scenario, "no-unhandled-rejection", {
-        summary: `api-2 did not catch 2 errors: ${error}`,
-        line: 9,
-      });
+    ? findingOf(scenario, "all-or-none", { error })
+    : findingOf(scenario, "no-unhandled-rejection", { error, line: 9 });
 
 test("a crash that a trial and a random scenario find is one finding, with the id of the trial's", () => {
   const trial = died("partial-failures", "Error: read ECONNRESET 10.0.0.3");

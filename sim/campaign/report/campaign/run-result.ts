@@ -95,6 +95,7 @@ function problemOf({
     explanation = null,
     isCertain = false,
     notes = [],
+    rule,
     plan,
   } = diagnosis ?? {};
   return {
@@ -102,6 +103,7 @@ function problemOf({
     subject: policy,
     summary: diagnosis?.summary ?? summary,
     source,
+    ...(rule !== undefined && { rule }),
     steps,
     explanation,
     isCertain,

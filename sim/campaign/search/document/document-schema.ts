@@ -47,6 +47,8 @@ const violation = z.strictObject({
     .describe("The line that is nearest to the bug."),
   code: codeSchema.optional(),
   damage: z.enum(DAMAGES).optional().describe("Of a trial: what it has done to the service or its users."),
+  rule: name.optional().describe("Of a trial: the rule of its judge that it breaks."),
+  error: text.optional().describe("The error that nobody has caught, or that has ended a program."),
   isLater: z.boolean().optional().describe("Its run has another violation before it."),
   notes: z.array(text),
   endedBy: name.optional().describe("What ended the policy's promise in that run."),

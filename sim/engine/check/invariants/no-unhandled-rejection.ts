@@ -16,6 +16,7 @@ export const noUnhandledRejection = defineInvariant({
     const groups = groupBy(run.rejections, ({ machine, message }) => `${machine ?? ""} ${message}`);
     return [...groups.values()].map(([rejection, ...others]) => ({
       summary: `${rejection.machine ?? "The system"} did not catch ${counted(1 + others.length, "error")}: ${rejection.message}`,
+      error: rejection.message,
     }));
   },
 });

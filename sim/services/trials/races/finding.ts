@@ -87,6 +87,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
   const source = waiting.at(-1) ?? suspectCallIn(shown, suspect)?.source;
   return {
     invariant: NO_RACES,
+    rule: verdict.kind,
     damage: DAMAGES[verdict.kind],
     evidence: evidenceOf(observation, (table) => !wording.isIgnored(table), shown),
     summary: summaryOf(suspect, nameOf),

@@ -107,7 +107,8 @@ const commandHtml = (command: string): string =>
   `<div class="command"><code>${textHtml(command)}</code><button type="button" class="copy">Copy</button></div>`;
 
 function storyHtml(story: FindingStory): string {
-  const { explanation, isCertain, steps, notes } = story;
+  const { explanation, isCertain, steps, rule } = story;
+  const notes = [...(rule === undefined ? [] : [`Rule: ${rule}.`]), ...story.notes];
   const cause =
     explanation === null
       ? ""
