@@ -141,7 +141,7 @@ test.each<[string, Observation, Case]>([
   ],
   [
     "failure: Two POST /a block each other: one got no answer after 30 s.",
-    seen([200, { ...answer(0, "no answer within 30000 ms"), tookMs: 30_000 }], []),
+    seen([200, { ...answer(0), isTimedOut: true, tookMs: 30_000 }], []),
     counts,
   ],
   ["failure: Two POST /a overlap, and api ended", seen([200, 200], [], { crash: "api ended" }), counts],
