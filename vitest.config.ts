@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { setFlagsFromString } from "node:v8";
@@ -24,8 +24,12 @@ delete process.env["NODE_EXTRA_CA_CERTS"];
 const CACHE = fileURLToPath(new URL("node_modules/.cache/tests", import.meta.url));
 const ENTRIES = join(CACHE, "cache-sim/entries");
 process.env["CACHE_SIM_CACHE"] = CACHE;
-for (const name of existsSync(ENTRIES) ? readdirSync(ENTRIES) : [])
-  if (name !== "tools") rmSync(join(ENTRIES, name), { recursive: true, force: true, maxRetries: 5 });
+try {
+  for (const name of readdirSync(ENTRIES))
+    if (name !== "tools") rmSync(join(ENTRIES, name), { recursive: true, force: true });
+} catch {
+  // There is none yet, or another run of the tests is writing to it.
+}
 
 /** Measure, patch or kill the thread or process that they run in, which no other test may see. */
 const APART = [
