@@ -1,15 +1,17 @@
 /** Writes the CPU time of each test file, the most costly first. It counts the processes and servers that a file starts. */
 import { writeFileSync } from "node:fs";
 import { relative } from "node:path";
-import type { Reporter, TestModule } from "vitest/node";
+import type { Reporter } from "vitest/node";
 import { cpuMsByFile, type Sample } from "./by-file.ts";
 import { childrenOf, cpuMsOfProcess, cpuMsOfThread, cpuMsOfTree, threadsOf } from "./process-tree.ts";
 
 const SAMPLE_MS = 1000;
 
 export function cpuTimeReporter(output: string): Reporter {
-  const samples: Sample<TestModule>[] = [];
-  const running = new Set<TestModule>();
+  const samples: Sample<string>[] = [];
+  /** By their paths: Vitest has another object for a file once it has collected its tests. */
+  const running = new Set<string>();
+  const threads = new Map<string, number | undefined>();
   /** By thread or child. */
   const highestMs = new Map<number, number>();
   let lastTotalMs = 0;
@@ -42,17 +44,18 @@ export function cpuTimeReporter(output: string): Reporter {
   return {
     onTestModuleQueued(file) {
       sample();
-      running.add(file);
+      running.add(file.moduleId);
     },
     onTestModuleEnd(file) {
       sample();
-      running.delete(file);
+      running.delete(file.moduleId);
+      threads.set(file.moduleId, (file.meta() as { thread?: number }).thread);
     },
     onTestRunEnd() {
-      const costs = [...cpuMsByFile(samples, (file) => (file.meta() as { thread?: number }).thread)];
+      const costs = [...cpuMsByFile(samples, (file) => threads.get(file))];
       const lines = costs
         .toSorted(([, a], [, b]) => b - a)
-        .map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(6)} s  ${relative(".", file.moduleId)}\n`);
+        .map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(6)} s  ${relative(".", file)}\n`);
       writeFileSync(output, lines.join(""));
     },
   };
