@@ -119,6 +119,8 @@ export const trialsSchema = z.strictObject({
   pairs: z.array(pairSchema).max(10_000),
   /** Audit logs, and tables that background work writes. */
   ignoredTables: z.array(z.string()),
+  /** Fields that describe a change, such as `notes.version`. Without it, they are learned from the requests of the pairs. */
+  bookkeeping: z.array(z.string()).optional(),
   /** A search only nominates suspects. Otherwise each is tried again from a new start, and judged. */
   isSearch: z.boolean().optional(),
 });
@@ -127,7 +129,7 @@ export type Trials = z.infer<typeof trialsSchema>;
 export type TrialPair = z.infer<typeof pairSchema>;
 
 /** All pairs that are worth trying in a system. Plain data. The pair at index 0 has seed 1. */
-export interface TrialCatalog extends Pick<Trials, "readyMs" | "setup" | "ignoredTables"> {
+export interface TrialCatalog extends Pick<Trials, "readyMs" | "setup" | "ignoredTables" | "bookkeeping"> {
   readonly scenario: TrialScenario;
   /** Only if trials begin after the first start: when that one is over. */
   readonly firstReadyMs?: number;

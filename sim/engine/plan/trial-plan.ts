@@ -55,7 +55,11 @@ export function trialPlan(
     readyMs,
     firstReadyMs,
     ignoredTables,
-  }: Pick<TrialCatalog, "scenario" | "operations" | "readyMs" | "firstReadyMs" | "ignoredTables">,
+    bookkeeping = [],
+  }: Pick<
+    TrialCatalog,
+    "scenario" | "operations" | "readyMs" | "firstReadyMs" | "ignoredTables" | "bookkeeping"
+  >,
   seed: number,
   trials: Pick<Trials, "setup" | "pairs" | "isSearch">,
 ): Plan {
@@ -81,7 +85,7 @@ export function trialPlan(
     clients: TRIAL_CLIENTS.map((id) => ({ id, machine: services[0] as string })),
     deadlineMs: DEADLINE_MS,
     operations: operations.filter(({ id }) => used.has(id)),
-    trials: { readyMs: isAfter ? readyMs : (firstReadyMs ?? readyMs), ignoredTables, ...trials },
+    trials: { readyMs: isAfter ? readyMs : (firstReadyMs ?? readyMs), ignoredTables, bookkeeping, ...trials },
     faults: [],
     phases: { healMs: 0, settleMs: END_MS, endMs: END_MS },
     invariants: checkedIn(scenario, invariants),

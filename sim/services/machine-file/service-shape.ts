@@ -222,6 +222,7 @@ const systemSchema = z.looseObject({
     .strictObject({
       accept: z.array(z.string()).optional(),
       ignore: z.array(z.string()).optional(),
+      compare: z.array(z.string()).optional(),
       setup: z.array(z.string()).optional(),
       users: z.literal([1, 2]).optional(),
     })
@@ -230,6 +231,7 @@ const systemSchema = z.looseObject({
     .strictObject({
       accept: z.array(z.string()).optional(),
       ignore: z.array(z.string()).optional(),
+      compare: z.array(z.string()).optional(),
       webhooks: z.array(z.string()).optional(),
       critical: z.array(z.string()).optional(),
       settleMs: z.number().min(1000).max(3_600_000).optional(),

@@ -10,24 +10,18 @@ import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
 import { listPlaces } from "./faults/places.ts";
 import { START } from "./faults/replicas.ts";
+import { findLeftOut, leftOutOf } from "./left-out.ts";
 import { TrialRunner, NotReadyError } from "./trial-runner.ts";
 import type { Answer } from "./observation.ts";
 import { PairList } from "./races/pairs.ts";
 import { isSamePair, pairName, stateFilter, type TrialSettings } from "./settings.ts";
 import type { Site } from "./site.ts";
-import { type Candidate, type ListedPair, referencesOf, Survey, type Surveyed } from "./survey.ts";
+import { type Candidate, type ListedPair, referencesOf, Survey } from "./survey.ts";
 
 /** The survey sends about 30 requests for each, and the pairs grow with the square. */
 const OPERATIONS_MAX = 100;
 /** The work of the setup has ended after the first time. What is stored during the second is background work. */
 const [SETTLE_MS, IDLE_MS] = [6000, 12_000];
-/** By their names, these are logs if no request changes or deletes their rows. */
-const LOG =
-  /(?:^|[\W_])(?:audits?|logs?|events?|history|histories|activity|activities|metrics?|analytics|telemetry|track|outbox)(?:$|[\W_])|[a-z](?:Logs?|Events?|History)$|^(?:audit|activity|event|access|request)logs?$/i;
-/** So is a table to which more operations than this add rows. */
-const LOG_WRITERS = 3;
-/** Counters that requests keep by the way. */
-const STATISTICS = /^(?:stats?|statistics|metrics?)(?:$|[\W_])/i;
 
 export interface CatalogOptions {
   readonly sources: readonly RequestSource[];
@@ -46,7 +40,12 @@ export async function findPairs(
   const { setup = [] } = races;
   const runner = await TrialRunner.open(site, readyMs);
   const background: string[] = [];
-  const survey = new Survey(runner, (table) => stateFilter(background).isIgnored(table));
+  const compared = new Set(
+    [races, partialFailures].flatMap(({ compare = [] }) => compare.map((name) => name.toLowerCase())),
+  );
+  const survey = new Survey(runner, (table) =>
+    stateFilter(background.filter((each) => !compared.has(each.toLowerCase()))).isIgnored(table),
+  );
   const tablesOfSetup = new Map<PlanOperation, string[]>();
   let userCount = 1;
   for (const source of sources) {
@@ -76,10 +75,14 @@ export async function findPairs(
     const [why] = noteOf("no request was accepted", refusalsOf(refused, labelOf));
     throw new NotReadyError(`${why}${site.troubles()}`);
   }
-  const ignoredTables = [...new Set([...background, ...logsOf(survey.operations)])].sort();
-  const { isIgnored } = stateFilter(ignoredTables);
+  const found = await findLeftOut(survey, site, background);
+  const leftOut = {
+    [RACES]: leftOutOf(found, "races", races),
+    [PARTIAL_FAILURES]: leftOutOf(found, "partialFailures", partialFailures),
+  };
+  const { isIgnored } = stateFilter(leftOut[PARTIAL_FAILURES].ignoredTables);
   const places = await listPlaces(runner, survey, { labelOf, isIgnored, webhooks: partialFailures.webhooks });
-  const pairs = new PairList(survey, isIgnored);
+  const pairs = new PairList(survey, stateFilter(leftOut[RACES].ignoredTables).isIgnored);
   if (listsRaces) await pairs.addAll(userCount);
 
   /** Logins, what the requests refer to, and what has filled the tables that they use. */
@@ -94,8 +97,7 @@ export async function findPairs(
     for (const request of runner.setup.toReversed()) {
       const isOfUser = users.has(request.user ?? 1);
       const hasFilled =
-        tablesOfSetup.get(request)?.some((table) => used.has(table) && !ignoredTables.includes(table)) ===
-        true;
+        tablesOfSetup.get(request)?.some((table) => used.has(table) && !isIgnored(table)) === true;
       if (isWhole || (isOfUser && (hasFilled || request.f === LOG_IN))) needed.add(request.id);
       if (!needed.has(request.id)) continue;
       for (const id of referencesOf(request)) needed.add(id);
@@ -107,6 +109,7 @@ export async function findPairs(
   function catalogOf(scenario: TrialScenario, listed: readonly ListedPair[]): TrialCatalog {
     const [field, { accept = [], ignore = [] }] =
       scenario === RACES ? ["races", races] : ["partialFailures", partialFailures];
+    const { notes: uncompared, ...ignored } = leftOut[scenario];
     const labelsOf = ({ requests, pair }: ListedPair): string[] =>
       requests.filter(({ id }) => pair.requests.includes(id)).map(({ f }) => labelOf(f));
     const names = listed.map((each) => (each.pair.fault?.kind === START ? START : pairName(labelsOf(each))));
@@ -116,7 +119,7 @@ export async function findPairs(
     return {
       scenario,
       readyMs,
-      ignoredTables,
+      ...ignored,
       setup: runner.setup.map(({ id }) => id),
       operations: survey.allRequests.filter((request) => used.has(request)),
       pairs: listed.map(({ pair, candidates, requests, orderCount }) => ({
@@ -146,7 +149,7 @@ export async function findPairs(
           "without an effect or a call, so no fault is tried",
           scenario === RACES ? [] : writes.filter((label) => !isKnown(label)),
         ),
-        ...noteOf("logs and background work, not compared", ignoredTables),
+        ...uncompared,
         ...noteOf("ignored by the machine file", ignore),
         ...noteOf("accepted by the machine file, so never reported", accept.filter(isKnown)),
         ...noteOf(
@@ -171,25 +174,3 @@ const refusalsOf = (
   refused: ReadonlyMap<string, Answer | null | undefined>,
   labelOf: (f: string) => string,
 ): string[] => [...refused].map(([f, answer]) => `${labelOf(f)}${answer ? ` (${refusalText(answer)})` : ""}`);
-
-function logsOf(operations: readonly Surveyed[]): string[] {
-  const effects = operations.flatMap(({ seen, request }) =>
-    seen.effects.map((effect) => ({ ...effect, f: request.f })),
-  );
-  return [...new Set(effects.map(({ table }) => table))].filter((table) => {
-    const own = effects.filter((effect) => effect.table === table);
-    // What a request stores and nothing else is its purpose, whatever the table is called.
-    const isByProduct = own.every(({ f }) =>
-      effects.some((other) => other.f === f && other.table !== table && !other.isTemporary),
-    );
-    const isFile = table.endsWith(".log");
-    const isLogin = /^POST \S*\/(?:access_)?token$/.test(table);
-    const isAppended = own.every(({ count }) => count > 0);
-    return (
-      isFile ||
-      isLogin ||
-      (isByProduct && STATISTICS.test(table)) ||
-      (isAppended && isByProduct && (LOG.test(table) || new Set(own.map(({ f }) => f)).size > LOG_WRITERS))
-    );
-  });
-}

@@ -27,7 +27,7 @@ const BURST_MS_MAX = 15_000;
 /** Longer than most workers wait between two polls. */
 const DELAY_MS = 1200;
 
-const patternOf = (name: string): string => name.toLowerCase().replaceAll(/[\w-]*\d[\w-]*/g, "*");
+export const patternOf = (name: string): string => name.toLowerCase().replaceAll(/[\w-]*\d[\w-]*/g, "*");
 const namesIn = (call: LiveCall, side: "reads" | "writes"): string[] =>
   (call.request.access?.[side] ?? []).map(patternOf);
 

@@ -1,7 +1,7 @@
 /** Makes trials comparable, by leaving out what differs anyway: times, new ids, and whatever differs between two runs of one order. */
 import { WALL_START_MS } from "../../engine/world/clocks/machine-clock.ts";
 import type { Effect } from "../effects/effect.ts";
-import { fieldsOf } from "../workloads/openapi/json.ts";
+import { fieldsOf, plainName } from "../workloads/openapi/json.ts";
 import { isDistinctive, renamed } from "./aliases.ts";
 import { answersOf, type Observation } from "./observation.ts";
 
@@ -24,10 +24,6 @@ export interface Outcome {
   readonly state: string;
   readonly reads: readonly Fields[];
 }
-
-/** These describe a change, and are not its content. */
-export const BOOKKEEPING =
-  /(?:version|revision|__v|etag|(?:updated|modified|changed|edited)_?(?:at|on|by\w*)?|last_?(?:seen|login|used|active|access)\w*)$/i;
 
 const DAY_MS = 86_400_000;
 const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
@@ -72,16 +68,23 @@ export function insertsIn(effects: readonly Effect[]): Effect[] {
   return effects.filter((effect) => effect.count > 0 && !removed.has(rowOf(effect)));
 }
 
+const lastNameOf = (path: string): string => plainName(path.slice(path.lastIndexOf(".") + 1));
+
 /** Learns which values differ from run to run. */
 export class Variation {
   private readonly isState: (effect: Effect) => boolean;
+  private readonly bookkeeping: ReadonlySet<string>;
+  /** The names under which reads may show it. */
+  private readonly shownBookkeeping: ReadonlySet<string>;
   private readonly volatile = new Set<string>();
   /** Paths with a value that two runs have shared. */
   private readonly stable = new Set<string>();
 
-  /** @param isState false for keys that expire, audit logs and the like */
-  constructor(isState: (effect: Effect) => boolean) {
+  /** @param isState false for keys that expire, audit logs and the like. @param bookkeeping paths that outcomes leave out */
+  constructor(isState: (effect: Effect) => boolean, bookkeeping: readonly string[] = []) {
     this.isState = isState;
+    this.bookkeeping = new Set(bookkeeping);
+    this.shownBookkeeping = new Set(bookkeeping.map(lastNameOf));
   }
 
   /** @param second another run of the same order, at another time and with other random values */
@@ -118,6 +121,7 @@ export class Variation {
     const fieldsIn = (value: unknown, root: string, own: readonly string[] = []): Fields => {
       const fields = new Map<string, string[]>();
       for (const [path, leaf] of leavesOf(names.size === 0 ? value : renamed(value, names), root)) {
+        if (this.bookkeeping.has(path)) continue;
         const text = JSON.stringify(leaf) ?? "null";
         const isOld =
           leaf === null || (known.has(leaf) && isDistinctive(leaf)) || old.has(`${path}\n${text}`);
@@ -173,7 +177,11 @@ export class Variation {
     for (const { table, row } of updates)
       rows.push({ table, key: "", before: null, after: fieldsIn(row, table) });
     const reads = observation.reads.map(
-      ({ request, status, body }) => new Map([["(status)", String(status)], ...fieldsIn(body, request.f)]),
+      ({ request, status, body }) =>
+        new Map([
+          ["(status)", String(status)],
+          ...[...fieldsIn(body, request.f)].filter(([name]) => !this.shownBookkeeping.has(lastNameOf(name))),
+        ]),
     );
     return { observation, rows, state: stateOf(rows), reads };
   }

@@ -15,6 +15,7 @@ import { excerptAt } from "../calls/source-secrets.ts";
 import type { TrialContext, TrialFinding, TriedPair, Wording } from "./trial-context.ts";
 import { FaultSearch } from "./faults/try-faults.ts";
 import { START, watchFirstStart } from "./faults/replicas.ts";
+import { learnBookkeeping } from "./left-out.ts";
 import { TrialRunner } from "./trial-runner.ts";
 import { Variation } from "./outcome.ts";
 import { tryPair } from "./races/try-pair.ts";
@@ -51,10 +52,12 @@ export async function runTrials(
   await runner.idle(runner.setupSettleMs);
 
   const { isIgnored, isState } = stateFilter([...trials.ignoredTables, ...ignore]);
+  const bookkeeping =
+    trials.bookkeeping ?? (await learnBookkeeping(runner, trials.pairs, requestOf, isState));
   const context: TrialContext = {
     ...wording,
     runner,
-    variation: new Variation(isState),
+    variation: new Variation(isState, bookkeeping),
     isIgnored,
     requestOf,
   };

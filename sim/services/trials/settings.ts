@@ -7,6 +7,8 @@ export interface RaceSettings {
   readonly accept?: readonly string[];
   /** Tables, collections or patterns of keys whose content does not matter. */
   readonly ignore?: readonly string[];
+  /** Tables or fields, such as `"notes.version"`, that the search would leave out by itself. */
+  readonly compare?: readonly string[];
   /** Hand-written operations that run once before all trials, in this order, as to log in and to create what the others use. */
   readonly setup?: readonly string[];
   /** 2 if hand-written operations act as the `user` that they are given. Default: 1. */
@@ -18,6 +20,8 @@ export interface PartialFailureSettings {
   readonly accept?: readonly string[];
   /** Tables, collections, patterns of keys or routes of providers whose content does not matter. */
   readonly ignore?: readonly string[];
+  /** Tables or fields, such as `"notes.version"`, that the search would leave out by itself. */
+  readonly compare?: readonly string[];
   /** Operations that their sender delivers at least once. Default: those that are called a webhook or a callback. */
   readonly webhooks?: readonly string[];
   /** Effects at providers that must be exact, such as `"POST /sms"` or `"mails"`. Those that move money or goods always are. */

@@ -2,7 +2,7 @@
 import type { Effect } from "../../effects/effect.ts";
 import { fieldsOf, wordsOf } from "../../workloads/openapi/json.ts";
 import type { Answer } from "../observation.ts";
-import { BOOKKEEPING, type Fields, type Outcome, type RowChange, textOf } from "../outcome.ts";
+import { type Fields, type Outcome, type RowChange, textOf } from "../outcome.ts";
 import { QUEUE_KEY } from "../settings.ts";
 
 /** The request without a fault, and no request. Both have waited as long as the trial. */
@@ -69,9 +69,7 @@ export const wordsIn = (name: string): string => wordsOf(name).join(" ");
 const withoutNames = (text: string): string => text.replaceAll(/"?new [^\s"]+ \d+"?/g, "new");
 
 function contentOf(fields: Fields | null): Fields | null {
-  const content = [...(fields ?? [])].filter(
-    ([name]) => !BOOKKEEPING.test(name) && !ATTEMPTS.test(wordsIn(name.replace(/.*\./, ""))),
-  );
+  const content = [...(fields ?? [])].filter(([name]) => !ATTEMPTS.test(wordsIn(name.replace(/.*\./, ""))));
   return fields && new Map(content.map(([name, value]) => [name, withoutNames(value)]));
 }
 

@@ -4,7 +4,6 @@ import type { LiveCall } from "../../calls/live-call.ts";
 import { isDistinctive } from "../aliases.ts";
 import { type Answer, answersOf, hasFailed, hasHung, type Observation } from "../observation.ts";
 import {
-  BOOKKEEPING,
   type Fields,
   insertsIn,
   isTime,
@@ -146,10 +145,9 @@ function judgeAccepted(race: Outcome, { orders, parts }: Controls): Verdict | nu
   const isReadOnly = race.observation.calls.every(
     ({ from, request }) => from !== CLIENTS || request.access?.writes.length === 0,
   );
-  const lost = differences.find(({ key, field, got, expected }) =>
-    key === "" && field === null
-      ? expected.every((count) => Number(got) < Number(count))
-      : !BOOKKEEPING.test(field ?? ""),
+  const lost = differences.find(
+    ({ key, field, got, expected }) =>
+      key !== "" || field !== null || expected.every((count) => Number(got) < Number(count)),
   );
   if (lost !== undefined && !isReadOnly) return { kind: "lost-update", difference: lost };
   const surplus = differences.find(
@@ -247,8 +245,7 @@ function staleIn(race: Outcome, orders: readonly Outcome[], untouched: Outcome |
     const expected = orders.flatMap(({ reads }) => reads.slice(at, at + 1));
     const difference = fieldDifferences(fields, expected).find(
       ({ field, got }) =>
-        untouched === undefined ||
-        (!BOOKKEEPING.test(field ?? "") && got === (untouched.reads[at]?.get(field ?? "") ?? MISSING)),
+        untouched === undefined || got === (untouched.reads[at]?.get(field ?? "") ?? MISSING),
     );
     if (difference !== undefined && read.isAccepted)
       return { kind: "stale-read", read, difference: { table: read.request.f, key: "", ...difference } };

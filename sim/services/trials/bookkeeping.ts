@@ -1,0 +1,69 @@
+/** Tells the fields that describe a change, such as its time or the version of its row, from those that are its content. */
+import type { Data } from "../../engine/contract/history.ts";
+import type { Effect } from "../effects/effect.ts";
+import { isTime, leavesOf } from "./outcome.ts";
+import { changesIn, type FieldUpdate, growsByOne, type RowUpdate } from "./updates.ts";
+
+/** One request that ran alone. */
+export interface Sample {
+  readonly isRead: boolean;
+  readonly input: Data;
+  readonly effects: readonly Effect[];
+}
+
+/** Mongoose's `versionKey`. */
+const MONGOOSE_VERSION = ".__v";
+
+const setsTime = ({ to }: FieldUpdate): boolean => to.length === 1 && isTime(to[0]);
+const fieldsIn = ({ effects }: Sample): FieldUpdate[] =>
+  changesIn(effects).updates.flatMap(({ fields }) => fields);
+
+/** Whether further samples of its operation are needed to tell: an amount of 1 looks like a version. */
+export const mayKeepBooks = (sample: Sample): boolean =>
+  fieldsIn(sample).some((field) => growsByOne(field) || (setsTime(field) && !isTime(field.from[0])));
+
+/** @returns paths such as `notes.version` */
+export function bookkeepingIn(samples: readonly Sample[]): string[] {
+  const stamps = stampsIn(samples);
+  const ofMongoose = samples.flatMap(fieldsIn).filter(({ path }) => path.endsWith(MONGOOSE_VERSION));
+  return [
+    ...new Set([...stamps, ...versionsIn(samples, stamps), ...ofMongoose.map(({ path }) => path)]),
+  ].sort();
+}
+
+/** Times that a later request overwrites. If one is all that a write changes, it is the purpose of that write, unless reads set it too. */
+function stampsIn(samples: readonly Sample[]): Set<string> {
+  const pathsIn = (some: readonly Sample[]): string[] => some.flatMap(fieldsIn).map(({ path }) => path);
+  const setsOnlyTimes = (sample: Sample): boolean => {
+    const { inserts, deletions } = changesIn(sample.effects);
+    return inserts.length + deletions.length === 0 && fieldsIn(sample).every(setsTime);
+  };
+  const ofReads = new Set(pathsIn(samples.filter(({ isRead }) => isRead)));
+  const purposes = new Set(pathsIn(samples.filter(setsOnlyTimes)).filter((path) => !ofReads.has(path)));
+  const moved = samples.flatMap(fieldsIn).filter((field) => setsTime(field) && isTime(field.from[0]));
+  return new Set(moved.map(({ path }) => path).filter((path) => !purposes.has(path)));
+}
+
+/**
+ * Numbers that only ever grow by one, always beside other content of their row, and also when a request only edits that row. A number
+ * that grows with new rows or items, or beside a status that the service chooses, counts something.
+ */
+function versionsIn(samples: readonly Sample[], stamps: ReadonlySet<string>): string[] {
+  const contentOf = ({ fields }: RowUpdate): FieldUpdate[] =>
+    fields.filter((field) => !growsByOne(field) && !stamps.has(field.path));
+  const [edited, refuted] = [new Set<string>(), new Set<string>()];
+  for (const { input, effects } of samples) {
+    const { inserts, updates } = changesIn(effects);
+    const sent = new Set(leavesOf(input).map(([, value]) => String(value)));
+    const isOverwritten = ({ from, to }: FieldUpdate): boolean =>
+      from.length === 1 && to.length === 1 && sent.has(String(to[0]));
+    for (const update of updates) {
+      const content = contentOf(update);
+      for (const field of update.fields) {
+        if (!growsByOne(field) || content.length === 0) refuted.add(field.path);
+        else if (inserts.length === 0 && content.some(isOverwritten)) edited.add(field.path);
+      }
+    }
+  }
+  return [...edited].filter((path) => !refuted.has(path));
+}

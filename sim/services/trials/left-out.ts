@@ -1,0 +1,136 @@
+/** Decides from a survey what trials do not compare, and words that for the user. */
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { TrialPair } from "../../engine/contract/trials.ts";
+import type { Effect } from "../effects/effect.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import type { LiveCall } from "../calls/live-call.ts";
+import { noteOf } from "../workloads/generated-workload.ts";
+import { bookkeepingIn, mayKeepBooks, type Sample } from "./bookkeeping.ts";
+import { type Log, LOG_REASONS, logsOf, type Usage } from "./logs.ts";
+import { inSequence } from "./observation.ts";
+import type { TrialRunner } from "./trial-runner.ts";
+import { patternOf } from "./orders.ts";
+import { type PartialFailureSettings, stateFilter } from "./settings.ts";
+import type { Site } from "./site.ts";
+import type { Candidate, Survey, Surveyed } from "./survey.ts";
+
+export interface LeftOut {
+  /** Tables that change while the service is idle. */
+  readonly background: readonly string[];
+  readonly logs: readonly Log[];
+  readonly bookkeeping: readonly string[];
+}
+
+export async function findLeftOut(
+  survey: Survey,
+  site: Site,
+  background: readonly string[],
+): Promise<LeftOut> {
+  const { operations } = survey;
+  const { isState } = stateFilter(background);
+  const usages = operations.map((each) => usageOf(each, site, each.seen.effects.filter(isState)));
+  // Only the writers of such logs have to be sent twice.
+  const single = logsOf(usages, patternOf).filter(({ isOnlyForRaces }) => isOnlyForRaces);
+  for (const [at, of] of operations.entries()) {
+    if (!of.seen.effects.some(({ table }) => single.some((log) => log.table === table))) continue;
+    const again = await survey.variant(of, {}, [...of.before, of.request]);
+    usages[at] = { ...(usages[at] as Usage), isRepeatable: again !== null };
+  }
+  const logs = logsOf(usages, patternOf);
+
+  const { isState: isCompared } = stateFilter([...background, ...logs.map(({ table }) => table)]);
+  const samples: Sample[] = [];
+  for (const of of operations) {
+    const sampleOf = ({ answer, seen }: Candidate): Sample => ({
+      isRead: of.isRead,
+      input: answer.input,
+      effects: seen.effects.filter(isCompared),
+    });
+    samples.push(sampleOf(of));
+    if (!mayKeepBooks(sampleOf(of))) continue;
+    const other = { values: 1, amount: 2 };
+    const next =
+      (await survey.variant(of, other, [...of.before, of.request])) ?? (await survey.variant(of, other));
+    if (next !== null) samples.push(sampleOf(next));
+  }
+  return { background, logs, bookkeeping: bookkeepingIn(samples) };
+}
+
+/** For a saved plan that does not list it. */
+export async function learnBookkeeping(
+  runner: TrialRunner,
+  pairs: readonly TrialPair[],
+  requestOf: (id: string) => PlanOperation,
+  isState: (effect: Effect) => boolean,
+): Promise<string[]> {
+  const samples: Sample[] = [];
+  for (const { before, requests, settleMs, restarts, fault } of pairs) {
+    for (const id of fault?.kind === "start" ? [] : new Set(requests)) {
+      await runner.enter(before.map(requestOf));
+      const { answers, effects } = await runner.observe({
+        requests: [requestOf(id)],
+        order: inSequence(0),
+        reads: [],
+        settleMs,
+      });
+      samples.push({ isRead: false, input: answers[0]?.input ?? null, effects: effects.filter(isState) });
+      if (restarts === true) runner.requireRestart();
+    }
+  }
+  return bookkeepingIn(samples);
+}
+
+function usageOf({ isRead, calls, seen }: Surveyed, site: Site, effects: Usage["effects"]): Usage {
+  const answeredAt = seen.calls.findLast(({ from }) => from === CLIENTS)?.answeredAt?.order ?? Infinity;
+  const isUnawaited = ({ request, sentAt, end }: LiveCall, table: string): boolean =>
+    (request.access?.writes ?? []).some((path) => table.endsWith(` ${path}`)) &&
+    Math.max(sentAt.order, end?.at.order ?? Infinity) > answeredAt;
+  return {
+    isRead,
+    mayStoreNothing: isRead,
+    isRepeatable: true,
+    effects,
+    accesses: calls.map(({ request: { access } }) => ({
+      reads: access?.reads.map(patternOf) ?? [],
+      writes: access?.writes.map(patternOf) ?? [],
+    })),
+    outside: effects.filter(({ machine }) => site.roleOf(machine) === "provider").map(({ table }) => table),
+    unawaited: effects
+      .map(({ table }) => table)
+      .filter((table) => calls.some((call) => isUnawaited(call, table))),
+  };
+}
+
+/** @param field of the machine file, with its settings */
+export function leftOutOf(
+  { background, logs, bookkeeping }: LeftOut,
+  field: "races" | "partialFailures",
+  { compare = [], critical = [] }: Pick<PartialFailureSettings, "compare" | "critical">,
+): { ignoredTables: string[]; bookkeeping: string[]; notes: string[] } {
+  const wanted = new Set([...compare, ...critical].map((name) => name.toLowerCase()));
+  const own = logs.filter(({ isOnlyForRaces }) => field === "races" || !isOnlyForRaces);
+  const all: [why: string, names: readonly string[]][] = [
+    ["it changes while the service is idle", background],
+    ...Object.entries(LOG_REASONS).map(([reason, why]): [string, string[]] => [
+      why,
+      own.filter((log) => log.reason === reason).map(({ table }) => table),
+    ]),
+    ["it is the time or the version of a change", bookkeeping],
+  ];
+  const rest = (names: readonly string[]): string[] =>
+    names.filter((name) => !wanted.has(name.toLowerCase())).sort();
+  const known = new Set(all.flatMap(([, names]) => names.map((name) => name.toLowerCase())));
+  return {
+    ignoredTables: rest([...background, ...own.map(({ table }) => table)]),
+    bookkeeping: rest(bookkeeping),
+    notes: [
+      ...all.flatMap(([why, names]) =>
+        noteOf(`not compared, since ${why} (see ${field}.compare)`, rest(names)),
+      ),
+      ...noteOf(
+        `in ${field}.compare, but nothing that is left out has this name`,
+        compare.filter((name) => !known.has(name.toLowerCase())),
+      ),
+    ],
+  };
+}

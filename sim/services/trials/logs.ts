@@ -1,0 +1,145 @@
+/** Tells the tables that requests fill by the way, such as an audit log, from the state of a service. */
+import type { CallAccess } from "../../engine/contract/call.ts";
+import type { Effect } from "../effects/effect.ts";
+import { isDistinctive } from "./aliases.ts";
+import { isTime, leavesOf } from "./outcome.ts";
+import { changesIn, growsByOne, type RowUpdate } from "./updates.ts";
+
+/** What one operation was seen to do. */
+export interface Usage {
+  /** It need not store anything: a read, a sign-in, or a request that is refused. */
+  readonly mayStoreNothing: boolean;
+  readonly isRead: boolean;
+  /** It is also accepted a second time. */
+  readonly isRepeatable: boolean;
+  readonly effects: readonly Effect[];
+  /** Of its calls in their order, with the names of tables as `nameOf` gives them. */
+  readonly accesses: readonly CallAccess[];
+  /** The tables of its effects that are at providers, and those of them whose answers it has not waited for. */
+  readonly outside: readonly string[];
+  readonly unawaited: readonly string[];
+}
+
+export const LOG_REASONS = {
+  log: "many operations add to it by the way, and no write depends on it",
+  counter: "requests count there by the way, and none reads it",
+  unread: "requests note their actions there by the way, and none reads it",
+  unawaited: "requests call it by the way, and do not wait for its answer",
+  grant: "it gives an OAuth token",
+} as const;
+
+export interface Log {
+  readonly table: string;
+  readonly reason: keyof typeof LOG_REASONS;
+  /** Only one operation writes it. One entry more does no harm, but one that a fault has taken may be needed. */
+  readonly isOnlyForRaces: boolean;
+}
+
+/** With more writers than this, it is a log even if a read lists it. */
+const WRITERS_MAX = 3;
+
+/** @param nameOf gives what the accesses call a table */
+export function logsOf(usages: readonly Usage[], nameOf: (table: string) => string): Log[] {
+  const writersOf = (table: string): Usage[] =>
+    usages.filter(({ effects }) => effects.some((effect) => effect.table === table));
+  const tables = [...new Set(usages.flatMap(({ effects }) => effects.map(({ table }) => table)))];
+  const logs: Log[] = [];
+  for (const table of tables.toSorted((a, b) => writersOf(b).length - writersOf(a).length)) {
+    const writers = writersOf(table);
+    const isOther = (effect: Effect): boolean =>
+      effect.table !== table &&
+      effect.isTemporary !== true &&
+      !logs.some((log) => log.table === effect.table);
+    // What a request stores and nothing else is its purpose.
+    const isByProduct = writers.every((each) => each.mayStoreNothing || each.effects.some(isOther));
+    const readers = usages.filter((usage) => readsFirst(usage, nameOf(table)));
+    const own = writers.map(({ effects }) => effects.filter((effect) => effect.table === table));
+    if (own.flat().every(asksForToken)) logs.push({ table, reason: "grant", isOnlyForRaces: false });
+    else if (isByProduct && readers.every(({ isRead }) => isRead)) {
+      const reason = reasonOf(table, writers, own, readers.length > 0);
+      const isOnlyForRaces = writers.length === 1 && reason !== "counter";
+      if (reason !== null && (!isOnlyForRaces || writers[0]?.isRepeatable === true))
+        logs.push({ table, reason, isOnlyForRaces });
+    }
+  }
+  return logs;
+}
+
+/** @param own the effects of each writer on the table */
+function reasonOf(
+  table: string,
+  writers: readonly Usage[],
+  own: readonly (readonly Effect[])[],
+  isListed: boolean,
+): Log["reason"] | null {
+  const changes = own.map(changesIn);
+  if (changes.some(({ deletions }) => deletions.length > 0)) return null;
+  const [inserts, updates] = [
+    changes.flatMap((each) => each.inserts),
+    changes.flatMap((each) => each.updates),
+  ];
+  const isCounter = updates.every(isCount) && inserts.every(isFirstCount);
+  if (!isCounter && !updates.every(isAppend)) return null;
+  if (writers.length > WRITERS_MAX) return "log";
+  if (isListed) return null;
+  if (isCounter) return "counter";
+  if (writers.some(({ outside }) => outside.includes(table)))
+    return writers.every(({ unawaited }) => unawaited.includes(table)) ? "unawaited" : null;
+  if (inserts.length === 0) return "unread";
+  const words = changes.map((each) => each.inserts.flatMap(wordsIn));
+  const namesAction =
+    writers.length > 1
+      ? new Set(words.map(String)).size > 1
+      : inserts.every((each) => valuesOf(each).some(isTime));
+  return namesAction && words.every(({ length }) => length > 0) && !inserts.some(hasAmount) ? "unread" : null;
+}
+
+/** A client library may read a row back that it has just written. */
+function readsFirst({ accesses }: Usage, name: string): boolean {
+  const isIt = (each: string): boolean =>
+    name === each || name.endsWith(`.${each}`) || each.endsWith(`.${name}`);
+  const first = accesses.find(({ reads, writes }) => reads.some(isIt) || writes.some(isIt));
+  return first !== undefined && !first.writes.some(isIt);
+}
+
+/** RFC 6749, section 4. */
+const asksForToken = ({ row, keyFields }: Effect): boolean =>
+  keyFields.length === 0 && /(?:^|["&{])grant_type["=]/.test(JSON.stringify(row["body"] ?? null));
+
+/** A text that has grown at its end, as a file of lines does. */
+const isAppend = ({ fields }: RowUpdate): boolean =>
+  fields.every(
+    ({ from: [old], to: [now] }) =>
+      typeof old === "string" && typeof now === "string" && now.startsWith(old) && now.endsWith("\n"),
+  );
+
+/** The row of a user or a resource has an id or an address in its key. */
+const isOfNobody = (key: readonly unknown[]): boolean =>
+  key.length > 0 &&
+  key.every((part) => typeof part === "string" && !/[\d@]/.test(part.replace(/\d{4}-\d\d-\d\d/, "")));
+
+const isCount = ({ key, fields }: RowUpdate): boolean =>
+  isOfNobody(key) &&
+  fields.some(growsByOne) &&
+  fields.every((field) => growsByOne(field) || isTime(field.to[0]));
+
+const valuesOf = ({ row, keyFields }: Effect): unknown[] =>
+  leavesOf(Object.entries(row).flatMap(([name, value]) => (keyFields.includes(name) ? [] : [value]))).map(
+    ([, value]) => value,
+  );
+
+function isFirstCount(effect: Effect): boolean {
+  const values = valuesOf(effect).filter((value) => !isTime(value));
+  return (
+    isOfNobody(effect.keyFields.map((name) => effect.row[name])) &&
+    values.length > 0 &&
+    values.every((value) => String(value) === "1")
+  );
+}
+
+const wordsIn = (effect: Effect): unknown[] =>
+  valuesOf(effect).filter((value) => typeof value === "string" && /^\D+$/.test(value));
+
+/** Ids are large numbers in trials. */
+const hasAmount = (effect: Effect): boolean =>
+  valuesOf(effect).some((value) => /^-?[\d.]+$/.test(String(value)) && !isDistinctive(value));

@@ -1,0 +1,68 @@
+/** What a request does to stored rows, field by field. */
+import type { Effect } from "../effects/effect.ts";
+import { insertsIn, leavesOf } from "./outcome.ts";
+
+/** The values that a path has lost and gained. The items of an array share a path. */
+export interface FieldUpdate {
+  /** Such as `notes.version`. */
+  readonly path: string;
+  readonly from: readonly unknown[];
+  readonly to: readonly unknown[];
+}
+
+export interface RowUpdate {
+  readonly table: string;
+  readonly key: readonly unknown[];
+  readonly fields: readonly FieldUpdate[];
+}
+
+export interface RowChanges {
+  readonly inserts: readonly Effect[];
+  readonly updates: readonly RowUpdate[];
+  readonly deletions: readonly Effect[];
+}
+
+const keyOf = ({ row, keyFields }: Effect): unknown[] => keyFields.map((name) => row[name]);
+const identityOf = (effect: Effect): string => JSON.stringify([effect.machine, effect.table, keyOf(effect)]);
+
+export function changesIn(effects: readonly Effect[]): RowChanges {
+  const inserts = insertsIn(effects);
+  const newer = effects.filter((effect) => effect.count > 0 && !inserts.includes(effect));
+  const [updates, deletions]: [RowUpdate[], Effect[]] = [[], []];
+  for (const old of effects.filter(({ count }) => count < 0)) {
+    const at = newer.findIndex((each) => identityOf(each) === identityOf(old));
+    if (at < 0) deletions.push(old);
+    else
+      updates.push({
+        table: old.table,
+        key: keyOf(old),
+        fields: fieldUpdates(old, newer.splice(at, 1)[0] as Effect),
+      });
+  }
+  return { inserts, updates, deletions };
+}
+
+function fieldUpdates(old: Effect, now: Effect): FieldUpdate[] {
+  const counts = new Map<string, Map<unknown, number>>();
+  for (const [{ row, table }, step] of [
+    [old, -1],
+    [now, 1],
+  ] as const) {
+    for (const [path, value] of leavesOf(row, table)) {
+      const own = counts.get(path) ?? new Map<unknown, number>();
+      counts.set(path, own.set(value, (own.get(value) ?? 0) + step));
+    }
+  }
+  return [...counts].flatMap(([path, own]) => {
+    const valuesWith = (sign: number): unknown[] =>
+      [...own].filter(([, count]) => Math.sign(count) === sign).map(([value]) => value);
+    const [from, to] = [valuesWith(-1), valuesWith(1)];
+    return from.length + to.length === 0 ? [] : { path, from, to };
+  });
+}
+
+/** Stores give large integers as texts. */
+const integerOf = ([value, ...others]: readonly unknown[]): number =>
+  others.length === 0 && /^\d+$/.test(String(value)) ? Number(value) : NaN;
+
+export const growsByOne = ({ from, to }: FieldUpdate): boolean => integerOf(to) - integerOf(from) === 1;
