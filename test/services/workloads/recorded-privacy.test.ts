@@ -138,6 +138,14 @@ describe("the file of requests", () => {
     expect(rest).toMatchObject({ query, headers });
   });
 
+  test("has no word that is a whole parameter of a query", async () => {
+    const { text, templates } = await written(entry("POST /patients?epilepsy&gold", {}, {}));
+    expect(text).not.toMatch(LEAK);
+    expect(text).toContain('gold: ""');
+    const { query } = sent(defined(withOtherValues(defined(templates[0])).at(-1)));
+    expect(query).toEqual({ epilepsy: "", gold: "" });
+  });
+
   test("has none in paths, names, links, redirects and expected answers", async () => {
     const id = "64b7f0c2a1d3e4f5a6b7c8d9";
     const { text } = await written(

@@ -49,8 +49,8 @@ export class Names {
   }
 
   /**
-   * The client's author has chosen the outermost names, which a service may store without naming them. But `epilepsy: true` says
-   * all by its name.
+   * The client's author has chosen the outermost names, which a service may store without naming them. But `epilepsy: true` and
+   * `?epilepsy` say all by their names.
    *
    * @param place of the object that has the key
    */
@@ -61,8 +61,10 @@ export class Names {
     if (!/^\/?[\w$.[\]:-]*$/.test(key) || isGenerated(key)) return false;
     if (path.join() === "variables" && graphqlOf(request) !== undefined) return true;
     const value: unknown = Reflect.get(Object(request[part]), key);
-    const isOutermost =
-      path.length === 0 && !/^(?:true|false|on)$/.test(JSON.stringify(value ?? "").replaceAll('"', ""));
+    const isFlag =
+      (part === "query" && value === "") ||
+      /^(?:true|false|on)$/.test(JSON.stringify(value ?? "").replaceAll('"', ""));
+    const isOutermost = path.length === 0 && !isFlag;
     // Forms write `note[title]`.
     return this.isKnown(isOutermost ? key.replace(/^[^.[]*/, "") : key);
   }
