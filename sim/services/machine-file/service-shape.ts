@@ -26,7 +26,13 @@ const hostName = z
   .regex(HOST_NAME, "expected the name of a host: small letters, digits, '-' and '.'")
   .refine((name) => !TAKEN.includes(name), `expected another name than ${TAKEN.join(", ")}`);
 
-const environment = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]));
+const variable = z.union([z.string(), z.number(), z.boolean()], {
+  error: ({ input }) =>
+    input === undefined
+      ? "it is undefined: set it where the machine file reads it from. Read an env file with parseEnvFile of cache-sim/node, since parseEnv of Node.js misses variables in UTF-16 or after a byte order mark"
+      : "expected a text, a number or a boolean",
+});
+const environment = z.record(z.string(), variable);
 
 const hostPort = z.string().regex(/^[^\s/]+:\d{1,5}$/, 'expected a host and a port, such as "db:5432"');
 
