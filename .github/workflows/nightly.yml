@@ -28,6 +28,7 @@ jobs:
           - public-bugs
           - versions
           - installs
+          - new-clone
           - upgrade
           - slurm
           - wine
