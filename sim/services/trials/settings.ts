@@ -22,9 +22,9 @@ export interface PartialFailureSettings {
   readonly ignore?: readonly string[];
   /** Tables or fields, such as `"notes.version"`, that the search would leave out by itself. */
   readonly compare?: readonly string[];
-  /** Operations that their sender delivers at least once. Default: those that are called a webhook or a callback. */
+  /** Operations that their sender delivers at least once. Default: those with the id or the headers of an event. */
   readonly webhooks?: readonly string[];
-  /** Effects at providers that must be exact, such as `"POST /sms"` or `"mails"`. Those that move money or goods always are. */
+  /** Effects at providers that must be exact, such as `"POST /sms"` or `"mails"`. Those that order a quantity are, unless the service does without them. */
   readonly critical?: readonly string[];
   /** How long the system gets to finish or undo a request. Default: 6 minutes. */
   readonly settleMs?: number;

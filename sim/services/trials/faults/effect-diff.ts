@@ -1,9 +1,12 @@
 /** Compares what a request has left with its whole effect, and with none. */
 import type { Effect } from "../../effects/effect.ts";
-import { fieldsOf, wordsOf } from "../../workloads/openapi/json.ts";
+import { plainName } from "../../workloads/openapi/json.ts";
 import type { Answer } from "../observation.ts";
 import { type Fields, type Outcome, type RowChange, textOf } from "../outcome.ts";
 import { QUEUE_KEY } from "../settings.ts";
+import { UsualValues } from "./failure-marks.ts";
+import { callsTo, refersToAnswer } from "./provider-calls.ts";
+import { credentialTables, isTimestamp, ownerTables } from "./row-roles.ts";
 
 /** The request without a fault, and no request. Both have waited as long as the trial. */
 export interface Controls {
@@ -11,13 +14,21 @@ export interface Controls {
   readonly none: Outcome;
   /** No request, as long as `all` has waited. It differs from `none` for a retry, which is younger than its trial. */
   readonly beside: Outcome;
+  /** The request without a fault, after each of its calls. */
+  readonly steps: readonly Outcome[];
 }
 
 export interface Left extends RowChange {
   /** A call to a provider, or a mail. */
   readonly isOutside: boolean;
-  /** It moves money or goods, or the machine file says that it must be exact. */
+  /** It orders a quantity that the service does not do without, or the machine file says that it must be exact. */
   readonly isCritical: boolean;
+  /** A session or a token. */
+  readonly isCredential: boolean;
+  /** Other rows that the request deletes are its parts. */
+  readonly isOwner: boolean;
+  /** It only notes a time, as "last seen" does. */
+  readonly isTimestamp: boolean;
 }
 
 export interface EffectDiff {
@@ -44,33 +55,19 @@ export interface ReadDifference {
 export interface Judging {
   readonly isProvider: (machine: string) => boolean;
   readonly isCritical: (table: string) => boolean;
+  /** A call has failed, or a process has ended. Only then has a service a failure to note or to make up for. */
+  readonly hasFault: boolean;
+  /** The control is the run that may lose work, so it does not tell which tables belong to the request. */
+  readonly isControlInDoubt?: boolean;
 }
 
-/** What workers note about their attempts. */
-const ATTEMPTS = /\b(?:attempts?|tries|retry|retries|errors?|locked by)\b/;
-const FAILED =
-  /^"[\w -]{0,20}(?:fail|error|reject|cancel|declin|abort|refund|revers|void|dead|rolled|expired|abandon|time.?out|timed.out)[\w -]{0,20}"$/i;
-const FAILURE_FIELD = /(?:error|fail(?:ed|ure))_?(?:at|message|reason|code)?$/i;
-const FAILURE_TABLE = /fail|dead_?letter|dlq/i;
-/** Other calls to providers may only ask, log or notify. */
-const MONEY =
-  /\b(?:charge|pay|payment|payout|refund|transfer|capture|debit|withdraw|withdrawal|invoice|subscription|purchase|order|shipment|booking)s?\b/;
-const MONEY_FIELD = /^(?:amount|cents|currency)|(?:amount|cents)$/i;
-/** As the last word of a route. */
-const QUERY =
-  /\b(?:track|analytics|metric|event|log|quote|rate|estimate|tax|validate|verify|check|search|preview)s?$/;
-const COMPENSATION = /^DELETE |refund|cancel|void|revers|release/i;
 export const MISSING = "missing";
-
-/** `locked by` for `lockedBy`, so that a pattern can match whole words. */
-export const wordsIn = (name: string): string => wordsOf(name).join(" ");
 
 /** New ids are named after the content of their rows, which would spread each difference to all rows that refer to them. */
 const withoutNames = (text: string): string => text.replaceAll(/"?new [^\s"]+ \d+"?/g, "new");
 
 function contentOf(fields: Fields | null): Fields | null {
-  const content = [...(fields ?? [])].filter(([name]) => !ATTEMPTS.test(wordsIn(name.replace(/.*\./, ""))));
-  return fields && new Map(content.map(([name, value]) => [name, withoutNames(value)]));
+  return fields && new Map([...fields].map(([name, value]) => [name, withoutNames(value)]));
 }
 
 const identityOf = ({ table, key, after }: RowChange): string =>
@@ -81,36 +78,79 @@ function without<T extends RowChange>(rows: readonly T[], others: readonly RowCh
   return rows.filter((row) => left.splice(left.indexOf(identityOf(row)) >>> 0, 1).length === 0);
 }
 
-export function diffOf(outcome: Outcome, { all, none, beside }: Controls, judging: Judging): EffectDiff {
+const asContent = (row: RowChange): RowChange => ({
+  ...row,
+  before: contentOf(row.before),
+  after: contentOf(row.after),
+});
+
+export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): EffectDiff {
+  const { all, none, beside, steps } = controls;
   const effects = [outcome, all].flatMap(({ observation }) => observation.effects);
+  const effectOf = ({ table }: RowChange): Effect => effects.find((each) => each.table === table) as Effect;
+  const [credentials, owners] = [credentialTables(all.observation), ownerTables(all.observation)];
   function leftIn({ rows }: Outcome, idle: Outcome): Left[] {
     const changed = rows.filter(
       ({ before, after }) =>
         before === null || after === null || textOf(contentOf(before)) !== textOf(contentOf(after)),
     );
     return without(changed, idle.rows).map((row) => {
-      const effect = effects.find(({ table }) => table === row.table) as Effect;
-      const isOutside = judging.isProvider(effect.machine) && effect.keyFields.length === 0;
+      const { machine, keyFields } = effectOf(row);
+      const isOutside = judging.isProvider(machine) && keyFields.length === 0;
       return {
         ...row,
         isOutside,
-        isCritical: judging.isCritical(row.table) || (isOutside && movesMoney(effect)),
+        isCritical: judging.isCritical(row.table),
+        isCredential: !isOutside && credentials.has(row.table),
+        isOwner: owners.has(row.table),
+        isTimestamp: !isOutside && isTimestamp(asContent(row), all.observation),
       };
     });
   }
   const whole = leftIn(all, beside);
-  const isOfRequest = ({ table }: RowChange): boolean => whole.some((row) => row.table === table);
+  const isOfRequest = ({ table }: RowChange): boolean =>
+    judging.isControlInDoubt === true || whole.some((row) => row.table === table);
   const found = leftIn(outcome, none);
-  const rows = found.filter(isOfRequest);
-  // A refund takes back a charge.
-  const machineOf = ({ table }: RowChange): unknown =>
-    effects.find((effect) => effect.table === table)?.machine;
-  for (const undoing of found.filter(
-    (row) => row.isOutside && !isOfRequest(row) && COMPENSATION.test(row.table),
-  ))
-    rows.splice(rows.findLastIndex((row) => row.isOutside && machineOf(row) === machineOf(undoing)) >>> 0, 1);
+  const usual = new UsualValues(
+    whole.map(asContent),
+    [...steps, none].flatMap(({ rows }) => rows.map(asContent)),
+  );
+  const notes = new Set<string>();
+  /** The row of the whole effect takes the place of one that differs only in the notes of a worker. */
+  function withoutNotes(row: Left): Left {
+    for (const other of whole.filter(({ table, key }) => table === row.table && key === row.key)) {
+      const [own, expected] = [asContent(row), asContent(other)];
+      if (own.after === null || expected.after === null) continue;
+      const names = [...own.after.keys(), ...expected.after.keys()].filter(
+        (name) => own.after?.get(name) !== expected.after?.get(name),
+      );
+      if (!names.every((name) => usual.isNote(own, expected, name))) continue;
+      for (const name of names) notes.add(lastNameOf(name));
+      return other;
+    }
+    return row;
+  }
+  const own = found.filter(isOfRequest);
+  const unlike = judging.hasFault ? without(own, whole).filter(({ isOutside }) => !isOutside) : [];
+  const rows = own.map((row) => (unlike.includes(row) ? withoutNotes(row) : row));
+  const others = judging.hasFault ? found.filter((row) => !isOfRequest(row)) : [];
+  // A call to a route that the request else does not use takes back an earlier one to that provider, as a refund does.
+  for (const undoing of others.filter(({ isOutside }) => isOutside)) {
+    const calls = rows.filter((row) => row.isOutside && effectOf(row).machine === effectOf(undoing).machine);
+    const undone = calls.findLast(({ isCritical }) => isCritical) ?? calls.at(-1);
+    if (undone === undefined || callsTo(undoing.table, outcome.observation).length === 0) continue;
+    const isWhole = rows.length === whole.length && without(whole, rows).length === 0;
+    if (!isWhole || refersToAnswer(undoing, undone, outcome.observation))
+      rows.splice(rows.lastIndexOf(undone), 1);
+  }
 
   const [missing, extra] = [without(whole, rows), without(rows, whole)];
+  const isRecorded =
+    judging.hasFault &&
+    ([...extra, ...others].some(
+      (row) => !row.isOutside && usual.hasMark(isOfRequest(row) ? asContent(row) : row),
+    ) ||
+      (hasFailedJob(outcome) && !hasFailedJob(all)));
   const newCount = (list: readonly Left[], table: string): number =>
     list.filter((row) => row.table === table && row.before === null).length;
   const doubled = extra.filter((row) =>
@@ -123,29 +163,15 @@ export function diffOf(outcome: Outcome, { all, none, beside }: Controls, judgin
       ? "all"
       : doubled.some(({ isCritical }) => isCritical)
         ? "more"
-        : isRecorded(outcome, all)
+        : isRecorded
           ? "recorded"
           : rows.length === 0
             ? "none"
             : doubled.length > 0
               ? "more"
               : "partial";
-  const [unlikeAll, unlikeNone] = [readDifference(outcome, all), readDifference(outcome, none)];
+  const [unlikeAll, unlikeNone] = [readDifference(outcome, all, notes), readDifference(outcome, none, notes)];
   return { extent, rows, missing, extra, doubled, unlikeAll, unlikeNone };
-}
-
-function movesMoney({ table, row }: Effect): boolean {
-  const hasAmount = Object.keys(fieldsOf(row["body"])).some((name) => MONEY_FIELD.test(name));
-  // An intent or a checkout session moves nothing until it is confirmed.
-  const isUnconfirmed =
-    /\b(?:intent|session)s?$/.test(wordsIn(table)) &&
-    !/^"?true"?$/.test(JSON.stringify(fieldsOf(row["body"])["confirm"]));
-  return (
-    table !== "mails" &&
-    !isUnconfirmed &&
-    !QUERY.test(wordsIn(table)) &&
-    (MONEY.test(wordsIn(table)) || hasAmount)
-  );
 }
 
 /** Such as a balance that has grown by twice the amount. */
@@ -168,30 +194,21 @@ export function changesNumber({ before, after }: RowChange): boolean {
   );
 }
 
-/** The marks of a failure: a status, an error in a column, or a row among the failed jobs. */
-function failureMarksIn({ rows, observation }: Outcome): string[] {
-  const inRows = rows.flatMap(({ table, before, after }) =>
-    [...(after ?? [])].flatMap(([name, value]) => {
-      const isMark = FAILED.test(value) || (FAILURE_FIELD.test(name) && !/^(?:null|false|0|"")$/.test(value));
-      return isMark && before?.get(name) !== value ? `${table} ${name}` : [];
-    }),
-  );
-  const tables = observation.effects.filter(
+/** BullMQ keeps the jobs that it has given up in a set of this name. */
+const hasFailedJob = ({ observation }: Outcome): boolean =>
+  observation.effects.some(
     ({ table, count, row }) =>
-      count > 0 &&
-      (FAILURE_TABLE.test(table) ||
-        (QUEUE_KEY.test(table) && JSON.stringify(row["key"]).endsWith(':failed"'))),
+      count > 0 && QUEUE_KEY.test(table) && JSON.stringify(row["key"]).endsWith(':failed"'),
   );
-  return [...inRows, ...tables.map(({ table }) => table)];
-}
 
-function isRecorded(outcome: Outcome, all: Outcome): boolean {
-  const usual = failureMarksIn(all);
-  return failureMarksIn(outcome).some((mark) => !usual.includes(mark));
-}
+const lastNameOf = (path: string): string => plainName(path.slice(path.lastIndexOf(".") + 1));
 
-/** A read that was not let in says nothing: a restart may have ended a session. */
-export function readDifference(outcome: Outcome, control: Outcome): ReadDifference | null {
+/** A read that was not let in says nothing: a restart may have ended a session. @param ignored the last names of fields */
+export function readDifference(
+  outcome: Outcome,
+  control: Outcome,
+  ignored: ReadonlySet<string> = new Set(),
+): ReadDifference | null {
   for (const [at, read] of outcome.observation.reads.entries()) {
     const index = control.observation.reads.findIndex(({ request }) => request.id === read.request.id);
     const statuses = [read.status, control.observation.reads[index]?.status ?? 401];
@@ -200,24 +217,11 @@ export function readDifference(outcome: Outcome, control: Outcome): ReadDifferen
       Fields,
       Fields,
     ];
-    const field = [...own.keys(), ...other.keys()].find((name) => own.get(name) !== other.get(name));
+    const field = [...own.keys(), ...other.keys()].find(
+      (name) => own.get(name) !== other.get(name) && !ignored.has(lastNameOf(name)),
+    );
     if (field !== undefined)
       return { read, field, got: own.get(field) ?? MISSING, expected: other.get(field) ?? MISSING };
   }
   return null;
-}
-
-/** Whether the service has answered as if nothing had gone wrong. A form reports an error with a redirect, and some APIs with a flag. */
-export function isAcknowledged(answer: Answer, usual: Answer): boolean {
-  const flagsOf = ({ body, output, status }: Answer): string =>
-    JSON.stringify([
-      status,
-      status >= 300 && String(fieldsOf(output)["location"]).replaceAll(/[\w-]*\d[\w-]*/g, ""),
-      Object.entries(fieldsOf(body)).filter(
-        ([name, value]) =>
-          FAILED.test(JSON.stringify(value) ?? "") ||
-          (value === false && !/dup|repe|repl|already/i.test(name)),
-      ),
-    ]);
-  return answer.isAccepted && flagsOf(answer) === flagsOf(usual);
 }

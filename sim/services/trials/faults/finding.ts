@@ -16,9 +16,11 @@ import { evidenceOf } from "../evidence.ts";
 import { type Answer, answersOf, hasHung } from "../observation.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import { placeOf, stepLines, STEPS_MAX, withoutSharedItems } from "../steps.ts";
+import { PROVIDER_REPAIR, repairOf } from "./advice.ts";
 import { type Fault, isMail, NO_CHANGE, writesTo } from "./points.ts";
 import type { Left, ReadDifference } from "./effect-diff.ts";
-import { type Attempt, hasAllTables, lastAnswerOf, missingRouteIn, type Verdict } from "./verdict.ts";
+import { type Attempt, hasAllTables, lastAnswerOf, missingRouteIn } from "./attempt.ts";
+import type { Verdict } from "./verdict.ts";
 
 export interface Suspect {
   readonly attempt: Attempt;
@@ -57,26 +59,6 @@ const MARKS: Readonly<Record<Fault, string>> = {
   "webhook-late": "late",
 };
 
-const OUTBOX =
-  "store the work in the same transaction (an outbox), and let a worker repeat it until it is done";
-const REPAIRS: Readonly<Record<Verdict["kind"], string>> = {
-  crash:
-    "catch the error of the call, also in work that nobody awaits, and listen for `error` on pools and their clients",
-  hang: "answer on every path, also in the `catch`, and release the connection in a `finally`",
-  unreadable: "one transaction for all writes, and release or replace the connection after an error",
-  stale: "a TTL on the cached value",
-  "early-job": "hand work over only after the commit, or store it in the same transaction (an outbox)",
-  unseen: "answer only after the commit",
-  lost: `answer only after the commit, and pass errors on. PostgreSQL rolls a transaction back after an error, also if the program has caught it. For later work: ${OUTBOX}`,
-  incomplete: `one transaction for all writes, and pass errors on; or ${OUTBOX}`,
-  twice:
-    "store the id of the event, job or request under a unique index in the same transaction as its effect, and send providers the same idempotency key with each attempt",
-  stuck: "take keys and locks in the same transaction as the work, or let them expire",
-  "half-done": "one transaction for all writes of the request",
-  repaired: "one transaction for all writes of the request",
-  "wrong-order":
-    "store the time or version of the last event, and ignore older ones; or fetch the present state from the sender",
-};
 const DAMAGES: Readonly<Record<Verdict["kind"], Damage>> = {
   crash: "crash",
   hang: "outage",
@@ -92,8 +74,6 @@ const DAMAGES: Readonly<Record<Verdict["kind"], Damage>> = {
   repaired: "inconsistent data",
   "wrong-order": "lost data",
 };
-const PROVIDER_REPAIR =
-  "store the intent first, call the provider with an idempotency key, and let a worker finish or undo what stays pending";
 
 export const checkOf = ({ kind }: Verdict): TrialCheck =>
   kind === "twice" ? NO_DUPLICATE_EFFECTS : ALL_OR_NONE;
@@ -121,7 +101,11 @@ function callText({ from, to, request }: Pick<LiveCall, "from" | "to" | "request
 export function causeOf({ attempt, verdict }: Suspect, { labelOf }: Wording): string {
   const { crash } = verdict.stage.seen;
   if (crash !== null) return `crash: ${namelessText(crash.slice(-LENGTH_MAX.row)).slice(-LENGTH_MAX.value)}`;
-  return `${labelOf(firstAnswerOf(attempt).request.f)}: ${verdict.kind === "lost" ? "incomplete" : verdict.kind}`;
+  const name = labelOf(firstAnswerOf(attempt).request.f);
+  // A part that can get lost does so in several ways, by the fault that meets it.
+  const isLoss = ["lost", "incomplete", "half-done", "repaired"].includes(verdict.kind);
+  if (!verdict.isFailure && isLoss) return `${name}: without ${tablesOf(verdict.stage.diff.missing)}`;
+  return `${name}: ${verdict.kind === "lost" ? "incomplete" : verdict.kind}`;
 }
 
 /** Without the call, so that it is the same for all places of a request. */
@@ -130,7 +114,9 @@ export function warningText(suspect: Suspect, wording: Wording): string {
   const route = missingRouteIn(suspect.verdict.stage.seen);
   const advice =
     route === undefined
-      ? ""
+      ? suspect.attempt.isAssumed === true
+        ? " If its sender delivers it at least once, list it in partialFailures.webhooks to get a verdict."
+        : ""
       : ` It calls ${route}, which the stand-in lacks: add that route to get a verdict.`;
   return summaryOf(suspect, fault === null ? "" : "After a fault, ", wording) + advice;
 }
@@ -247,6 +233,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
         : "";
   return {
     invariant: checkOf(verdict),
+    rule: verdict.rule,
     damage: DAMAGES[verdict.kind],
     evidence: evidenceOf(
       verdict.stage.seen,
@@ -264,7 +251,14 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
     steps: stepLines(shown, markOf),
     notes: [
       ...damageOf(suspect, wording),
-      `Usual repairs: ${isOutside ? PROVIDER_REPAIR : REPAIRS[verdict.kind]}.`,
+      `Usual repairs: ${
+        isOutside
+          ? PROVIDER_REPAIR
+          : repairOf(
+              verdict.kind,
+              live.map(({ request }) => request.protocol),
+            )
+      }.`,
       `To accept it, add to the machine file: partialFailures: { accept: [${JSON.stringify(name)}] }.`,
     ],
     operations: answers.map(({ operation }) => operation),

@@ -1,6 +1,6 @@
 /** A trial whose next step depends on what it has seen: it sends, waits and looks in any order, and is undone at its end. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { LiveCall } from "../../calls/live-call.ts";
+import { isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { type Effect, netOf } from "../../effects/effect.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
 import type { TrialRunner } from "../trial-runner.ts";
@@ -9,6 +9,8 @@ import { isWrite, writesTo } from "./points.ts";
 
 /** In references: the latest accepted request of the trial. So a read can ask for what that has created. */
 export const LATEST = "trial";
+
+const STEP_MS = 10;
 
 export class OpenTrial {
   private readonly runner: TrialRunner;
@@ -36,6 +38,36 @@ export class OpenTrial {
     if (answer.isAccepted) requester.outputs.set(LATEST, answer.output);
     this.answers.push(answer);
     return answer;
+  }
+
+  /**
+   * Sends a request, and holds each write of a program for a moment, in which it looks at what is stored.
+   *
+   * @param ms how long its work goes on after the answer
+   */
+  async stepThrough(request: PlanOperation, ms: number): Promise<Observation[]> {
+    const { site, requester } = this.runner;
+    const steps: Observation[] = [];
+    let hasMoved = false;
+    const stop = site.calls.listen((call, isAnswer, message) => {
+      const isStep = site.roleOf(call.to) === "provider" || (isAnswer && (isWrite(call) || isEdge(call)));
+      if (site.roleOf(call.from) !== "program" || !isStep) return;
+      message?.holdUntil(site.nowUs() + 3 * STEP_MS * 1000);
+      hasMoved = true;
+    });
+    const open = requester.send(request, "A", 0);
+    while (site.nowUs() < (open.sent.ended?.atUs ?? Infinity) + ms * 1000) {
+      await site.driver.wait(STEP_MS);
+      if (!hasMoved) continue;
+      hasMoved = false;
+      const effects = await this.runner.effects.take();
+      this.effects = [...this.effects, ...effects];
+      if (effects.length > 0) steps.push(await this.look([]));
+    }
+    stop();
+    const answer = await requester.answerTo(open);
+    this.answers.push(answer);
+    return steps.map((step) => ({ ...step, answers: [answer] }));
   }
 
   /** Waits until the calls of its requests have ended, then so long, and then until the service listens. */

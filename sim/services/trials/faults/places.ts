@@ -2,7 +2,6 @@
 import type { Data } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../engine/contract/trials.ts";
-import type { Request } from "../../calls/decoder.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 import type { Observation } from "../observation.ts";
@@ -11,6 +10,7 @@ import { isSamePair } from "../settings.ts";
 import { type Candidate, type ListedPair, referencesOf, type Survey, type Surveyed } from "../survey.ts";
 import { LATEST, OpenTrial } from "./open-trial.ts";
 import { endsProcess, isWrite, type Point, pointsOf } from "./points.ts";
+import { deliveryOf, eventIdIn, keyIn, passesOn, sentIn } from "./repeats.ts";
 import { replicasIn, START } from "./replicas.ts";
 
 export interface PlaceOptions {
@@ -23,10 +23,6 @@ export interface PlaceOptions {
 const LATE_WORK_MS = 35_000;
 /** Middleware makes the same read for each request. */
 const SAME_READS_MAX = 2;
-const WEBHOOK = /(?:^|[\W_])(?:web-?hooks?|hooks?|callbacks?|ipn)(?:$|[\W_])/i;
-/** These manage the webhooks that the service sends. */
-const SUBSCRIPTION = /(?:test|ping|retry|redeliver\w*|replay|subscri\w+|endpoints?|rotate\w*|secret)$/i;
-const KEY_NAME = /idempoten/i;
 /** The fields by which an event tells its place among others. */
 const SEQUENCE =
   /^(?:created|timestamp|time|sequence|seq|version|revision)$|(?:created|occurred|updated|sent|event|changed)_?(?:at|on|time)$/i;
@@ -45,6 +41,7 @@ export async function listPlaces(
     of: Surveyed,
     requests: readonly PlanOperation[],
     settleMs: number,
+    mayRestart = true,
   ): Promise<Observation> {
     await runner.enter(of.before);
     // The work of an earlier request may still be under way.
@@ -56,57 +53,67 @@ export async function listPlaces(
     }
     const seen = await trial.look([]);
     await trial.end();
-    if (of.isRemembered) runner.requireRestart();
-    return seen;
+    // The survey has seen it accepted. A token of the setup may have expired since.
+    const hasExpired = mayRestart && seen.answers[0]?.isAccepted === false;
+    if (of.isRemembered || hasExpired) runner.requireRestart();
+    return hasExpired ? observe(of, requests, settleMs, false) : seen;
   }
 
-  const sentIn = ({ calls: all }: Observation): Request | undefined =>
-    all.find(({ from, request }) => site.roleOf(from) === "clients" && request.isHousekeeping !== true)
-      ?.request;
   const countOf = ({ effects }: Observation): number =>
     effects.filter(({ table, isTemporary }) => isTemporary !== true && !isIgnored(table)).length;
 
-  /** The request with an idempotency key, if the service makes use of one. */
-  async function withKey(of: Surveyed): Promise<PlanOperation | null> {
-    const keyOf = (seen: Observation): unknown => {
-      const { headers = {}, body = "" } = sentIn(seen) ?? {};
-      return (
-        Object.entries(headers).find(([name]) => KEY_NAME.test(name))?.[1] ??
-        /"\w*idempoten\w*":"([^"]+)"/i.exec(body)?.[1]
+  /** How the service treats a request that it has just served: its status, and whether it takes effect again. */
+  async function repeatOf(
+    of: Surveyed,
+    request: PlanOperation,
+  ): Promise<{ status: number; hasEffect: boolean }> {
+    await runner.enter(of.before);
+    const trial = new OpenTrial(runner);
+    const states: string[] = [];
+    let status = 0;
+    while (states.length < 2) {
+      ({ status } = await trial.ask(request));
+      await trial.settle(of.settleMs);
+      const { effects } = await trial.look([]);
+      states.push(
+        JSON.stringify(effects.filter(({ table, isTemporary }) => !isTemporary && !isIgnored(table))),
       );
-    };
-    const own = keyOf(of.seen);
-    // A hand-written operation may draw a new key each time.
-    if (own !== undefined) return keyOf(await observe(of, [of.request], 0)) === own ? of.request : null;
-    const keyed =
-      sentIn(of.seen)?.kind.startsWith("P") === true ? await survey.variant(of, { hasKey: true }) : null;
-    const key = keyed === null ? undefined : keyOf(keyed.seen);
-    if (keyed === null || typeof key !== "string") return null;
-    const isUsed =
-      keyed.seen.effects.some(({ table, row }) => !isIgnored(table) && JSON.stringify(row).includes(key)) ||
-      keyed.calls.some(({ request }) => request.headers?.["idempotency-key"] === key) ||
-      keyed.calls.length > of.calls.length;
-    return isUsed ? keyed.request : null;
+    }
+    await trial.end();
+    if (of.isRemembered) runner.requireRestart();
+    return { status, hasEffect: states[0] !== states[1] };
   }
 
-  function isWebhook({ request, seen }: Surveyed): boolean {
-    const label = options.labelOf(request.f);
-    if (options.webhooks !== undefined) return options.webhooks.some((each) => isSamePair(each, label));
-    const { kind = "", body = "" } = sentIn(seen) ?? {};
-    const isManaged = survey.operations.some(
-      (other) =>
-        other.request.f !== request.f &&
-        /^[^P]|^P[UA]/.test(sentIn(other.seen)?.kind ?? "P") &&
-        sentIn(other.seen)
-          ?.kind.split(" ")[1]
-          ?.replace(/\/:id$/, "") === kind.split(" ")[1],
-    );
-    return (
-      kind.startsWith("POST ") &&
-      WEBHOOK.test(kind) &&
-      !SUBSCRIPTION.test(kind) &&
-      !isManaged &&
-      !/^\{\}$|^$|"\w*url":/i.test(body)
+  /** The request with an idempotency key, if the service makes use of one. */
+  async function withKey(of: Surveyed): Promise<PlanOperation | null> {
+    const own = keyIn(of.seen);
+    // A hand-written operation may draw a new key each time.
+    if (own !== undefined) return keyIn(await observe(of, [of.request], 0)) === own ? of.request : null;
+    const keyed =
+      sentIn(of.seen)?.kind.startsWith("P") === true ? await survey.variant(of, { hasKey: true }) : null;
+    const key = keyed === null ? undefined : keyIn(keyed.seen);
+    if (keyed === null || key === undefined) return null;
+    if (passesOn(key, keyed.seen, isIgnored)) return keyed.request;
+    // It may store a hash of the key. Then a repeat ends otherwise than one without a key.
+    const repeat = await repeatOf(of, keyed.request);
+    if (repeat.hasEffect) return null;
+    const plain = await repeatOf(of, of.request);
+    const isUsed = plain.hasEffect || (repeat.status < 400 && plain.status >= 400);
+    // Keys in memory outlast the undoing of a trial.
+    return isUsed && countOf(await observe(of, [keyed.request], of.settleMs)) > 0 ? keyed.request : null;
+  }
+
+  async function deliveryTo(of: Surveyed): Promise<ReturnType<typeof deliveryOf>> {
+    const label = options.labelOf(of.request.f);
+    if (options.webhooks !== undefined)
+      return options.webhooks.some((each) => isSamePair(each, label)) ? "seen" : null;
+    const id = eventIdIn(of.request, of.seen);
+    const other = id === undefined ? null : await survey.variant(of, { values: 1 });
+    const hasOwnId = other !== null && eventIdIn(other.request, other.seen) !== id;
+    return deliveryOf(
+      of.seen,
+      survey.operations.map(({ seen }) => seen),
+      hasOwnId,
     );
   }
 
@@ -165,7 +172,8 @@ export async function listPlaces(
   }
 
   for (const of of survey.operations.filter(({ isRead }) => !isRead)) {
-    const isEvent = isWebhook(of);
+    const delivery = await deliveryTo(of);
+    const isEvent = delivery !== null;
     const keyed = isEvent ? null : await withKey(of);
     const request = keyed ?? of.request;
     const seen = await observe(of, [request], LATE_WORK_MS);
@@ -186,7 +194,10 @@ export async function listPlaces(
         reads: reads.map(({ id }) => id),
         settleMs: Math.max(of.settleMs, Math.ceil((2 * lateUs) / 1000)),
         fault,
-        ...((isEvent || keyed !== null) && { identity: isEvent ? "event" : "key" }),
+        ...((delivery === "seen" || keyed !== null) && { identity: isEvent ? "event" : "key" }),
+        ...(delivery === "assumed" &&
+          fault !== undefined &&
+          !("at" in fault) && { identity: "event", isAssumed: true }),
         ...(of.isRemembered && { restarts: true }),
       },
       orderCount,

@@ -34,6 +34,10 @@ export type Fault = keyof typeof FAULTS;
 
 export const endsProcess = (fault: Fault): boolean => fault === "kill" || fault === "sigterm";
 
+/** The others only change the order or the number of deliveries. */
+export const breaksSomething = (fault: Fault | null): boolean =>
+  fault !== null && !["slow-commit", "slow-worker", "webhook-twice", "webhook-late"].includes(fault);
+
 export interface Point {
   readonly at: CallPoint;
   readonly call: LiveCall;

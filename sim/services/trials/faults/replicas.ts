@@ -5,12 +5,10 @@ import { finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
 import type { TrialContext, TrialFinding, TriedPair } from "../trial-context.ts";
 import type { Site } from "../site.ts";
 import { inOrder, stepLines, STEPS_MAX } from "../steps.ts";
+import { startRepairOf } from "./advice.ts";
 import { OpenTrial } from "./open-trial.ts";
 
 export const START = "start";
-
-const REPAIR =
-  "Usual repairs: migrate and seed in one step before the replicas start, or under a lock that the others wait for (pg_advisory_lock, GET_LOCK).";
 
 /** The machines of each program that has several. */
 export function replicasIn(site: Site): string[][] {
@@ -42,7 +40,10 @@ export function watchFirstStart({ calls }: Site, hasSources: boolean): () => voi
   };
 }
 
+export const START_RULES = ["replica-dies", "seeded-twice"] as const;
+
 interface Failure {
+  readonly rule: (typeof START_RULES)[number];
   readonly invariant: string;
   readonly summary: string;
   readonly calls: readonly LiveCall[];
@@ -88,7 +89,7 @@ function deathIn(site: Site, fromUs: number, toUs: number, when: string): Failur
       );
       if (!calls.findLast(({ from }) => from === machine)?.answer) continue;
       const summary = `${replicas.length} replicas of ${site.services.get(machine)} start together ${when}, and ${machine} ends ${how}: ${lastWords}`;
-      return { invariant: ALL_OR_NONE, summary, calls };
+      return { rule: "replica-dies", invariant: ALL_OR_NONE, summary, calls };
     }
   }
   return null;
@@ -128,12 +129,17 @@ async function seedsIn({ runner }: TrialContext): Promise<Failure | null> {
     if (once === undefined) continue;
     const summary = `${replicas.length} replicas of ${site.services.get(machine)} start together for the first time, and each inserts the first rows of ${once.request.access?.writes.join()}. One that starts later does not.`;
     const last = shared.findLast(({ request }) => request.summary === once.request.summary) as LiveCall;
-    return { invariant: NO_DUPLICATE_EFFECTS, summary, calls: calls.slice(0, calls.indexOf(last) + 1) };
+    return {
+      rule: "seeded-twice",
+      invariant: NO_DUPLICATE_EFFECTS,
+      summary,
+      calls: calls.slice(0, calls.indexOf(last) + 1),
+    };
   }
   return null;
 }
 
-function findingOf({ invariant, summary, calls }: Failure, { secrets }: TrialContext): TrialFinding {
+function findingOf({ rule, invariant, summary, calls }: Failure, { secrets }: TrialContext): TrialFinding {
   const made = finishCalls(calls, secrets).filter(
     ({ isHousekeeping, protocol }) => !isHousekeeping && protocol !== "tcp",
   );
@@ -141,11 +147,15 @@ function findingOf({ invariant, summary, calls }: Failure, { secrets }: TrialCon
   const { source } = shown.findLast(({ answer }) => answer?.isError === true) ?? shown.at(-1) ?? {};
   return {
     invariant,
+    rule,
     summary,
     cause: START,
     ...(source && { source: { file: source.file, line: source.line } }),
     steps: stepLines(shown, ({ from }) => from),
-    notes: [REPAIR, `To accept it, add to the machine file: partialFailures: { accept: ["${START}"] }.`],
+    notes: [
+      `Usual repairs: ${startRepairOf(made.map(({ protocol }) => protocol))}.`,
+      `To accept it, add to the machine file: partialFailures: { accept: ["${START}"] }.`,
+    ],
     operations: [],
   };
 }

@@ -1,0 +1,56 @@
+/** The usual repairs of each kind of partial failure, in the terms of the stores that the request uses. */
+import type { CallProtocol } from "../../../engine/contract/call.ts";
+import type { Kind } from "./rules.ts";
+
+const OUTBOX =
+  "store the work in the same transaction (an outbox), and let a worker repeat it until it is done";
+
+export const PROVIDER_REPAIR =
+  "store the intent first, call the provider with an idempotency key, and let a worker finish or undo what stays pending";
+
+/** @param protocols of the calls of the trial */
+export function repairOf(kind: Kind, protocols: readonly CallProtocol[]): string {
+  const isSql = protocols.includes("postgres") || protocols.includes("mysql");
+  const store = isSql ? "sql" : (["mongodb", "redis"] as const).find((each) => protocols.includes(each));
+  const atomic = {
+    sql: "one transaction for all writes",
+    mongodb: "one document or one `session.withTransaction` for all writes",
+    redis: "one script or one `MULTI` for all writes",
+    other: "one transaction for all writes, or one file that a rename replaces",
+  }[store ?? "other"];
+  const once =
+    store === "redis"
+      ? "with `SET NX` in the same script as its effect"
+      : "under a unique index in the same transaction as its effect";
+  const rollback = protocols.includes("postgres")
+    ? " PostgreSQL rolls a transaction back after an error, also if the program has caught it."
+    : "";
+  return {
+    crash:
+      "catch the error of the call, also in work that nobody awaits, and listen for `error` on pools and their clients",
+    hang: "answer on every path, also in the `catch`, and release the connection in a `finally`",
+    unreadable: `${atomic}, and release or replace the connection after an error`,
+    stale: "a TTL on the cached value",
+    "early-job": "hand work over only after the commit, or store it in the same transaction (an outbox)",
+    unseen: "answer only after the commit",
+    lost: `answer only after the commit, and pass errors on.${rollback} For later work: ${OUTBOX}`,
+    incomplete: `${atomic}, and pass errors on; or ${OUTBOX}`,
+    twice: `store the id of the event, job or request ${once}, and send providers the same idempotency key with each attempt`,
+    stuck: "take keys and locks in the same transaction as the work, or let them expire",
+    "half-done": atomic,
+    repaired: atomic,
+    "wrong-order":
+      "store the time or version of the last event, and ignore older ones; or fetch the present state from the sender",
+  }[kind];
+}
+
+export function startRepairOf(protocols: readonly CallProtocol[]): string {
+  const locks: Partial<Record<CallProtocol, string>> = {
+    postgres: "pg_advisory_lock",
+    mysql: "GET_LOCK",
+    mongodb: "a document with a fixed _id",
+    redis: "SET NX",
+  };
+  const [, lock] = Object.entries(locks).find(([each]) => protocols.includes(each as CallProtocol)) ?? [];
+  return `migrate and seed in one step before the replicas start, or under a lock that the others wait for${lock === undefined ? "" : ` (${lock})`}`;
+}

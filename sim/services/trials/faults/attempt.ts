@@ -1,0 +1,54 @@
+/** What is known of a request that has met a fault. The rules read nothing else. */
+import type { TrialPair } from "../../../engine/contract/trials.ts";
+import { OTHER_ROUTE_HEADER } from "../../backends/store-access.ts";
+import type { LiveCall } from "../../calls/live-call.ts";
+import { type Answer, answersOf, type Observation } from "../observation.ts";
+import type { EffectDiff } from "./effect-diff.ts";
+import type { Fault } from "./points.ts";
+
+/** A trial at one moment, compared with its controls. */
+export interface Stage {
+  readonly seen: Observation;
+  readonly diff: EffectDiff;
+}
+
+export interface Attempt {
+  /** Null for a request that comes twice, or too early, without any fault. */
+  readonly fault: Fault | null;
+  readonly hit: LiveCall | null;
+  readonly hitsProvider: boolean;
+  readonly identity: TrialPair["identity"];
+  /** A later event has come before an earlier one. */
+  readonly isReordered: boolean;
+  readonly isAcknowledged: boolean;
+  /** Whether a read that works without the fault fails. */
+  readonly isUnreadable: boolean;
+  /** Whether any read shows the whole effect. */
+  readonly isObservable: boolean;
+  readonly first: Stage;
+  readonly retry: Stage | null;
+  /** How long the system had to settle. */
+  readonly waitedMs: number;
+  /** The service itself does without the next step after the fault. Unknown until a rule asks for it. */
+  readonly isRestOptional?: boolean;
+  /** Only its path says that the request may be delivered again. */
+  readonly isAssumed?: boolean;
+}
+
+export const lastAnswerOf = ({ seen }: Stage): Answer => answersOf(seen).at(-1) as Answer;
+
+/** Such as a session that a restart has ended. */
+export const isTurnedAway = ({ status }: Answer): boolean => [401, 403, 429].includes(status);
+
+export const hasAllTables = ({ missing, extra }: EffectDiff): boolean =>
+  missing.every((row) => extra.some(({ table }) => table === row.table));
+
+/** A request that only a fault brings about, and that a stand-in has refused, or has answered without knowing. */
+export function missingRouteIn({ calls }: Observation): string | undefined {
+  const isUnknown = ({ request, answer }: LiveCall): boolean =>
+    answer?.status === "404"
+      ? answer.summary.includes("there is no route")
+      : answer?.headers?.[OTHER_ROUTE_HEADER] !== undefined && request.access?.writes.length === 0;
+  const call = calls.find(isUnknown);
+  return call && `${call.request.kind} to ${call.to}`;
+}

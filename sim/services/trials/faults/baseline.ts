@@ -1,0 +1,236 @@
+/** What a request does without a fault, and what its service does without. Trials are compared with it. */
+import type { PlanOperation } from "../../../engine/contract/plan.ts";
+import type { TrialPair } from "../../../engine/contract/trials.ts";
+import type { LiveCall } from "../../calls/live-call.ts";
+import { type Answer, hasFailed, type Observation } from "../observation.ts";
+import { isSamePair } from "../settings.ts";
+import type { TrialContext } from "../trial-context.ts";
+import type { Stage } from "./attempt.ts";
+import { type Controls, diffOf, readDifference } from "./effect-diff.ts";
+import { isAcknowledged } from "./failure-marks.ts";
+import { OpenTrial } from "./open-trial.ts";
+import {
+  arm,
+  type ArmedFault,
+  breaksSomething,
+  FAULTS,
+  type Fault,
+  isSamePoint,
+  type Point,
+  pointsOf,
+} from "./points.ts";
+import { callsTo, ordersQuantity } from "./provider-calls.ts";
+
+/** A restart, a new connection and a first retry are over by then. */
+const RECOVERY_MS = 3000;
+
+/** A trial without faults, after a short wait and after a long one. */
+interface Control {
+  readonly soon: Observation;
+  readonly late: Observation;
+}
+
+export interface LongControls {
+  readonly all: Control;
+  readonly none: Control;
+}
+
+interface Moment {
+  readonly long?: LongControls | undefined;
+  readonly fault?: Fault | null;
+  readonly isRetry?: boolean;
+  /** The same reads at once after a request without the fault. */
+  readonly calm?: Observation | null;
+}
+
+export class Baseline {
+  readonly pair: TrialPair;
+  readonly requests: readonly [PlanOperation, PlanOperation];
+  readonly reads: readonly PlanOperation[];
+  readonly soonMs: number;
+  points: readonly Point[] = [];
+  private readonly context: TrialContext;
+  /** Of the machine file, and those that are seen to be. */
+  private readonly critical: string[];
+  private all!: Observation;
+  private none!: Observation;
+  private answers: readonly Answer[] = [];
+  private steps: readonly Observation[] | null = null;
+  /** By the length of the long wait. */
+  private readonly controls = new Map<number, LongControls>();
+
+  constructor(context: TrialContext, pair: TrialPair, critical: readonly string[] = []) {
+    this.context = context;
+    this.pair = pair;
+    this.critical = [...critical];
+    this.requests = [context.requestOf(pair.requests[0]), context.requestOf(pair.requests[1])];
+    this.reads = pair.reads.map(context.requestOf);
+    this.soonMs = pair.settleMs + RECOVERY_MS;
+  }
+
+  /** Runs the request without a fault, twice, to learn what differs anyway. False if it is refused, or does not repeat. */
+  async prepare(): Promise<boolean> {
+    const { variation, runner, isIgnored } = this.context;
+    const [all, again] = [await this.control(true), await this.control(true)];
+    const [none, idle] = [await this.control(false), await this.control(false)];
+    variation.learn(all.soon, again.soon);
+    variation.learn(none.soon, idle.soon);
+    [this.all, this.none] = [all.soon, none.soon];
+    const isSound = ({ soon }: Control): boolean =>
+      soon.crash === null && soon.answers[0]?.isAccepted === true;
+    const { extent, unlikeAll } = this.stageOf(again.soon).diff;
+    const isRemembered = unlikeAll !== null && this.pair.restarts !== true;
+    if (!isSound(all) || !isSound(again) || extent !== "all" || isRemembered) {
+      runner.requireRestart();
+      return false;
+    }
+    const others = pointsOf(runner.site, again.soon, isIgnored);
+    this.points = pointsOf(runner.site, all.soon, isIgnored).filter(({ at }) =>
+      others.some((other) => isSamePoint(other.at, at)),
+    );
+    this.answers = [all, again].map(({ soon }) => soon.answers[0] as Answer);
+    await this.learnCritical();
+    return true;
+  }
+
+  /** Whether any read shows the whole effect. */
+  get isObservable(): boolean {
+    return this.stageOf(this.all).diff.unlikeNone !== null;
+  }
+
+  isAcknowledged(answer: Answer): boolean {
+    return isAcknowledged(answer, this.answers);
+  }
+
+  isUnreadable({ reads }: Observation): boolean {
+    const usual = [...this.all.reads, ...this.none.reads].filter(hasFailed);
+    return reads.some((read) => hasFailed(read) && !usual.some(({ request }) => request === read.request));
+  }
+
+  /** A call with a quantity must be exact, unless the request ends as usual while the provider refuses that call. */
+  private async learnCritical(): Promise<void> {
+    const { site } = this.context.runner;
+    const rows = this.stageOf(this.all).diff.rows.filter(
+      (row) => row.isOutside && !row.isCritical && ordersQuantity(row, this.all),
+    );
+    for (const table of new Set(rows.map((row) => row.table))) {
+      const [usual] = callsTo(table, this.all) as [LiveCall];
+      const isOptional = await this.during(false, async (trial) => {
+        const stop = site.calls.listen(({ from, to, request }, isAnswer, message) => {
+          if (isAnswer || message === undefined || to !== usual.to || request.kind !== usual.request.kind)
+            return;
+          site.driver.inject("fail", request.kind, { machine: from, message, untilUs: site.nowUs() });
+        });
+        const answer = await trial.ask(this.requests[0]);
+        await trial.settle(this.soonMs);
+        stop();
+        const { missing, unlikeAll } = this.stageOf(await trial.look(this.reads)).diff;
+        return (
+          this.isAcknowledged(answer) && unlikeAll === null && missing.every(({ isOutside }) => isOutside)
+        );
+      });
+      // It may still be retrying, or have opened a circuit breaker.
+      this.context.runner.requireRestart();
+      if (!isOptional) this.critical.push(table);
+    }
+  }
+
+  /** `pending` is no mark of a failure, if the request passes through it anyway. @returns false if they were known */
+  async learnSteps(): Promise<boolean> {
+    if (this.steps !== null) return false;
+    const stepThrough = (isFresh: boolean): Promise<Observation[]> =>
+      this.during(isFresh, (trial) => trial.stepThrough(this.requests[0], this.soonMs));
+    const steps = await stepThrough(false);
+    this.steps = steps[0]?.answers[0]?.isAccepted === true ? steps : await stepThrough(true);
+    return true;
+  }
+
+  /** In a long time, periodic jobs change things too. */
+  async longControls(longMs: number, isFresh: boolean): Promise<LongControls> {
+    if (!this.controls.has(longMs)) {
+      const [all, none] = [
+        await this.control(true, longMs, isFresh),
+        await this.control(false, longMs, isFresh),
+      ];
+      this.context.variation.learn(this.all, all.soon);
+      this.controls.set(longMs, { all, none });
+    }
+    return this.controls.get(longMs) as LongControls;
+  }
+
+  /** Whether the service itself does without the rest: it does not wait for the next step, or answers with success if that fails. */
+  async isRestOptional(point: Point, fault: Fault): Promise<boolean> {
+    const from = this.points.indexOf(point) + Number(FAULTS[fault].hitsAnswer);
+    const next = this.points.slice(from).find(({ isDurable }) => isDurable);
+    if (next === undefined || next.at.isLate) return next !== undefined;
+    return this.during(false, async (trial) => {
+      let armed: ArmedFault | undefined;
+      const answer = await trial.ask(this.requests[0], (operation) => {
+        armed = arm(
+          this.context.runner.site,
+          operation,
+          next.at,
+          next.faults.includes("error") ? "error" : "lost-request",
+        );
+      });
+      await trial.settle(this.soonMs);
+      armed?.disarm();
+      const { extent } = this.stageOf(await trial.look([])).diff;
+      return answer.isAccepted && extent !== "all";
+    });
+  }
+
+  stageOf(seen: Observation, { long, fault = null, isRetry = false, calm = null }: Moment = {}): Stage {
+    const { variation, runner } = this.context;
+    const moment = isRetry ? "soon" : "late";
+    const controls: Controls = {
+      all: variation.outcomeOf(long?.all[moment] ?? this.all),
+      none: variation.outcomeOf(long?.none.late ?? this.none),
+      beside: variation.outcomeOf(long?.none[moment] ?? this.none),
+      steps: (this.steps ?? []).map((step) => variation.outcomeOf(step)),
+    };
+    const outcome = variation.outcomeOf(seen);
+    const diff = diffOf(outcome, controls, {
+      isProvider: (machine) => runner.site.roleOf(machine) === "provider",
+      isCritical: (table) => this.critical.some((each) => isSamePair(each, table)),
+      hasFault: breaksSomething(fault),
+      isControlInDoubt: fault === "slow-worker" && long !== undefined,
+    });
+    // A write that a calm run does not show at once is not meant to be seen at once.
+    const isMeant = calm === null || readDifference(variation.outcomeOf(calm), controls.all) === null;
+    return { seen, diff: isMeant ? diff : { ...diff, unlikeAll: null } };
+  }
+
+  async control(sends: boolean, longMs = 0, isFresh = false, slowCommit?: Point): Promise<Control> {
+    const control = await this.during(isFresh, async (trial) => {
+      for (const request of sends ? new Set(this.requests) : []) {
+        let armed: ArmedFault | undefined;
+        await trial.ask(request, (operation) => {
+          armed = slowCommit && arm(this.context.runner.site, operation, slowCommit.at, "slow-commit");
+        });
+        await trial.settle(this.soonMs);
+        armed?.disarm();
+      }
+      if (!sends) await trial.settle(this.soonMs);
+      const soon = await trial.look(this.reads);
+      if (longMs === 0) return { soon, late: soon };
+      await trial.settle(Math.max(0, longMs - this.soonMs));
+      return { soon, late: await trial.look(this.reads) };
+    });
+    // A token of the setup may have expired during the long waits.
+    const hasExpired = longMs > 0 && !isFresh && control.soon.answers[0]?.isAccepted === false;
+    return hasExpired ? this.control(sends, longMs, true, slowCommit) : control;
+  }
+
+  async during<T>(isFresh: boolean, work: (trial: OpenTrial) => Promise<T>): Promise<T> {
+    const { runner, requestOf } = this.context;
+    if (isFresh) runner.requireRestart();
+    await runner.enter(this.pair.before.map(requestOf));
+    const trial = new OpenTrial(runner);
+    const result = await work(trial);
+    runner.site.calls.traceSources(false);
+    await trial.end();
+    if (this.pair.restarts === true) runner.requireRestart();
+    return result;
+  }
+}

@@ -1,0 +1,80 @@
+/** What a row is for, as far as its values and the traffic of its request show. */
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
+import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
+import type { Effect } from "../../effects/effect.ts";
+import { jsonOrText } from "../../effects/store.ts";
+import { renamed } from "../aliases.ts";
+import { answersOf, type Observation } from "../observation.ts";
+import { isTime, leavesOf, type RowChange } from "../outcome.ts";
+
+/** A lease or a delay of a job is shorter. */
+const LIFETIME_MS_MIN = 120_000;
+const SECRET = /^[\w.+/=-]{16,}$/;
+
+const valuesOf = (value: unknown): unknown[] => leavesOf(value).map(([, leaf]) => leaf);
+const keysOf = ({ row, keyFields }: Effect): unknown[] => keyFields.flatMap((name) => valuesOf(row[name]));
+
+function msOf(time: unknown): number {
+  const number = Number(time);
+  if (Number.isNaN(number)) return Date.parse(`${String(time).slice(0, 16).replace(" ", "T")}Z`);
+  return number * 1000 < 2 * WALL_START_MS ? number * 1000 : number;
+}
+
+/**
+ * The tables of sessions and tokens, which the next login or mail replaces. Their rows expire, or hold a secret that the client gets or
+ * presents.
+ *
+ * @param seen the request without a fault
+ */
+export function credentialTables(seen: Observation): Set<string> {
+  const { calls, effects, aliases } = seen;
+  const nowMs = WALL_START_MS + (calls.at(-1)?.sentAt.timeUs ?? 0) / 1000;
+  const own = calls.filter(({ from }) => from === CLIENTS);
+  const textOf = (value: unknown): string => JSON.stringify(renamed(value, aliases));
+  const given = textOf(own.map(({ request }) => request.summary));
+  const inHeaders = textOf(
+    own.map(({ request, answer }) => [request.headers, answer?.headers?.["set-cookie"]]),
+  );
+  const mails = effects.filter(({ table, keyFields }) => table === "mails" && keyFields.length === 0);
+  const inBodies = JSON.stringify([answersOf(seen).map(({ body }) => body), mails]);
+  const ids = new Set(effects.filter(({ keyFields }) => /^_?id$/.test(keyFields.join())).flatMap(keysOf));
+  const isSecret = (value: unknown): boolean =>
+    typeof value === "string" &&
+    SECRET.test(value) &&
+    !given.includes(value) &&
+    (inHeaders.includes(value) || (inBodies.includes(value) && !ids.has(value)));
+  const expires = (value: unknown): boolean => isTime(value) && msOf(value) > nowMs + LIFETIME_MS_MIN;
+  return new Set(
+    effects
+      .filter(({ row }) => valuesOf(row).some((value) => expires(value) || isSecret(value)))
+      .map(({ table }) => table),
+  );
+}
+
+/** The tables of what a request deletes together with its parts: other deleted rows refer to it, and it to none of them. */
+export function ownerTables({ effects }: Observation): Set<string> {
+  const deleted = effects.filter(({ count }) => count < 0);
+  function refersTo({ row, keyFields }: Effect, other: Effect): boolean {
+    const fields = Object.entries(row).filter(([name]) => name !== keyFields.join());
+    const values = valuesOf(fields.map(([, value]) => value));
+    return other.keyFields.length === 1 && keysOf(other).some((key) => values.includes(key));
+  }
+  const isPartOf = (part: Effect, owner: Effect): boolean =>
+    part.table !== owner.table && refersTo(part, owner) && !refersTo(owner, part);
+  return new Set(
+    deleted.filter((owner) => deleted.some((part) => isPartOf(part, owner))).map(({ table }) => table),
+  );
+}
+
+/** It notes only when something was used, as "last seen" does: a time, beside ids and addresses, and nothing of the request's body. */
+export function isTimestamp({ before, after }: RowChange, seen: Observation): boolean {
+  const changed = [...(after ?? [])].filter(([name, value]) => before?.get(name) !== value);
+  const sent = seen.calls
+    .filter(({ from }) => from === CLIENTS)
+    .flatMap(({ request }) => valuesOf(jsonOrText(request.body ?? "")));
+  const isIncidental = (value: string): boolean =>
+    value === "a time" ||
+    (!sent.some((each) => JSON.stringify(each) === value) &&
+      (before === null ? /\d|^(?:new|null)$/.test(value) : /^"[\da-f:]*(?:\d+\.){3}\d+"$/.test(value)));
+  return changed.some(([, value]) => value === "a time") && changed.every(([, value]) => isIncidental(value));
+}

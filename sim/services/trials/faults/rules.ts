@@ -1,0 +1,262 @@
+/** The rules of partial failures, in the order in which they are tried. The manual lists them by these names. */
+import { answersOf, hasFailed, hasHung } from "../observation.ts";
+import { type Attempt, hasAllTables, isTurnedAway, lastAnswerOf, type Stage } from "./attempt.ts";
+import { changesNumber, type EffectDiff, type Left } from "./effect-diff.ts";
+import { endsProcess } from "./points.ts";
+
+/** Chooses the words of a finding. */
+export type Kind =
+  | "crash"
+  | "hang"
+  | "unreadable"
+  | "stale"
+  | "unseen"
+  | "early-job"
+  | "lost"
+  | "incomplete"
+  | "twice"
+  | "stuck"
+  | "half-done"
+  | "repaired"
+  | "wrong-order";
+
+/** @returns the moment that shows a situation, if the attempt is in it */
+type Finder = (attempt: Attempt) => Stage | null | false;
+
+interface Rule {
+  readonly kind: Kind;
+  readonly find: Finder;
+}
+
+function rule(kind: Kind, situation: Finder, holds?: (diff: EffectDiff, attempt: Attempt) => boolean): Rule {
+  return {
+    kind,
+    find(attempt) {
+      const stage = situation(attempt);
+      return stage && (holds?.(stage.diff, attempt) ?? true) && stage;
+    },
+  };
+}
+
+const hasCritical = (rows: readonly Left[]): boolean => rows.some(({ isCritical }) => isCritical);
+const storedOf = (rows: readonly Left[]): Left[] => rows.filter(({ isOutside }) => !isOutside);
+const changesOldRow = (rows: readonly Left[]): boolean => rows.some(({ before }) => before !== null);
+/** Reads show something of the effect, and not all. */
+const isVisible = ({ unlikeAll, unlikeNone }: EffectDiff): boolean =>
+  unlikeAll !== null && unlikeNone !== null;
+/** The service was up to see a call to a provider fail. */
+const hasSeenProviderFail = ({ hitsProvider, fault }: Attempt): boolean =>
+  hitsProvider && fault !== null && !endsProcess(fault);
+const isFinished = (retry: Stage): boolean => lastAnswerOf(retry).isAccepted && hasAllTables(retry.diff);
+
+// The situations.
+
+const last: Finder = ({ first, retry }) => retry ?? first;
+const readAtOnce: Finder = ({ fault, isAcknowledged, first }) =>
+  fault === "slow-commit" && isAcknowledged && first;
+/** Here the run without the fault is the one that goes wrong. */
+const workerHeld: Finder = ({ fault, isAcknowledged, first }) =>
+  fault === "slow-worker" && isAcknowledged && first;
+const reordered: Finder = ({ isReordered, first }) => isReordered && first.diff.extent !== "more" && first;
+/** All other situations are within this one. */
+const ordinary: Finder = (attempt) =>
+  attempt.fault !== "slow-commit" && !workerHeld(attempt) && !reordered(attempt) && attempt.first;
+
+/** The client has retried, and the first attempt had left so much. */
+const retriedAfter = (extent: EffectDiff["extent"], attempt: Attempt): Stage | null | false =>
+  ordinary(attempt) && attempt.first.diff.extent === extent && attempt.retry;
+
+const doubled: Finder = (attempt) => {
+  const { first, retry, identity } = attempt;
+  if (!ordinary(attempt)) return null;
+  if (first.diff.extent === "more") return first;
+  if (retry?.diff.extent !== "more") return null;
+  const { extent } = first.diff;
+  if (extent === "none" && lastAnswerOf(retry).isAccepted) return retry;
+  // Without a key or an event, a retry is a new request.
+  const isShown =
+    extent === "partial" && isFinished(retry) && !isVisible(first.diff) && retry.diff.unlikeAll !== null;
+  return identity !== undefined && (extent === "all" || hasCritical(retry.diff.doubled) || isShown) && retry;
+};
+
+/** The client was told of a success, at once or by a retry that has begun from nothing. */
+const acknowledged: Finder = (attempt) => {
+  if (!ordinary(attempt) || doubled(attempt)) return null;
+  if (attempt.retry === null) return attempt.isAcknowledged && attempt.first;
+  const retry = retriedAfter("none", attempt);
+  // Other values in the same rows come of another timing, not of the fault.
+  return retry && lastAnswerOf(retry).isAccepted && !hasAllTables(retry.diff) && retry;
+};
+
+const acknowledgedWith =
+  (...extents: EffectDiff["extent"][]): Finder =>
+  (attempt) => {
+    const stage = acknowledged(attempt);
+    return stage && extents.includes(stage.diff.extent) && stage;
+  };
+
+/** A part is left until the retry, which makes it whole. A client with a key is meant to retry. */
+const repaired: Finder = (attempt) => {
+  const { first, identity } = attempt;
+  const retry = retriedAfter("partial", attempt);
+  return (
+    retry && retry.diff.extent === "all" && identity === undefined && !lastAnswerOf(first).isAccepted && first
+  );
+};
+
+/** The first attempt has left so much, and the retry has not made it whole. */
+const unrepaired =
+  (extent: EffectDiff["extent"]): Finder =>
+  (attempt) => {
+    const retry = retriedAfter(extent, attempt);
+    return retry && retry.diff.extent !== "all" && !doubled(attempt) && attempt.first;
+  };
+const halfDone = unrepaired("partial");
+
+/** Nothing can bring about the rest any more. */
+const abandoned: Finder = (attempt) => !isFinished(attempt.retry ?? attempt.first) && halfDone(attempt);
+const retryOf = ({ retry }: Attempt) => lastAnswerOf(retry as Stage);
+
+// What makes them harmful.
+
+/** The service took a call for failed that the provider has carried out. */
+function isChargedInVain({ rows }: EffectDiff, attempt: Attempt): boolean {
+  const { calls, effects } = attempt.first.seen;
+  const isDone = attempt.hitsProvider && (attempt.fault === "lost-answer" || attempt.fault === "slow");
+  const unanswered = new Set(calls.filter(({ end }) => end?.fate !== "answered").map(({ to }) => to));
+  const critical = new Set(rows.filter(({ isCritical }) => isCritical).map(({ table }) => table));
+  return isDone && effects.some(({ machine, table }) => critical.has(table) && unanswered.has(machine));
+}
+
+/** A stock or a balance stays as if the request had not failed. */
+const lacksCompensation = ({ rows, extra, unlikeNone }: EffectDiff): boolean =>
+  unlikeNone !== null && rows.some((row) => changesNumber(row) && !extra.includes(row));
+
+/** It has stored what it could without the provider, such as a link without its preview. */
+const isDegraded = ({ rows, missing, extra }: EffectDiff, attempt: Attempt): boolean =>
+  attempt.retry === null &&
+  hasSeenProviderFail(attempt) &&
+  extra.length > 0 &&
+  !hasCritical(rows) &&
+  missing.every(({ table, isOutside }) => isOutside || extra.some((row) => row.table === table));
+
+/** The next login brings a token, and a notification that a crash has taken does no harm. */
+function lacksNeededRow({ missing }: EffectDiff, attempt: Attempt): boolean {
+  const isReported = hasSeenProviderFail(attempt) && hasFailed(lastAnswerOf(attempt.first));
+  return missing.some(
+    ({ after, isOutside, isCredential }) => after !== null && (isOutside ? isReported : !isCredential),
+  );
+}
+
+/** What was to be deleted is still there, without its parts. Parts without their owner are only leftovers. */
+function isHalfDeleted({ rows, missing }: EffectDiff, attempt: Attempt): boolean {
+  const answer = retryOf(attempt);
+  const left = storedOf(missing).filter(({ after, isCredential }) => after === null && !isCredential);
+  // A client that has lost only its session logs in again.
+  const hasLostData = rows.some(({ after, isCredential }) => after === null && !isCredential);
+  const hasWayBack = answer.isAccepted || (isTurnedAway(answer) && !hasLostData);
+  return !hasWayBack && left.some(({ isOwner }) => isOwner || hasFailed(answer));
+}
+
+const either =
+  (...situations: Finder[]): Finder =>
+  (attempt) =>
+    situations.map((situation) => situation(attempt)).find(Boolean) ?? null;
+
+export const FAILURES = {
+  crash: rule("crash", last, (_, { first, retry }) => (retry ?? first).seen.crash !== null),
+  hang: rule("hang", last, (_, { first, retry }) => answersOf((retry ?? first).seen).some(hasHung)),
+  "own-write-unseen": rule(
+    "unseen",
+    readAtOnce,
+    ({ unlikeAll, unlikeNone }) =>
+      unlikeAll !== null && (unlikeNone === null || unlikeAll.read.status === 404),
+  ),
+  "job-before-commit": rule(
+    "early-job",
+    workerHeld,
+    ({ extent, unlikeAll, extra }) =>
+      extent !== "all" && (unlikeAll !== null || extra.some(({ isOutside }) => isOutside)),
+  ),
+  "older-event-wins": rule(
+    "wrong-order",
+    reordered,
+    ({ extent, unlikeAll, extra }, { isObservable }) =>
+      extent !== "all" && (unlikeAll !== null || (!isObservable && changesOldRow(extra))),
+  ),
+  "paid-twice": rule("twice", doubled, (diff) => hasCritical(diff.doubled)),
+  // After a fault, a mail or a notification can only be sent at least once or at most once.
+  "sent-twice": rule(
+    "twice",
+    doubled,
+    (diff, { fault }) =>
+      (fault === null || fault === "webhook-twice") && diff.doubled.some(({ isOutside }) => isOutside),
+  ),
+  "stored-twice": rule("twice", doubled, (diff, { isObservable, identity }) => {
+    const stored = storedOf(diff.doubled);
+    return (
+      (changesOldRow(stored) && (!isObservable || stored.length > 1)) ||
+      (stored.length > 0 && (diff.unlikeAll !== null || (!isObservable && identity === "key")))
+    );
+  }),
+  "acknowledged-but-lost": rule(
+    "lost",
+    acknowledgedWith("none"),
+    ({ missing }, { isObservable }) => isObservable || !missing.every(({ isTimestamp }) => isTimestamp),
+  ),
+  "acknowledged-in-part": rule(
+    "incomplete",
+    acknowledgedWith("partial"),
+    (diff, attempt) =>
+      !isDegraded(diff, attempt) &&
+      (hasCritical(diff.missing) ||
+        (diff.unlikeAll !== null && storedOf([...diff.missing, ...diff.extra]).length > 0)),
+  ),
+  "paid-but-failed": rule(
+    "half-done",
+    either(acknowledgedWith("recorded"), unrepaired("recorded")),
+    (diff, attempt) =>
+      acknowledged(attempt)
+        ? attempt.retry === null && isChargedInVain(diff, attempt)
+        : hasCritical(diff.rows),
+  ),
+  "not-compensated": rule(
+    "half-done",
+    either(acknowledgedWith("recorded"), unrepaired("recorded")),
+    (diff, attempt) => lacksCompensation(diff) && (!acknowledged(attempt) || hasCritical(diff.missing)),
+  ),
+  "retry-refused": rule(
+    "stuck",
+    (attempt) => unrepaired("none")(attempt) && attempt.retry,
+    (_, attempt) => !retryOf(attempt).isAccepted && !isTurnedAway(retryOf(attempt)),
+  ),
+  // Nothing obliges the client to retry. New rows, such as the tags of an article, take nothing away.
+  "wrong-until-retried": rule("repaired", repaired, (diff) => isVisible(diff) && changesOldRow(diff.rows)),
+  "part-visible": rule("half-done", halfDone, isVisible),
+  "paid-in-part": rule("half-done", halfDone, ({ rows, missing }, { retry }) =>
+    hasCritical(retry !== null && isFinished(retry) ? retry.diff.doubled : [...rows, ...missing]),
+  ),
+  "half-deleted": rule("half-done", abandoned, isHalfDeleted),
+  "rest-never-comes": rule(
+    "half-done",
+    abandoned,
+    (diff, attempt) =>
+      !isTurnedAway(retryOf(attempt)) &&
+      (diff.unlikeAll !== null || (lacksNeededRow(diff, attempt) && attempt.isRestOptional !== true)),
+  ),
+  "reads-fail": rule("unreadable", ordinary, (_, { isUnreadable }) => isUnreadable),
+} satisfies Record<string, Rule>;
+
+/** The same situations, where no client is seen to come to harm. */
+export const WARNINGS = {
+  "early-job-unseen": rule("early-job", workerHeld, ({ extent }) => extent !== "all"),
+  "older-event-unseen": rule("wrong-order", reordered, ({ extent }) => extent !== "all"),
+  "repeat-unseen": rule("twice", doubled),
+  "stale-read": rule("stale", acknowledgedWith("all"), ({ unlikeAll }) => unlikeAll !== null),
+  "timestamp-lost": rule("lost", acknowledgedWith("none")),
+  "optional-part-lost": rule("incomplete", acknowledgedWith("partial")),
+  "left-until-retried": rule("repaired", repaired),
+  leftover: rule("half-done", halfDone),
+} satisfies Record<string, Rule>;
+
+export type RuleName = keyof typeof FAILURES | keyof typeof WARNINGS;

@@ -1,0 +1,116 @@
+/** What the search for partial failures concludes from values and traffic, under names that mean nothing. */
+import { expect, test } from "vitest";
+import type { Data } from "../../../sim/engine/contract/history.ts";
+import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
+import { repairOf, startRepairOf } from "../../../sim/services/trials/faults/advice.ts";
+import { isAcknowledged } from "../../../sim/services/trials/faults/failure-marks.ts";
+import { ordersQuantity } from "../../../sim/services/trials/faults/provider-calls.ts";
+import { deliveryOf, eventIdIn, passesOn } from "../../../sim/services/trials/faults/repeats.ts";
+import { Variation } from "../../../sim/services/trials/outcome.ts";
+import { defined } from "../../support/defined.ts";
+import { added, answer, httpCall, NOW, seen, sent } from "./fault-trials.ts";
+
+const FORM = { "content-type": "application/x-www-form-urlencoded" };
+const LINK = "https://pay.example/s/1234";
+
+test.each<[string, boolean, Data, { answer?: Data; headers?: typeof FORM; path?: string; told?: Data }?]>([
+  ["a number", true, { z: 900 }],
+  ["a number in a list", true, { z: [{ y: "a", x: 2 }] }],
+  ["a decimal in a text", true, { z: "9.00" }],
+  ["a number in a form", true, { z: "900" }, { headers: FORM }],
+  [
+    "an answer that repeats it",
+    true,
+    { z: 900 },
+    { answer: { id: 5, z: 900, y: 0, t: Date.parse(NOW) / 1000 } },
+  ],
+  ["a link that the client does not get", true, { z: 900 }, { answer: { u: LINK } }],
+  ["a confirmed intent", true, { z: 900, confirm: true }, { path: "/v1/payment_intents" }],
+  ["an intent", false, { z: 900 }, { path: "/v1/payment_intents" }],
+  ["only texts", false, { z: "+15550100", y: "10115" }],
+  ["an id, a time and a zero", false, { zId: 7, t: Date.parse(NOW), y: 0 }],
+  ["an answer with a price", false, { z: 900 }, { answer: { y: 171 } }],
+  ["a link for the client", false, { z: 900 }, { answer: { u: LINK }, told: { v: LINK } }],
+])("a call with %s orders a quantity: %s", (_, expected, body, { path = "/q", told = {}, ...more } = {}) => {
+  const trial = seen([sent(path, body)], {
+    calls: [httpCall(path, { body, ...more })],
+    answers: [answer(200, told)],
+  });
+  const [row] = new Variation(() => true).outcomeOf(trial).rows;
+  expect(ordersQuantity(defined(row), trial)).toBe(expected);
+});
+
+test.each<[Data, boolean]>([
+  [{ s: "zag", n: "N-9", r: "c", b: true }, true],
+  [{ s: null, t: NOW, again: true }, true],
+  [{ s: "zog" }, false],
+  [{ e: "zog" }, false],
+  [{ b: false }, false],
+  [{ f: true }, false],
+])("the answer %j is a success: %s", (body, expected) => {
+  const usual = ["a", "b"].map((r) => answer(200, { s: "zag", n: "N-1", r, b: true, f: false }));
+  expect(isAcknowledged(answer(200, body), usual)).toBe(expected);
+});
+
+test("another status, or a redirect to another page, is no success", () => {
+  const redirect = (location: string) => answer(303, "", { output: { location } });
+  expect(isAcknowledged(answer(202), [answer(201)])).toBe(false);
+  expect(isAcknowledged(redirect("/z/2"), [redirect("/z/1")])).toBe(true);
+  expect(isAcknowledged(redirect("/y"), [redirect("/z/1")])).toBe(false);
+});
+
+test("a key is in use if it is stored, looked up or sent on, and not because of a log or a further query", () => {
+  const query = (summary: string) =>
+    ({
+      from: "api",
+      request: { protocol: "postgres", summary, access: { reads: ["z"], writes: [] } },
+    }) as unknown as LiveCall;
+  const headers = { "idempotency-key": "key-1" };
+  const own = httpCall("/z", { from: "clients", headers });
+  const uses = (table: string, ...calls: LiveCall[]) =>
+    passesOn(
+      "key-1",
+      seen([added(table, { k: "key-1" })], { calls: [own, ...calls] }),
+      (each) => each === "y",
+    );
+  expect([uses("z"), uses("y", query("select key-1")), uses("y", httpCall("/p", { headers }))]).toEqual([
+    true,
+    true,
+    true,
+  ]);
+  expect([uses("y"), uses("y", query("select 1")), uses("y", httpCall("/p", { body: headers }))]).toEqual([
+    false,
+    false,
+    false,
+  ]);
+});
+
+test("an event is known by its headers or its own id, and a path alone is an assumption", () => {
+  const trial = (path: string, more = {}, status = 200) =>
+    seen([], {
+      calls: [httpCall(path, { from: "clients", body: { id: "e1" }, ...more })],
+      answers: [answer(status)],
+    });
+  expect(deliveryOf(trial("/z", { headers: { "webhook-id": "1" } }), [], false)).toBe("seen");
+  expect(deliveryOf(trial("/z"), [trial("/z"), trial("/y", { method: "GET" })], true)).toBe("seen");
+  expect(deliveryOf(trial("/webhooks/z"), [], false)).toBe("assumed");
+  expect(deliveryOf(trial("/z"), [], false)).toBeNull();
+  expect(deliveryOf(trial("/z", {}, 201), [], true)).toBeNull();
+  expect(deliveryOf(trial("/z", { method: "PUT" }), [], true)).toBeNull();
+  expect(deliveryOf(trial("/z"), [trial("/z/:id", { method: "GET" })], true)).toBeNull();
+
+  const planned = (id: string) => ({ ...answer(200).request, input: { body: { id } } });
+  expect(eventIdIn(planned("e1"), trial("/z"))).toBe("e1");
+  expect(eventIdIn(planned("{{post-z-1/body/id}}"), trial("/z"))).toBeUndefined();
+});
+
+test("advice fits the database", () => {
+  expect(repairOf("lost", ["postgres"])).toContain("PostgreSQL");
+  expect(repairOf("lost", ["mysql"])).not.toContain("PostgreSQL");
+  expect(repairOf("half-done", ["redis", "mysql"])).toBe("one transaction for all writes");
+  expect(repairOf("half-done", ["redis", "mongodb"])).toContain("withTransaction");
+  expect(repairOf("half-done", ["redis"])).toContain("MULTI");
+  expect(repairOf("twice", ["redis"])).toContain("SET NX");
+  expect(startRepairOf(["redis", "mysql"])).toMatch(/\(GET_LOCK\)$/);
+  expect(startRepairOf(["http"])).toMatch(/wait for$/);
+});

@@ -1,0 +1,501 @@
+/** Each rule of the judge of partial failures, and what comes near it. No name of a table, a column or a status means anything. */
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { Secrets } from "../../../sim/engine/text/secrets.ts";
+import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
+import { causeOf } from "../../../sim/services/trials/faults/finding.ts";
+import { START_RULES } from "../../../sim/services/trials/faults/replicas.ts";
+import { FAILURES, type RuleName, WARNINGS } from "../../../sim/services/trials/faults/rules.ts";
+import { judge } from "../../../sim/services/trials/faults/verdict.ts";
+import { defined } from "../../support/defined.ts";
+import {
+  added,
+  answer,
+  attemptOf,
+  changed,
+  httpCall,
+  NOW,
+  removed,
+  sent,
+  type Story,
+  TOMORROW,
+} from "./fault-trials.ts";
+
+const [a, b] = [added("a", { id: 1, x: "ann" }), added("b", { id: 1, y: "bob" })];
+const a2 = added("a", { id: 2, x: "ann" });
+const [pay, payTwice, mail] = [sent("/p", { n: 9 }), sent("/p", { n: 9 }, 2), sent("/m")];
+const critical = ["POST /p"];
+const inState = (s: string, more = {}) => added("a", { id: 1, s, ...more });
+const number = (n: number) => changed("c", { n: 100 }, { n });
+const word = (s: string) => changed("c", { s: "zig" }, { s });
+const job = (row: object) => added("j", { id: 1, s: "zag", t: 1, e: null, ...row });
+const working = [[job({ s: "zig", t: 0 })]];
+const [owner, part] = [removed("o", { id: 7, x: "ann" }), removed("p", { id: 3, r: 7 })];
+const session = removed("s", { id: 4, r: 7, t: TOMORROW });
+const SECRET = "kq3Zr8vLw0pXn5Ty";
+const lostCall = { calls: [httpCall("/p", { fate: "lost" })] };
+const charged = httpCall("/p", { answer: { id: "ch_71" } });
+const refund = (body: Record<string, string>) => ({ calls: [charged, httpCall("/u", { body })] });
+
+const OK = { status: 200 };
+const REPEAT = { ...OK, fault: null, identity: "event" } as const;
+const PROVIDER = { hitsProvider: true, fault: "lost-answer" } as const;
+const halfDone = { whole: [a, b], left: [a], retry: [[a], 409] } as const;
+
+/** What happens, the rule that it breaks, and the trial. */
+const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
+  ["a process ends", "crash", { whole: [a], left: [a], more: { crash: "api ended" } }],
+  [
+    "no answer comes",
+    "hang",
+    { whole: [a], left: [], more: { answers: [answer(0, null, { isTimedOut: true })] } },
+  ],
+  [
+    "the connection breaks",
+    null,
+    { whole: [a], left: [], status: 0, isAcknowledged: false, retry: [[a], 200] },
+  ],
+  ["reads fail", "reads-fail", { whole: [a], left: [a], isUnreadable: true }],
+  ["reads fail beside a leftover", "reads-fail", { whole: [a, b], left: [a], ...OK, isUnreadable: true }],
+  ["an error follows the whole effect", null, { whole: [a, b], left: [a, b], shown: ["a"] }],
+
+  [
+    "a read at once shows nothing",
+    "own-write-unseen",
+    { whole: [a], left: [], ...OK, fault: "slow-commit", shown: ["a"] },
+  ],
+  [
+    "a read at once shows a part",
+    null,
+    { whole: [a, b], left: [a], ...OK, fault: "slow-commit", shown: ["a", "b"] },
+  ],
+  ["no read would show it", null, { whole: [a], left: [], ...OK, fault: "slow-commit" }],
+  ["a slow commit is refused", null, { whole: [a], left: [], fault: "slow-commit", shown: ["a"] }],
+
+  [
+    "only a slow worker updates",
+    "job-before-commit",
+    { whole: [inState("zig")], left: [inState("zag")], ...OK, fault: "slow-worker", shown: ["a"] },
+  ],
+  [
+    "only a slow worker inserts",
+    "job-before-commit",
+    { whole: [a], left: [a, b], ...OK, fault: "slow-worker", shown: ["b"] },
+  ],
+  [
+    "only a slow worker sends",
+    "job-before-commit",
+    { whole: [a], left: [a, mail], ...OK, fault: "slow-worker" },
+  ],
+  [
+    "no read shows the worker's row",
+    "early-job-unseen",
+    { whole: [a], left: [a, b], ...OK, fault: "slow-worker" },
+  ],
+  [
+    "either order does the work",
+    null,
+    { whole: [a, b], left: [a, b], ...OK, fault: "slow-worker", shown: ["b"] },
+  ],
+
+  [
+    "the older event is shown",
+    "older-event-wins",
+    { whole: word("zag"), left: word("zog"), ...REPEAT, isReordered: true, shown: ["c"] },
+  ],
+  [
+    "it is stored, and there is no read",
+    "older-event-wins",
+    { whole: word("zag"), left: word("zog"), ...REPEAT, isReordered: true },
+  ],
+  [
+    "reads show the later event",
+    "older-event-unseen",
+    { whole: [a, ...word("zag")], left: [a, ...word("zog")], ...REPEAT, isReordered: true, shown: ["a"] },
+  ],
+  [
+    "the order does not matter",
+    null,
+    { whole: word("zag"), left: word("zag"), ...REPEAT, isReordered: true, shown: ["c"] },
+  ],
+
+  ["a charge is repeated", "paid-twice", { whole: [pay], left: [payTwice], ...OK, critical }],
+  [
+    "it is repeated, and a failure is noted",
+    "paid-twice",
+    { whole: [pay, inState("zag")], left: [payTwice, inState("zog")], ...OK, critical },
+  ],
+  [
+    "a retry with its key charges again",
+    "paid-twice",
+    { whole: [pay, a], left: [pay], retry: [[payTwice, a], 200], identity: "key", critical },
+  ],
+  ["a mail is repeated after a fault", "repeat-unseen", { whole: [mail], left: [sent("/m", {}, 2)], ...OK }],
+  [
+    "each delivery sends a mail",
+    "sent-twice",
+    { whole: [mail], left: [mail], ...REPEAT, retry: [[sent("/m", {}, 2)], 200] },
+  ],
+  [
+    "each delivery adds a row",
+    "stored-twice",
+    { whole: [a], left: [a], ...REPEAT, retry: [[a, a2], 200], shown: ["a"] },
+  ],
+  [
+    "each delivery adds a row that no read shows",
+    "repeat-unseen",
+    { whole: [a], left: [a], ...REPEAT, retry: [[a, a2], 200] },
+  ],
+  [
+    "a key does not stop a second row",
+    "stored-twice",
+    { whole: [a], left: [a], ...REPEAT, identity: "key", retry: [[a, a2], 200] },
+  ],
+  [
+    "a second delivery does nothing",
+    null,
+    { whole: [a], left: [a], ...REPEAT, retry: [[a], 200], shown: ["a"] },
+  ],
+  [
+    "a retry without a key is a new request",
+    null,
+    { whole: [a], left: [a], retry: [[a, a2], 200], shown: ["a"] },
+  ],
+  ["a balance grows twice", "stored-twice", { whole: number(110), left: number(120), ...OK }],
+  ["a counter grows twice", "stored-twice", { whole: number(101), left: number(102), ...OK, shown: ["c"] }],
+  [
+    "a second row has the next number",
+    "stored-twice",
+    { whole: [inState("N-1")], left: [inState("N-1"), added("a", { id: 2, s: "N-2" })], ...OK, shown: ["a"] },
+  ],
+  [
+    "a worker counts its attempts, and notes the error",
+    null,
+    {
+      whole: [job({}), pay],
+      steps: working,
+      left: [job({ t: 2, e: "503" }), pay],
+      ...OK,
+      shown: ["j"],
+      critical,
+    },
+  ],
+  [
+    "it adds an amount twice",
+    "acknowledged-in-part",
+    { whole: [job({ t: 10 })], steps: working, left: [job({ t: 20 })], ...OK, shown: ["j"] },
+  ],
+
+  ["a 200 has no effect", "acknowledged-but-lost", { whole: [a], left: [], ...OK }],
+  [
+    "a restart adds a row of its own",
+    "acknowledged-but-lost",
+    { whole: [a], left: [added("z", { id: 9, h: "boot" })], ...OK, fault: "kill" },
+  ],
+  ["a retry gets 200 without an effect", "acknowledged-but-lost", { whole: [a], left: [], retry: [[], 200] }],
+  [
+    "a dead letter tells of it",
+    null,
+    { whole: [a], left: [added("z", { id: 9, p: "ann", e: "zog" })], ...OK },
+  ],
+  [
+    "a time is not noted",
+    "timestamp-lost",
+    { whole: [added("v", { id: 1, r: 7, t: NOW })], left: [], ...OK },
+  ],
+  ["a time is not set", "timestamp-lost", { whole: changed("v", { t: null }, { t: NOW }), left: [], ...OK }],
+  [
+    "a read shows that time",
+    "acknowledged-but-lost",
+    { whole: changed("v", { t: null }, { t: NOW }), left: [], ...OK, shown: ["v"] },
+  ],
+  [
+    "a balance is lost with it",
+    "acknowledged-but-lost",
+    { whole: changed("v", { t: null, n: 1 }, { t: NOW, n: 6 }), left: [], ...OK },
+  ],
+  [
+    "a number of the request is lost with it",
+    "acknowledged-but-lost",
+    {
+      whole: [added("v", { id: 1, n: 7, t: NOW })],
+      usual: { calls: [httpCall("/v", { from: "clients", body: { n: 7 } })] },
+      left: [],
+      ...OK,
+    },
+  ],
+  [
+    "a 200 lacks a part that a read shows",
+    "acknowledged-in-part",
+    { whole: [a, b], left: [a], ...OK, shown: ["b"] },
+  ],
+  ["a 200 lacks its charge", "acknowledged-in-part", { whole: [a, pay], left: [a], ...OK, critical }],
+  [
+    "a 200 lacks a part that no read shows",
+    "optional-part-lost",
+    { whole: [a, b], left: [a], ...OK, shown: ["a"] },
+  ],
+  [
+    "it stores what it can without the provider",
+    "optional-part-lost",
+    {
+      whole: [inState("zag"), mail],
+      left: [added("a", { id: 1, s: null })],
+      ...OK,
+      hitsProvider: true,
+      shown: ["a"],
+    },
+  ],
+  [
+    "a job stays in a state that it always passes",
+    "acknowledged-in-part",
+    { whole: [job({})], steps: working, left: [job({ s: "zig" })], ...OK, shown: ["j"] },
+  ],
+  [
+    "a job ends in a state that only a fault brings",
+    null,
+    { whole: [job({})], steps: working, left: [job({ s: "zog" })], ...OK, shown: ["j"] },
+  ],
+  [
+    "a job stays, with an error beside it",
+    null,
+    { whole: [job({})], steps: working, left: [job({ s: "zig", e: "HTTP 503" })], ...OK, shown: ["j"] },
+  ],
+  [
+    "reads lag behind",
+    "stale-read",
+    { whole: [a], left: [a], ...OK, shown: ["a"], more: { reads: [answer(200, [])] } },
+  ],
+  [
+    "a restart has ended the reader's session",
+    null,
+    { whole: [a], left: [a], ...OK, shown: ["a"], more: { reads: [answer(401)] } },
+  ],
+
+  [
+    "a failure is noted in a list",
+    null,
+    {
+      whole: [mail, ...changed("f", { l: ["zag"] }, { l: ["zag", "zag"] })],
+      left: [mail, ...changed("f", { l: ["zag"] }, { l: ["zag", "zog"] })],
+      retry: [[mail], 200],
+      ...PROVIDER,
+      shown: ["f"],
+    },
+  ],
+  [
+    "a failure is noted, and the charge stays",
+    "paid-but-failed",
+    {
+      whole: [pay, inState("zag")],
+      left: [pay, inState("zog")],
+      retry: [[pay, inState("zog")], 409],
+      critical,
+    },
+  ],
+  [
+    "a worker takes a charge for failed",
+    "paid-but-failed",
+    {
+      whole: [pay, inState("zag")],
+      left: [pay, inState("zog")],
+      ...OK,
+      ...PROVIDER,
+      more: lostCall,
+      critical,
+    },
+  ],
+  [
+    "a worker notes a charge that has failed",
+    null,
+    { whole: [pay, inState("zag")], left: [inState("zog")], ...OK, hitsProvider: true, critical },
+  ],
+  [
+    "a failure is noted, and the stock stays taken",
+    "not-compensated",
+    {
+      whole: [inState("zag"), ...number(99)],
+      left: [inState("zog"), ...number(99)],
+      retry: [[], 409],
+      shown: ["c"],
+    },
+  ],
+  [
+    "a worker gives up, and the stock stays taken",
+    "not-compensated",
+    {
+      whole: [pay, inState("zag"), ...number(99)],
+      left: [inState("zog"), ...number(99)],
+      ...OK,
+      shown: ["c"],
+      critical,
+    },
+  ],
+  [
+    "the stock is given back",
+    null,
+    { whole: [inState("zag"), ...number(99)], left: [inState("zog")], retry: [[], 409], shown: ["c"] },
+  ],
+  [
+    "an entry reverses another",
+    null,
+    {
+      whole: [added("l", { id: 1, n: 5 }), b],
+      left: [added("l", { id: 1, n: 5 }), added("l", { id: 2, n: -5 })],
+      retry: [[], 409],
+      shown: ["l"],
+    },
+  ],
+  [
+    "a charge has no order",
+    "paid-in-part",
+    { whole: [pay, a], left: [pay], retry: [[payTwice, a], 200], critical },
+  ],
+  [
+    "another call takes it back",
+    null,
+    { whole: [pay, a], left: [pay, sent("/u")], retry: [[payTwice, sent("/u"), a], 200], critical },
+  ],
+  [
+    "it takes back the charge of a stored order",
+    "acknowledged-in-part",
+    { whole: [pay, a], left: [pay, a, sent("/u")], ...OK, more: refund({ c: "ch_71" }), critical },
+  ],
+  [
+    "it only asks about that charge",
+    null,
+    { whole: [pay, a], left: [pay, a, sent("/u")], ...OK, more: refund({ q: "ann" }), critical },
+  ],
+
+  ["nothing is done, and the retry is refused", "retry-refused", { whole: [a], left: [], retry: [[], 409] }],
+  ["the retry needs a login", null, { whole: [a], left: [], retry: [[], 401] }],
+  [
+    "an old row is wrong until the retry",
+    "wrong-until-retried",
+    { whole: [...word("zag"), b], left: word("zag"), retry: [[...word("zag"), b], 200], shown: ["c", "b"] },
+  ],
+  [
+    "a new row waits for the retry",
+    "left-until-retried",
+    { whole: [a, b], left: [a], retry: [[a, b], 200], shown: ["a", "b"] },
+  ],
+  [
+    "a retry with a key finishes it",
+    null,
+    { whole: [a, b], left: [a], retry: [[a, b], 200], identity: "key", shown: ["a", "b"] },
+  ],
+  ["a read shows a part", "part-visible", { ...halfDone, retry: [[a, a2, b], 200], shown: ["a", "b"] }],
+  ["a retry leaves a part behind", "leftover", { ...halfDone, retry: [[a, a2, b], 200] }],
+  ["half is stored, and the retry is refused", "rest-never-comes", halfDone],
+  ["the service does without the rest", "leftover", { ...halfDone, isRestOptional: true }],
+  ["a read misses that rest", "rest-never-comes", { ...halfDone, isRestOptional: true, shown: ["b"] }],
+  [
+    "the rest is a row that expires",
+    "leftover",
+    { ...halfDone, whole: [a, added("b", { id: 1, t: TOMORROW })] },
+  ],
+  [
+    "the rest is a row with a time",
+    "rest-never-comes",
+    { ...halfDone, whole: [a, added("b", { id: 1, t: NOW })] },
+  ],
+  [
+    "the rest is a secret for the client",
+    "leftover",
+    {
+      ...halfDone,
+      whole: [a, added("b", { id: 1, k: SECRET })],
+      usual: { answers: [answer(200, { k: SECRET })] },
+    },
+  ],
+  [
+    "the rest has an id for the client",
+    "rest-never-comes",
+    { ...halfDone, whole: [a, added("b", { id: SECRET })], usual: { answers: [answer(200, { k: SECRET })] } },
+  ],
+  ["a crash takes a mail", "leftover", { ...halfDone, whole: [a, mail], fault: "kill" }],
+  [
+    "a mail fails the request for good",
+    "rest-never-comes",
+    { ...halfDone, whole: [a, mail], hitsProvider: true },
+  ],
+
+  [
+    "an owner stays without its parts",
+    "half-deleted",
+    { whole: [part, owner], left: [part], retry: [[part], 404] },
+  ],
+  [
+    "it cannot log in again",
+    "half-deleted",
+    { whole: [session, part, owner], left: [session, part], retry: [[session, part], 401] },
+  ],
+  [
+    "it has lost only its session",
+    "leftover",
+    { whole: [session, part, owner], left: [session], retry: [[session], 401] },
+  ],
+  [
+    "parts stay without their owner",
+    "leftover",
+    { whole: [owner, part], left: [owner], retry: [[owner], 404] },
+  ],
+  [
+    "and the retry fails on them",
+    "half-deleted",
+    { whole: [owner, part], left: [owner], retry: [[owner], 500] },
+  ],
+  [
+    "a retry deletes the owner",
+    "left-until-retried",
+    { whole: [part, owner], left: [part], retry: [[part, owner], 200] },
+  ],
+];
+
+test.each(CASES)("%s: %s", (_, rule, story) => {
+  const verdict = judge(attemptOf(story));
+  expect(verdict && [verdict.rule, verdict.isFailure]).toEqual(rule && [rule, rule in FAILURES]);
+});
+
+test("each rule has a case, and a row in the manual", () => {
+  const rules = Object.keys({ ...FAILURES, ...WARNINGS });
+  expect(rules.filter((name) => !CASES.some(([, rule]) => rule === name))).toEqual([]);
+  const manual = readFileSync(
+    new URL("../../../docs/simulator/partial-failures.md", import.meta.url),
+    "utf8",
+  );
+  const listed = (verdict: string) =>
+    [...manual.matchAll(new RegExp(`^\\| \`([\\w-]+)\` +\\| ${verdict} `, "gm"))].map(([, name]) => name);
+  expect(listed("failure")).toEqual([...Object.keys(FAILURES), ...START_RULES]);
+  expect(listed("warning")).toEqual(Object.keys(WARNINGS));
+});
+
+test("a failure is only a warning if a stand-in lacks a route, or if only a path says that it is an event", () => {
+  const unknown = {
+    ...httpCall("/q"),
+    answer: { status: "404", summary: "404 there is no route" },
+  } as LiveCall;
+  const lost = { whole: [a], left: [], ...OK };
+  const doubts: Story[] = [
+    { ...lost, more: { calls: [unknown] } },
+    { ...lost, isAssumed: true },
+  ];
+  for (const story of doubts) {
+    expect(judge(attemptOf(story))).toMatchObject({ rule: "acknowledged-but-lost", isFailure: false });
+    const crashed = { ...story, more: { ...story.more, crash: "api ended" } };
+    expect(judge(attemptOf(crashed))).toMatchObject({ rule: "crash", isFailure: true });
+  }
+});
+
+test("warnings about one lost part have one cause", () => {
+  function cause(story: Story): string {
+    const attempt = attemptOf(story);
+    return causeOf(
+      { attempt, verdict: defined(judge(attempt)) },
+      { labelOf: (f) => f, secrets: new Secrets() },
+    );
+  }
+  const unsent = cause({ whole: [a, mail], left: [a], ...OK });
+  expect(cause({ ...halfDone, whole: [a, mail], fault: "kill" })).toBe(unsent);
+  expect(cause({ whole: [a, b], left: [a], ...OK })).not.toBe(unsent);
+});
