@@ -81,8 +81,9 @@ test("a system that cannot be loaded is not left out in silence", async () => {
 });
 
 test("a project with nothing of its own is told that its code is not tested", async () => {
-  const cwd = project({});
-  const { code, stdout } = await cli(["init", "ci", "github"], { cwd });
+  const cwd = project({ "study.yaml": "studies/quorum-sizes.yaml" });
+  const { code, stdout, stderr } = await cli(["init", "ci", "github"], { cwd });
+  expect(stdout + stderr).not.toContain("left out");
   expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringMatching(/^This project has no system/) });
   const policies = ["abd", "quorum", "async-primary", "paxos", "multi-paxos", "chain"];
   const args = `${policies.map((name) => `--policy ${name}`).join(" ")} --tag core`;

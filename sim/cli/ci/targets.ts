@@ -10,6 +10,7 @@ import { type JobFlags, usualSets } from "../commands/prepare-campaign.ts";
 import { knownNames, soundPolicies } from "../known.ts";
 import { problemLines, UsageError } from "../usage-error.ts";
 import { ownScenarioFiles } from "../scenario-files.ts";
+import { isStudy } from "../study-files.ts";
 import { systemSubjects } from "../user-subjects.ts";
 
 /** What one job tests. */
@@ -167,7 +168,7 @@ function ownScenarios(yamls: readonly string[], cwd: string, remarks: string[]):
     const loaded = readScenario(file, withoutOwn(knownNames));
     if (!loaded.ok) {
       if (isUsual) throw new UsageError(problemLines(loaded));
-      remarks.push(`left out: ${problemLines(loaded)[0]}`);
+      if (!isStudy(file)) remarks.push(`left out: ${problemLines(loaded)[0]}`);
       return [];
     }
     const { name, policies } = loaded.value;
@@ -181,7 +182,7 @@ function ownScenarios(yamls: readonly string[], cwd: string, remarks: string[]):
   });
 }
 
-/** Every scenario has a story, and hardly any other YAML file. */
+/** Every scenario has a story, and hardly any other YAML file but a study. */
 function hasStory(file: string): boolean {
   const text = readTextFile(file, scenarioFile);
   return text.ok && /\bstory["']?\s*:/.test(text.value);

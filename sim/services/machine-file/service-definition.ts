@@ -58,6 +58,9 @@ export async function readDefinition(file: string): Promise<Definition> {
 
 function failure(error: unknown): string {
   if (!(error instanceof Error)) return `it threw ${String(error)} while it was loaded`;
+  const { code, path = "" } = error as NodeJS.ErrnoException;
+  if (code === "ENOENT" && path.includes("/.cache-sim/"))
+    return `it reads ${path.slice(path.lastIndexOf(".cache-sim/"))}, which git ignores and this checkout lacks: copy it here (in CI, from a secret), or give init the same answers again`;
   const place = ownPlace(error.stack ?? "");
   const where = place === undefined ? "" : ` at ${place}`;
   return `it threw ${error.name}${where} while it was loaded: ${error.message.split("\n")[0]}`;

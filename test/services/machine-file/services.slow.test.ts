@@ -328,6 +328,11 @@ test.each([
   ["a-text", 'machines: { a: "./counter.mjs" }', /system\.machines\.a: expected program\("\.\/server\.ts"\)/],
   ["bad-audit", 'audit: "look"', /system\.audit: expected .*count.*, got "look"/],
   [
+    "new-checkout",
+    'summary: (await import("node:fs")).readFileSync(new URL("./.cache-sim/shop.env", import.meta.url))',
+    /new-checkout\.sim\.ts: it reads \.cache-sim\/shop\.env, which git ignores and this checkout lacks: copy it/,
+  ],
+  [
     "throws",
     "summary: nobody.knows",
     /throws\.sim\.ts: it threw ReferenceError at \S+throws\.sim\.ts:4:\d+ while it was loaded/,
