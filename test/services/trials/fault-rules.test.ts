@@ -29,6 +29,7 @@ const inState = (s: string, more = {}) => added("a", { id: 1, s, ...more });
 const number = (n: number) => changed("c", { n: 100 }, { n });
 const word = (s: string) => changed("c", { s: "zig" }, { s });
 const job = (row: object) => added("j", { id: 1, s: "zag", t: 1, e: null, ...row });
+const older = (row: object) => changed("j", { s: "zig", t: 0, e: null }, { s: "zag", t: 1, ...row });
 const working = [[job({ s: "zig", t: 0 })]];
 const [owner, part] = [removed("o", { id: 7, x: "ann" }), removed("p", { id: 3, r: 7 })];
 const session = removed("s", { id: 4, r: 7, t: TOMORROW });
@@ -175,6 +176,18 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
       whole: [job({}), pay],
       steps: working,
       left: [job({ t: 2, e: "503" }), pay],
+      ...OK,
+      shown: ["j"],
+      critical,
+    },
+  ],
+  [
+    "it does so for a job of the setup",
+    null,
+    {
+      whole: [added("j", { id: 2, s: "zag", t: 1, e: null }), pay, ...older({})],
+      idle: older({}),
+      left: [added("j", { id: 2, s: "zag", t: 1, e: null }), pay, ...older({ t: 2, e: "503" })],
       ...OK,
       shown: ["j"],
       critical,

@@ -102,6 +102,8 @@ export interface Story extends Partial<Omit<Attempt, "first" | "retry">> {
   /** The effects without the fault, and after each call of that run. */
   readonly whole: readonly Effect[];
   readonly steps?: readonly (readonly Effect[])[];
+  /** What happens without any request. */
+  readonly idle?: readonly Effect[];
   readonly usual?: Partial<Observation>;
   /** The effects with it, and the answer. Default: 500. */
   readonly left: readonly Effect[];
@@ -118,6 +120,7 @@ export function attemptOf(story: Story): Attempt {
   const {
     whole,
     steps = [],
+    idle = [],
     usual,
     left,
     status = 500,
@@ -136,7 +139,7 @@ export function attemptOf(story: Story): Attempt {
     const answers = statuses.map((each) => answer(each));
     return variation.outcomeOf(seen(effects, { answers, reads: [answer(200, rows)], ...others }));
   }
-  const [all, none] = [observed(whole, [200], usual), observed([], [])];
+  const [all, none] = [observed(whole, [200], usual), observed(idle, [])];
   const stageOf = (outcome: typeof all) => ({
     seen: outcome.observation,
     diff: diffOf(

@@ -116,9 +116,13 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
     [...steps, none].flatMap(({ rows }) => rows.map(asContent)),
   );
   const notes = new Set<string>();
-  /** The row of the whole effect takes the place of one that differs only in the notes of a worker. */
-  function withoutNotes(row: Left): Left {
-    for (const other of whole.filter(({ table, key }) => table === row.table && key === row.key)) {
+  /**
+   * The row of the whole effect takes the place of one that differs only in the notes of a worker. The fault may also have hit a job of
+   * the setup, whose row is none of the request's.
+   */
+  function withoutNotes(row: Left): Left[] {
+    for (const other of [...whole, ...none.rows]) {
+      if (other.table !== row.table || other.key !== row.key) continue;
       const [own, expected] = [asContent(row), asContent(other)];
       if (own.after === null || expected.after === null) continue;
       const names = [...own.after.keys(), ...expected.after.keys()].filter(
@@ -126,13 +130,13 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
       );
       if (!names.every((name) => usual.isNote(own, expected, name))) continue;
       for (const name of names) notes.add(lastNameOf(name));
-      return other;
+      return whole.filter((each) => each === other);
     }
-    return row;
+    return [row];
   }
   const own = found.filter(isOfRequest);
   const unlike = judging.hasFault ? without(own, whole).filter(({ isOutside }) => !isOutside) : [];
-  const rows = own.map((row) => (unlike.includes(row) ? withoutNotes(row) : row));
+  const rows = own.flatMap((row) => (unlike.includes(row) ? withoutNotes(row) : row));
   const others = judging.hasFault ? found.filter((row) => !isOfRequest(row)) : [];
   // A call to a route that the request else does not use takes back an earlier one to that provider, as a refund does.
   for (const undoing of others.filter(({ isOutside }) => isOutside)) {
