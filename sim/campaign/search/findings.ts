@@ -1,3 +1,4 @@
+import { UNCONFIRMED_RACE } from "../../engine/contract/trials.ts";
 import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import { isBroken } from "../../engine/check/untested.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -219,9 +220,10 @@ export function verdictOf(findings: readonly Finding[]): Verdict {
 export function rowVerdict(
   { tally, isComplete }: CampaignRow,
   findings: readonly Finding[],
-): Verdict | "untested" | "partial" {
+): Verdict | "untested" | "unconfirmed" | "partial" {
   const verdict = verdictOf(findings);
   if (verdict === "failed") return verdict;
   if (untestedReasons(tally).length > 0) return "untested";
+  if (tally.warnings?.some(({ name }) => name === UNCONFIRMED_RACE) === true) return "unconfirmed";
   return isComplete ? verdict : "partial";
 }

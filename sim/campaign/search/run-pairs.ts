@@ -1,7 +1,13 @@
 /** Searches some pairs of requests in one run, and then runs the small plan of each suspect. */
 import { performance } from "node:perf_hooks";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { type PairResult, RACES, TRIAL_SCENARIOS, type TrialCatalog } from "../../engine/contract/trials.ts";
+import {
+  type PairResult,
+  RACES,
+  TRIAL_SCENARIOS,
+  type TrialCatalog,
+  UNCONFIRMED_RACE,
+} from "../../engine/contract/trials.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { searchPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
@@ -22,6 +28,20 @@ const tallyTrials: typeof tallyOutcome = (seed, outcome, isFailure) => {
   const tally = without(tallyOutcome(seed, outcome, isFailure), "judged");
   return outcome.coverage === undefined ? tally : { ...tally, code: outcome.coverage.code };
 };
+
+/** @param last what the pair's own plan gave, if it was a new suspect. Null if that plan was stopped */
+export function warningOf(
+  { scenario }: Pick<TrialCatalog, "scenario">,
+  { suspicion }: PairResult,
+  last: PairResult | null,
+): { name: string; warning: string | undefined; cause?: string | undefined } {
+  const name = TRIAL_SCENARIOS[scenario].warning;
+  if (last === null) return { name, warning: NOT_CONFIRMED };
+  if (last.isUnconfirmed === true) return { name: UNCONFIRMED_RACE, warning: last.warning };
+  if (suspicion !== undefined && !last.isSuspect && last.hasHealed !== true)
+    return { name: UNCONFIRMED_RACE, warning: suspicion };
+  return { name, warning: last.warning, cause: last.warningCause };
+}
 
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { job, seeds, slot } = task;
@@ -79,7 +99,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     const last = confirmed?.record.pairs?.[0] ?? result;
     const { orderCount: orders, faults = [], races = [], isUntested } = last;
     if (confirmed && last.isSuspect) confirmedCauses.add(result.cause ?? "");
-    const warning = confirmed === undefined ? NOT_CONFIRMED : last.warning;
+    const { name, warning, cause } = warningOf(catalog, result, confirmed === undefined ? null : last);
     const counts = {
       pairs: confirmed === undefined ? 0 : Math.sign(orders),
       orders,
@@ -88,13 +108,12 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
       ordersInAll,
       ...(skipped.length > 0 && { skipped }),
     };
-    const name = TRIAL_SCENARIOS[catalog.scenario].warning;
     return {
       ...(confirmed && isUntested !== true
         ? tallyTrials(seed, confirmed, () => true)
         : { ...emptyTally, seedCount: 1 }),
       ...(warning !== undefined && {
-        warnings: [{ name, shape: [warning], seedCount: 1, seed, example: warning }],
+        warnings: [{ name, shape: [cause ?? warning], seedCount: 1, seed, example: warning }],
       }),
       ...(catalog.scenario === RACES
         ? { races: { ...counts, table: mergeRaceCounts(confirmed === undefined ? [] : races) } }

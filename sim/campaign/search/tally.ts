@@ -199,12 +199,15 @@ function problemsOf(
   violations: readonly Violation[],
   shapeOf: (violation: Violation) => readonly string[] | undefined,
 ): ProblemKind<Violation>[] {
-  const firstByInvariant = new Map<string, Violation>();
+  const firsts = new Map<string, Violation>();
   for (const violation of violations) {
-    if (!firstByInvariant.has(violation.invariant)) firstByInvariant.set(violation.invariant, violation);
+    // A trial tells its bugs apart.
+    const identity = `${violation.invariant} ${violation.rule === undefined ? "" : violation.cause}`;
+    if (!firsts.has(identity)) firsts.set(identity, violation);
   }
-  return [...firstByInvariant]
-    .map(([name, example]): ProblemKind<Violation> => {
+  return [...firsts.values()]
+    .map((example): ProblemKind<Violation> => {
+      const name = example.invariant;
       const shape = shapeOf(example);
       return { name, ...(shape !== undefined && { shape }), seedCount: 1, seed, example };
     })

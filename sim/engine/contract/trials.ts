@@ -12,6 +12,8 @@ import type { OperationAnswer } from "./workload.ts";
 
 export const RACES = "races";
 export const NO_RACES = "no-races";
+/** The warning for a suspect that the run from boot does not show. */
+export const UNCONFIRMED_RACE = "unconfirmed-race";
 export const PARTIAL_FAILURES = "partial-failures";
 export const ALL_OR_NONE = "all-or-none";
 export const NO_DUPLICATE_EFFECTS = "no-duplicate-effects";
@@ -173,6 +175,14 @@ export interface PairResult {
   /** The call that its fault aims at, if the request no longer makes it. */
   readonly goneCall?: string;
   readonly warning?: string;
+  /** Equal for warnings that are one. Default: the text. */
+  readonly warningCause?: string;
+  /** Of a race that a search suspects: the warning, in case that its own plan does not show it. */
+  readonly suspicion?: string;
+  /** Its warning is a suspect that the run from boot has not shown. */
+  readonly isUnconfirmed?: boolean;
+  /** A suspect was seen from boot too, and its damage was gone after a while. */
+  readonly hasHealed?: boolean;
   /** Equal for suspects that would be one finding. */
   readonly cause?: string;
   readonly faults?: readonly FaultCount[];

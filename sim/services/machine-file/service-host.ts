@@ -108,6 +108,7 @@ export function createServiceHost(
   const antithesis = hasRule(plan, "antithesis-output") && { [OUTPUT_VARIABLE]: OUTPUT_FOLDER };
   const byName = new Map(machines.map((machine) => [machine.name, machine]));
   const instances = new Map<string, StartedInstance>();
+  let onOutput: ((text: string) => void) | undefined;
   let nowUs = (): number => 0;
   const endings = createEndings(() => nowUs());
   let clients: ClientMachine | null = null;
@@ -199,6 +200,7 @@ export function createServiceHost(
         const printed = fromHere(text).replace(/\n$/, "");
         note(env, stream, { text: printed });
         endings.printed(env.id, stream, printed);
+        onOutput?.(printed);
       },
       workerFailed: (ending) => void noteEnd(env, ending),
       ended(ending) {
@@ -277,6 +279,10 @@ export function createServiceHost(
         nowUs,
         isListening: () => called.every((name) => begun.world.sockets.isListening(begun.world.machine(name))),
         endings: () => endings.all,
+        listenToOutput(listener) {
+          onOutput = listener;
+          return () => void (onOutput = undefined);
+        },
         troubles: () =>
           programTroubles(
             {

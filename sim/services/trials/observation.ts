@@ -20,6 +20,14 @@ export type Order =
   | { readonly kind: "delay"; readonly at: HoldPoint }
   | { readonly kind: "burst"; readonly count: number };
 
+/** A client sends a script of Redis whole, or by its hash, depending on what it has sent before. Null for a hash that is refused. */
+export const holdKindOf = ({ request, answer }: LiveCall): string | null =>
+  request.protocol !== "redis"
+    ? request.kind
+    : answer?.status === "NOSCRIPT"
+      ? null
+      : request.kind.replace(/^EVALSHA/, "EVAL");
+
 export const inSequence = (...requests: number[]): Order => ({ kind: "sequence", requests });
 
 export interface Answer {
@@ -49,6 +57,8 @@ export interface Observation {
   readonly calls: readonly LiveCall[];
   /** The last words of a program that has ended. */
   readonly crash: string | null;
+  /** What the programs have printed or answered of their own mistakes, until the requests had settled. */
+  readonly typeErrors?: readonly string[];
   /** By the values of this start, those of the first, which the fields above have in their place. `calls` has the former. */
   readonly aliases: Aliases;
   /** False if the request never came to the point of its order. */

@@ -2,7 +2,7 @@
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { TrialPair } from "../../engine/contract/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
-import type { Answer, HoldPoint, Observation, Order } from "./observation.ts";
+import { type Answer, holdKindOf, type HoldPoint, type Observation, type Order } from "./observation.ts";
 
 /** What a request does when it runs first. */
 export interface Profile {
@@ -111,7 +111,7 @@ function offsetsMs(tookMs: number, isThorough: boolean): number[] {
 }
 
 function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, includesLast: boolean): LiveCall[] {
-  const { calls } = held;
+  const calls = held.calls.filter((call) => holdKindOf(call) !== null);
   const all = calls.slice(0, includesLast ? undefined : -1).filter(({ request }) => request.edge !== "begin");
   if (sharesMemory && all.length <= POINTS_MAX) return all;
   const conflicting = calls.filter((call) => conflictsWith(call, other));
@@ -136,6 +136,7 @@ function ordersAlone(profile: Profile): Order[] {
   const handovers = calls.filter(
     (call, at) =>
       isWrite(call) &&
+      holdKindOf(call) !== null &&
       calls.slice(at + 1).some((later) => isWrite(later) && later.connection !== call.connection),
   );
   const delays = handovers
@@ -150,6 +151,6 @@ function ordersAlone(profile: Profile): Order[] {
 }
 
 function pointOf({ calls }: Profile, call: LiveCall, holdMs: number): HoldPoint {
-  const { kind } = call.request;
-  return { kind, nth: calls.filter(({ request }) => request.kind === kind).indexOf(call), holdMs };
+  const kind = holdKindOf(call) as string;
+  return { kind, nth: calls.filter((each) => holdKindOf(each) === kind).indexOf(call), holdMs };
 }

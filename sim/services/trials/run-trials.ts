@@ -10,6 +10,7 @@ import {
   RACES,
   TRIAL_SCENARIOS,
   type Trials,
+  UNCONFIRMED_RACE,
 } from "../../engine/contract/trials.ts";
 import { excerptAt } from "../calls/source-secrets.ts";
 import type { TrialContext, TrialFinding, TriedPair, Wording } from "./trial-context.ts";
@@ -69,7 +70,7 @@ export async function runTrials(
     const name = pair.fault?.kind === START ? START : pairName(labels);
     const isAccepted = accept.some((each) => isSamePair(each, name));
     const confirms = trials.isSearch !== true && !isAccepted;
-    const { suspect, ...result } = await (pair.fault === undefined
+    const { suspect, others, ...result } = await (pair.fault === undefined
       ? tryPair(context, pair, confirms)
       : faults.try(pair, confirms));
     const { warning } = suspect ?? {};
@@ -93,12 +94,16 @@ export async function runTrials(
     if (suspect === null || !confirms) continue;
     const { evidence, ...finding } = suspect.describe();
     if (evidence !== undefined) pairs.push({ ...(pairs.pop() as PairResult), evidence });
-    if (warning !== undefined) found.push({ ...finding, invariant: warningName, summary: warning });
-    else if (plan.invariants.includes(finding.invariant)) found.push(finding);
-    else {
-      const advice = `To fail on this, add to the machine file: checks: { "${finding.invariant}": "fail" }.`;
-      found.push({ ...finding, notes: [...finding.notes, advice] });
+    if (warning !== undefined) {
+      const invariant = result.isUnconfirmed === true ? UNCONFIRMED_RACE : warningName;
+      found.push({ ...finding, invariant, summary: warning });
+      continue;
     }
+    const advice = `To fail on this, add to the machine file: checks: { "${finding.invariant}": "fail" }.`;
+    for (const each of [finding, ...(others?.() ?? [])])
+      found.push(
+        plan.invariants.includes(each.invariant) ? each : { ...each, notes: [...each.notes, advice] },
+      );
   }
   return {
     pairs,

@@ -18,6 +18,8 @@ export interface Site {
   nowUs(): number;
   isListening(): boolean;
   endings(): readonly ProgramEnding[];
+  /** Hands over what programs print, until the returned function is called. */
+  listenToOutput(listener: (text: string) => void): () => void;
   /** Why programs may be down now, as the end of a sentence. */
   troubles(): string;
   watchEffects(): Promise<SystemEffects>;

@@ -27,8 +27,18 @@ export type TrialFinding = Omit<Violation, "operations" | "key"> & {
 
 export interface TriedPair extends Pick<
   PairResult,
-  "orderCount" | "isUntested" | "cause" | "faults" | "goneCall"
+  | "orderCount"
+  | "isUntested"
+  | "cause"
+  | "faults"
+  | "goneCall"
+  | "warningCause"
+  | "suspicion"
+  | "isUnconfirmed"
+  | "hasHealed"
 > {
   /** The first failure, or else the first warning. Its `invariant` is the check that it belongs to. */
   readonly suspect: { readonly warning: string | undefined; describe(): TrialFinding } | null;
+  /** Further failures of the pair, with other causes. */
+  readonly others?: () => TrialFinding[];
 }

@@ -4,9 +4,18 @@ import type { Effect, SystemEffects } from "../effects/effect.ts";
 import { STARTS_MAX, STARTUP_MS } from "../workloads/listening.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";
 import { type Aliases, aliasesBetween, renamed } from "./aliases.ts";
-import { type Answer, hasHung, type HoldPoint, type Observation, type Order } from "./observation.ts";
+import {
+  type Answer,
+  hasFailed,
+  hasHung,
+  holdKindOf,
+  type HoldPoint,
+  type Observation,
+  type Order,
+} from "./observation.ts";
 import { type Open, Requester } from "./requester.ts";
 import type { Site } from "./site.ts";
+import { typeErrorsIn } from "./type-errors.ts";
 
 /** The system does not come up, or not again. Trials cannot go on. */
 export class NotReadyError extends Error {
@@ -24,6 +33,8 @@ export interface Trial {
   readonly warmsUp?: boolean;
   /** A sequence ends with the first request that is refused. */
   readonly endsAtRefusal?: boolean;
+  /** The rows that the requests have written to this table are deleted before the reads. */
+  readonly deletes?: string | undefined;
 }
 
 /** For connections that a program opens after it listens. */
@@ -126,18 +137,24 @@ export class TrialRunner {
       );
     }
     const [fromUs, endingCount] = [site.nowUs(), site.endings().length];
+    const printed: string[] = [];
+    const stopListening = site.listenToOutput((text) => printed.push(text));
     const { open, isAsOrdered, release } = await this.start(trial);
     const answers = await this.requester.answersTo(open, trial.settleMs, release);
+    stopListening();
     const calls = this.requester
       .callsSince(fromUs)
       .filter(({ activity }) => open.some((each) => each?.operation === activity));
     const crash = this.crashSince(endingCount);
     const isBroken = crash !== null || answers.some((answer) => answer !== undefined && hasHung(answer));
     const effects = await this.effects.take();
+    const deleted = effects.filter(({ table, count }) => table === trial.deletes && count > 0);
+    if (deleted.length > 0 && !(await this.effects.undo(deleted))) this.requireRestart();
     const reads: Answer[] = [];
     for (const read of isBroken ? [] : trial.reads) reads.push(await this.requester.ask(read, "reader"));
     const ofReads = reads.length === 0 ? [] : await this.effects.take();
-    if (isBroken || !(await this.effects.undo([...effects, ...ofReads]))) this.requireRestart();
+    const left = effects.filter((effect) => !deleted.includes(effect));
+    if (isBroken || !(await this.effects.undo([...left, ...ofReads]))) this.requireRestart();
     return this.asAtFirst({
       order: trial.order,
       answers,
@@ -145,6 +162,10 @@ export class TrialRunner {
       reads,
       calls,
       crash,
+      typeErrors: typeErrorsIn([
+        ...printed,
+        ...answers.map((answer) => answer && hasFailed(answer) && answer.body),
+      ]),
       isAsOrdered: isAsOrdered(),
     });
   }
@@ -192,7 +213,7 @@ export class TrialRunner {
       let count = 0;
       isAsOrdered = false;
       release = this.site.calls.listen((call, isAnswer, message) => {
-        if (!isAnswer || call.activity !== operation || call.request.kind !== kind || count++ !== nth) return;
+        if (!isAnswer || call.activity !== operation || holdKindOf(call) !== kind || count++ !== nth) return;
         isAsOrdered = true;
         message?.holdUntil(this.site.nowUs() + Math.round(holdMs * 1000));
         meanwhile?.();

@@ -1,55 +1,17 @@
 /** Each rule of the judge of races, on data. `kinds.slow.test.ts` has them with a real service. */
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
-import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import type { Effect } from "../../../sim/services/effects/effect.ts";
 import type { Answer, Observation } from "../../../sim/services/trials/observation.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { warningText } from "../../../sim/services/trials/races/finding.ts";
+import { type RuleName, RULES } from "../../../sim/services/trials/races/rules.ts";
 import { isWarning, judge } from "../../../sim/services/trials/races/verdict.ts";
+import { added, answer, call, changed, removed, seen, WRITE } from "./race-data.ts";
 
-type Row = Effect["row"];
-
-const added = (table: string, row: Row): Effect => ({
-  machine: "db",
-  table,
-  row,
-  keyFields: ["id"],
-  count: 1,
-});
-const removed = (table: string, row: Row): Effect => ({ ...added(table, row), count: -1 });
-const changed = (before: Row, after: Row): Effect[] => [
-  removed("items", { id: 1, ...before }),
-  added("items", { id: 1, ...after }),
-];
-
-function answer(status: number, body: Data = {}, user = 1): Answer {
-  const request = { id: "r1", client: "c1", atMs: 0, f: "POST /a", key: "k1", input: null, user };
-  const isAccepted = status >= 200 && status < 400;
-  return { request, operation: "A#1", input: null, status, isAccepted, output: body, body, tookMs: 10 };
-}
-
-const WRITE = { from: "clients", request: { access: { reads: [], writes: ["/a"] } } } as unknown as LiveCall;
-const DEADLOCK = { from: "api", answer: { status: "40P01" } } as unknown as LiveCall;
-
-function seen(
-  answers: readonly (Answer | number)[],
-  effects: readonly Effect[],
-  more?: Partial<Observation>,
-): Observation {
-  return {
-    order: { kind: "overlap", first: 0, at: 0 },
-    answers: answers.map((each) => (typeof each === "number" ? answer(each) : each)),
-    effects,
-    reads: [],
-    calls: [WRITE],
-    crash: null,
-    aliases: new Map(),
-    isAsOrdered: true,
-    ...more,
-  };
-}
+const DEADLOCK = call("A#1", "update", { status: "40P01" });
 
 interface Case {
   /** What both sequential orders give, or each of them. */
@@ -59,22 +21,29 @@ interface Case {
   readonly privateTexts?: ReadonlyMap<number, ReadonlySet<unknown>>;
 }
 
-function verdictOn(
+function suspectOf(
   observation: Observation,
   { orders, alone = [], untouched = seen([], []), privateTexts }: Case,
 ) {
-  const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
+  const outcomeOf = (each: Observation) =>
+    new Variation(({ table, isTemporary }) => table !== "log" && isTemporary !== true).outcomeOf(each);
   const race = outcomeOf(observation);
   const single = outcomeOf(seen([200], alone));
   const controls = {
     orders: orders.map(outcomeOf),
     parts: { alone: [single, single], untouched: outcomeOf(untouched) },
     privateTexts: privateTexts ?? null,
+    sentValues: new Set(["invitation", "Jiha pecut"]),
   };
   const verdict = judge(race, controls);
-  if (verdict === null) return null;
-  const text = warningText({ verdict, race, controls }, { labelOf: (f) => f, secrets: new Secrets() });
-  return `${isWarning(verdict) ? "warning" : "failure"}: ${text}`;
+  return verdict && { verdict, race, controls };
+}
+
+function verdictOn(observation: Observation, given: Case): string | null {
+  const suspect = suspectOf(observation, given);
+  if (suspect === null) return null;
+  const text = warningText(suspect, { labelOf: (f) => f, secrets: new Secrets() });
+  return `${isWarning(suspect.verdict) ? "warning" : "failure"}: ${text}`;
 }
 
 const label = (id: number): Effect => added("labels", { id, name: "red" });
@@ -185,4 +154,182 @@ test.each<[string, Observation, Case]>([
   ["a rate limit has answered", seen([200, 429], []), counts],
 ])("a race is sound if %s", (_, race, given) => {
   expect(verdictOn(race, given)).toBeNull();
+});
+
+const ruleOf = (race: Observation, given: Case): RuleName | null =>
+  suspectOf(race, given)?.verdict.kind ?? null;
+
+const usedUp = [
+  removed("zork", {
+    id: "pass-1111",
+    blip: "room-4711",
+    kind: "invitation",
+    by: "Jiha pecut",
+    state: "in progress",
+  }),
+];
+/** Each order gives `usual` to one request and refuses the other. The race gives `body` to both. */
+function twice(
+  body: Data,
+  more: Partial<Observation> = {},
+  usual = body,
+  refusal: Data = {},
+): [Observation, Case] {
+  const given = (data: Data): Answer => ({ ...answer(200, data), input: { body: { code: "pass-1111" } } });
+  const order = [given(usual), answer(400, refusal)];
+  return [
+    seen([given(body), given(body)], usedUp, more),
+    { orders: [seen(order, usedUp, more), seen(order.toReversed(), usedUp, more)] },
+  ];
+}
+const fetches = (body: string) => ({ calls: [WRITE, call("A#1", "select", { body })] });
+const deletes = { calls: [call("A#1", "DELETE /a", { from: "clients", writes: ["/a"] })] };
+const placed = (...values: Data[]): Observation =>
+  seen(
+    [200, 200],
+    values.map((frob, id) => added("zork", { id, frob })),
+  );
+const inTurn: Case = { orders: [placed(1, 2), placed(2, 1)] };
+const viewing = { calls: [call("A#1", "GET /a", { from: "clients" })] };
+const summed: Case = {
+  orders: [seen([200, 200], renaming, shows({ n: 2 }))],
+  untouched: seen([], [], shows({ n: 0 })),
+};
+const NO_ID = "Cannot read properties of undefined (reading 'id')";
+const burst = (status: number, tookMs: number): Observation =>
+  seen([{ ...answer(status), tookMs }], [], { order: { kind: "burst", count: 32 } });
+const delayed = (...effects: Effect[]): Observation =>
+  seen([200], effects, { order: { kind: "delay", at: { kind: "insert", nth: 0, holdMs: 1 } } });
+const child = (parent: number | null): Effect => added("zork", { id: 1, parent });
+const withoutFiles: Case = { orders: [seen([200, 200], [noFolder], shows([]))] };
+const refusedWith = (status: number): Case => ({
+  orders: [seen([200, 200], changed({ n: 0 }, { n: 2 })), seen([status, 200], changed({ n: 0 }, { n: 3 }))],
+});
+const lostOne = seen([200, 200], changed({ n: 0 }, { n: 1 }));
+
+test.each<[RuleName | null, string, Observation, Case]>([
+  [
+    "double-grant",
+    "both get something made of the row that is used up",
+    ...twice({ frob: "key of room-4711" }),
+  ],
+  ["double-grant", "both get a new token", ...twice({ frob: "c2VjcmV0-1" }, {}, { frob: "c2VjcmV0-2" })],
+  [
+    "double-grant",
+    "both get a value of another row",
+    ...twice({ frob: "sess-9182" }, fetches('{"t":"sess-9182"}')),
+  ],
+  ["double-grant", "both get something made of a client's text", ...twice({ frob: "key of Jiha pecut" })],
+  [null, "both get a status of the row", ...twice({ frob: "in progress" }, fetches('"in progress"'))],
+  [null, "both get a constant", ...twice({ frob: "done, see RFC 9110" })],
+  [null, "both get a word of the row", ...twice({ frob: "invitation accepted" })],
+  [null, "both get what they have sent", ...twice({ frob: "pass-1111 is used" })],
+  [null, "both get the row itself", ...twice({ id: "pass-1111", blip: "room-4711" })],
+  [null, "both get what a read shows", ...twice({ frob: "room-4711" }, shows({ blip: "room-4711" }))],
+  [null, "both get the answer of a DELETE", ...twice({ frob: "key of room-4711" }, deletes)],
+  [null, "both get a duration", ...twice({ frob: "12.345678ms" }, {}, { frob: "11.345678ms" })],
+  [
+    null,
+    "refusals have such a value too",
+    ...twice({ frob: "req-00001" }, {}, { frob: "req-00002" }, { frob: "req-00003" }),
+  ],
+  [
+    null,
+    "each order grants both",
+    twice({ frob: "room-4711" })[0],
+    { orders: [twice({ frob: "room-4711" })[0]] },
+  ],
+  [
+    "both-accepted",
+    "it ends as one order, and the other ends otherwise",
+    seen([200, 200], [label(1)]),
+    { orders: [seen([200, 409], [label(1)]), seen([409, 200], [invoice(1, 1)])] },
+  ],
+  ["duplicate-value", "a column repeats a value that no answer shows", placed(1, 1), inTurn],
+  ["other-state", "one order repeats a value too", placed(1, 1), { orders: [placed(1, 2), placed(2, 2)] }],
+  ["other-state", "the values are others, but distinct", placed(1, 3), inTurn],
+  ["other-state", "reads have stored them", { ...placed(1, 1), ...viewing }, inTurn],
+  [null, "each order answers with one number too", numbered(1, 1), { orders: [numbered(1, 1)] }],
+  [
+    "wrong-read",
+    "a read is like no order, and not as before",
+    seen([200, 200], renaming, shows({ n: 1 })),
+    summed,
+  ],
+  [null, "a read is like an order", seen([200, 200], renaming, shows({ n: 2 })), summed],
+  [
+    null,
+    "the read may show a log",
+    seen([200, 200], [...renaming, added("log", { id: 1 })], shows({ n: 1 })),
+    summed,
+  ],
+  [null, "reads have counted it", seen([200, 200], renaming, { ...shows({ n: 1 }), ...viewing }), summed],
+  [null, "the read is refused", seen([200, 200], renaming, { reads: [answer(503, { n: 0 })] }), summed],
+  [
+    "type-error",
+    "only the overlap uses undefined",
+    seen([200, 500], [label(1)], { typeErrors: [NO_ID] }),
+    onlyOne,
+  ],
+  [
+    "server-error",
+    "an order does too",
+    seen([200, 500], [label(1)], { typeErrors: [NO_ID] }),
+    { orders: [seen([200, 409], [label(1)], { typeErrors: [NO_ID] })] },
+  ],
+  [null, "the service has caught it", seen([200, 409], [label(1)], { typeErrors: [NO_ID] }), onlyOne],
+  [
+    null,
+    "an order has the same 5xx",
+    seen([200, 500], [label(1)]),
+    { orders: [seen([200, 500], [label(1)])] },
+  ],
+  [null, "an error follows the whole effect", seen([200, 500], changed({ n: 0 }, { n: 2 })), counts],
+  [null, "both are refused without an effect", seen([409, 409], []), counts],
+  [null, "a deadlock is answered with 409", seen([200, 409], [label(1)], { calls: [DEADLOCK] }), onlyOne],
+  ["hang", "a burst fails after waiting for the pool", burst(500, 2000), counts],
+  [null, "a burst fails within its turn", burst(500, 1700), counts],
+  [null, "a burst is slow", burst(200, 9000), counts],
+  [null, "a burst is refused late", burst(409, 9000), counts],
+  ["write-after-revocation", "an order takes away the right to write", lostOne, refusedWith(403)],
+  ["write-after-revocation", "an order ends the session", lostOne, refusedWith(401)],
+  ["lost-update", "an order refuses for another reason", lostOne, refusedWith(409)],
+  ["other-state", "reads lose a count", { ...lostOne, ...viewing }, counts],
+  ["lost-update", "a row is missing", placed(1), inTurn],
+  [
+    "lost-update",
+    "a new row lacks what each order sets",
+    seen([200, 200], [child(null)]),
+    { orders: [seen([200, 200], [child(5)])] },
+  ],
+  [
+    "other-state",
+    "a new row has another value",
+    seen([200, 200], [child(6)]),
+    { orders: [seen([200, 200], [child(5)])] },
+  ],
+  ["lost-update", "a delay changes a new row", delayed(child(6)), { orders: [seen([200], [child(5)])] }],
+  [null, "a delay repeats a job", delayed(label(1), label(2)), { orders: [seen([200], [label(1)])] }],
+  [
+    "other-state",
+    "the number of rows lies between those of the orders",
+    placed(1, 1),
+    { orders: [placed(1), placed(1, 1, 1)] },
+  ],
+  [
+    "other-state",
+    "no read shows the row that is left",
+    seen([200, 200], [noFolder, label(1)], shows([])),
+    withoutFiles,
+  ],
+])("%s if %s", (rule, _, race, given) => {
+  expect(ruleOf(race, given)).toBe(rule);
+});
+
+test("the manual lists the rules in their order, with their verdicts", () => {
+  const manual = readFileSync(new URL("../../../docs/simulator/races.md", import.meta.url), "utf8");
+  const listed = [...manual.matchAll(/^\| `([\w-]+)` +\|.*\| (failure|warning) \|/gm)];
+  expect(listed.map(([, name, level]) => [name, level])).toEqual(
+    Object.entries(RULES).map(([name, { level }]) => [name, level]),
+  );
 });

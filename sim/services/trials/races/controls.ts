@@ -1,0 +1,15 @@
+import type { Outcome } from "../outcome.ts";
+
+/** What a race is compared with. */
+export interface Controls {
+  /** Both sequential orders, or the request alone if it is tried alone. */
+  readonly orders: readonly Outcome[];
+  /** Each request alone, and no request. Null while they have not run. */
+  readonly parts: { readonly alone: readonly Outcome[]; readonly untouched: Outcome } | null;
+  /** The texts that each user has sent, by the number of the user. Null if the users may see each other's data. */
+  readonly privateTexts: ReadonlyMap<number, ReadonlySet<unknown>> | null;
+  /** What clients have sent since the start. */
+  readonly sentValues?: ReadonlySet<unknown>;
+  /** The places that other races of the pair have damaged. See `placeOf`. */
+  readonly blamed?: ReadonlySet<string>;
+}

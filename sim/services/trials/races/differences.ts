@@ -1,0 +1,95 @@
+/** In what the rows of a race are unlike those of its sequential orders. */
+import { type Fields, type Outcome, type RowChange, stateOf } from "../outcome.ts";
+
+/** A field whose value no sequential order gives. Without `field`, the row is there or gone against all orders. New rows have no `key`. */
+export interface Difference {
+  readonly table: string;
+  readonly key: string;
+  readonly field: string | null;
+  readonly got: string;
+  readonly expected: readonly string[];
+}
+
+/** A field of a table, or its number of rows. Races that damage different places are different races. */
+export const placeOf = ({ table, field }: Pick<Difference, "table" | "field">): string =>
+  `${table} ${field ?? ""}`;
+
+/** The places that an order changes. */
+export function placesIn({ rows }: Outcome): string[] {
+  return rows.flatMap(({ table, before, after }) =>
+    before === null || after === null
+      ? placeOf({ table, field: null })
+      : fieldDifferences(after, [before]).map(({ field }) => placeOf({ table, field })),
+  );
+}
+
+/** The numbers of new rows, which have no key, and the fields of existing rows, in which the race is like none of the orders. */
+export function differencesOf(race: Outcome, orders: readonly Outcome[]): Difference[] {
+  const all = [race, ...orders].flatMap(({ rows }) => rows);
+  const counts = [...new Set(all.filter(({ before }) => before === null).map(({ table }) => table))].map(
+    (table): Difference => {
+      const countIn = ({ rows }: Outcome): string =>
+        String(rows.filter((row) => row.table === table && row.before === null).length);
+      return { table, key: "", field: null, got: countIn(race), expected: orders.map(countIn) };
+    },
+  );
+  const existing = new Map(
+    all.filter(({ before }) => before !== null).map((row) => [`${row.table} ${row.key}`, row]),
+  );
+  const fields = [...existing.values()].flatMap(({ table, key, before }: RowChange): Difference[] => {
+    const finalIn = ({ rows }: Outcome): Fields | null =>
+      (rows.find((row) => row.table === table && row.key === key) ?? { after: before }).after;
+    const [got, finals] = [finalIn(race), orders.map(finalIn)];
+    const kept = finals.flatMap((each) => (each === null ? [] : [each]));
+    const stateText = (each: Fields | null): string => (each === null ? "deleted" : "still there");
+    if (got === null || kept.length === 0)
+      return [{ table, key, field: null, got: stateText(got), expected: finals.map(stateText) }];
+    return fieldDifferences(got, kept).map((difference) => ({ table, key, ...difference }));
+  });
+  return [...counts, ...fields].filter(({ got, expected }) => !expected.includes(got));
+}
+
+/** The fields in which the new rows of a table, taken together, are like those of no order. */
+export function differencesOfNewRows(race: Outcome, orders: readonly Outcome[]): Difference[] {
+  const tables = new Set(race.rows.filter(({ before }) => before === null).map(({ table }) => table));
+  return [...tables].flatMap((table) => {
+    function fieldsIn({ rows }: Outcome): Fields {
+      const all = rows.flatMap((row) =>
+        row.table === table && row.before === null ? [...(row.after ?? [])] : [],
+      );
+      const valuesOf = (name: string): string[] =>
+        all.flatMap(([each, value]) => (each === name ? value : []));
+      return new Map(all.map(([name]) => [name, valuesOf(name).sort().join(", ")]));
+    }
+    return fieldDifferences(fieldsIn(race), orders.map(fieldsIn)).map((each) => ({
+      table,
+      key: "",
+      ...each,
+    }));
+  });
+}
+
+export const MISSING = "missing";
+
+export function fieldDifferences(
+  got: Fields,
+  expected: readonly Fields[],
+): Pick<Difference, "field" | "got" | "expected">[] {
+  return [...new Set([got, ...expected].flatMap((fields) => [...fields.keys()]))]
+    .map((field) => ({
+      field,
+      got: got.get(field) ?? MISSING,
+      expected: expected.map((each) => each.get(field) ?? MISSING),
+    }))
+    .filter((difference) => !difference.expected.includes(difference.got));
+}
+
+/** Each value is that of some order, but no order has all of them. */
+export function mixtureOf(race: Outcome, order: Outcome): Difference {
+  const [difference] = differencesOf(race, [order]);
+  const stateIn = ({ rows }: Outcome, table: string): string =>
+    stateOf(rows.filter((row) => row.table === table));
+  const tables = [...race.rows, ...order.rows].map(({ table }) => table);
+  const table = tables.find((each) => stateIn(race, each) !== stateIn(order, each)) ?? "";
+  return difference ?? { table, key: "", field: "", got: "", expected: [] };
+}

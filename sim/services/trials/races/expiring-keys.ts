@@ -1,0 +1,60 @@
+/** Tells state from caches among the keys that expire: a key is state unless deleting it changes no answer. */
+import type { Effect } from "../../effects/effect.ts";
+import type { Observation } from "../observation.ts";
+import { stateOf, textOf, type Variation } from "../outcome.ts";
+
+/** Sends one request, deletes the keys of this pattern that it has written, if any, and asks the service. */
+export type Probe = (request: number, deleted?: string) => Promise<Observation>;
+
+export class ExpiringKeys {
+  /** By pattern, for those that were probed. */
+  private readonly isState = new Map<string, boolean>();
+  private readonly variation: Variation;
+  private readonly probe: Probe;
+
+  constructor(variation: Variation, probe: Probe) {
+    this.variation = variation;
+    this.probe = probe;
+  }
+
+  get hasState(): boolean {
+    return [...this.isState.values()].includes(true);
+  }
+
+  /** The same, but keys that are state count as if they stayed. */
+  applyTo(seen: Observation): Observation {
+    return lasting(seen, ({ table }) => this.isState.get(table) === true);
+  }
+
+  /** Probes the patterns whose keys end as in none of the orders. @param orders each begins with the request of its index */
+  async classify(race: Observation, orders: readonly Observation[]): Promise<void> {
+    const expiring = [race, ...orders].flatMap(({ effects }) =>
+      effects.filter(({ isTemporary }) => isTemporary),
+    );
+    for (const table of new Set(expiring.map((effect) => effect.table))) {
+      if (this.isState.has(table)) continue;
+      const keysIn = (seen: Observation): string =>
+        stateOf(
+          this.variation.outcomeOf(lasting(seen, () => true)).rows.filter((row) => row.table === table),
+        );
+      if (orders.map(keysIn).includes(keysIn(race))) continue;
+      this.isState.set(table, (await this.isMissed(table, 0)) || (await this.isMissed(table, 1)));
+    }
+  }
+
+  private async isMissed(table: string, request: number): Promise<boolean> {
+    const kept = await this.probe(request);
+    if (!kept.effects.some((effect) => effect.table === table && effect.count > 0)) return false;
+    const [deleted, keptAgain] = [await this.probe(request, table), await this.probe(request)];
+    this.variation.learn(kept, keptAgain);
+    const [usual, again, without] = [kept, keptAgain, deleted].map((seen) =>
+      this.variation.outcomeOf(seen).reads.map(textOf).join(),
+    );
+    return usual === again && usual !== without;
+  }
+}
+
+const lasting = (seen: Observation, isChosen: (effect: Effect) => boolean): Observation => ({
+  ...seen,
+  effects: seen.effects.map((effect) => (isChosen(effect) ? { ...effect, isTemporary: false } : effect)),
+});

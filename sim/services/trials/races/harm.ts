@@ -1,0 +1,84 @@
+/** Shows the harm of a race: the values at the end beside those of the orders, what was sent, and the refusal that was due. */
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
+import { jsonOf } from "../../workloads/openapi/json.ts";
+import { renamed } from "../aliases.ts";
+import { type Answer, answersOf } from "../observation.ts";
+import { VALUE_LENGTH_MAX, withoutSharedItems } from "../steps.ts";
+import type { Wording } from "../trial-context.ts";
+import { type Difference, differencesOf, placeOf } from "./differences.ts";
+import { withShortIds } from "./story.ts";
+import type { Suspect } from "./verdict.ts";
+
+const DIFFERENCES_MAX = 3;
+
+/** That of the verdict comes first. */
+export function differencesIn({ verdict, race, controls }: Suspect): Difference[] {
+  if (!("difference" in verdict)) return [];
+  const others = "read" in verdict ? [] : differencesOf(race, controls.orders);
+  const isFurther = (each: Difference): boolean =>
+    placeOf(each) !== placeOf(verdict.difference) || each.key !== verdict.difference.key;
+  return [verdict.difference, ...others.filter(isFurther)].slice(0, DIFFERENCES_MAX);
+}
+
+export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[] {
+  const { verdict, race, controls } = suspect;
+  const { observation } = race;
+  const asSent = new Map([...observation.aliases].map(([now, first]) => [String(first), now]));
+  const value = (text: string): string =>
+    shortened(withShortIds(secrets.hide(renamed(text, asSent))), VALUE_LENGTH_MAX);
+  const data = (each: unknown): string => value(JSON.stringify(secrets.hideIn(renamed(each, asSent))));
+
+  function sentence(whole: Difference): string {
+    const { key, field, got, expected } = withoutSharedItems(whole);
+    const table = labelOf(whole.table);
+    const values = [...new Set(expected)].map(value);
+    const when =
+      observation.order.kind === "delay"
+        ? "without the delay"
+        : expected.length > 1 && values.length === 1
+          ? "in either order"
+          : "one after the other";
+    const before = race.rows
+      .find((row) => row.table === whole.table && row.key === key)
+      ?.before?.get(field ?? "");
+    const was = before === undefined ? "" : ` Before, it was ${value(before)}.`;
+    const is = `is ${value(got)}; ${when} it is ${values.join(" or ")}.${was}`;
+    if ("read" in verdict) return `In ${table}, ${field || "the body"} ${is}`;
+    if (field === "") return `${table} has a mixture of both requests.`;
+    if (table.endsWith("/") && key !== "" && field !== null)
+      return `In ${key}, ${field.replace(/^content\./, "")} ${is}`;
+    if (key === "" && field !== null) return `In the new row of ${table}, ${field} ${is}`;
+    if (key === "")
+      return `${table} has ${got} new ${got === "1" ? "row" : "rows"}; ${when} it has ${values.join(" or ")}.`;
+    return `In ${table}, ${field === null ? "" : `${field} of `}row ${value(key)} ${is}`;
+  }
+
+  function sent(): string[] {
+    const [a, b] = answersOf(observation).map(({ operation }) => {
+      const call = observation.calls.find(({ from, activity }) => from === CLIENTS && activity === operation);
+      const { body = "" } = call?.request ?? {};
+      return body === "" || body === "{}" ? undefined : data(jsonOf(body));
+    });
+    if (a === b) return a === undefined ? [] : [`Both sent ${a}.`];
+    return [`${[a && `A sent ${a}`, b && `B sent ${b}`].filter(Boolean).join(", and ")}.`];
+  }
+
+  function refusal(): string[] {
+    if (verdict.kind !== "both-accepted" && verdict.kind !== "double-grant") return [];
+    const all = controls.orders.flatMap((order) => answersOf(order.observation));
+    const { status, body } = all.find(({ isAccepted }) => !isAccepted) as Answer;
+    return body === null || body === "" ? [] : [`The second should have got ${status} ${data(body)}.`];
+  }
+
+  const own = differencesIn(suspect).map(sentence);
+  if (verdict.kind === "leak") {
+    const { request } = verdict.answer;
+    own.push(
+      `${labelOf(request.f)} of user ${request.user ?? 1} shows ${data(verdict.value)}, which only the other user has sent.`,
+    );
+  }
+  if (verdict.kind === "double-grant")
+    own.push(`Both were given ${verdict.field || "a body"}, which each order gives once.`);
+  return [...own, ...(observation.order.kind === "burst" ? [] : sent()), ...refusal()];
+}

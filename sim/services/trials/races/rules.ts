@@ -1,0 +1,244 @@
+/** The rules of the judge of races, in the order in which they are asked. docs/simulator/races.md lists them. */
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
+import type { Damage } from "../../../engine/contract/trials.ts";
+import { type Answer, answersOf, hasFailed, hasHung, type Order } from "../observation.ts";
+import { type Outcome, textOf } from "../outcome.ts";
+import type { Controls } from "./controls.ts";
+import {
+  type Difference,
+  differencesOf,
+  differencesOfNewRows,
+  fieldDifferences,
+  MISSING,
+  mixtureOf,
+  placeOf,
+} from "./differences.ts";
+import { grantIn, leakIn, repeatedInAnswers, repeatedInColumn } from "./values.ts";
+
+export interface Rule {
+  readonly level: "failure" | "warning";
+  readonly damage: Damage;
+  /** Those that it judges. Alone, a request races only with the work that it has started, and that may be repeated. */
+  readonly orders: readonly Order["kind"][];
+  /** Only if all requests were accepted, or only if one was not. */
+  readonly when?: "accepted" | "refused";
+  /** What shows the harm. Null if there is none. */
+  readonly find: (race: Outcome, controls: Controls) => object | null;
+}
+
+const ALL = ["overlap", "delay", "burst"] as const;
+const OF_PAIR = { level: "failure", orders: ["overlap"], when: "accepted" } as const;
+const OF_PAIR_OR_ONE = { ...OF_PAIR, orders: ["overlap", "delay"] } as const;
+const WARNING = { ...OF_PAIR, level: "warning" } as const;
+
+export const RULES = {
+  crash: { level: "failure", damage: "crash", orders: ALL, find: crash },
+  hang: { level: "failure", damage: "outage", orders: ALL, when: "refused", find: hang },
+  deadlock: { level: "failure", damage: "wrong response", orders: ALL, when: "refused", find: deadlock },
+  leak: { level: "failure", damage: "exposed data", orders: ["overlap"], find: leakIn },
+  "type-error": { ...OF_PAIR, damage: "wrong response", when: "refused", find: typeError },
+  "both-accepted": { ...OF_PAIR, damage: "inconsistent data", find: bothAccepted },
+  "double-grant": { ...OF_PAIR, damage: "duplicate effect", find: doubleGrant },
+  "duplicate-value": { ...OF_PAIR, damage: "inconsistent data", find: duplicateValue },
+  "stale-read": { ...OF_PAIR_OR_ONE, damage: "stale read", find: staleRead },
+  "wrong-read": { ...OF_PAIR, damage: "wrong response", find: wrongRead },
+  "write-after-revocation": { ...WARNING, damage: "inconsistent data", find: writeAfterRevocation },
+  "lost-update": { ...OF_PAIR_OR_ONE, damage: "lost data", find: lostUpdate },
+  "repeated-effect": { ...OF_PAIR, damage: "duplicate effect", find: repeatedEffect },
+  orphan: { ...OF_PAIR, damage: "inconsistent data", find: orphan },
+  "other-state": { ...WARNING, damage: "inconsistent data", find: otherState },
+  "server-error": { ...WARNING, damage: "wrong response", when: "refused", find: serverError },
+  "partial-effect": { ...WARNING, damage: "inconsistent data", when: "refused", find: partialEffect },
+} as const satisfies Record<string, Rule>;
+
+export type RuleName = keyof typeof RULES;
+export type Harm<Name extends RuleName> = NonNullable<ReturnType<(typeof RULES)[Name]["find"]>>;
+
+type InRows = { readonly difference: Difference } | null;
+type InRead = { readonly read: Answer; readonly difference: Difference } | null;
+
+/** PostgreSQL's and MySQL's. */
+const DEADLOCKS: ReadonlySet<string> = new Set(["40P01", "1213"]);
+/** The wait for a connection that a pool gives up on. */
+const POOL_WAIT_MS = 1500;
+
+const answersIn = ({ observation }: Outcome): Answer[] => answersOf(observation);
+const shownBy = (difference: Difference | undefined): InRows => (difference ? { difference } : null);
+const endsAsAnOrder = (race: Outcome, { orders }: Controls): boolean =>
+  orders.some(({ state }) => state === race.state);
+const refusesOne = (order: Outcome): boolean => answersIn(order).some(({ isAccepted }) => !isAccepted);
+
+/** What reads count by the way, such as views, is seldom exact. */
+const onlyReads = ({ observation }: Outcome): boolean =>
+  observation.calls.every(({ from, request }) => from !== CLIENTS || request.access?.writes.length === 0);
+
+function crash({ observation }: Outcome): object | null {
+  return observation.crash === null ? null : {};
+}
+
+function hang(race: Outcome, { orders }: Controls): object | null {
+  const { order } = race.observation;
+  const aloneMs = Math.max(...orders.flatMap(answersIn).map(({ tookMs }) => tookMs));
+  const isStarved = ({ tookMs }: Answer): boolean =>
+    order.kind === "burst" && tookMs > POOL_WAIT_MS + order.count * aloneMs;
+  return answersIn(race).some((answer) => hasFailed(answer) && (hasHung(answer) || isStarved(answer)))
+    ? {}
+    : null;
+}
+
+function deadlock(race: Outcome): object | null {
+  const isDeadlock = race.observation.calls.some(({ answer }) => DEADLOCKS.has(answer?.status ?? ""));
+  return isDeadlock && answersIn(race).some(hasFailed) ? {} : null;
+}
+
+/** A 5xx may be a deliberate answer to a conflict. A use of `undefined` is none. */
+function typeError(race: Outcome, { orders }: Controls): { readonly message: string } | null {
+  const usual = orders.flatMap(({ observation }) => observation.typeErrors ?? []);
+  const message = race.observation.typeErrors?.find((each) => !usual.includes(each));
+  return message !== undefined && answersIn(race).some(hasFailed) ? { message } : null;
+}
+
+/** If both orders end alike and so does the race, as with two DELETEs, only a status differs. */
+function bothAccepted(race: Outcome, controls: Controls): InRows {
+  const { orders } = controls;
+  const other = orders.find((order) => order.state !== race.state);
+  if (other === undefined || !orders.every(refusesOne)) return null;
+  return shownBy(
+    differencesOf(race, endsAsAnOrder(race, controls) ? [other] : orders)[0] ?? mixtureOf(race, other),
+  );
+}
+
+function doubleGrant(race: Outcome, controls: Controls) {
+  return controls.orders.every(refusesOne) ? grantIn(race, controls) : null;
+}
+
+/** What is lost or done twice repeats values too, and has its own rule. */
+function duplicateValue(race: Outcome, controls: Controls) {
+  const { orders } = controls;
+  const found = repeatedInAnswers(race, orders);
+  if (found !== null || onlyReads(race) || unblamed(race, controls).length > 0) return found;
+  return repeatedInColumn(race, orders);
+}
+
+/** Where the stored state is right: the fields of reads that are like those of no order, and whether they are as before. */
+function readDifferences(
+  race: Outcome,
+  controls: Controls,
+): (NonNullable<InRead> & { readonly isOld: boolean })[] {
+  if (!endsAsAnOrder(race, controls)) return [];
+  const { orders, parts } = controls;
+  return race.reads.flatMap((fields, at) => {
+    const read = race.observation.reads[at] as Answer;
+    const expected = orders.flatMap(({ reads }) => reads.slice(at, at + 1));
+    return (read.isAccepted ? fieldDifferences(fields, expected) : []).map((each) => ({
+      read,
+      difference: { table: read.request.f, key: "", ...each },
+      isOld: parts === null || each.got === (parts.untouched.reads[at]?.get(each.field ?? "") ?? MISSING),
+    }));
+  });
+}
+
+function staleRead(race: Outcome, controls: Controls): InRead {
+  return readDifferences(race, controls).find(({ isOld }) => isOld) ?? null;
+}
+
+/** A read may show what is not compared: a log, a generated value, the time. */
+function wrongRead(race: Outcome, controls: Controls): InRead {
+  const compared = new Set(race.rows.map(({ table }) => table));
+  const hasLog = race.observation.effects.some(
+    ({ table, isTemporary }) => isTemporary !== true && !compared.has(table),
+  );
+  if (hasLog || onlyReads(race)) return null;
+  const contentOf = (text: string): string =>
+    text
+      .split(", ")
+      .map((each) => (/^"?new\b|^a time$/.test(each) ? "" : each))
+      .sort()
+      .join();
+  const isOfContent = ({ got, expected }: Difference): boolean =>
+    [got, ...expected].every((text) => contentOf(text) !== "") &&
+    !expected.map(contentOf).includes(contentOf(got));
+  return readDifferences(race, controls).find(({ difference }) => isOfContent(difference)) ?? null;
+}
+
+function unblamed(race: Outcome, controls: Controls): Difference[] {
+  if (endsAsAnOrder(race, controls)) return [];
+  return differencesOf(race, controls.orders).filter((each) => controls.blamed?.has(placeOf(each)) !== true);
+}
+
+const isCount = ({ key, field }: Difference): boolean => key === "" && field === null;
+
+function lostUpdate(race: Outcome, controls: Controls): InRows {
+  if (endsAsAnOrder(race, controls) || onlyReads(race)) return null;
+  if (differencesOf(race, controls.orders).length > 0)
+    return shownBy(
+      unblamed(race, controls).find(
+        (each) => !isCount(each) || each.expected.every((count) => Number(each.got) < Number(count)),
+      ),
+    );
+  // New rows differ in many harmless ways. But a value that every order sets, such as the id of the parent, must be there.
+  const nullsIn = (text: string): number => text.split(", ").filter((value) => value === "null").length;
+  const isUnset = ({ got, expected }: Difference): boolean =>
+    expected.every((each) => nullsIn(got) > nullsIn(each));
+  const isAlone = race.observation.order.kind === "delay";
+  return shownBy(differencesOfNewRows(race, controls.orders).find((each) => isAlone || isUnset(each)));
+}
+
+/** One request takes away the right to make the other. Nearly every service lets a request finish that it has authorized. */
+function writeAfterRevocation(race: Outcome, controls: Controls): InRows {
+  const isRevoked = controls.orders.flatMap(answersIn).some(({ status }) => status === 401 || status === 403);
+  return isRevoked ? lostUpdate(race, controls) : null;
+}
+
+const surplusesIn = (race: Outcome, controls: Controls): Difference[] =>
+  unblamed(race, controls).filter(
+    (each) => isCount(each) && each.expected.every((count) => Number(each.got) > Number(count)),
+  );
+
+function repeatedEffect(race: Outcome, controls: Controls): InRows {
+  return shownBy(surplusesIn(race, controls).find(({ expected }) => expected.some((count) => count !== "0")));
+}
+
+/** No retry removes a row that no order has. */
+function orphan(race: Outcome, controls: Controls): InRows {
+  const isVisible = race.reads.some((read, at) =>
+    controls.orders.every(({ reads }) => textOf(reads[at] ?? null) !== textOf(read)),
+  );
+  return isVisible ? shownBy(surplusesIn(race, controls)[0]) : null;
+}
+
+function otherState(race: Outcome, controls: Controls): InRows {
+  if (endsAsAnOrder(race, controls)) return null;
+  const { orders } = controls;
+  return shownBy(
+    differencesOf(race, orders)[0] ??
+      differencesOfNewRows(race, orders)[0] ??
+      mixtureOf(race, orders[0] as Outcome),
+  );
+}
+
+/** Whether the state is that of an order with the same refusals, or of only the accepted request. */
+function isRefusalClean(race: Outcome, { orders, parts }: Controls): boolean {
+  const acceptanceOf = (outcome: Outcome): string =>
+    answersIn(outcome)
+      .map(({ isAccepted }) => isAccepted)
+      .join();
+  const accepted = answersIn(race).findIndex(({ isAccepted }) => isAccepted);
+  return (
+    orders.some((order) => order.state === race.state && acceptanceOf(order) === acceptanceOf(race)) ||
+    (accepted < 0 ? parts?.untouched : parts?.alone[accepted])?.state === race.state
+  );
+}
+
+function serverError(race: Outcome, controls: Controls): object | null {
+  const usual = controls.orders.flatMap(answersIn).map(({ status }) => status);
+  const isUnusual = answersIn(race).some((answer) => hasFailed(answer) && !usual.includes(answer.status));
+  return isUnusual && isRefusalClean(race, controls) ? {} : null;
+}
+
+/** An error after the whole effect is right. */
+function partialEffect(race: Outcome, controls: Controls): object | null {
+  return isRefusalClean(race, controls) || (endsAsAnOrder(race, controls) && controls.parts !== null)
+    ? null
+    : {};
+}

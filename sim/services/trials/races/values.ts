@@ -1,0 +1,182 @@
+/** Values that a race shows to the wrong user, or uses twice. */
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
+import { isDistinctive, renamed } from "../aliases.ts";
+import { type Answer, answersOf } from "../observation.ts";
+import { insertsIn, isTime, leavesOf, type Outcome } from "../outcome.ts";
+import type { Controls } from "./controls.ts";
+
+export interface Shown {
+  readonly answer: Answer;
+  readonly value: string;
+}
+
+export interface Repeated {
+  /** Only if the answers do not show the value. */
+  readonly table?: string;
+  readonly field: string;
+  /** As JSON. */
+  readonly value: string;
+}
+
+const valuesIn = (data: unknown): unknown[] => leavesOf(data).map(([, value]) => value);
+
+/** A user gets a text that only the other has sent, and that no order shows to that user. */
+export function leakIn(race: Outcome, { orders, privateTexts }: Controls): Shown | null {
+  if (privateTexts === null) return null;
+  const seenBy = ({ observation }: Outcome, user: number): Answer[] =>
+    [...answersOf(observation), ...observation.reads].filter(
+      ({ request, isAccepted }) => isAccepted && (request.user ?? 1) === user,
+    );
+  for (const user of [1, 2]) {
+    const allowed = new Set([
+      ...(privateTexts.get(user) ?? []),
+      ...orders.flatMap((order) => seenBy(order, user).flatMap(({ body }) => valuesIn(body))),
+    ]);
+    for (const answer of seenBy(race, user)) {
+      const value = valuesIn(answer.body).find(
+        (each) => privateTexts.get(3 - user)?.has(each) === true && !allowed.has(each),
+      );
+      if (typeof value === "string" && isDistinctive(value)) return { answer, value };
+    }
+  }
+  return null;
+}
+
+/** Two new rows, and both responses, have one value where each order gives them two, such as the number of an invoice. */
+export function repeatedInAnswers(race: Outcome, orders: readonly Outcome[]): Repeated | null {
+  const valuesOf = ({ observation }: Outcome): Map<string, unknown>[] =>
+    answersOf(observation).map(({ body }) => new Map(leavesOf(body)));
+  const [a, b] = valuesOf(race);
+  const answers = answersOf(race.observation);
+  if (a === undefined || b === undefined || answers[0]?.request.f !== answers[1]?.request.f) return null;
+  const inserts = insertsIn(race.observation.effects).map(({ row }) => leavesOf(row));
+  for (const [path, value] of a) {
+    if (
+      b.get(path) !== value ||
+      path.includes("[]") ||
+      isTime(value) ||
+      !(typeof value === "string" || typeof value === "number")
+    )
+      continue;
+    const isDistinct = orders
+      .map(valuesOf)
+      .every(([x, y]) => x?.has(path) === true && y?.has(path) === true && x.get(path) !== y.get(path));
+    const name = plain(path);
+    const isStoredTwice =
+      inserts.filter((row) =>
+        row.some(([field, each]) => plain(field) === name && String(each) === String(value)),
+      ).length > 1;
+    const isInMemory = race.observation.effects.length === 0 && answers.every(({ status }) => status === 201);
+    if (isDistinct && (isStoredTwice || isInMemory))
+      return { field: path.slice(1), value: JSON.stringify(value) };
+  }
+  return null;
+}
+
+const plain = (path: string): string => path.replace(/.*\./, "").replaceAll("_", "").toLowerCase();
+
+/** Outcomes have these in place of times and of generated values. */
+const PLACEHOLDER = /^(?:null|a time|"?new(?: .+)?)$/;
+
+/** Two rows get one value in a column in which each order gives them two, such as a position in a list. */
+export function repeatedInColumn(race: Outcome, orders: readonly Outcome[]): Repeated | null {
+  const written = ({ rows }: Outcome, table: string, field: string): string[] =>
+    rows.flatMap(({ table: own, before, after }) => {
+      const value = after?.get(field);
+      return own !== table || value === undefined || value === before?.get(field) ? [] : value;
+    });
+  for (const { table, after } of race.rows) {
+    for (const [field, value] of after ?? []) {
+      const values = written(race, table, field);
+      if (
+        PLACEHOLDER.test(value) ||
+        field.includes("[]") ||
+        values.filter((each) => each === value).length < 2
+      )
+        continue;
+      const isKeptDistinct = orders
+        .map((order) => written(order, table, field))
+        .every(
+          (all) =>
+            new Set(all).size === values.length &&
+            all.length === values.length &&
+            !all.some((each) => PLACEHOLDER.test(each)),
+        );
+      if (isKeptDistinct) return { table, field, value };
+    }
+  }
+  return null;
+}
+
+/**
+ * What both requests were given, though each order gives it to one: a token, a link, a key. An answer gives nothing if it only
+ * acknowledges, repeats its request, describes the row that it has changed, or shows what a read shows too.
+ */
+export function grantIn(race: Outcome, controls: Controls): { readonly field: string } | null {
+  const [a, b] = answersOf(race.observation);
+  if (a === undefined || a.request.f !== b?.request.f) return null;
+  // HTTP lets a client repeat a DELETE, so its answer is no right that is used up.
+  if (
+    race.observation.calls.some(({ from, request }) => from === CLIENTS && request.kind.startsWith("DELETE "))
+  )
+    return null;
+  const [ofA, ofB] = [givenTo(0, race, controls), givenTo(1, race, controls)];
+  const [path] = ofA.find(([each]) => ofB.some(([other]) => other === each)) ?? [];
+  return path === undefined ? null : { field: path.slice(1) };
+}
+
+const WORDS = /^(?!.*@)[\p{L}\p{P} ]*$/u;
+
+function givenTo(
+  index: number,
+  { observation }: Outcome,
+  { orders, parts, sentValues }: Controls,
+): [path: string, value: unknown][] {
+  const { answers, effects, calls, aliases } = observation;
+  const { body, input } = answers[index] as Answer;
+  const controls = [...orders, ...(parts === null ? [] : [parts.untouched])].map((each) => each.observation);
+  const inOrders = orders.flatMap((order) => order.observation.answers[index] ?? []);
+  const usual = inOrders.filter(({ isAccepted }) => isAccepted).flatMap((answer) => valuesIn(answer.body));
+  // What refusals have too, such as the id of the request, is a part of every answer.
+  const envelope = new Set(
+    inOrders.flatMap((answer) => (answer.isAccepted ? [] : leavesOf(answer.body).map(([path]) => path))),
+  );
+  const sent = JSON.stringify(input);
+  const shown = new Set(
+    [observation, ...controls].flatMap(({ reads }) => reads.flatMap((read) => valuesIn(read.body))),
+  );
+  const isNews = (value: unknown): value is string =>
+    typeof value === "string" &&
+    isDistinctive(value) &&
+    !isTime(value) &&
+    !sent.includes(value) &&
+    !shown.has(value);
+  // Words may be a constant of the code, such as a status. A client's own phrase is none.
+  const isData = (value: unknown): value is string =>
+    isNews(value) && (!WORDS.test(value) || (value.includes(" ") && sentValues?.has(value) === true));
+
+  const own = valuesIn(body).map(String);
+  const isDescription = effects.some(
+    ({ row, keyFields }) =>
+      keyFields.length > 0 &&
+      valuesIn(keyFields.map((name) => row[name])).every((key) => own.includes(String(key))),
+  );
+  const changed = effects.flatMap(({ row }) => valuesIn(row));
+  const usedUp = effects.flatMap(({ row, count }) => (count < 0 ? valuesIn(row) : [])).filter(isData);
+  const fetched = calls.flatMap(({ from, answer }) =>
+    from === CLIENTS ? [] : renamed(answer?.body ?? "", aliases),
+  );
+  return leavesOf(body).filter(([path, value]) => {
+    if (!isNews(value) || envelope.has(path) || path.includes("[]")) return false;
+    // A sentence or a duration may differ from run to run too.
+    const isMadeAnew =
+      isData(value) &&
+      !usual.includes(value) &&
+      !changed.includes(value) &&
+      /^[^\s.]+$|^\S{20,}$/.test(value);
+    const isStored =
+      usedUp.some((each) => value.includes(each)) ||
+      (isData(value) && fetched.some((text) => text.includes(value)));
+    return isMadeAnew || (isStored && !isDescription);
+  });
+}

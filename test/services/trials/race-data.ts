@@ -1,0 +1,94 @@
+/** Observations of pairs of requests, as plain data. */
+import type { CallProtocol } from "../../../sim/engine/contract/call.ts";
+import type { Data } from "../../../sim/engine/contract/history.ts";
+import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
+import type { Effect } from "../../../sim/services/effects/effect.ts";
+import type { Answer, Observation } from "../../../sim/services/trials/observation.ts";
+
+type Row = Effect["row"];
+
+export const added = (table: string, row: Row): Effect => ({
+  machine: "db",
+  table,
+  row,
+  keyFields: ["id"],
+  count: 1,
+});
+export const removed = (table: string, row: Row): Effect => ({ ...added(table, row), count: -1 });
+export const changed = (before: Row, after: Row): Effect[] => [
+  removed("items", { id: 1, ...before }),
+  added("items", { id: 1, ...after }),
+];
+
+export function answer(status: number, body: Data = {}, user = 1): Answer {
+  const request = { id: "r1", client: "c1", atMs: 0, f: "POST /a", key: "k1", input: null, user };
+  const isAccepted = status >= 200 && status < 400;
+  return { request, operation: "A#1", input: null, status, isAccepted, output: body, body, tookMs: 10 };
+}
+
+let callCount = 0;
+
+/** Calls happen in the order in which they are made here. */
+export function call(
+  activity: string,
+  kind: string,
+  {
+    from = "api",
+    protocol = "postgres",
+    reads = [],
+    writes = [],
+    status = "OK",
+    body = "",
+    line = 1,
+  }: Partial<{
+    from: string;
+    protocol: CallProtocol;
+    reads: string[];
+    writes: string[];
+    status: string;
+    body: string;
+    line: number;
+  }> = {},
+): LiveCall {
+  const at = { timeUs: 0, event: 0, order: ++callCount };
+  const stack = [{ file: "api.mjs", line, column: 1, function: null }];
+  return {
+    from,
+    to: "db",
+    connection: 1,
+    isEncrypted: false,
+    activity,
+    evidence: "certain",
+    transaction: null,
+    origin: { operation: activity, parent: null, stack, order: at.order, isInLibrary: false },
+    request: { protocol, kind, summary: kind, access: { reads, writes } },
+    answer: { status, isError: status !== "OK", summary: body, body },
+    sentAt: at,
+    receivedAt: at,
+    answeredAt: at,
+    end: { at, fate: "answered", problem: null },
+  };
+}
+
+export const WRITE = call("A#1", "POST /a", { from: "clients", protocol: "http", writes: ["/a"] });
+
+export function seen(
+  answers: readonly (Answer | number)[],
+  effects: readonly Effect[],
+  more?: Partial<Observation>,
+): Observation {
+  return {
+    order: { kind: "overlap", first: 0, at: 0 },
+    answers: answers.map((each, at) => ({
+      ...(typeof each === "number" ? answer(each) : each),
+      operation: at === 0 ? "A#1" : "B#2",
+    })),
+    effects,
+    reads: [],
+    calls: [WRITE],
+    crash: null,
+    aliases: new Map(),
+    isAsOrdered: true,
+    ...more,
+  };
+}

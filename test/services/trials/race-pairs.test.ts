@@ -1,0 +1,233 @@
+/** The trials of one pair and their findings, against a scripted runner. */
+import { expect, test } from "vitest";
+import { warningOf } from "../../../sim/campaign/search/run-pairs.ts";
+import { Secrets } from "../../../sim/engine/text/secrets.ts";
+import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
+import type { Effect } from "../../../sim/services/effects/effect.ts";
+import { holdKindOf, type Observation } from "../../../sim/services/trials/observation.ts";
+import { Variation } from "../../../sim/services/trials/outcome.ts";
+import { tryPair } from "../../../sim/services/trials/races/try-pair.ts";
+import type { TrialContext, TrialFinding, TriedPair } from "../../../sim/services/trials/trial-context.ts";
+import type { Trial } from "../../../sim/services/trials/trial-runner.ts";
+import { typeErrorsIn } from "../../../sim/services/trials/type-errors.ts";
+import { added, answer, call, changed, removed, seen, WRITE } from "./race-data.ts";
+
+/** Two reads, of which each has a write after it. */
+const stepsOf = (activity: string): LiveCall[] => [
+  call(activity, "select", { reads: ["items"], line: 1 }),
+  call(activity, "select", {
+    reads: ["items"],
+    line: 2,
+    body: '{"id":1,"title":"Far too long for one line","n":0}',
+  }),
+  call(activity, "update", { writes: ["items"], line: 3 }),
+];
+
+interface Script {
+  /** What so many requests give, one after the other. */
+  readonly inTurn: (count: number, trial: Trial) => Partial<Observation>;
+  /** Null if it ends as they do. @param nth the read at which the first request is held */
+  readonly race: (
+    nth: number,
+    run: { readonly isFromBoot: boolean; readonly settleMs: number },
+  ) => Partial<Observation> | null;
+}
+
+function tried({ inTurn, race }: Script, confirms = true): Promise<TriedPair> {
+  let isFromBoot = false;
+  function observe(trial: Trial): Observation {
+    const { order, settleMs } = trial;
+    const [a, b] = [stepsOf("A#1"), stepsOf("B#2")];
+    const usual = { order, calls: [WRITE, ...a, ...b] };
+    if (order.kind === "sequence")
+      return seen([200, 200], [], { ...usual, ...inTurn(order.requests.length, trial) });
+    const nth = order.kind === "overlap" && typeof order.at === "object" ? order.at.nth : 0;
+    return seen([200, 200], [], { ...usual, ...(race(nth, { isFromBoot, settleMs }) ?? inTurn(2, trial)) });
+  }
+  const runner = {
+    site: { calls: { traceSources() {} } },
+    setup: [],
+    accountOf() {},
+    enter() {},
+    idle() {},
+    requireRestart: () => void (isFromBoot = true),
+    observe(trial: Trial): Observation {
+      const observation = observe(trial);
+      isFromBoot = false;
+      return observation;
+    },
+  };
+  const context = {
+    runner,
+    variation: new Variation(({ isTemporary }) => isTemporary !== true),
+    isIgnored: () => false,
+    requestOf: () => answer(200).request,
+    labelOf: (f: string) => f,
+    secrets: new Secrets(),
+  } as unknown as TrialContext;
+  return tryPair(context, { before: [], requests: ["r1", "r1"], reads: ["r2"], settleMs: 0 }, confirms);
+}
+
+const findingsOf = ({ suspect, others }: TriedPair): TrialFinding[] =>
+  suspect === null || suspect.warning !== undefined ? [] : [suspect.describe(), ...(others?.() ?? [])];
+const rulesOf = async (script: Script) => findingsOf(await tried(script)).map(({ rule }) => rule);
+
+const stored = (n: number, shelves: number): Partial<Observation> => ({
+  effects: [
+    ...(n === 0 ? [] : changed({ n: 0 }, { n })),
+    ...Array.from({ length: shelves }, (_, id) => added("zork", { id })),
+  ],
+});
+const counts: Script["inTurn"] = (count) => stored(count, Math.sign(count));
+
+test("a race does not hide one that rests on another read", async () => {
+  const found = findingsOf(await tried({ inTurn: counts, race: (nth) => stored(2 - nth, 2) }));
+  expect(found.map(({ rule, cause }) => [rule, cause])).toEqual([
+    ["repeated-effect", undefined],
+    ["lost-update", "POST /a: items n"],
+  ]);
+});
+
+test("one race is one finding, whatever it damages and wherever it is held", async () => {
+  expect(await rulesOf({ inTurn: counts, race: () => stored(1, 2) })).toEqual(["lost-update"]);
+  expect(await rulesOf({ inTurn: counts, race: (nth) => stored(1 + nth, 2) })).toEqual(["lost-update"]);
+});
+
+test("a suspect that the run from boot does not show is listed", async () => {
+  const race: Script["race"] = (_, { isFromBoot }) => (isFromBoot ? null : stored(1, 1));
+  const notHeld: Script["race"] = (_, { isFromBoot }) => ({ ...stored(1, 1), isAsOrdered: !isFromBoot });
+  for (const each of [race, notHeld])
+    expect(await tried({ inTurn: counts, race: each })).toMatchObject({
+      isUnconfirmed: true,
+      suspect: { warning: expect.stringContaining("POST /a broke the rule lost-update") as unknown },
+    });
+});
+
+test("damage that is gone after a while is right", async () => {
+  const race: Script["race"] = (_, { settleMs }) => (settleMs > 0 ? null : stored(1, 1));
+  expect(await tried({ inTurn: counts, race })).toEqual({ orderCount: 2, hasHealed: true, suspect: null });
+});
+
+test("a suspect of a search is listed unless its own plan fails, or sees it heal", async () => {
+  const { suspicion = "" } = await tried({ inTurn: counts, race: () => stored(1, 1) }, false);
+  expect(suspicion).toContain("lost-update");
+  const listed = (last: object) =>
+    warningOf(
+      { scenario: "races" },
+      { orderCount: 1, isSuspect: true, suspicion },
+      { orderCount: 1, isSuspect: false, ...last },
+    );
+  expect(listed({})).toEqual({ name: "unconfirmed-race", warning: suspicion });
+  expect(listed({ isUnconfirmed: true, warning: "its own" })).toEqual({
+    name: "unconfirmed-race",
+    warning: "its own",
+  });
+  expect([listed({ isSuspect: true }).warning, listed({ hasHealed: true }).warning]).toEqual([
+    undefined,
+    undefined,
+  ]);
+});
+
+test.each([
+  { is: "state if a read misses it", isRefilled: false, rules: ["lost-update"] },
+  { is: "a cache if deleting it changes no answer", isRefilled: true, rules: [] },
+])("a key that expires is $is", async ({ isRefilled, rules }) => {
+  const key = (n: number): Effect[] =>
+    changed({ n: 0 }, { n }).map((each) => ({ ...each, isTemporary: true }));
+  const inTurn: Script["inTurn"] = (count, { deletes, reads }) => ({
+    effects: count === 0 ? [] : key(count),
+    // The first read after the deletion may tell that it has missed the cache.
+    reads: reads.map((_, at) => answer(200, { isHit: deletes === undefined || (isRefilled && at > 0) })),
+  });
+  expect(
+    await rulesOf({ inTurn, race: () => ({ effects: key(1), reads: [answer(200, { isHit: true })] }) }),
+  ).toEqual(rules);
+});
+
+test("a script of Redis is held under one kind, however it is sent", () => {
+  const kinds = [
+    ["EVAL lock:*", "OK"],
+    ["EVALSHA lock:*", "OK"],
+    ["EVALSHA lock:*", "NOSCRIPT"],
+  ] as const;
+  expect(kinds.map(([kind, status]) => holdKindOf(call("A#1", kind, { protocol: "redis", status })))).toEqual(
+    ["EVAL lock:*", "EVAL lock:*", null],
+  );
+});
+
+test("only V8's own messages count as a TypeError", () => {
+  const texts = [
+    "TypeError: Cannot read properties of null (reading 'id')\n at f",
+    '{"err":"a.b is not a function"}',
+    "TypeError: fetch failed",
+    null,
+  ];
+  expect(typeErrorsIn(texts)).toEqual([
+    "Cannot read properties of null (reading 'id')",
+    "a.b is not a function",
+  ]);
+});
+
+test("a finding blames the read that was held, and shows its value", async () => {
+  const [finding] = findingsOf(
+    await tried({ inTurn: counts, race: (nth) => (nth === 1 ? stored(1, 1) : null) }),
+  );
+  expect(finding?.source).toEqual({ file: "api.mjs", line: 2 });
+  expect(finding?.steps).toContain('A  api.mjs:2  select → {"n":0,…}');
+  expect(finding?.notes.slice(0, 2)).toEqual([
+    "In items, n of row 1 is 1; in either order it is 2. Before, it was 0.",
+    expect.stringContaining("FOR UPDATE"),
+  ]);
+});
+
+test("an overdraft in MongoDB shows the balance, the amount and the refusal, and no secret", async () => {
+  const id = { $oid: "6955b903e83d20da05d2a65f" };
+  const wallet = (balance: number): Effect[] => [
+    removed("wallets", { id, balance: 100 }),
+    added("wallets", { id, balance }),
+  ];
+  const posts = ["A#1", "B#2"].map((activity): LiveCall => ({
+    ...WRITE,
+    activity,
+    request: { ...WRITE.request, body: '{"amount":100,"password":"hunter2"}' },
+  }));
+  const refused = answer(422, { error: "too little" });
+  const find = call("A#1", `find wallets ${JSON.stringify({ id })}`, {
+    protocol: "mongodb",
+    body: JSON.stringify([{ id, balance: 100 }]),
+  });
+  const [finding] = findingsOf(
+    await tried({
+      inTurn: (count, { order }) => ({
+        effects: count === 0 ? [] : wallet(0),
+        answers: seen(
+          order.kind === "sequence" && order.requests[0] === 1 ? [refused, 200] : [200, refused],
+          [],
+        ).answers,
+      }),
+      race: () => ({ effects: wallet(-100), calls: [...posts, find] }),
+    }),
+  );
+  expect(finding?.steps).toEqual(["A  api.mjs:1  find wallets {id:…a65f} → {balance:100,…}"]);
+  expect(finding?.notes.slice(0, 4)).toEqual([
+    "In wallets, balance of row …a65f is -100; in either order it is 0. Before, it was 100.",
+    'Both sent {"amount":100,"password":"[hidden]"}.',
+    'The second should have got 422 {"error":"too little"}.',
+    expect.stringMatching(/^(?!.*UPDATE).*findOneAndUpdate/),
+  ]);
+});
+
+test("warnings of one conflict have one cause, whatever the status of the answer", async () => {
+  const warned = (status: number, code: string) =>
+    tried({
+      inTurn: counts,
+      race: () =>
+        seen([200, status], stored(1, 1).effects ?? [], {
+          calls: [WRITE, call("B#2", "update", { writes: ["items"], status: code })],
+        }),
+    });
+  const all = await Promise.all([warned(500, "40001"), warned(503, "40001"), warned(500, "23505")]);
+  expect(all.map(({ warningCause }) => warningCause)).toEqual(
+    ["40001", "40001", "23505"].map((code) => `server-error: ${code} of db items`),
+  );
+});
