@@ -37,23 +37,36 @@ export function isTime(value: unknown): boolean {
   );
 }
 
-/** The keys of an object may be generated values too. They become values. */
+/** Runs share the ids of their setup, so no comparison reveals those. */
+const looksGenerated = (name: string): boolean => /\d.*\d/.test(name) && isDistinctive(name);
+
+/** The keys of an object may be generated values too. They become values. @param isRandom says so of further keys */
 export function leavesOf(
   value: unknown,
   path = "",
+  isRandom?: (path: string, name: string) => boolean,
   found: [path: string, value: unknown][] = [],
 ): typeof found {
   if (typeof value !== "object" || value === null) found.push([path, value]);
-  else if (Array.isArray(value)) for (const each of value) leavesOf(each, `${path}[]`, found);
+  else if (Array.isArray(value)) for (const each of value) leavesOf(each, `${path}[]`, isRandom, found);
   else {
     for (const [name, each] of Object.entries(value)) {
-      const isGenerated = /\d.*\d/.test(name) && isDistinctive(name);
+      const isGenerated = isRandom?.(path, name) === true || looksGenerated(name);
       if (isGenerated) found.push([`${path}{}`, name]);
-      leavesOf(each, isGenerated ? `${path}.*` : `${path}.${name}`, found);
+      leavesOf(each, isGenerated ? `${path}.*` : `${path}.${name}`, isRandom, found);
     }
   }
   return found;
 }
+
+/** A counter gives each run the same values, so no comparison reveals it either. */
+const COUNTED = /^(?:[A-Za-z]+[_-]?)?\d+$/;
+
+const partsOf = ({ effects, reads }: Observation): (readonly [value: unknown, root: string])[] => [
+  ...effects.map(({ row, table }) => [row, table] as const),
+  ...reads.map(({ body, request }) => [body, request.f] as const),
+];
+const pathOf = (leaf: string): string => leaf.slice(0, leaf.lastIndexOf("\n"));
 
 export const textOf = (fields: Fields | null): string =>
   JSON.stringify([...(fields ?? [])].sort(([a], [b]) => (a < b ? -1 : 1)));
@@ -79,6 +92,9 @@ export class Variation {
   private readonly volatile = new Set<string>();
   /** Paths with a value that two runs have shared. */
   private readonly stable = new Set<string>();
+  /** The same for the keys of objects. */
+  private readonly withRandomKeys = new Set<string>();
+  private readonly stableKeys = new Set<string>();
 
   /** @param isState false for keys that expire, audit logs and the like. @param bookkeeping paths that outcomes leave out */
   constructor(isState: (effect: Effect) => boolean, bookkeeping: readonly string[] = []) {
@@ -89,19 +105,44 @@ export class Variation {
 
   /** @param second another run of the same order, at another time and with other random values */
   learn(first: Observation, second: Observation): void {
+    while (this.learnKeys(first, second));
     const [a, b] = [first, second].map(
-      ({ effects, reads }) =>
+      (run) =>
         new Set(
-          [
-            ...effects.flatMap(({ table, row }) => leavesOf(row, table)),
-            ...reads.flatMap(({ request, body }) => leavesOf(body, request.f)),
-          ].map(([path, value]) => `${path}\n${JSON.stringify(value)}`),
+          partsOf(run)
+            .flatMap(([value, root]) => leavesOf(value, root, this.isRandomKey))
+            .map(([path, value]) => `${path}\n${JSON.stringify(value)}`),
         ),
     ) as [Set<string>, Set<string>];
     for (const leaf of [...a, ...b]) {
       if (a.has(leaf) && b.has(leaf)) this.stable.add(leaf);
-      else this.volatile.add(leaf.slice(0, leaf.lastIndexOf("\n")));
+      else this.volatile.add(pathOf(leaf));
     }
+  }
+
+  /** @returns whether it has found another object with random keys, below which there may be more */
+  private learnKeys(first: Observation, second: Observation): boolean {
+    const [a, b] = [first, second].map((run) => {
+      const keys = new Set<string>();
+      const note = (path: string, name: string): boolean => {
+        if (isDistinctive(name)) keys.add(`${path}\n${name}`);
+        return this.isRandomKey(path, name);
+      };
+      for (const [value, root] of partsOf(run)) leavesOf(value, root, note);
+      return keys;
+    }) as [Set<string>, Set<string>];
+    for (const key of a) if (b.has(key)) this.stableKeys.add(key);
+    const ofFirst = new Set([...a].filter((key) => !b.has(key)).map(pathOf));
+    const { size } = this.withRandomKeys;
+    for (const key of b) if (!a.has(key) && ofFirst.has(pathOf(key))) this.withRandomKeys.add(pathOf(key));
+    return this.withRandomKeys.size > size;
+  }
+
+  private readonly isRandomKey = (path: string, name: string): boolean =>
+    this.withRandomKeys.has(path) && isDistinctive(name) && !this.stableKeys.has(`${path}\n${name}`);
+
+  private varies(path: string, value: unknown): boolean {
+    return this.volatile.has(path) && !this.stable.has(`${path}\n${JSON.stringify(value)}`);
   }
 
   stateIn({ effects }: Observation): Effect[] {
@@ -120,13 +161,14 @@ export class Variation {
     const names = new Map<string, string>();
     const fieldsIn = (value: unknown, root: string, own: readonly string[] = []): Fields => {
       const fields = new Map<string, string[]>();
-      for (const [path, leaf] of leavesOf(names.size === 0 ? value : renamed(value, names), root)) {
+      const named = names.size === 0 ? value : renamed(value, names);
+      for (const [path, leaf] of leavesOf(named, root, this.isRandomKey)) {
         if (this.bookkeeping.has(path)) continue;
         const text = JSON.stringify(leaf) ?? "null";
         const isOld =
           leaf === null || (known.has(leaf) && isDistinctive(leaf)) || old.has(`${path}\n${text}`);
         const isNamed = typeof leaf === "string" && leaf.startsWith("new ");
-        const varies = this.volatile.has(path) && !isOld && !isNamed && !this.stable.has(`${path}\n${text}`);
+        const varies = !isOld && !isNamed && this.varies(path, leaf);
         const shown = isTime(leaf) ? "a time" : varies || own.includes(path) ? "new" : text;
         const name = path.slice(root.length).replace(/^\./, "");
         fields.set(name, [...(fields.get(name) ?? []), shown]);
@@ -135,16 +177,16 @@ export class Variation {
     };
     const old = new Set(
       removed
-        .flatMap(({ table, row }) => leavesOf(row, table))
+        .flatMap(({ table, row }) => leavesOf(row, table, this.isRandomKey))
         .map(([path, value]) => `${path}\n${JSON.stringify(value)}`),
     );
     /** The key of a new row, if the database or the program has made it up. */
-    const idsOf = ({ row, keyFields }: Effect): string[] =>
-      keyFields.length === 1 &&
-      /^_?(?:uu|row)?id$|_id$|Id$/.test(keyFields[0] as string) &&
-      !(known.has(row[keyFields[0] as string]) && isDistinctive(row[keyFields[0] as string]))
-        ? [...keyFields]
-        : [];
+    const idsOf = ({ table, row, keyFields }: Effect): string[] =>
+      (keyFields.length === 1 ? keyFields : []).filter((name) => {
+        const key = row[name];
+        if (known.has(key) && isDistinctive(key)) return false;
+        return (typeof key !== "object" && COUNTED.test(String(key))) || this.varies(`${table}.${name}`, key);
+      });
     const newFields = (effect: Effect): Fields =>
       fieldsIn(
         effect.row,

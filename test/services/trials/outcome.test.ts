@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import type { Data } from "../../../sim/engine/contract/history.ts";
+import type { Observation } from "../../../sim/services/trials/observation.ts";
+import { Variation } from "../../../sim/services/trials/outcome.ts";
+import { added, seen } from "./race-data.ts";
+
+/** Whether two further runs are alike, once the first two are compared. */
+function areAlike(...runs: Observation[]): boolean {
+  const variation = new Variation(() => true);
+  const [first, second, ...later] = runs as [Observation, Observation, ...Observation[]];
+  variation.learn(first, second);
+  return new Set(later.map((each) => variation.outcomeOf(each).state)).size === 1;
+}
+
+/** Two parents, and a child of one. */
+const family = (a: Data, b: Data, parent = a, name = "zork"): Observation =>
+  seen(
+    [200],
+    [
+      { ...added("blip", { [name]: a, frob: "red" }), keyFields: [name] },
+      { ...added("blip", { [name]: b, frob: "blue" }), keyFields: [name] },
+      added("quux", { id: 1, parent }),
+    ],
+  );
+const random = (letter: string): string => letter.repeat(10);
+const [p, q, r, s, t, u, v, w] = ["p", "q", "r", "s", "t", "u", "v", "w"].map(random) as [
+  string,
+  string,
+  string,
+  string,
+  string,
+  string,
+  string,
+  string,
+];
+
+test("a random key is learned under any name, and references to it are followed", () => {
+  expect(areAlike(family(p, q), family(r, s), family(t, u), family(v, w))).toBe(true);
+  expect(areAlike(family(p, q), family(r, s), family(t, u), family(v, w, w))).toBe(false);
+});
+
+test("a key that two runs share is content, also if it is called id", () => {
+  const named = (a: string, b: string): Observation => family(a, b, "none", "id");
+  expect(areAlike(named(p, q), named(p, q), named(p, q), named(q, p))).toBe(false);
+});
+
+test.each([
+  [1, 2, 3],
+  ["ord_1", "ord_2", "ord_3"],
+])("a counter may skip a value: %s", (a, b, c) => {
+  const counted = (last: Data): Observation => family(a, last, "none");
+  expect(areAlike(counted(b), counted(b), counted(b), counted(c))).toBe(true);
+});
+
+test("random keys of objects are learned without digits, at any depth", () => {
+  const file = (outer: string, inner: string, n = 1, name = "settings"): Observation =>
+    seen([200], [added("blip", { id: 1, all: { [outer]: { [inner]: { n } }, [name]: 0, language: 1 } })]);
+  expect(areAlike(file(p, q), file(r, s), file(t, u), file(v, w))).toBe(true);
+  expect(areAlike(file(p, q), file(r, s), file(t, u), file(v, w, 2))).toBe(false);
+  expect(areAlike(file(p, q), file(r, s), file(t, u), file(v, w, 1, "elsewhere"))).toBe(false);
+});
