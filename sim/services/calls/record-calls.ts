@@ -6,7 +6,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import { hiddenOf } from "../nodejs/internals.ts";
-import { setWiretap } from "../nodejs/net/wiretap.ts";
+import { setWiretap, type WaitKind } from "../nodejs/net/wiretap.ts";
 import { replaceProperty } from "../nodejs/replacement.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import type { StepListener } from "../../engine/world/moments.ts";
@@ -29,11 +29,16 @@ export interface Traffic {
   readonly lost: ReadonlyMap<number, number>;
 }
 
+/** @returns how many milliseconds longer the wait takes */
+export type WaitListener = (machine: string, activity: string, kind: WaitKind) => number;
+
 /** A recording that is under way. */
 export interface CallTap {
   readonly all: readonly LiveCall[];
   /** Only in a run with trials. @returns ends it */
   listen(listener: CallListener): () => void;
+  /** Hears of what programs wait for without a connection. @returns ends it */
+  listenToWaits(listener: WaitListener): () => void;
   /** Finds source lines for a while, in a recording without a sink. */
   readonly traceSources: (isOn: boolean) => void;
   /** The last event has reported that a program died of this error. */
@@ -156,7 +161,13 @@ export function recordCalls(
     isOn || sink !== undefined ? origins.start() : origins.stop();
   traceSources(false);
   if (needsContent) onRequest.install();
+  const waitListeners = new Set<WaitListener>();
   setWiretap({
+    waits(instance, kind) {
+      let holdMs = 0;
+      for (const listener of waitListeners) holdMs += listener(instance.machine.id, kernel.cause.label, kind);
+      return holdMs;
+    },
     socket: (instance, handle) => new TappedSocket(recording, instance, handle),
     stream,
     files: (machine, tree) => sink && lostWrites.watch(machine, tree),
@@ -184,6 +195,10 @@ export function recordCalls(
     listen(listener) {
       recording.listeners.add(listener);
       return () => void recording.listeners.delete(listener);
+    },
+    listenToWaits(listener) {
+      waitListeners.add(listener);
+      return () => void waitListeners.delete(listener);
     },
     traceSources,
     died(error, text) {

@@ -2,6 +2,7 @@
 import { declarationsOf } from "./assertions/declarations.ts";
 import { SINK_KEY } from "./assertions/reporter.ts";
 import { createBuiltIns } from "./built-ins.ts";
+import { afterHold } from "./work/held-work.ts";
 import { createRandomness, createMath } from "./random/random.ts";
 import { createGlobalObject, lazily } from "./global-object.ts";
 import { activeIsolation } from "./isolation/isolation.ts";
@@ -32,7 +33,9 @@ export function createGlobals(
   const { promises, ...timers } = createTimers(instance, (text, kind) => process.emitWarning(text, kind));
   const performance = createPerformance(instance);
   const PerformanceObserver = createPerformanceObserver(instance, performance);
-  const randomness = createRandomness(instance, (work) => void timers.setImmediate(work));
+  const randomness = createRandomness(instance, (work) =>
+    afterHold(instance, "thread", () => void timers.setImmediate(work)),
+  );
   const builtIn = createBuiltIns(instance, {
     timers: { ...timers, promises },
     performance,

@@ -3,9 +3,18 @@ import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import type { Effect } from "../effects/effect.ts";
+import type { WaitKind } from "../nodejs/net/wiretap.ts";
 import type { Aliases } from "./aliases.ts";
 
-/** The answer to one call of a request: the nth of its kind, from 0. */
+/** A program has begun to wait for something that is no call. */
+export interface Wait {
+  readonly activity: string;
+  readonly kind: WaitKind;
+  /** Since the trial began. */
+  readonly afterMs: number;
+}
+
+/** The answer to one call of a request, or one of its waits: the nth of its kind, from 0. */
 export interface HoldPoint {
   readonly kind: string;
   readonly nth: number;
@@ -55,6 +64,7 @@ export interface Observation {
   readonly reads: readonly Answer[];
   /** Those that the requests have caused, and the requests themselves. */
   readonly calls: readonly LiveCall[];
+  readonly waits?: readonly Wait[];
   /** The last words of a program that has ended. */
   readonly crash: string | null;
   /** What the programs have printed or answered of their own mistakes, until the requests had settled. */

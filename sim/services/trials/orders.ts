@@ -2,13 +2,15 @@
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { TrialPair } from "../../engine/contract/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
-import { type Answer, holdKindOf, type HoldPoint, type Observation, type Order } from "./observation.ts";
+import { type Answer, holdKindOf, type HoldPoint, type Observation, type Order, type Wait } from "./observation.ts";
 
 /** What a request does when it runs first. */
 export interface Profile {
   readonly answer: Answer;
   /** What programs ask of others for it. */
   readonly calls: readonly LiveCall[];
+  /** What they wait for besides, until it is answered. */
+  readonly waits: readonly Wait[];
   /** Tables, collections, patterns of keys and paths. */
   readonly reads: ReadonlySet<string>;
   readonly writes: ReadonlySet<string>;
@@ -19,6 +21,7 @@ export interface Profile {
 /** A request with few calls is held at each of them, since it may also share memory with another of its kind. */
 const POINTS_MAX = 8;
 const OFFSETS_MAX = 16;
+const WAITS_MAX = 16;
 /** Both ways through the network, and a new connection. */
 const ROUND_TRIP_MS = 2.5;
 /** More than the usual pools have connections. */
@@ -33,7 +36,7 @@ const namesIn = (call: LiveCall, side: "reads" | "writes"): string[] =>
 
 /** @param index of the request that ran first */
 export function profileOf(
-  { answers, calls: all, effects }: Observation,
+  { answers, calls: all, waits: allWaits = [], effects }: Observation,
   index: number,
   isIgnored: (table: string) => boolean,
 ): Profile {
@@ -41,6 +44,11 @@ export function profileOf(
   const calls = all.filter(
     ({ activity, from, request }) =>
       activity === answer.operation && from !== CLIENTS && request.isHousekeeping !== true,
+  );
+  // The table of a file is its folder. Most services use files only for logs and templates.
+  const changesFiles = effects.some(({ table }) => table.endsWith("/") && !isIgnored(table));
+  const waits = allWaits.filter(
+    ({ activity, kind }) => activity === answer.operation && (changesFiles || !kind.startsWith("file")),
   );
   const isAlone = answers.every((each) => each === undefined || each === answer);
   const written = [
@@ -50,9 +58,14 @@ export function profileOf(
   return {
     answer,
     calls,
+    waits,
     reads: new Set(calls.flatMap((call) => namesIn(call, "reads"))),
     writes: new Set(written.filter((table) => !isIgnored(table))),
-    isAtomic: calls.length === 0 && effects.length === 0 && answer.tookMs <= ROUND_TRIP_MS,
+    isAtomic:
+      calls.length === 0 &&
+      effects.length === 0 &&
+      waits.every(({ kind }) => kind === "timer") &&
+      answer.tookMs <= ROUND_TRIP_MS,
   };
 }
 
@@ -84,30 +97,41 @@ export function ordersOf(
   const overlaps = directions.flatMap((first): Order[] => {
     const [held, other] = first === 0 ? [a, b] : [b, a];
     if (held.isAtomic) return [];
-    // Files and timers are no calls.
-    if (held.calls.length === 0)
-      return offsetsMs(held.answer.tookMs, pair.isThorough === true).map((at) => ({
-        kind: "overlap",
-        first,
-        at,
-      }));
     const holdMs = Math.ceil(2 * other.answer.tookMs) + 15;
-    return heldCalls(held, other, sharesMemory, pair.isPrivate === true || pair.restarts === true).map(
-      (call) => ({
-        kind: "overlap",
-        first,
-        at: pointOf(held, call, holdMs),
-      }),
-    );
+    const includesLast = pair.isPrivate === true || pair.restarts === true;
+    const points = [
+      ...(held.calls.length === 0 ? offsetsMs(held, pair.isThorough === true) : []),
+      ...heldCalls(held, other, sharesMemory, includesLast).map((call) => pointOf(held, call, holdMs)),
+      ...heldWaits(held, holdMs),
+    ];
+    return points.map((at) => ({ kind: "overlap", first, at }));
   });
   return pair.isTriedAlone === true ? [...overlaps, ...ordersAlone(a)] : overlaps;
 }
 
 /** When the second request starts. The first overlap may have to open a connection, which makes it late, so 0 comes again. */
-function offsetsMs(tookMs: number, isThorough: boolean): number[] {
-  if (!isThorough) return [0, tookMs / 2];
+function offsetsMs({ answer: { tookMs }, waits }: Profile, isThorough: boolean): number[] {
   const count = Math.min(OFFSETS_MAX, Math.ceil(tookMs));
-  return [0, ...Array.from({ length: count }, (_, at) => (at * tookMs) / count)];
+  const spread = isThorough ? Array.from({ length: count }, (_, at) => (at * tookMs) / count) : [tookMs / 2];
+  const timers = waits.flatMap(({ kind, afterMs }) => (kind === "timer" && afterMs < tookMs ? afterMs : []));
+  // What begins with the request is covered by 0.
+  const later = [...new Set(timers)].filter((ms) => ms > ROUND_TRIP_MS);
+  return [0, ...spread, ...later.slice(-POINTS_MAX)];
+}
+
+/** Between two calls, a wait is the same as the answer to the first, unless the request also stores something on its own machine. */
+function heldWaits({ calls, waits: all }: Profile, holdMs: number): HoldPoint[] {
+  const waits = all.filter(({ kind }) => kind !== "timer");
+  const isStoring = ({ kind }: Wait): boolean => kind === "file write" || kind === "sqlite";
+  if (calls.length > 0 && !waits.some(isStoring)) return [];
+  const chosen = waits.toSorted((a, b) => Number(isStoring(b)) - Number(isStoring(a))).slice(0, WAITS_MAX);
+  return waits
+    .filter((wait) => chosen.includes(wait))
+    .map((wait) => ({
+      kind: wait.kind,
+      nth: waits.filter(({ kind }) => kind === wait.kind).indexOf(wait),
+      holdMs,
+    }));
 }
 
 function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, includesLast: boolean): LiveCall[] {

@@ -12,6 +12,7 @@ import {
   type HoldPoint,
   type Observation,
   type Order,
+  type Wait,
 } from "./observation.ts";
 import { type Open, Requester } from "./requester.ts";
 import type { Site } from "./site.ts";
@@ -139,8 +140,17 @@ export class TrialRunner {
     const [fromUs, endingCount] = [site.nowUs(), site.endings().length];
     const printed: string[] = [];
     const stopListening = site.listenToOutput((text) => printed.push(text));
+    const waits: Wait[] = [];
+    const stopNotingWaits = site.calls.listenToWaits((machine, activity, kind) => {
+      if (site.roleOf(machine) === "program")
+        waits.push({ activity, kind, afterMs: (site.nowUs() - fromUs) / 1000 });
+      return 0;
+    });
     const { open, isAsOrdered, release } = await this.start(trial);
-    const answers = await this.requester.answersTo(open, trial.settleMs, release);
+    const answers = await this.requester.answersTo(open, trial.settleMs, () => {
+      release?.();
+      stopNotingWaits();
+    });
     stopListening();
     const calls = this.requester
       .callsSince(fromUs)
@@ -161,6 +171,7 @@ export class TrialRunner {
       effects,
       reads,
       calls,
+      waits,
       crash,
       typeErrors: typeErrorsIn([
         ...printed,
@@ -212,12 +223,28 @@ export class TrialRunner {
     const hold = ({ operation }: Open, { kind, nth, holdMs }: HoldPoint, meanwhile?: () => void): void => {
       let count = 0;
       isAsOrdered = false;
-      release = this.site.calls.listen((call, isAnswer, message) => {
+      const ofWaits = this.site.calls.listenToWaits((machine, activity, own) => {
+        if (
+          activity !== operation ||
+          own !== kind ||
+          this.site.roleOf(machine) !== "program" ||
+          count++ !== nth
+        )
+          return 0;
+        isAsOrdered = true;
+        meanwhile?.();
+        return holdMs;
+      });
+      const ofCalls = this.site.calls.listen((call, isAnswer, message) => {
         if (!isAnswer || call.activity !== operation || holdKindOf(call) !== kind || count++ !== nth) return;
         isAsOrdered = true;
         message?.holdUntil(this.site.nowUs() + Math.round(holdMs * 1000));
         meanwhile?.();
       });
+      release = () => {
+        ofWaits();
+        ofCalls();
+      };
     };
     if (order.kind === "sequence") {
       for (const [at, index] of order.requests.entries()) {

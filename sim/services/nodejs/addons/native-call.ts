@@ -3,6 +3,7 @@ import { createHook } from "node:async_hooks";
 import { isPromise } from "node:util/types";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
+import { afterHold } from "../work/held-work.ts";
 import { realWork } from "../work/real-work.ts";
 
 export type Native = (...args: unknown[]) => unknown;
@@ -91,12 +92,13 @@ function afterNative(
       }),
   );
   instance.hold(1);
-  nextTurn(instance, () => {
+  const finish = (): void => {
     instance.hold(-1);
     if (!isDone) {
       const hint = `it gave no result within ${WORK_S_MAX} s; substitute its package with the option replace`;
       instance.refuse(new UnsimulatedError(name, hint));
     }
     notify();
-  });
+  };
+  afterHold(instance, "thread", () => void nextTurn(instance, finish));
 }

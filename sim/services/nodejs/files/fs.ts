@@ -8,6 +8,8 @@ import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import { changedModule } from "../changed-module.ts";
 import { type ProgramInstance, nextTurn } from "../program-instance.ts";
 import { refusal } from "../unsimulated-error.ts";
+import type { WaitKind } from "../net/wiretap.ts";
+import { afterHold } from "../work/held-work.ts";
 import { isProcessBlocked } from "../workers/atomics.ts";
 import { optionsOf, pathOf } from "./arguments.ts";
 import { type ByteOptions, createByteFunctions, type StandardStreams } from "./byte-functions.ts";
@@ -61,17 +63,24 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     });
   }
 
+  /** A trial holds a write before it is done, and a read afterwards. */
   const inTurn =
-    (work: Work): Ask =>
+    (name: string, work = now[name] as Work): Ask =>
     (args, callback) => {
       if (isCutOff()) return;
-      const signal = signalOf(args);
-      const { value, error } = signal?.aborted === true ? { error: null } : attempt(work, args);
-      later(() => {
-        if (signal?.aborted === true) callback(abortError(signal));
-        else if (error !== null) callback(error);
-        else if (value === undefined) callback(null);
-        else callback(null, value);
+      const kind = waitKindOf(name, args);
+      const step = (own: WaitKind, goOn: () => void): void =>
+        kind === own ? afterHold(instance, own, goOn) : goOn();
+      step("file write", () => {
+        const signal = signalOf(args);
+        const { value, error } = signal?.aborted === true ? { error: null } : attempt(work, args);
+        const finish = (): void => {
+          if (signal?.aborted === true) callback(abortError(signal));
+          else if (error !== null) callback(error);
+          else if (value === undefined) callback(null);
+          else callback(null, value);
+        };
+        step("file read", () => later(finish));
       });
     };
 
@@ -79,7 +88,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
   const sync: Ask = ([fd], callback) => {
     // A logger waits for its thread to close a file.
     if (isProcessBlocked(instance)) {
-      inTurn(now["fsync"] as Work)([fd], callback);
+      inTurn("fsync")([fd], callback);
       return;
     }
     instance.hold(1, REQUEST);
@@ -97,7 +106,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     (name: string, usualFlag: string): Ask =>
     ([file, data, options], callback) => {
       if (isCutOff()) return;
-      const write = inTurn(now[name] as Work);
+      const write = inTurn(name);
       const { flush, ...rest } = optionsOf<ByteOptions>(options);
       if (flush !== true) {
         write([file, data, options], callback);
@@ -121,7 +130,9 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
   };
 
   const asks: Readonly<Record<string, Ask>> = {
-    ...Object.fromEntries(Object.entries(now).map(([name, work]) => [name, inTurn(encoding(name, work))])),
+    ...Object.fromEntries(
+      Object.entries(now).map(([name, work]) => [name, inTurn(name, encoding(name, work))]),
+    ),
     fsync: sync,
     fdatasync: sync,
     writeFile: flushing("writeFile", "w"),
@@ -226,6 +237,19 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     ...(fsConstants !== fs.constants && { constants: fsConstants }),
   });
   return module;
+}
+
+const CHANGING = /^(?:write|append|rename|unlink|rm|mk|copy|f?truncate)/;
+
+/** Null for what other requests cannot notice, such as output to the terminal. */
+function waitKindOf(name: string, [file, flags]: readonly unknown[]): WaitKind | null {
+  if (name === "close" || name === "fsync" || (typeof file === "number" && file <= 2)) return null;
+  const creates =
+    name === "open" &&
+    (typeof flags === "number"
+      ? (flags & fsConstants.O_CREAT) !== 0
+      : typeof flags === "string" && /[wa]/.test(flags));
+  return creates || CHANGING.test(name) ? "file write" : "file read";
 }
 
 type StreamClass = new (path: unknown, options?: unknown) => object;

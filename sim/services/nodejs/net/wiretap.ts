@@ -32,7 +32,12 @@ export interface SocketTap {
   lost(problem: string | null): void;
 }
 
+/** What a program waits for without a connection. `thread` is work on the thread pool, such as hashing a password. */
+export type WaitKind = "file read" | "file write" | "sqlite" | "thread" | "timer";
+
 interface Wiretap {
+  /** A program begins to wait. @returns how many milliseconds longer that takes */
+  waits(instance: ProgramInstance, kind: WaitKind): number;
   socket(instance: ProgramInstance, handle: TappedHandle): SocketTap;
   /** A client has opened a stream, or a server is about to handle one. */
   stream(stream: Http2Stream): void;

@@ -5,6 +5,7 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Gate } from "../addons/membrane.ts";
 import type { ProgramInstance } from "../program-instance.ts";
+import { afterHold } from "../work/held-work.ts";
 import { type ConnectionClass, type NativeCalls, SqliteFailure, STATUS } from "./library.ts";
 
 type Connection = InstanceType<ConnectionClass>;
@@ -84,6 +85,6 @@ export class WorkQueue {
     this.#jobs.shift();
     this.#begin(0, 0, 0);
     this.#instance.hold(-1);
-    done(failure);
+    afterHold(this.#instance, "sqlite", () => done(failure));
   }
 }

@@ -2,6 +2,7 @@
 import timers from "node:timers";
 import { promisify } from "node:util";
 import { Hold } from "../hold.ts";
+import { activeWiretap } from "../net/wiretap.ts";
 import { type ProgramInstance, nextTurn, runningInstance } from "../program-instance.ts";
 import { type Callback, DELAY_MS_MAX, Timeout } from "./timeout.ts";
 import { createTimerPromises, type TimerPromises } from "./timer-promises.ts";
@@ -94,6 +95,7 @@ export function createTimers(
         "TimeoutOverflowWarning",
       );
     }
+    activeWiretap()?.waits(instance, "timer");
     return new Timeout(instance, ++count, named, { callback, delayMs: Number(delayMs), args, isRepeating });
   }
 

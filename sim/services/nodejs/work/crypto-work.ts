@@ -1,6 +1,8 @@
 /** The parts of `node:crypto` that Node leaves to other threads. */
 import crypto from "node:crypto";
 import { promisify } from "node:util";
+import { runningInstance } from "../program-instance.ts";
+import { after, holdMsOf } from "./held-work.ts";
 import { realWork } from "./real-work.ts";
 
 type Work = (...args: readonly unknown[]) => unknown;
@@ -86,10 +88,15 @@ export function createSubtle(
     get(_target, name) {
       const value = Reflect.get(subtle, name, subtle) as unknown;
       if (typeof value !== "function") return value;
-      return (...args: never[]) =>
-        realWork(
+      return (...args: never[]) => {
+        const result = realWork(
           () => own[String(name)]?.(...args) ?? (Reflect.apply(value, subtle, args) as Promise<unknown>),
         );
+        const instance = runningInstance();
+        const holdMs = instance === null ? 0 : holdMsOf(instance, "thread");
+        if (instance === null || holdMs === 0) return result;
+        return new Promise((resolve) => after(instance, holdMs, () => resolve(result)));
+      };
     },
   });
 }
