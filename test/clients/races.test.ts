@@ -1,7 +1,7 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { cli, root } from "../support/cli.ts";
+import { cli, emptyFolder, root } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
 
 /** See `programs/races/README.md`. */
@@ -11,6 +11,10 @@ const FINDINGS = {
   "duplicate-invoice-number": "both got the same number",
   "duplicate-sign-up": "Two POST /api/auth/sign-up both got 201.",
   "last-admin-removed": "both got 204. One after the other, the second gets 409.",
+  // better-sqlite3 needs Node.js 22.
+  ...(parseInt(process.versions.node, 10) >= 22 && {
+    "refresh-token-forked": "Two POST /auth/refresh both got 200. One after the other, the second gets 401.",
+  }),
   "session-after-logout": "overlap, and reads still show the old state",
   "tag-created-twice": "Two POST /links overlap, and one got 500 without an effect.",
   "two-payment-customers": "billing-portal both got 200",
@@ -45,3 +49,38 @@ test.runIf(isFull).each(Object.entries(FINDINGS))("%s, and not its twin", async 
   expect(twin).not.toContain("no-races");
   expect(twin).not.toContain(finding);
 });
+
+test.runIf(isFull)(
+  "pairs a login, a logout, a refusal, an undo and a link from a mail, at waits that are no calls",
+  async () => {
+    const search = (variant: string) =>
+      cli(
+        [
+          "run",
+          "races",
+          "--system",
+          "./api.sim.ts",
+          "--variant",
+          variant,
+          "--workers",
+          "1",
+          "--reports",
+          emptyFolder(),
+        ],
+        {
+          cwd: join(root, "test/clients/programs/sign-in"),
+        },
+      );
+    const { stdout } = await search("racy");
+    for (const finding of [
+      "Two POST /login both got 200",
+      "Two POST /login both got 401",
+      "POST /login and POST /logout both got 200",
+      "Two POST /unpin both got 200",
+      "Two POST /join both got 200. One after the other, the second gets 410.",
+    ])
+      expect(stdout).toContain(finding);
+    const fixed = await search("fixed");
+    expect([fixed.code, /Warning|Never succeeded/.test(fixed.stdout)]).toEqual([0, false]);
+  },
+);

@@ -36,7 +36,7 @@ export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "
   for (const operation of record.history) {
     const { f, error } = operation;
     // What a subject cannot do at all, it has said.
-    if (f === undefined || error === REFUSED) continue;
+    if (f === undefined || error === REFUSED || record.plan.trials?.refusals?.[f] !== undefined) continue;
     answers.add(`asked/${f}`);
     if (hasSucceeded(operation)) answers.add(`answered/${f}`);
   }

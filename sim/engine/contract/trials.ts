@@ -125,6 +125,8 @@ export const trialsSchema = z.strictObject({
   ignoredTables: z.array(z.string()),
   /** Fields that describe a change, such as `notes.version`. Without it, they are learned from the requests of the pairs. */
   bookkeeping: z.array(z.string()).optional(),
+  /** By operation, the status that it is meant to be refused with, as a wrong password is. */
+  refusals: z.record(z.string(), z.int().min(400).max(499)).optional(),
   /** A search only nominates suspects. Otherwise each is tried again from a new start, and judged. */
   isSearch: z.boolean().optional(),
 });
@@ -133,7 +135,10 @@ export type Trials = z.infer<typeof trialsSchema>;
 export type TrialPair = z.infer<typeof pairSchema>;
 
 /** All pairs that are worth trying in a system. Plain data. The pair at index 0 has seed 1. */
-export interface TrialCatalog extends Pick<Trials, "readyMs" | "setup" | "ignoredTables" | "bookkeeping"> {
+export interface TrialCatalog extends Pick<
+  Trials,
+  "readyMs" | "setup" | "ignoredTables" | "bookkeeping" | "refusals"
+> {
   readonly scenario: TrialScenario;
   /** Only if trials begin after the first start: when that one is over. */
   readonly firstReadyMs?: number;

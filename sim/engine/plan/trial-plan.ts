@@ -56,9 +56,10 @@ export function trialPlan(
     firstReadyMs,
     ignoredTables,
     bookkeeping = [],
+    refusals,
   }: Pick<
     TrialCatalog,
-    "scenario" | "operations" | "readyMs" | "firstReadyMs" | "ignoredTables" | "bookkeeping"
+    "scenario" | "operations" | "readyMs" | "firstReadyMs" | "ignoredTables" | "bookkeeping" | "refusals"
   >,
   seed: number,
   trials: Pick<Trials, "setup" | "pairs" | "isSearch">,
@@ -85,7 +86,13 @@ export function trialPlan(
     clients: TRIAL_CLIENTS.map((id) => ({ id, machine: services[0] as string })),
     deadlineMs: DEADLINE_MS,
     operations: operations.filter(({ id }) => used.has(id)),
-    trials: { readyMs: isAfter ? readyMs : (firstReadyMs ?? readyMs), ignoredTables, bookkeeping, ...trials },
+    trials: {
+      readyMs: isAfter ? readyMs : (firstReadyMs ?? readyMs),
+      ignoredTables,
+      bookkeeping,
+      ...(refusals && { refusals }),
+      ...trials,
+    },
     faults: [],
     phases: { healMs: 0, settleMs: END_MS, endMs: END_MS },
     invariants: checkedIn(scenario, invariants),

@@ -78,18 +78,20 @@ export async function bindGenerated(
   }
   onWorkload?.(workload);
   const variantOf = (subject: string): string => subjectBaseName(subject).slice(file.length + 1);
-  const generated: Deployment["generated"] = (instance, plan, memory) => {
+  const generated: Deployment["generated"] = (instance, plan, memory, _calls, mails) => {
     let perform: ReturnType<GeneratedWorkload["start"]> | undefined;
     return (call, declared) => {
       if (plan.trials !== undefined && !Object.hasOwn(own, call.f))
-        return (perform ??= workload.trials?.start(clientOf(instance, declared)))?.(call as WorkloadCall);
+        return (perform ??= workload.trials?.start(clientOf(instance, declared, mails)))?.(
+          call as WorkloadCall,
+        );
       if (!Object.hasOwn(workload.operations, call.f)) return undefined;
       const { id, atMs } = call as WorkloadCall;
       // A client that faults have held up must not disturb the final operation. And shrinking must leave the time to recover.
       const isFinal = id === FINAL_ID;
       if (isFinal !== atMs >= plan.phases.settleMs && call.f !== services.audit)
         return Promise.resolve({ skipped: isFinal ? "too early" : "too late" });
-      perform ??= workload.start(clientOf(instance, declared), variantOf(plan.policy), plan, memory);
+      perform ??= workload.start(clientOf(instance, declared, mails), variantOf(plan.policy), plan, memory);
       return perform(call as WorkloadCall);
     };
   };

@@ -22,6 +22,7 @@ import { type StartedInstance, startInstance } from "../nodejs/start-instance.ts
 import { givenSecrets, Secrets } from "../../engine/text/secrets.ts";
 import type { DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import type { Mail } from "../backends/smtp/smtp-machine.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import type { SystemEffects } from "../effects/effect.ts";
 import type { EffectWatcher } from "../effects/watch-effects.ts";
@@ -65,6 +66,7 @@ export interface Deployment {
     plan: Plan,
     memory: object,
     calls: () => readonly LiveCall[],
+    mails: () => readonly Mail[],
   ) => Generated;
   /** Whether `generated` needs the calls. */
   readonly decodesCalls?: boolean;
@@ -305,7 +307,16 @@ export function createServiceHost(
         clients = createClientMachine(
           instance,
           audit,
-          deployment.generated?.(instance, plan, clientMemory, () => watch?.tap.all ?? []),
+          deployment.generated?.(
+            instance,
+            plan,
+            clientMemory,
+            () => watch?.tap.all ?? [],
+            () =>
+              [...backendPrograms.values()].flatMap(({ store }) =>
+                store?.kind === "smtp" ? store.mails : [],
+              ),
+          ),
           () => areClientsPatient(plan, nowUs() / 1000),
         );
       return SILENT;

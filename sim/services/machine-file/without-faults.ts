@@ -53,10 +53,10 @@ export async function runWithoutFaults(
       recordsEffects: false,
       programs: new Map([...deployment.programs].map(([service, program]) => [service, counted(program)])),
       decodesCalls: true,
-      generated: (instance, _plan, _memory, calls) => (_call, declared) =>
+      generated: (instance, _plan, _memory, calls, mails) => (_call, declared) =>
         work(
           {
-            ...clientOf(instance, declared),
+            ...clientOf(instance, declared, mails),
             startCount: () => startCount,
             watchChanges: createChangeLog(running, calls),
             watchWrites() {
@@ -87,11 +87,12 @@ const storesData = ({ request: { protocol, access }, answer }: LiveCall): boolea
   answer?.isError === false &&
   access?.writes.some((table) => !BOOKKEEPING.test(table)) === true;
 
-export function clientOf(instance: StartedInstance, declared: object): Client {
+export function clientOf(instance: StartedInstance, declared: object, mails: Client["mails"]): Client {
   const own = globalObjectOf(instance) as typeof globalThis;
   return {
     instance,
     declared,
+    mails,
     fetch: (...request) => own.fetch(...request),
     sleep: (ms) => new Promise((done) => void own.setTimeout(done, ms)),
     timeout: (ms) => own.AbortSignal.timeout(Math.ceil(ms)),

@@ -16,7 +16,7 @@ import type { Answer } from "./observation.ts";
 import { PairList } from "./races/pairs.ts";
 import { isSamePair, pairName, stateFilter, type TrialSettings } from "./settings.ts";
 import type { Site } from "./site.ts";
-import { type Candidate, type ListedPair, referencesOf, Survey } from "./survey.ts";
+import { type Candidate, type ListedPair, referencesOf, Survey, type Surveyed } from "./survey.ts";
 
 /** The survey sends about 30 requests for each, and the pairs grow with the square. */
 const OPERATIONS_MAX = 100;
@@ -71,7 +71,7 @@ export async function findPairs(
 
   const all = sources.flatMap((source) => source.operations.map((f) => [source, f] as const));
   const refused = await survey.survey(all.slice(0, OPERATIONS_MAX), userCount);
-  if (survey.operations.length === 0 && refused.size > 0) {
+  if (survey.operations.every(({ isOnlyForRaces }) => isOnlyForRaces) && refused.size > 0) {
     const [why] = noteOf("no request was accepted", refusalsOf(refused, labelOf));
     throw new NotReadyError(`${why}${site.troubles()}`);
   }
@@ -115,11 +115,18 @@ export async function findPairs(
     const names = listed.map((each) => (each.pair.fault?.kind === START ? START : pairName(labelsOf(each))));
     const isKnown = (entry: string): boolean => names.some((name) => isSamePair(entry, name));
     const used = new Set([...runner.setup, ...listed.flatMap(({ requests }) => requests)]);
-    const writes = survey.operations.filter(({ isRead }) => !isRead).map(({ request }) => labelOf(request.f));
+    const labelsWhere = (test: (each: Surveyed) => boolean): string[] => [
+      ...new Set(survey.operations.filter(test).map(({ request }) => labelOf(request.f))),
+    ];
+    const writes = labelsWhere(({ isRead, isOnlyForRaces }) => !isRead && !isOnlyForRaces);
+    const { refusals } = runner.requester;
+    const tried = new Set(listed.flatMap(({ requests }) => requests.map(({ f }) => f)));
+    const untried = new Map([...refused].filter(([f]) => !tried.has(f)));
     return {
       scenario,
       readyMs,
       ...ignored,
+      ...(refusals.size > 0 && { refusals: Object.fromEntries(refusals) }),
       setup: runner.setup.map(({ id }) => id),
       operations: survey.allRequests.filter((request) => used.has(request)),
       pairs: listed.map(({ pair, candidates, requests, orderCount }) => ({
@@ -129,7 +136,7 @@ export async function findPairs(
         setup: setupOf(requests, candidates, pair.restarts === true || setup.length > 0),
       })),
       skipped: [
-        ...[...refused].map(([f, answer]) => ({
+        ...[...untried].map(([f, answer]) => ({
           request: labelOf(f),
           why: `never accepted${answer ? ` (${refusalText(answer)})` : ""}`,
         })),
@@ -139,7 +146,19 @@ export async function findPairs(
           .map(([, f]) => ({ request: labelOf(f), why: `beyond the limit of ${OPERATIONS_MAX} operations` })),
       ],
       notes: [
-        ...noteOf("never accepted, so not tried", refusalsOf(refused, labelOf)),
+        ...noteOf("never accepted, so not tried", refusalsOf(untried, labelOf)),
+        ...noteOf(
+          "never accepted, but tried, since the refusal stores something",
+          refusalsOf(new Map([...refused].filter(([f]) => tried.has(f))), labelOf),
+        ),
+        ...noteOf(
+          scenario === RACES
+            ? "in no pair, since they store nothing that is compared"
+            : "tried only for races",
+          labelsWhere(
+            ({ isOnlyForRaces, request: { f } }) => isOnlyForRaces && !tried.has(f) && !refused.has(f),
+          ),
+        ),
         ...noteOf("not one request each, so not tried", survey.composite.map(labelOf)),
         ...noteOf(
           `beyond the limit of ${OPERATIONS_MAX} operations (see exclude)`,

@@ -80,14 +80,18 @@ export async function learnBookkeeping(
   return bookkeepingIn(samples);
 }
 
-function usageOf({ isRead, calls, seen }: Surveyed, site: Site, effects: Usage["effects"]): Usage {
+function usageOf(
+  { isRead, isOnlyForRaces, calls, seen }: Surveyed,
+  site: Site,
+  effects: Usage["effects"],
+): Usage {
   const answeredAt = seen.calls.findLast(({ from }) => from === CLIENTS)?.answeredAt?.order ?? Infinity;
   const isUnawaited = ({ request, sentAt, end }: LiveCall, table: string): boolean =>
     (request.access?.writes ?? []).some((path) => table.endsWith(` ${path}`)) &&
     Math.max(sentAt.order, end?.at.order ?? Infinity) > answeredAt;
   return {
     isRead,
-    mayStoreNothing: isRead,
+    isOnlyForRaces,
     isRepeatable: true,
     effects,
     accesses: calls.map(({ request: { access } }) => ({

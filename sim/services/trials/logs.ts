@@ -7,8 +7,8 @@ import { changesIn, growsByOne, type RowUpdate } from "./updates.ts";
 
 /** What one operation was seen to do. */
 export interface Usage {
-  /** It need not store anything: a read, a sign-in, or a request that is refused. */
-  readonly mayStoreNothing: boolean;
+  /** A sign-in or a request that is refused. It may store nothing but an entry of a log. */
+  readonly isOnlyForRaces: boolean;
   readonly isRead: boolean;
   /** It is also accepted a second time. */
   readonly isRepeatable: boolean;
@@ -22,8 +22,8 @@ export interface Usage {
 
 export const LOG_REASONS = {
   log: "many operations add to it by the way, and no write depends on it",
-  counter: "requests count there by the way, and none reads it",
-  unread: "requests note their actions there by the way, and none reads it",
+  counter: "requests count there by the way, and none is seen to read it",
+  unread: "requests note their actions there by the way, and none is seen to read it",
   unawaited: "requests call it by the way, and do not wait for its answer",
   grant: "it gives an OAuth token",
 } as const;
@@ -51,12 +51,18 @@ export function logsOf(usages: readonly Usage[], nameOf: (table: string) => stri
       effect.isTemporary !== true &&
       !logs.some((log) => log.table === effect.table);
     // What a request stores and nothing else is its purpose.
-    const isByProduct = writers.every((each) => each.mayStoreNothing || each.effects.some(isOther));
+    const isBeside = (each: Usage): boolean => each.isRead || each.effects.some(isOther);
+    const isByProduct =
+      writers.some(isBeside) && writers.every((each) => each.isOnlyForRaces || isBeside(each));
     const readers = usages.filter((usage) => readsFirst(usage, nameOf(table)));
     const own = writers.map(({ effects }) => effects.filter((effect) => effect.table === table));
     if (own.flat().every(asksForToken)) logs.push({ table, reason: "grant", isOnlyForRaces: false });
     else if (isByProduct && readers.every(({ isRead }) => isRead)) {
-      const reason = reasonOf(table, writers, own, readers.length > 0);
+      // No call shows who reads a file or SQLite.
+      const isSeen = writers.some(({ accesses }) =>
+        accesses.some(({ writes }) => writes.some(isNameOf(nameOf(table)))),
+      );
+      const reason = reasonOf(table, writers, own, { isListed: readers.length > 0, isSeen });
       const isOnlyForRaces = writers.length === 1 && reason !== "counter";
       if (reason !== null && (!isOnlyForRaces || writers[0]?.isRepeatable === true))
         logs.push({ table, reason, isOnlyForRaces });
@@ -70,7 +76,7 @@ function reasonOf(
   table: string,
   writers: readonly Usage[],
   own: readonly (readonly Effect[])[],
-  isListed: boolean,
+  { isListed, isSeen }: { readonly isListed: boolean; readonly isSeen: boolean },
 ): Log["reason"] | null {
   const changes = own.map(changesIn);
   if (changes.some(({ deletions }) => deletions.length > 0)) return null;
@@ -82,9 +88,10 @@ function reasonOf(
   if (!isCounter && !updates.every(isAppend)) return null;
   if (writers.length > WRITERS_MAX) return "log";
   if (isListed) return null;
-  if (isCounter) return "counter";
+  if (isCounter) return isSeen ? "counter" : null;
   if (writers.some(({ outside }) => outside.includes(table)))
     return writers.every(({ unawaited }) => unawaited.includes(table)) ? "unawaited" : null;
+  if (!isSeen && writers.length === 1) return null;
   if (inserts.length === 0) return "unread";
   const words = changes.map((each) => each.inserts.flatMap(wordsIn));
   const namesAction =
@@ -94,10 +101,15 @@ function reasonOf(
   return namesAction && words.every(({ length }) => length > 0) && !inserts.some(hasAmount) ? "unread" : null;
 }
 
+/** Either may have its schema before it. */
+const isNameOf =
+  (name: string) =>
+  (other: string): boolean =>
+    name === other || name.endsWith(`.${other}`) || other.endsWith(`.${name}`);
+
 /** A client library may read a row back that it has just written. */
 function readsFirst({ accesses }: Usage, name: string): boolean {
-  const isIt = (each: string): boolean =>
-    name === each || name.endsWith(`.${each}`) || each.endsWith(`.${name}`);
+  const isIt = isNameOf(name);
   const first = accesses.find(({ reads, writes }) => reads.some(isIt) || writes.some(isIt));
   return first !== undefined && !first.writes.some(isIt);
 }

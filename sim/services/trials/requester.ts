@@ -25,6 +25,8 @@ const QUIET_MS_MAX = 2000;
 export class Requester {
   /** What references stand for, by the id of the request. */
   readonly outputs = new Map<string, Data>();
+  /** By operation, the status of a refusal that is its usual answer. That counts as accepted. */
+  readonly refusals = new Map<string, number>();
   private readonly site: Site;
   private operationCount = 0;
 
@@ -45,7 +47,7 @@ export class Requester {
 
   async answerTo(open: Open): Promise<Answer> {
     await this.until(() => open.sent.ended !== null);
-    return answerOf(open);
+    return answerOf(open, this.refusals);
   }
 
   /** Waits until they are answered, and until the work that they have caused has ended. @param answered called between the two */
@@ -63,7 +65,7 @@ export class Requester {
       fromUs,
     );
     if (settleMs > 0) await site.driver.wait(settleMs);
-    return open.map((each) => each && answerOf(each));
+    return open.map((each) => each && answerOf(each, this.refusals));
   }
 
   async ask(request: PlanOperation, client: string): Promise<Answer> {
@@ -95,7 +97,10 @@ export class Requester {
   }
 }
 
-function answerOf({ request, operation, input, callUs, sent }: Open): Answer {
+function answerOf(
+  { request, operation, input, callUs, sent }: Open,
+  refusals: ReadonlyMap<string, number>,
+): Answer {
   const { answer, atUs } = sent.ended as NonNullable<Sent["ended"]>;
   const { result, output = null, error } = answer;
   const fields = fieldsOf(output);
@@ -107,7 +112,9 @@ function answerOf({ request, operation, input, callUs, sent }: Open): Answer {
         : 200
       : Number(/^HTTP (\d+)/.exec(error ?? "")?.[1] ?? 0);
   const body = result === "ok" ? (isResponse && "body" in fields ? (fields["body"] as Data) : output) : error;
-  const isAccepted = status >= 200 && status < 400 && !isErrorBody(body);
+  const isAccepted = refusals.has(request.f)
+    ? status === refusals.get(request.f)
+    : status >= 200 && status < 400 && !isErrorBody(body);
   const isTimedOut = answer.isTimedOut ?? error === "deadline";
   const tookMs = (atUs - callUs) / 1000;
   return { request, operation, input, status, isAccepted, output, body, tookMs, isTimedOut };

@@ -48,6 +48,7 @@ export async function runTrials(
   const started = fault?.kind === START ? watchFirstStart(site, trials.isSearch !== true) : undefined;
   const runner = await TrialRunner.open(site, trials.readyMs);
   started?.();
+  for (const [f, status] of Object.entries(trials.refusals ?? {})) runner.requester.refusals.set(f, status);
   runner.setupSettleMs = Math.max(0, ...trials.pairs.map(({ settleMs }) => settleMs));
   for (const request of trials.setup.map(requestOf)) await runner.keep(request);
   await runner.idle(runner.setupSettleMs);

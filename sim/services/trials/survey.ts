@@ -26,6 +26,8 @@ export interface Candidate extends Profile {
 export interface Surveyed extends Candidate {
   readonly source: RequestSource;
   readonly isRead: boolean;
+  /** A step of the sign-in, a logout, or a request that is refused. It gets no faults, and follows no trial as a read. */
+  readonly isOnlyForRaces: boolean;
   /** It leaves something in a program's memory that later requests show. */
   readonly isRemembered: boolean;
   readonly settleMs: number;
@@ -38,6 +40,32 @@ export interface ListedPair extends Omit<CatalogPair, "setup"> {
 }
 
 export const referencesOf = ({ input }: PlanOperation): string[] => referencesIn(input);
+
+/** The writes that are tried before a request, first those that name the same resources. */
+export function enablersFor<T extends Pick<Surveyed, "request" | "isRead" | "isOnlyForRaces">>(
+  input: PlanOperation["input"],
+  operations: readonly T[],
+): T[] {
+  const named = referencesIn(input);
+  const isRelated = ({ request }: T): number =>
+    Number(referencesOf(request).some((id) => named.includes(id)));
+  return operations
+    .filter(({ isRead, isOnlyForRaces }) => !isRead && !isOnlyForRaces)
+    .toSorted((a, b) => isRelated(b) - isRelated(a))
+    .slice(0, ENABLERS_MAX);
+}
+
+/** What reads store too, such as a session or a count of requests, says nothing of a request. */
+export function storesMoreThan(
+  reads: readonly Pick<Observation, "effects">[],
+  { effects }: Pick<Observation, "effects">,
+  isIgnored: (table: string) => boolean,
+): boolean {
+  const usual = new Set(reads.flatMap((read) => read.effects.map(({ table }) => table)));
+  return effects.some(
+    ({ table, isTemporary }) => isTemporary !== true && !isIgnored(table) && !usual.has(table),
+  );
+}
 
 /** Such as the values by which a job marks a row as done. */
 const isStatus = (value: unknown): boolean =>
@@ -63,6 +91,8 @@ export class Survey {
   private readonly requests = new Map<string, PlanOperation>();
   private readonly counts = new Map<string, number>();
   private readonly candidates = new Map<string, Candidate | Answer>();
+  /** By operation, the first refusal after which something was stored. */
+  private readonly storingRefusals = new Map<string, Candidate>();
   private readonly variation = new Variation(() => true);
   /** What each read shows after the setup. */
   private readonly untouched = new Map<PlanOperation, Observation>();
@@ -101,7 +131,10 @@ export class Survey {
       string,
       { source: RequestSource; choices: RequestChoice[]; answer: Answer | null }
     >();
+    const { refusals } = this.runner.requester;
     for (const [source, f] of all) {
+      const status = source.onlyForRaces?.get(f) ?? null;
+      if (status !== null) refusals.set(f, status);
       const styles = Array.from({ length: source.styleCount }, (_, style) => ({ ...USUAL_CHOICE, style }));
       const answers = await this.addFirst(source, f, styles, []);
       if (answers === null) continue;
@@ -118,13 +151,8 @@ export class Survey {
     for (let enablers = [...this.operations]; enablers.length > 0;) {
       const known = this.operations.length;
       for (const [f, { source, choices }] of refused) {
-        const text = JSON.stringify(source.request(f, choices[0] as RequestChoice)?.input);
-        const isRelated = ({ request }: Surveyed): number =>
-          Number(referencesOf(request).some((id) => text.includes(id)));
-        const writes = enablers
-          .filter(({ isRead }) => !isRead)
-          .toSorted((a, b) => isRelated(b) - isRelated(a));
-        for (const { before, request } of writes.slice(0, ENABLERS_MAX)) {
+        const input = source.request(f, choices[0] as RequestChoice)?.input;
+        for (const { before, request } of enablersFor(input, enablers)) {
           if ((await this.addFirst(source, f, choices, [...before, request])) !== null) continue;
           refused.delete(f);
           break;
@@ -132,7 +160,42 @@ export class Survey {
       }
       enablers = this.operations.slice(known);
     }
+    await this.enableIdle();
+    // A wrong password is counted.
+    for (const [f, { source }] of refused) {
+      const found = this.storingRefusals.get(f);
+      if (found === undefined || refusals.has(f) || !this.stores(found)) continue;
+      refusals.set(f, found.answer.status);
+      for (const [identity, each] of this.candidates)
+        if (each.request.f === f) this.candidates.delete(identity);
+      if ((await this.addFirst(source, f, [found.choice], found.before)) !== null) refusals.delete(f);
+    }
     return new Map([...refused].map(([f, { answer }]) => [f, answer]));
+  }
+
+  /** An undo is accepted at any time, but does something only after the request that it undoes. It is then tried in both states. */
+  private async enableIdle(): Promise<void> {
+    const storing = this.operations.filter((each) => this.stores(each));
+    for (const of of this.operations.filter(
+      (each) => !each.isRead && !each.isRemembered && !storing.includes(each),
+    )) {
+      const related = storing.filter((each) => of.calls.length === 0 || conflict(each, of));
+      for (const { before, request } of of.settleMs > 0 ? [] : enablersFor(of.request.input, related)) {
+        const found = await this.variant(of, {}, [...before, request]);
+        if (found === null || !this.stores(found)) continue;
+        await this.add(of.source, found);
+        break;
+      }
+    }
+  }
+
+  private stores({ seen }: Candidate): boolean {
+    const reads = this.operations.filter(({ isRead }) => isRead);
+    return storesMoreThan(
+      reads.map((read) => read.seen),
+      seen,
+      this.isIgnored,
+    );
   }
 
   /** Another request of an operation, or the same in another state. Null if it is refused. */
@@ -176,7 +239,7 @@ export class Survey {
       Number(referencesOf(read.request).some((id) => named.has(id))) +
       4 * Number(writes.some(({ request }) => request.f === read.request.f));
     const reads = this.operations.filter(
-      (each) => each.isRead && each.before.length === 0 && score(each) > 0,
+      (each) => each.isRead && !each.isOnlyForRaces && each.before.length === 0 && score(each) > 0,
     );
     return reads
       .toSorted((a, b) => score(b) - score(a))
@@ -214,10 +277,12 @@ export class Survey {
       await this.enter(before);
       const seen = await this.observe([request]);
       const profile = profileOf(seen, 0, this.isIgnored);
-      this.candidates.set(
-        identity,
-        profile.answer.isAccepted ? { ...profile, request, choice, before, seen } : profile.answer,
-      );
+      const candidate = { ...profile, request, choice, before, seen };
+      const { isAccepted, status } = profile.answer;
+      this.candidates.set(identity, isAccepted ? candidate : profile.answer);
+      const isRefusal = !isAccepted && status >= 400 && status < 500 && status !== 429;
+      if (isRefusal && !this.storingRefusals.has(f) && this.stores(candidate))
+        this.storingRefusals.set(f, candidate);
     }
     return this.candidates.get(identity) as Candidate | Answer;
   }
@@ -226,7 +291,12 @@ export class Survey {
     const { request, before, seen } = first;
     const sentIn = ({ calls }: Observation) =>
       calls.filter(({ from, request }) => from === CLIENTS && request.isHousekeeping !== true);
-    const isRead = sentIn(seen).every((call) => call.request.access?.writes.length === 0);
+    // A link in a mail signs in by a GET, and one on a page logs out.
+    const isRead =
+      sentIn(seen).every((call) => call.request.access?.writes.length === 0) &&
+      source.onlyForRaces?.get(request.f) !== null;
+    const isOnlyForRaces =
+      source.onlyForRaces?.has(request.f) === true || this.runner.requester.refusals.has(request.f);
     const reads = isRead
       ? before.length === 0
         ? [request]
@@ -241,7 +311,14 @@ export class Survey {
       const [one, two] = [await this.observe([], reads), await this.observe([], reads)];
       this.variation.learn(one, two);
       this.untouched.set(request, one);
-      return void this.operations.push({ ...first, source, isRead, isRemembered: false, settleMs: 0 });
+      return void this.operations.push({
+        ...first,
+        source,
+        isRead,
+        isOnlyForRaces,
+        isRemembered: false,
+        settleMs: 0,
+      });
     }
     let isRemembered = again.answers[0]?.isAccepted !== true && again.answers[0]?.status !== 429;
     for (const read of isRemembered ? [] : reads) {
@@ -260,7 +337,7 @@ export class Survey {
           .sort(),
       );
     let settleMs = 0;
-    const operation = { ...first, source, isRead, isRemembered, settleMs };
+    const operation = { ...first, source, isRead, isOnlyForRaces, isRemembered, settleMs };
     this.operations.push(operation);
     for (let last = seen; countOf(again) > 0 && tablesOf(last) !== tablesOf(again) && settleMs < longest;) {
       settleMs = LATE_WORK_MS.find((ms) => ms > settleMs) as number;

@@ -6,6 +6,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { OperationRequest, Workload } from "../../engine/contract/workload.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import type { Draw } from "../../engine/kernel/draw.ts";
+import type { Mail } from "../backends/smtp/smtp-machine.ts";
 import type { LoadSettings } from "../nodejs/program/modules.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
 import type { RequestSource } from "./request-source.ts";
@@ -25,6 +26,8 @@ export interface Client {
   readonly sleep: (ms: number) => Promise<void>;
   readonly timeout: (ms: number) => AbortSignal;
   readonly nowMs: () => number;
+  /** What the `smtp()` machines have accepted by now. */
+  readonly mails: () => readonly Mail[];
   /** How often programs have started. Only a run without faults counts that. */
   readonly startCount: () => number;
   /** The function tells whether a program has written to a database since. Only a run without faults sees that. */

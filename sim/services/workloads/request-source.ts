@@ -37,6 +37,8 @@ export interface Accepted {
 export interface RequestSource {
   /** The names of its operations. Those that only read come first, if that is known. */
   readonly operations: readonly string[];
+  /** Those of them that only the search for races sends, such as a login, each with the status that must refuse it, or null. */
+  readonly onlyForRaces?: ReadonlyMap<string, number | null>;
   readonly styleCount: number;
   /** Whether `prepare` must not be refused. Otherwise it tries what works. */
   readonly needsSetup?: boolean;

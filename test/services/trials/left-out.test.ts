@@ -35,10 +35,10 @@ const called = (table: string, body: Data): Effect => ({
 describe("logs", () => {
   const usage = (effects: Effect[], rest: Partial<Usage> = {}): Usage => ({
     isRead: false,
-    mayStoreNothing: false,
+    isOnlyForRaces: false,
     isRepeatable: true,
     effects,
-    accesses: [],
+    accesses: [{ reads: [], writes: effects.map(({ table }) => table) }],
     outside: effects.filter(({ machine }) => machine === "out").map(({ table }) => table),
     unawaited: [],
     ...rest,
@@ -53,7 +53,7 @@ describe("logs", () => {
     { reads: ["zub"], writes: [] },
     { reads: [], writes: ["zub"] },
   ];
-  const list = usage([], { isRead: true, mayStoreNothing: true, accesses: [reading] });
+  const list = usage([], { isRead: true, accesses: [reading] });
   const entry = added("zub", { word: "done", at: NOW });
   const count = (id: string, to = 8): Effect[] => updated("zub", { id, n: 7 }, { n: to });
   const track = called("POST /zub", {});
@@ -76,7 +76,7 @@ describe("logs", () => {
     ["four writers and one that stores nothing else", [...writers(4), usage([entry])], []],
     [
       "a sign-in that stores nothing else",
-      [...writers(4), usage([entry], { mayStoreNothing: true })],
+      [...writers(4), usage([entry], { isOnlyForRaces: true })],
       ["zub log"],
     ],
     ["four writers and a deletion", [...writers(4), beside([added("zub", {}, -1)])], []],
@@ -95,6 +95,9 @@ describe("logs", () => {
       ["zub unread in races"],
     ],
     ["a counter", [beside(count("all:2030-01-01"))], ["zub counter"]],
+    ["a counter that is all a refusal stores", [usage(count("all"), { isOnlyForRaces: true })], []],
+    ["a counter whose readers no call shows", [beside(count("all"), { accesses: [] })], []],
+    ["one writer whose readers no call shows", [beside([entry], { accesses: [] })], []],
     ["a new counter", [beside([added("zub", { id: "all", n: 1 })])], ["zub counter"]],
     ["a counter that is shown", [beside(count("all")), list], []],
     ["a counter of a resource", [beside(count("of:100001"))], []],

@@ -28,7 +28,7 @@ const ownSources = () => sourcesOf(['["to do", "In Progress"], ["EUR"], ["PL"], 
 
 async function written(path: string, env: Record<string, string> = {}) {
   const file = await requestsFileOf(path, { name: "FILE", env, sources: ownSources });
-  return { ...file, ...(parse(file.text) as { signIn?: Entries; requests: Entries }) };
+  return { ...file, ...(parse(file.text) as { signIn?: Entries; requests: Entries; signOut?: Entries }) };
 }
 
 const harOf = (...entries: object[]): string => fileOf(JSON.stringify({ log: { entries } }));
@@ -37,7 +37,7 @@ describe("a HAR file that Playwright has written", () => {
   const path = `${FIXTURES}/session.har`;
 
   test("becomes requests with links, and with a sign-in for each user", async () => {
-    const { signIn, requests, notes, variables } = await written(path);
+    const { signIn, requests, signOut, notes, variables } = await written(path);
     expect(signIn?.map(({ request }) => request)).toEqual([
       "GET /signup",
       "POST /signup",
@@ -68,7 +68,8 @@ describe("a HAR file that Playwright has written", () => {
         ].map((each): unknown => expect.objectContaining(each)),
       ),
     );
-    expect(notes.join("\n")).toMatch(/those to localhost:\d+\n.*lock the user out: POST \/logout/);
+    expect(notes.join("\n")).toMatch(/those to localhost:\d+/);
+    expect(signOut?.map(({ request }) => request)).toEqual(["POST /logout"]);
     expect(variables).toEqual({});
   });
 

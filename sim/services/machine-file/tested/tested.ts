@@ -61,7 +61,12 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
   const ofPrograms = calls.filter(({ from, to }) => programs.has(from) && to !== CLIENTS);
   const succeeded = new Set(ofClients.flatMap(({ purpose, hasSucceeded }) => (hasSucceeded ? purpose : [])));
   const attempts =
-    intent.operations === null ? attemptsByKind(ofClients, hide) : attemptsByOperation(history, ofClients);
+    intent.operations === null
+      ? attemptsByKind(ofClients, hide)
+      : attemptsByOperation(
+          history.filter(({ f = "" }) => plan.trials?.refusals?.[f] === undefined),
+          ofClients,
+        );
   const namesOf = (test: (attempt: Attempt) => boolean): string[] =>
     sortedNames(attempts.filter(test).map(({ name }) => name));
 

@@ -171,7 +171,7 @@ export async function listPlaces(
     return (readCounts.get(at.name) as number) <= SAME_READS_MAX;
   }
 
-  for (const of of survey.operations.filter(({ isRead }) => !isRead)) {
+  for (const of of survey.operations.filter(({ isRead, isOnlyForRaces }) => !isRead && !isOnlyForRaces)) {
     const delivery = await deliveryTo(of);
     const isEvent = delivery !== null;
     const keyed = isEvent ? null : await withKey(of);
@@ -214,7 +214,7 @@ export async function listPlaces(
     }
   }
 
-  const [any] = survey.operations;
+  const any = survey.operations.find(({ isOnlyForRaces }) => !isOnlyForRaces);
   const starts: ListedPair[] =
     any === undefined || replicasIn(site).length === 0
       ? []

@@ -42,7 +42,7 @@ import {
   type UserState,
 } from "./replay/user.ts";
 import { readSources, type Sources } from "./script/project-sources.ts";
-import { placeholdersIn, type Step, VISITOR } from "./script/script.ts";
+import { isMeantToFail, placeholderOf, placeholdersIn, type Step, VISITOR } from "./script/script.ts";
 import { PASSWORD } from "./script/stand-ins.ts";
 import { formOf, type Script } from "./script/to-script.ts";
 import { valuesFileOf } from "./script/values-file.ts";
@@ -95,8 +95,15 @@ export async function loadRecorded(
         : await (await import("./formats/of-tests.ts")).requestsOfTests(source.$tests, context),
       { name: isFile ? source : "the requests of the tests", env: context.envOf(variants[0]), host, sources },
     ));
+  const mailing = new Set(
+    script.steps
+      .flatMap(placeholdersIn)
+      .map(placeholderOf)
+      .flatMap((each) => (each?.kind === "link" && each.path[0] === "mail" ? each.step : [])),
+  );
   const all = script.steps.map((step) => ({
     ...step,
+    ...(mailing.has(step.name) && { sendsMail: true }),
     path: basePath.replace(/\/$/, "") + step.path,
     recorded: context.isNewCheckout === true ? undefined : script.recorded.get(step.name),
   }));
@@ -141,7 +148,8 @@ export async function loadRecorded(
   // Nobody has recorded a second sign-up, and a first administrator has none.
   for (const [f, same] of operations)
     if (same[0].account === VISITOR && refusalOf(same, first) && operations.size > 1) operations.delete(f);
-  for (const [f, { step }] of templatesOf(operations, first)) if (step.isSignIn) operations.delete(f);
+  for (const [f, { step }] of templatesOf(operations, first))
+    if (step.isSignIn || step.isSignOut === true) operations.delete(f);
   const templates = templatesOf(operations, first);
   const unset = named.filter((name) => first.service.variable(name) === undefined);
   const weightOf = (template: Template): number =>
@@ -185,6 +193,13 @@ export async function loadRecorded(
         ),
       ),
       ...noteOf("set these variables, which the requests need", unset),
+      ...noteOf("sent only in the search for races, since they are refused or end the session", [
+        ...new Set(
+          [...first.service.templates.values()].flatMap(({ step, label }) =>
+            !step.isSignIn && (step.isSignOut === true || isMeantToFail(step)) ? label : [],
+          ),
+        ),
+      ]),
       ...script.notes,
     ],
     trials: {
@@ -236,7 +251,8 @@ function operationsOf(steps: readonly Step[]): Map<string, [Step, ...Step[]]> {
   const byForm = new Map<string, [Step, ...Step[]]>();
   for (const step of steps) {
     // These are there for a cookie or a token.
-    if (step.isSignIn || (step.status ?? 0) >= 400 || (step.account === VISITOR && isRead(step))) continue;
+    if (step.isSignIn || (step.account === VISITOR && isRead(step))) continue;
+    if (step.isSignOut === true || isMeantToFail(step)) continue;
     const form = formOf(step);
     if (byForm.get(form)?.push(step) === undefined) byForm.set(form, [step]);
   }

@@ -35,6 +35,8 @@ export interface Parts {
   readonly sent?: unknown;
   /** The headers of a write, and the segments of its path by the words before them. */
   readonly request?: Fields;
+  /** See `valuesInMail`. Only if a link needs it. */
+  readonly mail?: Fields;
   /** See `embeddedValues`. */
   readonly embedded?: Fields;
 }
@@ -131,7 +133,7 @@ export const pendingTokensOf = ({ status, parts }: Reply): string[] =>
       : [],
   );
 
-function namedSegments(path: string): [word: string, segment: string][] {
+export function namedSegments(path: string): [word: string, segment: string][] {
   const segments = path.split("/");
   return segments.slice(1).flatMap((segment, at) => {
     const word = segments[at] || "path";

@@ -12,7 +12,7 @@ import { withFewerRecorded } from "./recorded-values.ts";
 import { seeEffects, WatchingPlayer } from "./see-effects.ts";
 import { isDeletion, linksTo, sourcesOf } from "./sources.ts";
 import { hasKeys, type Template } from "./template.ts";
-import { type Caller, isFailure, type Sent, type Service, User } from "./user.ts";
+import { type Caller, isFailure, isUnauthorized, type Sent, type Service, User } from "./user.ts";
 
 export interface Baseline {
   /** With the links that work. */
@@ -36,6 +36,7 @@ const TIMEOUT_MS = 10_000;
 /** Longer than the shipped scenarios for services, so that what expires in those does so here. */
 const WAIT_MS = 30_000;
 const NEEDS_MAX = 4;
+const READS_MAX = 3;
 
 export async function measureBaseline(
   client: Client,
@@ -53,9 +54,18 @@ export async function measureBaseline(
     signal: () => client.timeout(TIMEOUT_MS),
   };
   await user.callLogin(caller);
-  const refused = await learnLinks(steps, { player, finder: new LinkFinder(origins), templates, caller });
+  const learning = { player, finder: new LinkFinder(origins), templates, caller };
+  const refused = await learnLinks(
+    steps.filter(({ isSignOut }) => isSignOut !== true),
+    learning,
+  );
   const working = (): Template[] =>
-    [...templates.values()].filter(({ step, isRefused }) => !step.isSignIn && isRefused !== true);
+    [...templates.values()].filter(
+      ({ step, isRefused }) => !step.isSignIn && step.isSignOut !== true && isRefused !== true,
+    );
+  const signOut = await findSignOut(working(), player, caller);
+  if (signOut !== undefined)
+    templates.set(signOut.step.name, { ...signOut, step: { ...signOut.step, isSignOut: true } });
 
   const witnesses: Played[] = [];
   let hasRepeated = false;
@@ -109,6 +119,10 @@ export async function measureBaseline(
   }
   // It comes last, so that nothing which is learned above depends on it.
   const effective = await seeEffects(player, working(), caller);
+  for (const step of steps.filter(({ isSignOut }) => isSignOut)) {
+    await user.signIn(caller);
+    for (const [each, sent] of await learnLinks([step], learning)) refused.set(each, sent);
+  }
   return {
     service,
     effective,
@@ -121,6 +135,31 @@ export async function measureBaseline(
     deleting,
     secondSignIn: second && `${second.template.label} (${second.refusal})`,
   };
+}
+
+/** A logout among the requests shows in that a read which has worked is now turned away. The user is then signed in again. */
+async function findSignOut(
+  working: readonly Template[],
+  player: Player,
+  caller: Caller,
+): Promise<Template | undefined> {
+  const { user } = player;
+  const last = working.findLast(({ step }) => step.account !== VISITOR);
+  if (
+    last === undefined ||
+    last.isRead ||
+    user.signInSteps.length === 0 ||
+    sourcesOf(last, user.service).length > 0
+  )
+    return undefined;
+  const reads = working.filter(
+    (each) => each.isRead && each.step.status === undefined && sourcesOf(each, user.service).length === 0,
+  );
+  for (const read of reads.slice(-READS_MAX)) {
+    if (!isUnauthorized(await player.play(read, new Map(), caller))) continue;
+    return (await user.signIn(caller)) === undefined ? last : undefined;
+  }
+  return undefined;
 }
 
 /** What works only once, and comes before all that can be repeated, is what the others may depend on. */

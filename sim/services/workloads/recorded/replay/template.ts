@@ -174,8 +174,9 @@ export const linksOf = ({ slots }: Template): (Slot & { readonly content: Link }
   slots.filter((slot): slot is Slot & { readonly content: Link } => slot.content.kind === "link");
 
 /** A token of the session. The newest one is sent, as a browser would. */
-export const isToken = ({ place: { part, name } }: Slot, source: Step | undefined): boolean =>
+export const isToken = ({ place: { part, name }, content }: Slot, source: Step | undefined): boolean =>
   part !== "path" &&
+  !(content.kind === "link" && content.path[0] === "mail") &&
   (CSRF.test(name) || (isCredentialName(name) && (part === "headers" || source?.isSignIn === true)));
 
 const BOUNDARY = "simulated-form-boundary";

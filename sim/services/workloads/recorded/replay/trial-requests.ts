@@ -11,9 +11,10 @@ import {
   type TrialRequest,
   USUAL_CHOICE,
 } from "../../request-source.ts";
+import { madeUp } from "../made-up.ts";
 import type { Parts } from "../response-parts.ts";
 import { ID_NAME, VERSION } from "../script/offers.ts";
-import { type Link, VISITOR } from "../script/script.ts";
+import { isMeantToFail, type Link, VISITOR } from "../script/script.ts";
 import { inputOf, locate } from "./inputs.ts";
 import { inherited, linksTo, type Resource, shiftOf, sourcesOf } from "./sources.ts";
 import { type Input, isToken, linksOf, type Template } from "./template.ts";
@@ -34,12 +35,36 @@ const STYLE_COUNT = 2;
 
 const linkText = ({ step, path }: Link): string => [step, ...path].join(".");
 
-/** @param operations the template of each operation */
+/** The steps of the sign-in from whose mails a later one takes a link or a code. */
+const handoversOf = (template: Template, { templates }: Service): Template[] =>
+  template.step.isSignIn
+    ? linksOf(template).flatMap((slot) => {
+        const source = templates.get(slot.content.step);
+        return slot.content.path[0] === "mail" ? (source ?? []) : [];
+      })
+    : [];
+
+/** What ordinary runs do not choose: the sign-in, the logout, and requests that are meant to be refused. */
+function othersOf(service: Service, operations: ReadonlyMap<string, Template>): Template[] {
+  const labels = new Set([...operations.values()].map(({ label }) => label));
+  return [...service.templates.values()].filter((template) => {
+    const { step, label, isRead, isSetup } = template;
+    if (!step.isSignIn) return step.isSignOut === true || isMeantToFail(step);
+    if (isSetup === true || labels.has(label) || (isRead && handoversOf(template, service).length === 0))
+      return false;
+    labels.add(label);
+    return true;
+  });
+}
+
+/** @param ordinary the template of each operation */
 export function createRecordedRequests(
   service: Service,
-  operations: ReadonlyMap<string, Template>,
+  ordinary: ReadonlyMap<string, Template>,
   hasLogin: boolean,
 ): RequestSource {
+  const others = othersOf(service, ordinary);
+  const operations = new Map([...ordinary, ...others.map((each) => [each.step.name, each] as const)]);
   const prepared: Prepared[] = [];
   const logins = new Map<number, string>();
   const all = [...service.templates.values()];
@@ -62,6 +87,10 @@ export function createRecordedRequests(
       const found =
         inherited(source, chosen, service) ??
         list[(resource + count) % Math.min(Math.max(2, count + 1), list.length)];
+      if (found !== undefined) chosen.set(source.step.name, found);
+    }
+    for (const source of handoversOf(template, service)) {
+      const found = prepared.find((each) => each.template === source && each.owner === user);
       if (found !== undefined) chosen.set(source.step.name, found);
     }
     return chosen;
@@ -90,6 +119,10 @@ export function createRecordedRequests(
         },
       }),
     };
+    // A sign-up needs a name that is not taken.
+    for (const { key, content } of template.step.isSignIn && choice.style > 0 ? template.slots : [])
+      if (content.kind === "user" && content.field !== "password")
+        input[key] = madeUp(content.field === "name" ? "word" : content.field, `new user ${choice.values}`);
     // The setup of a finding has only what its requests refer to.
     const pages = linksOf(template).flatMap((slot) =>
       isToken(slot, undefined) ? (sources.get(slot.content.step) ?? []) : [],
@@ -165,11 +198,21 @@ export function createRecordedRequests(
       if (hasSecond && userCount === 2 && template.step.account !== VISITOR)
         await made({ user: 2, owner: 2 });
     }
+    // The sign-in has used up what these gave.
+    for (const source of new Set(others.flatMap((each) => handoversOf(each, service))))
+      for (const style of [0, 1])
+        if (await create(source, { ...USUAL_CHOICE, style }, new Map(), true)) break;
     return userCount;
   }
 
   return {
-    operations: [...operations].sort(([, a], [, b]) => Number(b.isRead) - Number(a.isRead)).map(([f]) => f),
+    operations: [
+      ...[...ordinary].sort(([, a], [, b]) => Number(b.isRead) - Number(a.isRead)).map(([f]) => f),
+      ...others.map(({ step }) => step.name),
+    ],
+    onlyForRaces: new Map(
+      others.map(({ step }) => [step.name, isMeantToFail(step) ? (step.status as number) : null]),
+    ),
     styleCount: STYLE_COUNT,
     prepare,
     request(f, choice) {
@@ -229,7 +272,10 @@ export function createTrialClient(
     const template = operations.get(f) ?? service.templates.get(f);
     if (template === undefined) throw new Error(`the recording has no request "${f}"`);
     // The stored state is put back after a trial, so the session must not move on either.
-    const sent = await user.send(template, fieldsOf(input) as Input, caller, isSetup);
+    const sent = await user.send(template, fieldsOf(input) as Input, caller, {
+      keepsSession: isSetup && !template.step.isSignIn,
+      awaitsMail: isSetup,
+    });
     if (isFailure(sent)) throw new Error(sent.refusal);
     const { status, parts } = sent.reply;
     const linked = Object.fromEntries(

@@ -16,6 +16,8 @@ import type { Client } from "../../generated-workload.ts";
 import { LOGIN_PAGE } from "../../login-visit.ts";
 import { errorText } from "../../openapi/exchange.ts";
 import type { HttpRequest } from "../http-request.ts";
+import { valuesInMail } from "../mail-values.ts";
+import type { Mail } from "../../../backends/smtp/smtp-machine.ts";
 import { isRefusal, type Reply, replyOf } from "../response-parts.ts";
 import { differenceOf } from "../script/expected-answer.ts";
 import { type Link, MAIN_ACCOUNT, type Step, VISITOR } from "../script/script.ts";
@@ -92,6 +94,7 @@ export const unexpectedIn = ({ template, reply, refusal }: Sent): { readonly une
     : {};
 
 const ANSWER_LENGTH_MAX = 300;
+const [MAIL_WAIT_MS, MAIL_POLL_MS] = [5000, 50];
 
 export class User {
   readonly service: Service;
@@ -222,8 +225,13 @@ export class User {
     return namesAccount && signUp?.step.name !== step.name;
   }
 
-  /** @param keepsSession false leaves cookies and tokens as they are, whatever the response sets */
-  async send(template: Template, input: Input, caller: Caller, keepsSession = true): Promise<Sent> {
+  /** Without `keepsSession` it leaves cookies and tokens as they are, whatever the response sets */
+  async send(
+    template: Template,
+    input: Input,
+    caller: Caller,
+    { keepsSession = true, awaitsMail = true } = {},
+  ): Promise<Sent> {
     const { step } = template;
     const session = this.sessionOf(step.account);
     const fill = (values: Input): HttpRequest =>
@@ -238,6 +246,7 @@ export class User {
     const cookie = [headers["cookie"], given["cookie"], cookieHeader(session.cookies, target)]
       .filter(Boolean)
       .join("; ");
+    const earlier = awaitsMail && step.sendsMail === true ? new Set(this.client.mails()) : null;
     let reply: Reply;
     try {
       const response = await this.client.fetch(this.originOf(caller.machine) + target, {
@@ -255,6 +264,7 @@ export class User {
         text: response.bodyUsed ? "" : await response.text(),
       };
       reply = replyOf(request, raw);
+      if (earlier !== null && !isRefusal(reply)) reply = await this.withMail(reply, request, earlier);
       // A visitor who signs up stays a visitor.
       if (keepsSession && (step.account !== VISITOR || template.isRead)) {
         keepCookies(session.cookies, response.headers, target);
@@ -273,6 +283,19 @@ export class User {
       reply,
       refusal: this.refusalOf(template, reply),
     };
+  }
+
+  /** A queue may send it after the response. Other requests cause mails too, so one to an address of the request comes first. */
+  private async withMail(reply: Reply, request: HttpRequest, earlier: ReadonlySet<Mail>): Promise<Reply> {
+    const text = JSON.stringify([request.query, request.body]).toLowerCase();
+    const fresh = (): Mail[] => this.client.mails().filter((mail) => !earlier.has(mail));
+    for (let waitedMs = 0; fresh().length === 0 && waitedMs < MAIL_WAIT_MS; waitedMs += MAIL_POLL_MS)
+      await this.client.sleep(MAIL_POLL_MS);
+    const own = fresh().filter(({ to }) => to.some((address) => text.includes(address.toLowerCase())));
+    const values = (own.length > 0 ? own : fresh()).map(valuesInMail);
+    // Object.assign keeps the getter of the parts lazy.
+    Object.assign(reply.parts, { mail: Object.assign({}, ...values) as object });
+    return reply;
   }
 
   private refusalOf(template: Template, reply: Reply): string | undefined {

@@ -37,6 +37,7 @@ const entrySchema = z.strictObject({
 const fileSchema = z.strictObject({
   signIn: z.array(entrySchema).nullish(),
   requests: z.array(entrySchema).nullish(),
+  signOut: z.array(entrySchema).nullish(),
 });
 
 export function scriptText(steps: readonly Step[]): string {
@@ -63,11 +64,11 @@ export function scriptText(steps: readonly Step[]): string {
     answer,
     redirect,
   });
-  const [signIn, requests] = [true, false].map((wanted) =>
-    steps.filter(({ isSignIn }) => isSignIn === wanted).map(entryOf),
-  );
+  const signIn = steps.filter(({ isSignIn }) => isSignIn).map(entryOf);
+  const signOut = steps.filter(({ isSignOut }) => isSignOut).map(entryOf);
+  const requests = steps.filter(({ isSignIn, isSignOut }) => !isSignIn && isSignOut !== true).map(entryOf);
   const document = new Document(
-    { ...(signIn?.length !== 0 && { signIn }), requests },
+    { ...(signIn.length > 0 && { signIn }), requests, ...(signOut.length > 0 && { signOut }) },
     { aliasDuplicateObjects: false },
   );
   document.commentBefore = HEADING;
@@ -81,7 +82,7 @@ export function scriptText(steps: readonly Step[]): string {
       list.flow = list.items.every((item) => isScalar(item));
     },
   });
-  return document.toString({ lineWidth: 0 }).replace(/(?<!\n)\nrequests:/, "\n\nrequests:");
+  return document.toString({ lineWidth: 0 }).replaceAll(/(?<!\n)\n(?=requests:|signOut:)/g, "\n\n");
 }
 
 /** @throws WorkloadError */
@@ -98,8 +99,8 @@ export function parseScript(text: string): Step[] {
     throw new WorkloadError(`line ${line}: ${problem}`);
   }
   const texts = parseDocument(text, { logLevel: "silent", stringKeys: true, schema: "failsafe" });
-  const { signIn, requests } = settingsOf(fileSchema, asWritten(document.toJS(), texts.toJS()));
-  const entries = [...(signIn ?? []), ...(requests ?? [])];
+  const { signIn, requests, signOut } = settingsOf(fileSchema, asWritten(document.toJS(), texts.toJS()));
+  const entries = [...(signIn ?? []), ...(requests ?? []), ...(signOut ?? [])];
   const taken = new Set(entries.flatMap(({ name }) => name ?? []));
   const steps: Step[] = [];
   for (const [at, entry] of entries.entries()) {
@@ -132,6 +133,7 @@ export function parseScript(text: string): Step[] {
       name,
       account: entry.as,
       isSignIn: at < (signIn?.length ?? 0),
+      ...(at >= entries.length - (signOut?.length ?? 0) && { isSignOut: true }),
       status: entry.status,
       answer: entry.answer,
       redirect: entry.redirect,

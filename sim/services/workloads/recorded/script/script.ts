@@ -10,6 +10,10 @@ export interface Step extends HttpRequest {
   readonly account: string;
   /** Each user sends these first. */
   readonly isSignIn: boolean;
+  /** It ends the session, so only trials send it. */
+  readonly isSignOut?: boolean | undefined;
+  /** A later step takes a value from the mail that it causes. */
+  readonly sendsMail?: boolean | undefined;
   /** The recorded status, if it was no 2xx. */
   readonly status?: number | undefined;
   /** Fields that its answer must have, with these values. Of those with `*`, one is enough. */
@@ -21,6 +25,8 @@ export interface Step extends HttpRequest {
 
 /** What each placeholder of a step has replaced, in their order. Null for a token. They are private. */
 export type RecordedValues = readonly (Id | null)[];
+
+export const isMeantToFail = ({ status = 0 }: Step): boolean => status >= 400;
 
 export const MAIN_ACCOUNT = "user";
 /** Somebody who never signs in. */
@@ -94,6 +100,7 @@ export function placeholderOf(text: string): Placeholder | undefined {
     second === "cookie" ||
     second === "location" ||
     second === "html" ||
+    second === "mail" ||
     second === "request";
   return isNamed && rest.length > 0
     ? { kind: "link", step: first, path: [second, rest.join(".")], as }

@@ -70,17 +70,21 @@ export function toScript(
   mergeAccounts(drafts);
   drafts = withoutRepeatedSignIn(drafts);
   const harmful = drafts.filter((each) => !each.step.isSignIn && endsSession(each, drafts));
+  const signedIn = new Set(drafts.flatMap(({ step }) => (step.isSignIn ? step.account : [])));
+  const logout = harmful.find(({ step, role }) => role === "logout" && signedIn.has(step.account));
   const kept = withoutRepeats(
-    drafts.filter((each) => !harmful.includes(each)).map(({ step }) => step),
+    drafts.filter((each) => each === logout || !harmful.includes(each)).map(({ step }) => step),
     drafts,
   );
-  const requests = kept.filter(({ isSignIn }) => !isSignIn);
+  const requests = kept.filter((step) => !step.isSignIn && step !== logout?.step);
   const signIn = kept.filter(({ isSignIn }) => isSignIn);
   const signUp = drafts.find(({ role, step }) => role === "sign-up" && step.isSignIn)?.step;
+  const signOut = requests.length > STEPS_MAX ? undefined : kept.find((step) => step === logout?.step);
   const steps = named([
     ...signIn,
     ...requests.slice(0, STEPS_MAX),
     ...(signUp === undefined ? [] : asVisitor(signUp, signIn)),
+    ...(signOut === undefined ? [] : [{ ...signOut, isSignOut: true }]),
   ]);
   const [labels, used] = [new Set(steps.map(labelOf)), new Set(steps.flatMap(placeholdersIn))];
   const missing = (all: readonly string[]): string[] =>
