@@ -30,9 +30,11 @@ export async function findLeftOut(
   const { isState } = stateFilter(background);
   const usages = operations.map((each) => usageOf(each, site, each.seen.effects.filter(isState)));
   // Only the writers of such logs have to be sent twice.
-  const single = logsOf(usages, patternOf).filter(({ isOnlyForRaces }) => isOnlyForRaces);
+  const doubtful = logsOf(usages, patternOf).filter(
+    ({ isOnlyForRaces, reason }) => isOnlyForRaces || reason === "counter",
+  );
   for (const [at, of] of operations.entries()) {
-    if (!of.seen.effects.some(({ table }) => single.some((log) => log.table === table))) continue;
+    if (!of.seen.effects.some(({ table }) => doubtful.some((log) => log.table === table))) continue;
     const again = await survey.variant(of, {}, [...of.before, of.request]);
     usages[at] = { ...(usages[at] as Usage), isRepeatable: again !== null };
   }

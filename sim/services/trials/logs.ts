@@ -63,9 +63,11 @@ export function logsOf(usages: readonly Usage[], nameOf: (table: string) => stri
         accesses.some(({ writes }) => writes.some(isNameOf(nameOf(table)))),
       );
       const reason = reasonOf(table, writers, own, { isListed: readers.length > 0, isSeen });
-      const isOnlyForRaces = writers.length === 1 && reason !== "counter";
-      if (reason !== null && (!isOnlyForRaces || writers[0]?.isRepeatable === true))
-        logs.push({ table, reason, isOnlyForRaces });
+      const isOnlyForRaces = writers.length === 1;
+      // What a request that works once leaves beside its mark may be the very thing that it grants.
+      const mayBeGrant =
+        (isOnlyForRaces || reason === "counter") && !writers.every((each) => each.isRepeatable);
+      if (reason !== null && !mayBeGrant) logs.push({ table, reason, isOnlyForRaces });
     }
   }
   return logs;
