@@ -2,7 +2,14 @@
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { TrialPair } from "../../engine/contract/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
-import { type Answer, holdKindOf, type HoldPoint, type Observation, type Order, type Wait } from "./observation.ts";
+import {
+  type Answer,
+  holdKindOf,
+  type HoldPoint,
+  type Observation,
+  type Order,
+  type Wait,
+} from "./observation.ts";
 
 /** What a request does when it runs first. */
 export interface Profile {

@@ -32,7 +32,7 @@ test("a finding replays twice alike, and shows the lines that silence it", async
   expect(found.stdout).toContain(LOST);
   expect(found.stdout).toContain("Rule: lost-update.");
   expect(found.stdout).toContain('In "visits.json", count is 1; in either order it is 2.');
-  expect(found.stdout).toContain("Races: tried 1 of 1 pairs of requests, in 1 of 2 orders");
+  expect(found.stdout).toContain("Races: tried 1 of 1 pairs of requests, in 1 of 5 orders");
   expect(found.code).toBe(1);
 
   const { code, stdout } = await cli(["replay", "races", "--system", file, "--seed", "1", "--twice"], {

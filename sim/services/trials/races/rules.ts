@@ -186,7 +186,9 @@ function lostUpdate(race: Outcome, controls: Controls): InRows {
 
 /** One request takes away the right to make the other. Nearly every service lets a request finish that it has authorized. */
 function writeAfterRevocation(race: Outcome, controls: Controls): InRows {
-  const isRevoked = controls.orders.flatMap(answersIn).some(({ status, isAccepted }) => !isAccepted && (status === 401 || status === 403));
+  const isRevoked = controls.orders
+    .flatMap(answersIn)
+    .some(({ status, isAccepted }) => !isAccepted && (status === 401 || status === 403));
   return isRevoked ? lostUpdate(race, controls) : null;
 }
 
