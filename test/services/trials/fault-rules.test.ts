@@ -34,6 +34,7 @@ const working = [[job({ s: "zig", t: 0 })]];
 const [owner, part] = [removed("o", { id: 7, x: "ann" }), removed("p", { id: 3, r: 7 })];
 const session = removed("s", { id: 4, r: 7, t: TOMORROW });
 const SECRET = "kq3Zr8vLw0pXn5Ty";
+const token = removed("s", { id: SECRET, r: 7 });
 const lostCall = { calls: [httpCall("/p", { fate: "lost" })] };
 const charged = httpCall("/p", { answer: { id: "ch_71" } });
 const refund = (body: Record<string, string>) => ({ calls: [charged, httpCall("/u", { body })] });
@@ -462,6 +463,79 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
     "a retry deletes the owner",
     "left-until-retried",
     { whole: [part, owner], left: [part], retry: [[part, owner], 200] },
+  ],
+
+  [
+    "a read at once does not find it",
+    "own-write-unseen",
+    { whole: [a], left: [], ...OK, fault: "slow-commit", shown: ["a"], more: { reads: [answer(404)] } },
+  ],
+  [
+    "a balance and its entry are there twice",
+    "stored-twice",
+    { whole: [a, b, ...number(110)], left: [a, a2, b, ...number(120)], ...OK, shown: ["b"] },
+  ],
+  [
+    "a retry with its key finishes it, and repeats a part",
+    "stored-twice",
+    { whole: [a, b], left: [a], retry: [[a, a2, b], 200], identity: "key", shown: ["a"] },
+  ],
+  [
+    "a retry without a key does so",
+    "leftover",
+    { whole: [a, b], left: [a], retry: [[a, a2, b], 200], shown: ["a"] },
+  ],
+  [
+    "a number changes with the noted failure",
+    null,
+    {
+      whole: changed("c", { s: "zig", n: 1 }, { s: "zag" }),
+      left: changed("c", { s: "zig", n: 1 }, { s: "zog", n: 0 }),
+      retry: [[], 409],
+      shown: ["c"],
+    },
+  ],
+  ["half is stored, and the retry needs a login", "leftover", { ...halfDone, retry: [[a], 401] }],
+  [
+    "it stores less beside a charge",
+    "acknowledged-in-part",
+    {
+      whole: [inState("zag"), pay],
+      left: [added("a", { id: 1, s: null }), pay],
+      ...OK,
+      ...PROVIDER,
+      shown: ["a"],
+      critical,
+    },
+  ],
+  [
+    "BullMQ has given a job up",
+    null,
+    { whole: [a], left: [added("bull:q:failed", { key: "bull:q:failed" })], ...OK },
+  ],
+  [
+    "a job has counted less",
+    "acknowledged-in-part",
+    { whole: [job({})], steps: working, left: [job({ t: 0 })], ...OK, shown: ["j"] },
+  ],
+  [
+    "small ids leave open which is the owner",
+    "leftover",
+    {
+      whole: [removed("o", { id: 1, u: 1 }), removed("p", { id: 1, r: 1 })],
+      left: [removed("o", { id: 1, u: 1 })],
+      retry: [[removed("o", { id: 1, u: 1 })], 404],
+    },
+  ],
+  [
+    "it has lost only the token that it presents",
+    "leftover",
+    {
+      whole: [token, owner],
+      usual: { calls: [httpCall("/o", { from: "clients", headers: { cookie: SECRET } })] },
+      left: [token],
+      retry: [[token], 401],
+    },
   ],
 ];
 
