@@ -1,4 +1,4 @@
-import { UNCONFIRMED_RACE } from "../../engine/contract/trials.ts";
+import { TRIAL_SCENARIOS } from "../../engine/contract/trials.ts";
 import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import { isBroken } from "../../engine/check/untested.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -224,6 +224,11 @@ export function rowVerdict(
   const verdict = verdictOf(findings);
   if (verdict === "failed") return verdict;
   if (untestedReasons(tally).length > 0) return "untested";
-  if (tally.warnings?.some(({ name }) => name === UNCONFIRMED_RACE) === true) return "unconfirmed";
+  if (
+    tally.warnings?.some(({ name }) =>
+      Object.values(TRIAL_SCENARIOS).some(({ unconfirmed }) => name === unconfirmed),
+    ) === true
+  )
+    return "unconfirmed";
   return isComplete ? verdict : "partial";
 }

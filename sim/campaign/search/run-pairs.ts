@@ -1,13 +1,7 @@
 /** Searches some pairs of requests in one run, and then runs the small plan of each suspect. */
 import { performance } from "node:perf_hooks";
 import type { Plan } from "../../engine/contract/plan.ts";
-import {
-  type PairResult,
-  RACES,
-  TRIAL_SCENARIOS,
-  type TrialCatalog,
-  UNCONFIRMED_RACE,
-} from "../../engine/contract/trials.ts";
+import { type PairResult, RACES, TRIAL_SCENARIOS, type TrialCatalog } from "../../engine/contract/trials.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { searchPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
@@ -35,11 +29,11 @@ export function warningOf(
   { suspicion }: PairResult,
   last: PairResult | null,
 ): { name: string; warning: string | undefined; cause?: string | undefined } {
-  const name = TRIAL_SCENARIOS[scenario].warning;
+  const { warning: name, unconfirmed } = TRIAL_SCENARIOS[scenario];
   if (last === null) return { name, warning: NOT_CONFIRMED };
-  if (last.isUnconfirmed === true) return { name: UNCONFIRMED_RACE, warning: last.warning };
+  if (last.isUnconfirmed === true) return { name: unconfirmed, warning: last.warning };
   if (suspicion !== undefined && !last.isSuspect && last.hasHealed !== true)
-    return { name: UNCONFIRMED_RACE, warning: suspicion };
+    return { name: unconfirmed, warning: suspicion };
   return { name, warning: last.warning, cause: last.warningCause };
 }
 

@@ -12,15 +12,13 @@ import type { OperationAnswer } from "./workload.ts";
 
 export const RACES = "races";
 export const NO_RACES = "no-races";
-/** The warning for a suspect that the run from boot does not show. */
-export const UNCONFIRMED_RACE = "unconfirmed-race";
 export const PARTIAL_FAILURES = "partial-failures";
 export const ALL_OR_NONE = "all-or-none";
 export const NO_DUPLICATE_EFFECTS = "no-duplicate-effects";
 
 /**
  * The scenarios of trials, which have no file. `checks` fail on their findings, and `warning` names what is wrong, but does not
- * fail a campaign.
+ * fail a campaign. `unconfirmed` is the warning for a suspect that the run from boot does not show.
  */
 export const TRIAL_SCENARIOS = {
   [RACES]: {
@@ -29,6 +27,7 @@ export const TRIAL_SCENARIOS = {
     seed: "a pair of requests",
     checks: [NO_RACES],
     warning: "race-warning",
+    unconfirmed: "unconfirmed-race",
   },
   [PARTIAL_FAILURES]: {
     story: "A request meets a fault at one of its calls, and must have all of its effect or none.",
@@ -36,6 +35,7 @@ export const TRIAL_SCENARIOS = {
     seed: "a place for faults",
     checks: [ALL_OR_NONE, NO_DUPLICATE_EFFECTS],
     warning: "partial-failure-warning",
+    unconfirmed: "unconfirmed-partial-failure",
   },
 } as const;
 
@@ -182,7 +182,7 @@ export interface PairResult {
   readonly warning?: string;
   /** Equal for warnings that are one. Default: the text. */
   readonly warningCause?: string;
-  /** Of a race that a search suspects: the warning, in case that its own plan does not show it. */
+  /** Of what a search suspects: the warning, in case that its own plan does not show it. */
   readonly suspicion?: string;
   /** Its warning is a suspect that the run from boot has not shown. */
   readonly isUnconfirmed?: boolean;

@@ -10,7 +10,6 @@ import {
   RACES,
   TRIAL_SCENARIOS,
   type Trials,
-  UNCONFIRMED_RACE,
 } from "../../engine/contract/trials.ts";
 import { excerptAt } from "../calls/source-secrets.ts";
 import type { TrialContext, TrialFinding, TriedPair, Wording } from "./trial-context.ts";
@@ -43,7 +42,11 @@ export async function runTrials(
     return request;
   }
   const { fault } = trials.pairs[0] ?? {};
-  const { checks, warning: warningName } = TRIAL_SCENARIOS[fault === undefined ? RACES : PARTIAL_FAILURES];
+  const {
+    checks,
+    warning: warningName,
+    unconfirmed,
+  } = TRIAL_SCENARIOS[fault === undefined ? RACES : PARTIAL_FAILURES];
   const { accept = [], ignore = [] } = fault === undefined ? races : partialFailures;
   const started = fault?.kind === START ? watchFirstStart(site, trials.isSearch !== true) : undefined;
   const runner = await TrialRunner.open(site, trials.readyMs);
@@ -96,7 +99,7 @@ export async function runTrials(
     const { evidence, ...finding } = suspect.describe();
     if (evidence !== undefined) pairs.push({ ...(pairs.pop() as PairResult), evidence });
     if (warning !== undefined) {
-      const invariant = result.isUnconfirmed === true ? UNCONFIRMED_RACE : warningName;
+      const invariant = result.isUnconfirmed === true ? unconfirmed : warningName;
       found.push({ ...finding, invariant, summary: warning });
       continue;
     }

@@ -1,6 +1,7 @@
 /** Each rule of the judge of partial failures, and what comes near it. No name of a table, a column or a status means anything. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { warningOf } from "../../../sim/campaign/search/run-pairs.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import { causeOf } from "../../../sim/services/trials/faults/finding.ts";
@@ -585,4 +586,12 @@ test("warnings about one lost part have one cause", () => {
   const unsent = cause({ whole: [a, mail], left: [a], ...OK });
   expect(cause({ ...halfDone, whole: [a, mail], fault: "kill" })).toBe(unsent);
   expect(cause({ whole: [a, b], left: [a], ...OK })).not.toBe(unsent);
+});
+
+test("a suspect that the run from boot does not show is listed, unless it has healed", () => {
+  const suspected = { orderCount: 1, isSuspect: true, suspicion: "Suspected." };
+  const listed = (last: object) =>
+    warningOf({ scenario: "partial-failures" }, suspected, { orderCount: 1, isSuspect: false, ...last });
+  expect(listed({})).toEqual({ name: "unconfirmed-partial-failure", warning: "Suspected." });
+  expect(listed({ hasHealed: true })).toEqual({ name: "partial-failure-warning" });
 });

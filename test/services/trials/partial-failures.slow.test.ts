@@ -33,7 +33,6 @@ async function search(variant: string) {
 }
 
 const WARNINGS = [
-  "After a fault, POST /members answers 200, but a part of its effect is lost (POST /greetings).",
   "After a fault, POST /members leaves only a part of its effect (members), and a retry gets 409.",
   "After a fault, POST /posts leaves only a part of its effect (labels), until it is retried.",
 ];

@@ -121,6 +121,9 @@ export function warningText(suspect: Suspect, wording: Wording): string {
   return summaryOf(suspect, fault === null ? "" : "After a fault, ", wording) + advice;
 }
 
+export const unconfirmedText = ({ attempt, verdict }: Suspect, { labelOf }: Wording): string =>
+  `A trial of ${labelOf(firstAnswerOf(attempt).request.f)} broke the rule ${verdict.rule}, but the run from boot did not. So it is neither a finding nor clean.`;
+
 function summaryOf(
   { attempt, verdict: { kind, stage } }: Suspect,
   when: string,

@@ -3,7 +3,7 @@ import type { FaultCount, TrialCheck, TrialFault, TrialPair } from "../../../eng
 import type { TrialContext, TriedPair } from "../trial-context.ts";
 import { hasHung, type Observation } from "../observation.ts";
 import type { PartialFailureSettings } from "../settings.ts";
-import { causeOf, checkOf, findingOf, type Suspect, warningText } from "./finding.ts";
+import { causeOf, checkOf, findingOf, type Suspect, unconfirmedText, warningText } from "./finding.ts";
 import type { OpenTrial } from "./open-trial.ts";
 import {
   arm,
@@ -89,6 +89,7 @@ class FaultTrials {
     const faults: FaultCount[] = [];
     const request = context.labelOf(this.baseline.requests[0].f);
     let [orderCount, found] = [0, null as Suspect | null];
+    let [hasHealed, unconfirmed] = [false, null as Suspect | null];
     for (const one of this.casesOf(fault as NonNullable<TrialPair["fault"]>)) {
       const each = { ...one, identity, isAssumed: isAssumed === true };
       const longMs = Math.min(SEARCH_SETTLE_MS, settings.settleMs ?? Infinity);
@@ -99,8 +100,16 @@ class FaultTrials {
         tried = await this.judged(each, { longMs, isFresh: false });
       }
       if (tried?.verdict?.isFailure === true) context.runner.requireRestart();
-      if (confirms && tried?.verdict)
+      if (confirms && tried?.verdict) {
+        const suspected = { attempt: tried.attempt, verdict: tried.verdict };
         tried = await this.judged(each, { longMs: settings.settleMs ?? SETTLE_MS, isFresh: true });
+        if (suspected.verdict.isFailure && tried?.verdict?.isFailure !== true) {
+          // If the shorter wait shows it from boot, the longer one has healed it.
+          const early = tried && (await this.judged(each, { longMs, isFresh: true }));
+          if (early?.verdict?.isFailure === true) hasHealed = true;
+          else unconfirmed ??= suspected;
+        }
+      }
       if (tried === null) continue;
       const { attempt, verdict } = tried;
       orderCount++;
@@ -108,14 +117,27 @@ class FaultTrials {
       if (verdict !== null && (found === null || verdict.isFailure)) found = { attempt, verdict };
       if (verdict?.isFailure === true) break;
     }
-    const suspect = found;
+    const isUnconfirmed = unconfirmed !== null && found?.verdict.isFailure !== true;
+    const suspect = isUnconfirmed ? unconfirmed : found;
     const at = fault !== undefined && "at" in fault ? fault.at : null;
     const isGone = at !== null && !this.baseline.points.some((point) => isSamePoint(point.at, at));
-    const counts = { orderCount, faults, ...(isGone && { goneCall: at.name }) };
+    const counts = {
+      orderCount,
+      faults,
+      ...(hasHealed && { hasHealed }),
+      ...(isGone && { goneCall: at.name }),
+    };
     if (suspect === null) return { ...counts, suspect, ...(orderCount === 0 && { isUntested: true }) };
-    const warning = suspect.verdict.isFailure ? undefined : warningText(suspect, context);
-    const describe = () => findingOf(suspect, context);
-    return { ...counts, cause: causeOf(suspect, context), suspect: { warning, describe } };
+    const cause = causeOf(suspect, context);
+    const reported = (warning?: string): TriedPair => ({
+      ...counts,
+      cause,
+      suspect: { warning, describe: () => findingOf(suspect, context) },
+    });
+    if (isUnconfirmed) return { ...reported(unconfirmedText(suspect, context)), isUnconfirmed };
+    if (!suspect.verdict.isFailure)
+      return { ...reported(warningText(suspect, context)), warningCause: cause };
+    return confirms ? reported() : { ...reported(), suspicion: unconfirmedText(suspect, context) };
   }
 
   /** A repair changes the calls. A saved plan whose call is gone tries all of them. */
