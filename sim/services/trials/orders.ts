@@ -131,9 +131,11 @@ function heldWaits({ calls, waits: all }: Profile, holdMs: number): HoldPoint[] 
   const waits = all.filter(({ kind }) => kind !== "timer");
   const isStoring = ({ kind }: Wait): boolean => kind === "file write" || kind === "sqlite";
   if (calls.length > 0 && !waits.some(isStoring)) return [];
-  const chosen = waits.toSorted((a, b) => Number(isStoring(b)) - Number(isStoring(a))).slice(0, WAITS_MAX);
+  const chosen = new Set(
+    waits.toSorted((a, b) => Number(isStoring(b)) - Number(isStoring(a))).slice(0, WAITS_MAX),
+  );
   return waits
-    .filter((wait) => chosen.includes(wait))
+    .filter((wait) => chosen.has(wait))
     .map((wait) => ({
       kind: wait.kind,
       nth: waits.filter(({ kind }) => kind === wait.kind).indexOf(wait),
