@@ -25,7 +25,7 @@ const stepsOf = (activity: string): LiveCall[] => [
 
 interface Script {
   /** What so many requests give, one after the other. */
-  readonly inTurn: (count: number, trial: Trial) => Partial<Observation>;
+  readonly inTurn: (count: number, trial: Trial, isFromBoot: boolean) => Partial<Observation>;
   /** Null if it ends as they do. @param nth the read at which the first request is held */
   readonly race: (
     nth: number,
@@ -40,9 +40,12 @@ function tried({ inTurn, race }: Script, confirms = true): Promise<TriedPair> {
     const [a, b] = [stepsOf("A#1"), stepsOf("B#2")];
     const usual = { order, calls: [WRITE, ...a, ...b] };
     if (order.kind === "sequence")
-      return seen([200, 200], [], { ...usual, ...inTurn(order.requests.length, trial) });
+      return seen([200, 200], [], { ...usual, ...inTurn(order.requests.length, trial, isFromBoot) });
     const nth = order.kind === "overlap" && typeof order.at === "object" ? order.at.nth : 0;
-    return seen([200, 200], [], { ...usual, ...(race(nth, { isFromBoot, settleMs }) ?? inTurn(2, trial)) });
+    return seen([200, 200], [], {
+      ...usual,
+      ...(race(nth, { isFromBoot, settleMs }) ?? inTurn(2, trial, isFromBoot)),
+    });
   }
   const runner = {
     site: { calls: { traceSources() {} } },
@@ -230,4 +233,61 @@ test("warnings of one conflict have one cause, whatever the status of the answer
   expect(all.map(({ warningCause }) => warningCause)).toEqual(
     ["40001", "40001", "23505"].map((code) => `server-error: ${code} of db items`),
   );
+});
+
+test("a second race shows beside the damage of the first", async () => {
+  expect(await rulesOf({ inTurn: counts, race: (nth) => stored(1, 1 + nth) })).toEqual([
+    "lost-update",
+    "repeated-effect",
+  ]);
+});
+
+test("one check that is passed twice is one finding", async () => {
+  const inTurn: Script["inTurn"] = (count, { order }) => ({
+    ...stored(Math.sign(count), Math.sign(count)),
+    answers: seen(order.kind === "sequence" && order.requests[0] === 1 ? [409, 200] : [200, 409], []).answers,
+  });
+  expect(await rulesOf({ inTurn, race: (nth) => stored(2 - nth, 1 + nth) })).toEqual(["both-accepted"]);
+});
+
+test("a repeated value is reported once", async () => {
+  const rows = (...values: number[]) => ({ effects: values.map((n, id) => added("zork", { id, n })) });
+  expect(
+    await rulesOf({ inTurn: (count) => rows(...[1, 2].slice(0, count)), race: () => rows(1, 1) }),
+  ).toEqual(["duplicate-value"]);
+});
+
+test("a stale read that is gone after a while needs no further boot", async () => {
+  const showing = (n: number) => ({ ...stored(2, 1), reads: [answer(200, { n })] });
+  const race: Script["race"] = (_, { isFromBoot }) => showing(isFromBoot ? 2 : 0);
+  expect(await tried({ inTurn: showing, race })).toEqual({ orderCount: 2, hasHealed: true, suspect: null });
+});
+
+test("a suspect is not confirmed by orders that crash from boot", async () => {
+  const inTurn: Script["inTurn"] = (count, _, isFromBoot) => ({
+    ...stored(count, 1),
+    crash: isFromBoot ? "ended" : null,
+  });
+  expect(await tried({ inTurn, race: () => stored(1, 1) })).toMatchObject({ isUnconfirmed: true });
+});
+
+test("a pair whose orders do not repeat their statuses is untested", async () => {
+  let runCount = 0;
+  const inTurn: Script["inTurn"] = (count) => ({ ...stored(count, 1), reads: [answer(200 + runCount++)] });
+  expect(await tried({ inTurn, race: () => stored(1, 1) })).toMatchObject({
+    isUntested: true,
+    suspect: null,
+  });
+});
+
+test.each([
+  ["stale-read", 0],
+  ["lost-update", 1],
+])("a session that ends as in no order is a %s if a read shows %i", async (rule, shown) => {
+  const session = (n: number, read: number) => ({
+    effects: (n === 0 ? [] : changed({ n: 0 }, { n })).map((each) => ({ ...each, isTemporary: true })),
+    reads: [answer(200, { n: read }), answer(200, { n: read })],
+  });
+  const inTurn: Script["inTurn"] = (count, { deletes }) => session(count, deletes === undefined ? count : 0);
+  expect(await rulesOf({ inTurn, race: () => session(1, shown) })).toEqual([rule]);
 });

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
+import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { Effect } from "../../../sim/services/effects/effect.ts";
 import type { Answer, Observation } from "../../../sim/services/trials/observation.ts";
@@ -206,6 +207,22 @@ const refusedWith = (status: number): Case => ({
   orders: [seen([200, 200], changed({ n: 0 }, { n: 2 })), seen([status, 200], changed({ n: 0 }, { n: 3 }))],
 });
 const lostOne = seen([200, 200], changed({ n: 0 }, { n: 1 }));
+const [bothGranted, grants] = twice({ frob: "room-4711" });
+const ofAnother = (each: Answer | undefined, at: number) =>
+  each && { ...each, request: { ...each.request, f: `POST /${at}` } };
+const toBoth = (text: string): Observation => seen([answer(200, [text]), answer(200, [text], 2)], []);
+const secretly = (text: string, shownInOrder: string): Case => ({
+  orders: [toBoth(shownInOrder)],
+  privateTexts: new Map([[2, new Set([text])]]),
+});
+const storing = (token: string): Observation =>
+  seen([answer(200, { token }), answer(200, { token })], [added("zork", { id: 1, token })]);
+const revising = (...values: number[]): Observation =>
+  seen(
+    [200, 200],
+    values.flatMap((n, id) => [removed("zork", { id, n: 0, frob: id }), added("zork", { id, n, frob: 0 })]),
+  );
+const NOW = new Date(WALL_START_MS).toISOString();
 
 test.each<[RuleName | null, string, Observation, Case]>([
   [
@@ -221,6 +238,35 @@ test.each<[RuleName | null, string, Observation, Case]>([
   ],
   ["double-grant", "both get something made of a client's text", ...twice({ frob: "key of Jiha pecut" })],
   [null, "both get a status of the row", ...twice({ frob: "in progress" }, fetches('"in progress"'))],
+  [null, "one order grants both", bothGranted, { orders: [bothGranted, ...grants.orders] }],
+  [
+    null,
+    "two operations answer with the row",
+    { ...bothGranted, answers: bothGranted.answers.map(ofAnother) },
+    grants,
+  ],
+  [
+    "both-accepted",
+    "the new value is stored, and unlike that of an order",
+    storing("token-111"),
+    { orders: [{ ...storing("token-222"), answers: [answer(200), answer(409)] }] },
+  ],
+  [
+    null,
+    "an order shows the other's text too",
+    toBoth("second-note-7"),
+    secretly("second-note-7", "second-note-7"),
+  ],
+  [null, "the other's text is a short word", toBoth("red"), secretly("red", "blue")],
+  ["other-state", "a column repeats a time", placed(NOW, NOW), inTurn],
+  [
+    "repeated-effect",
+    "rows are added that repeat a value",
+    seen([200, 200], [...placed(1, 1).effects, label(1), label(2)]),
+    { orders: [seen([200, 200], [...placed(1, 2).effects, label(1)])] },
+  ],
+  ["lost-update", "rows that exist get one value", revising(1, 1), { orders: [revising(1, 2)] }],
+  [null, "a read shows a time", seen([200, 200], renaming, shows({ n: NOW })), summed],
   [null, "both get a constant", ...twice({ frob: "done, see RFC 9110" })],
   [null, "both get a word of the row", ...twice({ frob: "invitation accepted" })],
   [null, "both get what they have sent", ...twice({ frob: "pass-1111 is used" })],
@@ -332,4 +378,14 @@ test("the manual lists the rules in their order, with their verdicts", () => {
   expect(listed.map(([, name, level]) => [name, level])).toEqual(
     Object.entries(RULES).map(([name, { level }]) => [name, level]),
   );
+});
+
+test.each([
+  ["stale-read", seen([200, 200], renaming, shows({ n: 0 })), summed],
+  ["partial-effect", seen([200, 500], changed({ n: 0 }, { n: 2 })), counts],
+])("%s asks for the requests alone, if they have not run", (rule, race, { orders }) => {
+  const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
+  expect(
+    judge(outcomeOf(race), { orders: orders.map(outcomeOf), parts: null, privateTexts: null }),
+  ).toMatchObject({ kind: rule });
 });
