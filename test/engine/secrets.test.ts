@@ -142,3 +142,11 @@ test("only what is plainly a setting is one", () => {
   const all = Object.entries({ ...settings, ...secrets });
   expect(Object.fromEntries(all.filter(([name, value]) => isSetting(name, value)))).toEqual(settings);
 });
+
+test("an id of MongoDB is secret only under the name of a secret", () => {
+  const id = { $oid: "6955b903e83d20da05d2a65f" };
+  const error = { keyValue: { wallet: id } };
+  expect(new Secrets().hideIn(error)).toEqual(error);
+  expect(new Secrets().hide(JSON.stringify(error))).toBe(JSON.stringify(error));
+  expect(new Secrets().hideIn({ resetToken: id })).toEqual({ resetToken: { $oid: "[hidden]" } });
+});

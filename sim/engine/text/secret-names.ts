@@ -41,6 +41,8 @@ const wordsOf = (name: string): string =>
 /** @param outer that of the object in which the name is a field */
 export function secrecyOf(name: string, outer: Secrecy = SECRECY.never): Secrecy {
   if (outer === SECRECY.never && !HAS_SECRET_WORD.test(name)) return outer;
+  // MongoDB's ids look random, and its errors quote them under `keyValue`.
+  if (name === "$oid" && outer !== SECRECY.always) return SECRECY.never;
   const [least, most] = boundsOf(name);
   return Math.min(Math.max(least, outer), most) as Secrecy;
 }

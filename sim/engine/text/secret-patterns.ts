@@ -121,7 +121,7 @@ function findNested(text: string, at: number, secrecy: Secrecy, found: NamedSpan
   token.lastIndex = at;
   for (let next = token.exec(text); next !== null; next = token.exec(text)) {
     const { 0: sign, index } = next;
-    const name = /([\w-]+)\\*["']?: ?$/.exec(textBefore(text, index))?.[1] ?? "";
+    const name = /(\$oid|[\w-]+)\\*["']?: ?$/.exec(textBefore(text, index))?.[1] ?? "";
     const own = index === at ? secrecy : secrecyOf(name, open.at(-1));
     const quoted = quotedAt(text, index);
     if (quoted !== null) {
