@@ -93,8 +93,8 @@ function deadlock(race: Outcome): object | null {
 
 /** A 5xx may be a deliberate answer to a conflict. A use of `undefined` is none. */
 function typeError(race: Outcome, { orders }: Controls): { readonly message: string } | null {
-  const usual = orders.flatMap(({ observation }) => observation.typeErrors ?? []);
-  const message = race.observation.typeErrors?.find((each) => !usual.includes(each));
+  const usual = new Set(orders.flatMap(({ observation }) => observation.typeErrors ?? []));
+  const message = race.observation.typeErrors?.find((each) => !usual.has(each));
   return message !== undefined && answersIn(race).some(hasFailed) ? { message } : null;
 }
 
@@ -233,8 +233,8 @@ function isRefusalClean(race: Outcome, { orders, parts }: Controls): boolean {
 }
 
 function serverError(race: Outcome, controls: Controls): object | null {
-  const usual = controls.orders.flatMap(answersIn).map(({ status }) => status);
-  const isUnusual = answersIn(race).some((answer) => hasFailed(answer) && !usual.includes(answer.status));
+  const usual = new Set(controls.orders.flatMap(answersIn).map(({ status }) => status));
+  const isUnusual = answersIn(race).some((answer) => hasFailed(answer) && !usual.has(answer.status));
   return isUnusual && isRefusalClean(race, controls) ? {} : null;
 }
 

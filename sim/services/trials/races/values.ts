@@ -136,7 +136,9 @@ function givenTo(
   const { body, input } = answers[index] as Answer;
   const controls = [...orders, ...(parts === null ? [] : [parts.untouched])].map((each) => each.observation);
   const inOrders = orders.flatMap((order) => order.observation.answers[index] ?? []);
-  const usual = inOrders.filter(({ isAccepted }) => isAccepted).flatMap((answer) => valuesIn(answer.body));
+  const usual = new Set(
+    inOrders.filter(({ isAccepted }) => isAccepted).flatMap((answer) => valuesIn(answer.body)),
+  );
   // What refusals have too, such as the id of the request, is a part of every answer.
   const envelope = new Set(
     inOrders.flatMap((answer) => (answer.isAccepted ? [] : leavesOf(answer.body).map(([path]) => path))),
@@ -155,13 +157,13 @@ function givenTo(
   const isData = (value: unknown): value is string =>
     isNews(value) && (!WORDS.test(value) || (value.includes(" ") && sentValues?.has(value) === true));
 
-  const own = valuesIn(body).map(String);
+  const own = new Set(valuesIn(body).map(String));
   const isDescription = effects.some(
     ({ row, keyFields }) =>
       keyFields.length > 0 &&
-      valuesIn(keyFields.map((name) => row[name])).every((key) => own.includes(String(key))),
+      valuesIn(keyFields.map((name) => row[name])).every((key) => own.has(String(key))),
   );
-  const changed = effects.flatMap(({ row }) => valuesIn(row));
+  const changed = new Set(effects.flatMap(({ row }) => valuesIn(row)));
   const usedUp = effects.flatMap(({ row, count }) => (count < 0 ? valuesIn(row) : [])).filter(isData);
   const fetched = calls.flatMap(({ from, answer }) =>
     from === CLIENTS ? [] : renamed(answer?.body ?? "", aliases),
@@ -170,10 +172,7 @@ function givenTo(
     if (!isNews(value) || envelope.has(path) || path.includes("[]")) return false;
     // A sentence or a duration may differ from run to run too.
     const isMadeAnew =
-      isData(value) &&
-      !usual.includes(value) &&
-      !changed.includes(value) &&
-      /^[^\s.]+$|^\S{20,}$/.test(value);
+      isData(value) && !usual.has(value) && !changed.has(value) && /^[^\s.]+$|^\S{20,}$/.test(value);
     const isStored =
       usedUp.some((each) => value.includes(each)) ||
       (isData(value) && fetched.some((text) => text.includes(value)));
