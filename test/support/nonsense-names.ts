@@ -6,7 +6,7 @@ import { onTestFinished } from "vitest";
 
 /** Where a fixture declares its names. */
 const DECLARATIONS = [
-  /create table (\w+)/g,
+  /create table (?:if not exists )?(\w+)/g,
   /[(,] ?(\w+) (?=serial|uuid|int|text|bool|jsonb|timestamptz)/g,
   /(?<="(?:GET|POST|PUT|PATCH|DELETE) [^"]*\/)([a-z][\w-]*)/g,
   /\b([a-z]+): "(?:string|integer)"/g,

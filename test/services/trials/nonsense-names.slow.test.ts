@@ -11,7 +11,7 @@ const FIXTURES = {
   providers: { file: "api", also: ["amount", "state", "sent", "failed"] },
   twins: { file: "coupon", also: ["redeemed", "payouts"] },
   "partial-failures": { file: "shop", also: ["amount"] },
-  races: { file: "shop", also: ["product", "mails"], except: ["body", "email", "token"] },
+  races: { file: "shop", also: ["product", "mails"], except: ["body", "email", "token", "login"] },
 };
 
 /** The fixture, the scenario, the variant, and the number of its bugs. */
