@@ -114,3 +114,11 @@ test("advice fits the database", () => {
   expect(startRepairOf(["redis", "mysql"])).toMatch(/\(GET_LOCK\)$/);
   expect(startRepairOf(["http"])).toMatch(/wait for$/);
 });
+
+test("JSON without its content type has quantities too", () => {
+  function orders(body: Data): boolean {
+    const trial = seen([sent("/q", JSON.stringify(body))], { calls: [httpCall("/q", { body })] });
+    return ordersQuantity(defined(new Variation(() => true).outcomeOf(trial).rows[0]), trial);
+  }
+  expect([orders({ z: 900 }), orders({ zId: 7, t: Date.parse(NOW) })]).toEqual([true, false]);
+});

@@ -40,7 +40,11 @@ export function ordersQuantity({ table, after }: RowChange, seen: Observation): 
   // In a form all values are texts. In JSON a text of digits is a code, unless it has a decimal point.
   const isForm = headers?.["content-type"]?.includes("x-www-form-urlencoded") === true;
   const quantity = isForm ? /^"-?[1-9]\d{0,7}(?:\.\d+)?"$|^"0\.\d+"$/ : /^-?[1-9]\d*$|^"?-?\d+\.\d+"?$/;
-  const hasQuantity = [...(after ?? [])].some(
+  // A stand-in keeps JSON as a text if its content type does not announce it.
+  const unparsed = (after?.has("body") === true ? leavesOf(jsonOrText(body)) : [])
+    .filter(([, value]) => !isTime(value))
+    .map(([path, value]) => [path, JSON.stringify(value)] as const);
+  const hasQuantity = [...(after ?? []), ...unparsed].some(
     ([name, value]) => !ID.test(name) && value.split(", ").some((item) => quantity.test(item)),
   );
   // It learns a price or a score, or gets a link or a secret with which its client goes on.
