@@ -1,4 +1,4 @@
-/** Tells state from caches among the keys that expire: a key is state unless deleting it changes no answer. */
+/** Tells state from cached values among the keys that expire: a key is state unless deleting it changes no answer. */
 import type { Effect } from "../../effects/effect.ts";
 import type { Observation } from "../observation.ts";
 import { stateOf, textOf, type Variation } from "../outcome.ts";

@@ -147,7 +147,7 @@ class PairTrials {
     for (const place of [...places, damagedBy(failure) ?? ""]) this.blamed.add(place);
   }
 
-  /** The first round of reads refills caches. The other request asks too, if it leaves no work behind. */
+  /** The first round of reads refills cached values. The other request asks too, if it leaves no work behind. */
   private async probe(request: number, deletes?: string): Promise<Observation> {
     const { context, pair, requests } = this;
     const reads = pair.reads.map(context.requestOf);
@@ -170,7 +170,7 @@ class PairTrials {
 
   /** Whether a run from boot shows a suspect before the long wait. If so, the wait has healed it. */
   private async showsAtFirst({ race, verdict }: Suspect): Promise<boolean> {
-    // That is what caches with a short TTL do.
+    // That is what cached values with a short TTL do.
     if ("read" in verdict) return true;
     this.context.runner.requireRestart();
     const seen = await this.observe(race.observation.order);
