@@ -21,6 +21,8 @@ export interface Profile {
   /** Tables, collections, patterns of keys and paths. */
   readonly reads: ReadonlySet<string>;
   readonly writes: ReadonlySet<string>;
+  /** It changes a file or a SQLite database. That need be no call or wait, and may follow its last call. */
+  readonly storesLocally: boolean;
   /** It waits for nothing, so no other request can come between its steps. */
   readonly isAtomic: boolean;
 }
@@ -68,6 +70,9 @@ export function profileOf(
     waits,
     reads: new Set(calls.flatMap((call) => namesIn(call, "reads"))),
     writes: new Set(written.filter((table) => !isIgnored(table))),
+    storesLocally: effects.some(
+      ({ machine, table }) => !isIgnored(table) && calls.some(({ from }) => from === machine),
+    ),
     isAtomic:
       calls.length === 0 &&
       effects.length === 0 &&
@@ -99,13 +104,13 @@ export function ordersOf(
   pair: Pick<TrialPair, "isPrivate" | "restarts" | "isTriedAlone" | "isThorough">,
 ): Order[] {
   const isSameKind = a.answer.request.f === b.answer.request.f;
-  const sharesMemory = isSameKind || pair.restarts === true;
+  const sharesMemory = isSameKind || pair.restarts === true || a.storesLocally || b.storesLocally;
   const directions = isSameKind ? [0] : [0, 1];
   const overlaps = directions.flatMap((first): Order[] => {
     const [held, other] = first === 0 ? [a, b] : [b, a];
     if (held.isAtomic) return [];
     const holdMs = Math.ceil(2 * other.answer.tookMs) + 15;
-    const includesLast = pair.isPrivate === true || pair.restarts === true;
+    const includesLast = pair.isPrivate === true || pair.restarts === true || held.storesLocally;
     const points = [
       ...(held.calls.length === 0 ? offsetsMs(held, pair.isThorough === true) : []),
       ...heldCalls(held, other, sharesMemory, includesLast).map((call) => pointOf(held, call, holdMs)),

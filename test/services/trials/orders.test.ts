@@ -129,6 +129,14 @@ describe("a profile", () => {
 });
 
 describe("orders", () => {
+  test("a request that stores something on its own machine is held at its last call too", () => {
+    const storing = (machine: string, table: string): Profile =>
+      profileOf({ ...observed(["w charges"]), effects: [{ ...effectOn(table), machine }] }, 0, isIgnored);
+    expect(twice(storing("api", "seats"))).toEqual(["0 w charges#0"]);
+    expect(twice(storing("api", "ignored.log"))).toEqual([]);
+    expect(twice(storing("db", "seats"))).toEqual([]);
+  });
+
   test("the same request is held at each call but the last, and for longer than the other takes", () => {
     const one = profile(["begin", "r a", "r a", "w b", "commit"]);
     expect(twice(one)).toEqual(["0 r a#0", "0 r a#1", "0 w b#0"]);
