@@ -249,7 +249,7 @@ async function write(
   } catch (error) {
     throw error instanceof InitError ? error : new UsageError(writeProblem(file, error));
   }
-  if (before === undefined) await writeNew(context, relative(context.process.cwd(), path), text);
+  if (before === undefined) writeNew(context, relative(context.process.cwd(), path), text);
 }
 
 /** @returns the changes to a file that was there before */

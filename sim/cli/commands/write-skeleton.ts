@@ -30,7 +30,7 @@ export function initSkeleton(kind: SkeletonKind) {
       throw new UsageError(`NAME "${name}": ${expected}`);
     }
     const file = `${name}.${kind === "study" ? "yaml" : "ts"}`;
-    await writeNew(context, file, textOf(name), "choose another name, or move the file");
+    writeNew(context, file, textOf(name), "choose another name, or move the file");
     printLines(context.process.stdout, [
       `${file} is ${kind === "invariant" ? "an" : "a"} ${kind} that works: read it, change it, and run`,
       `  npx cache-sim ${before}${file}${after}`,
@@ -40,14 +40,14 @@ export function initSkeleton(kind: SkeletonKind) {
 }
 
 /** Writes a file in the current folder, if there is none of that name. */
-export async function writeNew(
+export function writeNew(
   { process }: CliContext,
   file: string,
   text: string,
   advice = "move it, or change it by hand",
-): Promise<void> {
+): void {
   try {
-    await writeNewSource(resolve(process.cwd(), file), text);
+    writeNewSource(resolve(process.cwd(), file), text);
   } catch (error) {
     const isThere = (error as NodeJS.ErrnoException).code === "EEXIST";
     throw new UsageError(isThere ? `${file} exists: ${advice}` : writeProblem(file, error));

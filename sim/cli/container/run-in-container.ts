@@ -140,7 +140,7 @@ async function buildImage(
   printLines(process.stderr, [`Building the image ${image}, which later commands reuse.`]);
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-image-"));
   try {
-    await writeNewSource(join(folder, "Dockerfile"), dockerfile);
+    writeNewSource(join(folder, "Dockerfile"), dockerfile);
     return await callEngine(process, engine, { args: ["build", `--tag=${image}`, folder], mode: "step" });
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -8,7 +8,7 @@ folder scenarios/, and the policies. --full describes every scenario, the
 promises of each policy, the kinds of fault, and the invariants.`,
   outro: "",
   flags: {
-    full: toggle("Describe everything; implied by the other flags"),
+    full: toggle("Describe all; the other flags imply it"),
     policy: repeatable(text("NAME", "Policy file to add; repeatable")),
     invariant: repeatable(invariantFile, "Invariant file to add"),
   },

@@ -1,15 +1,17 @@
 /** Writes files, through `output.ts`. Lint forbids other ways, which would keep secrets. */
 import {
+  closeSync,
   createWriteStream,
   existsSync,
   mkdirSync,
+  openSync,
   realpathSync,
   renameSync,
   rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
-import { open, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
@@ -59,10 +61,15 @@ export function writeFileWholeSync(path: string, text: string): void {
  *
  * @throws EEXIST instead of replacing a file
  */
-export async function writeNewSource(path: string, text: string): Promise<void> {
-  const file = await open(path, "wx");
+export function writeNewSource(path: string, text: string): void {
+  // Synchronous, so that no handler of a signal can end the process while the file is empty.
+  const file = openSync(path, "wx");
   try {
-    await file.writeFile(text).finally(() => file.close());
+    try {
+      writeFileSync(file, text);
+    } finally {
+      closeSync(file);
+    }
   } catch (error) {
     rmSync(path, { force: true });
     throw withPath(error, path);
