@@ -112,8 +112,6 @@ const pairSchema = z.strictObject({
   fault: faultSchema.optional(),
   /** What lets the service recognize a repeat of the request. */
   identity: z.enum(["key", "event"]).optional(),
-  /** Only its path says that the request is an event, so a finding is a warning. */
-  isAssumed: z.boolean().optional(),
 });
 
 export const trialsSchema = z.strictObject({

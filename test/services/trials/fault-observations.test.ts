@@ -4,8 +4,8 @@ import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import { repairOf, startRepairOf } from "../../../sim/services/trials/faults/advice.ts";
 import { isAcknowledged } from "../../../sim/services/trials/faults/failure-marks.ts";
-import { ordersQuantity } from "../../../sim/services/trials/faults/provider-calls.ts";
-import { deliveryOf, eventIdIn, passesOn } from "../../../sim/services/trials/faults/repeats.ts";
+import { placesOrder } from "../../../sim/services/trials/faults/provider-calls.ts";
+import { isRedelivered, eventIdIn, passesOn } from "../../../sim/services/trials/faults/repeats.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { defined } from "../../support/defined.ts";
 import { added, answer, httpCall, NOW, seen, sent } from "./fault-trials.ts";
@@ -27,17 +27,19 @@ test.each<[string, boolean, Data, { answer?: Data; headers?: typeof FORM; path?:
   ["a link that the client does not get", true, { z: 900 }, { answer: { u: LINK } }],
   ["a confirmed intent", true, { z: 900, confirm: true }, { path: "/v1/payment_intents" }],
   ["an intent", false, { z: 900 }, { path: "/v1/payment_intents" }],
+  ["only texts, to a route for goods", true, { z: "a" }, { path: "/shipments" }],
+  ["only texts, to a route that asks about them", false, { z: "a" }, { path: "/shipments/track" }],
   ["only texts", false, { z: "+15550100", y: "10115" }],
   ["an id, a time and a zero", false, { zId: 7, t: Date.parse(NOW), y: 0 }],
   ["an answer with a price", false, { z: 900 }, { answer: { y: 171 } }],
   ["a link for the client", false, { z: 900 }, { answer: { u: LINK }, told: { v: LINK } }],
-])("a call with %s orders a quantity: %s", (_, expected, body, { path = "/q", told = {}, ...more } = {}) => {
+])("a call with %s places an order: %s", (_, expected, body, { path = "/q", told = {}, ...more } = {}) => {
   const trial = seen([sent(path, body)], {
     calls: [httpCall(path, { body, ...more })],
     answers: [answer(200, told)],
   });
   const [row] = new Variation(() => true).outcomeOf(trial).rows;
-  expect(ordersQuantity(defined(row), trial)).toBe(expected);
+  expect(placesOrder(defined(row), trial)).toBe(expected);
 });
 
 test.each<[Data, boolean]>([
@@ -85,19 +87,19 @@ test("a key is in use if it is stored, looked up or sent on, and not because of 
   ]);
 });
 
-test("an event is known by its headers or its own id, and a path alone is an assumption", () => {
+test("an event is known by its headers, its own id or its path", () => {
   const trial = (path: string, more = {}, status = 200) =>
     seen([], {
       calls: [httpCall(path, { from: "clients", body: { id: "e1" }, ...more })],
       answers: [answer(status)],
     });
-  expect(deliveryOf(trial("/z", { headers: { "webhook-id": "1" } }), [], false)).toBe("seen");
-  expect(deliveryOf(trial("/z"), [trial("/z"), trial("/y", { method: "GET" })], true)).toBe("seen");
-  expect(deliveryOf(trial("/webhooks/z"), [], false)).toBe("assumed");
-  expect(deliveryOf(trial("/z"), [], false)).toBeNull();
-  expect(deliveryOf(trial("/z", {}, 201), [], true)).toBeNull();
-  expect(deliveryOf(trial("/z", { method: "PUT" }), [], true)).toBeNull();
-  expect(deliveryOf(trial("/z"), [trial("/z/:id", { method: "GET" })], true)).toBeNull();
+  expect(isRedelivered(trial("/z", { headers: { "webhook-id": "1" } }), [], false)).toBe(true);
+  expect(isRedelivered(trial("/z"), [trial("/z"), trial("/y", { method: "GET" })], true)).toBe(true);
+  expect(isRedelivered(trial("/webhooks/z"), [], false)).toBe(true);
+  expect(isRedelivered(trial("/z"), [], false)).toBe(false);
+  expect(isRedelivered(trial("/z", {}, 201), [], true)).toBe(false);
+  expect(isRedelivered(trial("/z", { method: "PUT" }), [], true)).toBe(false);
+  expect(isRedelivered(trial("/z"), [trial("/z/:id", { method: "GET" })], true)).toBe(false);
 
   const planned = (id: string) => ({ ...answer(200).request, input: { body: { id } } });
   expect(eventIdIn(planned("e1"), trial("/z"))).toBe("e1");
@@ -118,7 +120,7 @@ test("advice fits the database", () => {
 test("JSON without its content type has quantities too", () => {
   function orders(body: Data): boolean {
     const trial = seen([sent("/q", JSON.stringify(body))], { calls: [httpCall("/q", { body })] });
-    return ordersQuantity(defined(new Variation(() => true).outcomeOf(trial).rows[0]), trial);
+    return placesOrder(defined(new Variation(() => true).outcomeOf(trial).rows[0]), trial);
   }
   expect([orders({ z: 900 }), orders({ zId: 7, t: Date.parse(NOW) })]).toEqual([true, false]);
 });

@@ -558,21 +558,16 @@ test("each rule has a case, and a row in the manual", () => {
   expect(listed("warning")).toEqual(Object.keys(WARNINGS));
 });
 
-test("a failure is only a warning if a stand-in lacks a route, or if only a path says that it is an event", () => {
+test("a failure is only a warning if a stand-in lacks a route", () => {
   const unknown = {
     ...httpCall("/q"),
     answer: { status: "404", summary: "404 there is no route" },
   } as LiveCall;
   const lost = { whole: [a], left: [], ...OK };
-  const doubts: Story[] = [
-    { ...lost, more: { calls: [unknown] } },
-    { ...lost, isAssumed: true },
-  ];
-  for (const story of doubts) {
-    expect(judge(attemptOf(story))).toMatchObject({ rule: "acknowledged-but-lost", isFailure: false });
-    const crashed = { ...story, more: { ...story.more, crash: "api ended" } };
-    expect(judge(attemptOf(crashed))).toMatchObject({ rule: "crash", isFailure: true });
-  }
+  const story: Story = { ...lost, more: { calls: [unknown] } };
+  expect(judge(attemptOf(story))).toMatchObject({ rule: "acknowledged-but-lost", isFailure: false });
+  const crashed = { ...story, more: { ...story.more, crash: "api ended" } };
+  expect(judge(attemptOf(crashed))).toMatchObject({ rule: "crash", isFailure: true });
 });
 
 test("warnings about one lost part have one cause", () => {

@@ -31,8 +31,6 @@ export interface Attempt {
   readonly waitedMs: number;
   /** The service itself does without the next step after the fault. Unknown until a rule asks for it. */
   readonly isRestOptional?: boolean;
-  /** Only its path says that the request may be delivered again. */
-  readonly isAssumed?: boolean;
 }
 
 export const lastAnswerOf = ({ seen }: Stage): Answer => answersOf(seen).at(-1) as Answer;

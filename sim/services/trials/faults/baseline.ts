@@ -19,7 +19,7 @@ import {
   type Point,
   pointsOf,
 } from "./points.ts";
-import { callsTo, ordersQuantity } from "./provider-calls.ts";
+import { callsTo, placesOrder } from "./provider-calls.ts";
 
 /** A restart, a new connection and a first retry are over by then. */
 const RECOVERY_MS = 3000;
@@ -107,11 +107,11 @@ export class Baseline {
     return reads.some((read) => hasFailed(read) && !usual.some(({ request }) => request === read.request));
   }
 
-  /** A call with a quantity must be exact, unless the request ends as usual while the provider refuses that call. */
+  /** A call that places an order must be exact, unless the request ends as usual while the provider refuses that call. */
   private async learnCritical(): Promise<void> {
     const { site } = this.context.runner;
     const rows = this.stageOf(this.all).diff.rows.filter(
-      (row) => row.isOutside && !row.isCritical && ordersQuantity(row, this.all),
+      (row) => row.isOutside && !row.isCritical && placesOrder(row, this.all),
     );
     for (const table of new Set(rows.map((row) => row.table))) {
       const [usual] = callsTo(table, this.all) as [LiveCall];

@@ -114,9 +114,7 @@ export function warningText(suspect: Suspect, wording: Wording): string {
   const route = missingRouteIn(suspect.verdict.stage.seen);
   const advice =
     route === undefined
-      ? suspect.attempt.isAssumed === true
-        ? " If its sender delivers it at least once, list it in partialFailures.webhooks to get a verdict."
-        : ""
+      ? ""
       : ` It calls ${route}, which the stand-in lacks: add that route to get a verdict.`;
   return summaryOf(suspect, fault === null ? "" : "After a fault, ", wording) + advice;
 }

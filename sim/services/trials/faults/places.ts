@@ -10,7 +10,7 @@ import { isSamePair } from "../settings.ts";
 import { type Candidate, type ListedPair, referencesOf, type Survey, type Surveyed } from "../survey.ts";
 import { LATEST, OpenTrial } from "./open-trial.ts";
 import { endsProcess, isWrite, type Point, pointsOf } from "./points.ts";
-import { deliveryOf, eventIdIn, keyIn, passesOn, sentIn } from "./repeats.ts";
+import { isRedelivered, eventIdIn, keyIn, passesOn, sentIn } from "./repeats.ts";
 import { replicasIn, START } from "./replicas.ts";
 
 export interface PlaceOptions {
@@ -103,14 +103,13 @@ export async function listPlaces(
     return isUsed && countOf(await observe(of, [keyed.request], of.settleMs)) > 0 ? keyed.request : null;
   }
 
-  async function deliveryTo(of: Surveyed): Promise<ReturnType<typeof deliveryOf>> {
+  async function isWebhook(of: Surveyed): Promise<boolean> {
     const label = options.labelOf(of.request.f);
-    if (options.webhooks !== undefined)
-      return options.webhooks.some((each) => isSamePair(each, label)) ? "seen" : null;
+    if (options.webhooks !== undefined) return options.webhooks.some((each) => isSamePair(each, label));
     const id = eventIdIn(of.request, of.seen);
     const other = id === undefined ? null : await survey.variant(of, { values: 1 });
     const hasOwnId = other !== null && eventIdIn(other.request, other.seen) !== id;
-    return deliveryOf(
+    return isRedelivered(
       of.seen,
       survey.operations.map(({ seen }) => seen),
       hasOwnId,
@@ -172,8 +171,7 @@ export async function listPlaces(
   }
 
   for (const of of survey.operations.filter(({ isRead, isOnlyForRaces }) => !isRead && !isOnlyForRaces)) {
-    const delivery = await deliveryTo(of);
-    const isEvent = delivery !== null;
+    const isEvent = await isWebhook(of);
     const keyed = isEvent ? null : await withKey(of);
     const request = keyed ?? of.request;
     const seen = await observe(of, [request], LATE_WORK_MS);
@@ -194,10 +192,7 @@ export async function listPlaces(
         reads: reads.map(({ id }) => id),
         settleMs: Math.max(of.settleMs, Math.ceil((2 * lateUs) / 1000)),
         fault,
-        ...((delivery === "seen" || keyed !== null) && { identity: isEvent ? "event" : "key" }),
-        ...(delivery === "assumed" &&
-          fault !== undefined &&
-          !("at" in fault) && { identity: "event", isAssumed: true }),
+        ...((isEvent || keyed !== null) && { identity: isEvent ? "event" : "key" }),
         ...(of.isRemembered && { restarts: true }),
       },
       orderCount,

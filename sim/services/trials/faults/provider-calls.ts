@@ -3,6 +3,7 @@ import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import type { Effect } from "../../effects/effect.ts";
 import { jsonOrText } from "../../effects/store.ts";
+import { wordsOf } from "../../workloads/openapi/json.ts";
 import { renamed } from "../aliases.ts";
 import { answersOf, type Observation } from "../observation.ts";
 import { isTime, leavesOf, type RowChange } from "../outcome.ts";
@@ -13,6 +14,11 @@ import { isTime, leavesOf, type RowChange } from "../outcome.ts";
  */
 const ONLY_PREPARES =
   /\/v1\/(?:checkout\/sessions|payment_intents|tax\/calculations|chat\/completions|embeddings|messages|responses)$|\/v2\/checkout\/orders$/;
+/** A shipment or a capture has no quantity, and nothing but its route tells it from a notification. */
+const ORDER_ROUTE =
+  /\b(?:charge|pay|payment|payout|refund|transfer|capture|debit|withdraw|withdrawal|invoice|subscription|purchase|order|shipment|booking)s?\b/;
+const QUESTION_ROUTE =
+  /\b(?:track|analytics|metric|event|log|quote|rate|estimate|tax|validate|verify|check|search|preview|intent|session)s?$/;
 const ID = /(?:^|[._])ids?(?:\[\])?$|Ids?(?:\[\])?$|_id\]$/;
 
 const pathOf = ({ row }: Effect): string =>
@@ -30,8 +36,11 @@ export function callsTo(table: string, { calls, effects, aliases }: Observation)
   );
 }
 
-/** It tells the provider a quantity, such as an amount or a count, and does not merely ask for one. Ids and times are none. */
-export function ordersQuantity({ table, after }: RowChange, seen: Observation): boolean {
+/**
+ * It tells the provider a quantity, such as an amount or a count, and does not merely ask for one. Ids and times are none. Without
+ * a quantity, its route decides.
+ */
+export function placesOrder({ table, after }: RowChange, seen: Observation): boolean {
   const [call] = callsTo(table, seen);
   if (call === undefined) return false;
   const { headers, access, body = "" } = call.request;
@@ -56,7 +65,10 @@ export function ordersQuantity({ table, after }: RowChange, seen: Observation): 
     (typeof value === "number"
       ? value !== 0
       : /^\S{16,}$/.test(String(value)) && told.includes(String(value)));
-  return hasQuantity && !answerValuesOf(call).some(isNews);
+  const route = wordsOf(table).join(" ");
+  return hasQuantity
+    ? !answerValuesOf(call).some(isNews)
+    : ORDER_ROUTE.test(route) && !QUESTION_ROUTE.test(route);
 }
 
 /** Whether a later call has a value that the provider gave for an earlier one, as a refund has the id of its charge. */

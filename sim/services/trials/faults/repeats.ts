@@ -10,7 +10,7 @@ import type { Observation } from "../observation.ts";
 /** Of Standard Webhooks, Svix, CloudEvents, Stripe, GitHub, GitLab, Shopify, Slack and PayPal. */
 const DELIVERY_HEADER =
   /^(?:webhook-id|svix-id|ce-id|stripe-signature|x-github-delivery|x-hub-signature(?:-256)?|x-gitlab-event|x-shopify-webhook-id|x-slack-signature|paypal-transmission-id)$/;
-/** A path only makes it worth a try. */
+/** For a webhook that shows nothing else of its sender. */
 const WEBHOOK_PATH = /(?:^|[\W_])(?:web-?hooks?|hooks?|callbacks?|ipn)(?:$|[\W_])/i;
 const SUBSCRIPTION_PATH = /(?:test|ping|retry|redeliver\w*|replay|subscri\w+|endpoints?|rotate\w*|secret)$/i;
 /** As the header's draft and the APIs of Stripe and Square name it. */
@@ -53,27 +53,21 @@ export function eventIdIn(request: PlanOperation, seen: Observation): unknown {
 }
 
 /**
- * Whether a sender delivers this request at least once: `seen` in the request itself, or only `assumed` from its path.
+ * Whether a sender delivers this request at least once.
  *
  * @param others what the other operations send
  * @param hasOwnId it was accepted with two ids that its sender has made up
  */
-export function deliveryOf(
-  seen: Observation,
-  others: readonly Observation[],
-  hasOwnId: boolean,
-): "seen" | "assumed" | null {
+export function isRedelivered(seen: Observation, others: readonly Observation[], hasOwnId: boolean): boolean {
   const { kind = "", body = "", headers = {} } = sentIn(seen) ?? {};
-  if (!kind.startsWith("POST ")) return null;
-  if (Object.keys(headers).some((name) => DELIVERY_HEADER.test(name.toLowerCase()))) return "seen";
+  if (!kind.startsWith("POST ")) return false;
+  if (Object.keys(headers).some((name) => DELIVERY_HEADER.test(name.toLowerCase()))) return true;
   // What can be listed, changed or deleted at its path is a resource.
   const isResource = others.some((other) => {
     const [method = "POST", path] = sentIn(other)?.kind.split(" ") ?? [];
     return method !== "POST" && path?.replace(/\/:id$/, "") === kind.split(" ")[1];
   });
-  if (isResource) return null;
-  if (hasOwnId && seen.answers[0]?.status !== 201) return "seen";
-  return WEBHOOK_PATH.test(kind) && !SUBSCRIPTION_PATH.test(kind) && !/^\{\}$|^$|"\w*url":/i.test(body)
-    ? "assumed"
-    : null;
+  if (isResource) return false;
+  if (hasOwnId && seen.answers[0]?.status !== 201) return true;
+  return WEBHOOK_PATH.test(kind) && !SUBSCRIPTION_PATH.test(kind) && !/^\{\}$|^$|"\w*url":/i.test(body);
 }

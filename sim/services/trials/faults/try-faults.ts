@@ -34,7 +34,7 @@ interface Settings extends PartialFailureSettings {
 type Case =
   { readonly point: Point; readonly fault: Fault } | { readonly fault: null; readonly isReordered: boolean };
 
-type Tried = Case & Pick<Attempt, "identity"> & { readonly isAssumed: boolean };
+type Tried = Case & Pick<Attempt, "identity">;
 
 interface Judged {
   readonly attempt: Attempt;
@@ -84,14 +84,14 @@ class FaultTrials {
     this.baseline = baseline;
   }
 
-  async run({ fault, identity, isAssumed }: TrialPair, confirms: boolean): Promise<TriedPair> {
+  async run({ fault, identity }: TrialPair, confirms: boolean): Promise<TriedPair> {
     const { context, settings } = this;
     const faults: FaultCount[] = [];
     const request = context.labelOf(this.baseline.requests[0].f);
     let [orderCount, found] = [0, null as Suspect | null];
     let [hasHealed, unconfirmed] = [false, null as Suspect | null];
     for (const one of this.casesOf(fault as NonNullable<TrialPair["fault"]>)) {
-      const each = { ...one, identity, isAssumed: isAssumed === true };
+      const each = { ...one, identity };
       const longMs = Math.min(SEARCH_SETTLE_MS, settings.settleMs ?? Infinity);
       let tried = await this.judged(each, { longMs, isFresh: false });
       if (tried === null) {
@@ -195,7 +195,7 @@ class FaultTrials {
     const { baseline } = this;
     const { requests, reads, soonMs } = baseline;
     const { site } = this.context.runner;
-    const { fault, identity, isAssumed } = tried;
+    const { fault, identity } = tried;
     const [request, second] = requests;
     const isReordered = fault === null && tried.isReordered;
     let armed: ArmedFault | undefined;
@@ -264,7 +264,6 @@ class FaultTrials {
       hit: hit?.call ?? null,
       hitsProvider: hit !== null && site.roleOf(hit.call.to) === "provider",
       identity,
-      isAssumed,
       isReordered: isReordered || fault === "webhook-late",
       isAcknowledged: acknowledged,
       isUnreadable: baseline.isUnreadable(first),

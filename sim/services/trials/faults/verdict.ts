@@ -16,7 +16,7 @@ export function judge(attempt: Attempt): Verdict | null {
     const stage = find(attempt);
     if (!stage) continue;
     // What the service would do next is unknown if the stand-in of a provider lacks that route.
-    const isInDoubt = attempt.isAssumed === true || missingRouteIn(stage.seen) !== undefined;
+    const isInDoubt = missingRouteIn(stage.seen) !== undefined;
     const isFailure = rule in FAILURES && (kind === "crash" || !isInDoubt);
     return { rule: rule as RuleName, kind, isFailure, stage };
   }
