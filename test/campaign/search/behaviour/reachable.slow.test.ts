@@ -85,7 +85,10 @@ test("what was never met is told by name, and what was met is counted", async ()
 test("an operation of a user's own system that never succeeded is told by name", () => {
   const answer = (f: string, result: string) => ({ f, result });
   const featuresOf = (...history: readonly object[]) =>
-    withAnswers({ behaviour: { features: [], transitions: [] }, record: { history } } as unknown as Outcome);
+    withAnswers({
+      behaviour: { features: [], transitions: [] },
+      record: { history, plan: {} },
+    } as unknown as Outcome);
   const first = featuresOf(answer("buy", "indeterminate"), answer("list", "fail"));
   const second = featuresOf(answer("buy", "fail"), answer("list", "ok"));
   const behaviour = mergeBehaviours(tallyBehaviour(1, first), tallyBehaviour(2, second));
