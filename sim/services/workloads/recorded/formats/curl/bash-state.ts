@@ -1,5 +1,5 @@
 /** What the commands of a bash script change: variables, files, and what has been printed. */
-import { posix } from "node:path";
+import posix from "node:path/posix";
 import type { Assignment } from "unbash";
 import { isUnknown } from "../recorded-request.ts";
 import { escaped, fieldsOf, keyOf, listed, type Scope, textOf, type Variable } from "./bash-words.ts";
