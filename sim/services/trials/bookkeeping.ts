@@ -15,6 +15,7 @@ export interface Sample {
 const MONGOOSE_VERSION = ".__v";
 
 const setsTime = ({ to }: FieldUpdate): boolean => to.length === 1 && isTime(to[0]);
+const addsItem = ({ path, from, to }: FieldUpdate): boolean => path.includes("[]") && to.length > from.length;
 const fieldsIn = ({ effects }: Sample): FieldUpdate[] =>
   changesIn(effects).updates.flatMap(({ fields }) => fields);
 
@@ -59,9 +60,10 @@ function versionsIn(samples: readonly Sample[], stamps: ReadonlySet<string>): st
       from.length === 1 && to.length === 1 && sent.has(String(to[0]));
     for (const update of updates) {
       const content = contentOf(update);
+      const isEdit = inserts.length === 0 && !content.some(addsItem) && content.some(isOverwritten);
       for (const field of update.fields) {
         if (!growsByOne(field) || content.length === 0) refuted.add(field.path);
-        else if (inserts.length === 0 && content.some(isOverwritten)) edited.add(field.path);
+        else if (isEdit) edited.add(field.path);
       }
     }
   }

@@ -175,6 +175,11 @@ describe("bookkeeping", () => {
     ["one that falls", [sample({ a: "old", z: 2 }, { a: "new", z: 1 })], []],
     ["one beside a status", [sample({ a: "old", version: 1 }, { a: "paid", version: 2 })], []],
     ["one beside a new item", [sample({ a: ["x"], z: 1 }, { a: ["x", "new"], z: 2 })], []],
+    [
+      "one beside a new item and a value that follows from it",
+      [sample({ a: [], mean: "old", z: 0 }, { a: [{ b: "new" }], mean: "new", z: 1 })],
+      [],
+    ],
     ["one beside a new row", [sample({ a: "old", z: 1 }, { a: "new", z: 2 }, [added("u")])], []],
     ["one beside a time", [edit, sample({ y: NOW, z: 1 }, { y: LATER, z: 2 })], ["t.y"]],
     ["a time that moves", [sample({ y: NOW }, { y: LATER }, [added("u")])], ["t.y"]],
