@@ -59,7 +59,7 @@ export function runResult(
 ): z.infer<typeof runResultSchema> {
   const { rows, isComplete, keptPlans } = document;
   const lines = testedLines(rows);
-  const isGap = (line: string): boolean => line.startsWith("Not looked for");
+  const isGap = (line: string): boolean => line.startsWith("Not ");
   const untested = rows.flatMap(({ scenario, tally }) =>
     untestedReasons(tally)
       .slice(0, 1)

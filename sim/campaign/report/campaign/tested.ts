@@ -1,6 +1,7 @@
 /** What a campaign of services has tested, and what not. Every format has it beside its verdict. */
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { mergeTested } from "../../../engine/contract/tested.ts";
+import type { RaceCount } from "../../../engine/contract/trials.ts";
 import { groupBy, pushTo } from "../../../engine/kernel/collections.ts";
 import { BUG_KINDS } from "../../../services/machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../search/document/document.ts";
@@ -87,6 +88,7 @@ const PARTS: readonly Part[] = [
     `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
     (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),
   ...TRIAL_PARTS,
+  ({ races }) => untestedPairsLine(races?.table ?? []),
   ({ lookedFor, invariants }) =>
     `Looked for: ${[...lookedFor, ...(invariants.length === 0 ? [] : [`violations of ${some(invariants)}`])].join(", ") || "nothing"}`,
   ({ notLookedFor, invariants }) =>
@@ -94,6 +96,13 @@ const PARTS: readonly Part[] = [
       ? null
       : `Not looked for${invariants.length === 0 ? "" : ", unless your invariants do"}: ${notLookedFor.join(", ")}`,
 ];
+
+export function untestedPairsLine(table: readonly RaceCount[]): string | null {
+  const requests = table.filter(({ untested }) => untested > 0).map(({ request }) => request);
+  return requests.length === 0
+    ? null
+    : `Not tried: pairs with ${some(requests)} that never overlapped, or whose sequential orders fail or do not repeat their answers`;
+}
 
 function some(names: readonly string[]): string {
   const rest = names.length - NAMES_MAX;
