@@ -372,6 +372,19 @@ test.each<[RuleName | null, string, Observation, Case]>([
   expect(ruleOf(race, given)).toBe(rule);
 });
 
+test.each([
+  ["Zork", "Blip"],
+  ["Blip", "Zork"],
+])("two accepted requests are shown by the table that they write first, %s", (...tables) => {
+  const rows = (id: number): Effect[] => [added("Blip", { id }), added("Zork", { id })];
+  const calls = [WRITE, ...tables.map((table) => call("A#1", "insert", { writes: [table.toLowerCase()] }))];
+  const race = seen([200, 200], [...rows(1), ...rows(2)], { calls });
+  expect(suspectOf(race, { orders: [seen([200, 409], rows(1))] })?.verdict).toMatchObject({
+    kind: "both-accepted",
+    difference: { table: tables[0], got: "2" },
+  });
+});
+
 test("the manual lists the rules in their order, with their verdicts", () => {
   const manual = readFileSync(new URL("../../../docs/simulator/races.md", import.meta.url), "utf8");
   const listed = [...manual.matchAll(/^\| `([\w-]+)` +\|.*\| (failure|warning) \|/gm)];

@@ -2,6 +2,7 @@
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { Damage } from "../../../engine/contract/trials.ts";
 import { type Answer, answersOf, hasFailed, hasHung, type Order } from "../observation.ts";
+import { patternOf } from "../orders.ts";
 import { type Outcome, textOf } from "../outcome.ts";
 import type { Controls } from "./controls.ts";
 import {
@@ -103,9 +104,15 @@ function bothAccepted(race: Outcome, controls: Controls): InRows {
   const { orders } = controls;
   const other = orders.find((order) => order.state !== race.state);
   if (other === undefined || !orders.every(refusesOne)) return null;
-  return shownBy(
-    differencesOf(race, endsAsAnOrder(race, controls) ? [other] : orders)[0] ?? mixtureOf(race, other),
-  );
+  const differences = differencesOf(race, endsAsAnOrder(race, controls) ? [other] : orders);
+  return shownBy(firstWritten(race, differences) ?? mixtureOf(race, other));
+}
+
+/** The first write is the one that the check guards. Later ones, such as the tags of an article, follow from it. */
+function firstWritten({ observation }: Outcome, differences: readonly Difference[]): Difference | undefined {
+  const written = observation.calls.flatMap(({ request }) => request.access?.writes ?? []).map(patternOf);
+  const [first] = written.flatMap((name) => differences.filter(({ table }) => patternOf(table) === name));
+  return first ?? differences[0];
 }
 
 function doubleGrant(race: Outcome, controls: Controls) {
