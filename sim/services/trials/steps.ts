@@ -1,6 +1,6 @@
 /** The calls and the values of a trial as a finding shows them. */
 import { counted } from "../../engine/check/wording.ts";
-import type { Call } from "../../engine/contract/call.ts";
+import type { Call, CallMessage } from "../../engine/contract/call.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import { basename } from "../nodejs/host/paths.ts";
 
@@ -11,9 +11,13 @@ const LENGTH_MAX = { request: 76, answer: 40 };
 export const placeOf = ({ source }: Call): string =>
   source === null ? "" : `${basename(source.file)}:${source.line}`;
 
+/** The summary of a query may end within the long list of columns that an ORM writes. */
+export const uncutSummaryOf = ({ summary, body }: CallMessage): string =>
+  body !== undefined && /^select .*…$/i.test(summary) ? body.replaceAll(/\s+/g, " ").trim() : summary;
+
 const statementOf = ({ request }: Call): string =>
   shortened(
-    request.summary
+    uncutSummaryOf(request)
       .replace(/^select (?:distinct )?.{40,}? from /i, "select … from ")
       .replace(/ returning .*/i, ""),
     LENGTH_MAX.request,

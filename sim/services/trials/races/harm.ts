@@ -11,6 +11,7 @@ import { withShortIds } from "./story.ts";
 import type { Suspect } from "./verdict.ts";
 
 const DIFFERENCES_MAX = 3;
+const BODY_LENGTH_MAX = 160;
 
 /** That of the verdict comes first. */
 export function differencesIn({ verdict, race, controls }: Suspect): Difference[] {
@@ -25,13 +26,18 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
   const { verdict, race, controls } = suspect;
   const { observation } = race;
   const asSent = new Map([...observation.aliases].map(([now, first]) => [String(first), now]));
-  const value = (text: string): string =>
-    shortened(withShortIds(secrets.hide(renamed(text, asSent))), VALUE_LENGTH_MAX);
-  const data = (each: unknown): string => value(JSON.stringify(secrets.hideIn(renamed(each, asSent))));
+  const inFull = (text: string): string => withShortIds(secrets.hide(renamed(text, asSent)));
+  const value = (text: string): string => shortened(inFull(text), VALUE_LENGTH_MAX);
+  const data = (each: unknown): string =>
+    shortened(inFull(JSON.stringify(secrets.hideIn(renamed(each, asSent)))), BODY_LENGTH_MAX);
+  const tables = new Set(
+    [race, ...controls.orders].flatMap((each) => each.observation.effects.map(({ table }) => table)),
+  );
 
   function sentence(whole: Difference): string {
     const { key, field, got, expected } = withoutSharedItems(whole);
-    const table = labelOf(whole.table);
+    // A table may have the name of an operation, which stands here only for what a read shows.
+    const table = tables.has(whole.table) && !("read" in verdict) ? whole.table : labelOf(whole.table);
     const values = [...new Set(expected)].map(value);
     const when =
       observation.order.kind === "delay"
@@ -68,7 +74,10 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
     if (verdict.kind !== "both-accepted" && verdict.kind !== "double-grant") return [];
     const all = controls.orders.flatMap((order) => answersOf(order.observation));
     const { status, body } = all.find(({ isAccepted }) => !isAccepted) as Answer;
-    return body === null || body === "" ? [] : [`The second should have got ${status} ${data(body)}.`];
+    // A 5xx is what the service does, but not what it should.
+    return body === null || body === "" || status >= 500
+      ? []
+      : [`The second should have got ${status} ${data(body)}.`];
   }
 
   const own = differencesIn(suspect).map(sentence);

@@ -4,7 +4,7 @@ import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
 import { answersOf, hasFailed, holdKindOf, type Observation } from "../observation.ts";
 import { leavesOf } from "../outcome.ts";
-import { inOrder, STEPS_MAX } from "../steps.ts";
+import { inOrder, STEPS_MAX, uncutSummaryOf } from "../steps.ts";
 import type { Suspect } from "./verdict.ts";
 
 const OBJECT_ID = /\{"\$oid":"[\da-f]{20}([\da-f]{4})"\}/g;
@@ -22,14 +22,23 @@ export function inShort(call: Call, fields: readonly string[]): Call {
   const brief = (text: string): string =>
     protocol === "mongodb" ? withShortIds(text).replaceAll(/"([\w$]+)":/g, "$1:") : withShortIds(text);
   const leaves = leavesOf(jsonOf(answer?.body ?? answer?.summary ?? ""));
-  const read = leaves.filter(([path]) => fields.some((field) => lastNameOf(field) === lastNameOf(path)));
+  const names = fields.map(lastNameOf);
+  const leavesWhere = (matches: (column: string, name: string) => boolean): typeof leaves =>
+    leaves.flatMap(([path, value]) => {
+      const name = names.find((each) => matches(lastNameOf(path), each));
+      return name === undefined ? [] : [[name, value]];
+    });
+  const exact = leavesWhere((column, name) => column === name);
+  // TypeORM selects the column `bio` as `User_bio`.
+  const read =
+    exact.length > 0 ? exact : leavesWhere((column, name) => column.replace(/^[^_]+_/, "") === name);
   const summary =
     read.length > 0 && read.length < leaves.length
-      ? `{${read.map(([path, value]) => `"${lastNameOf(path)}":${JSON.stringify(value)}`).join()},…}`
+      ? `{${read.map(([name, value]) => `"${name}":${JSON.stringify(value)}`).join()},…}`
       : answer?.summary;
   return {
     ...call,
-    request: { ...request, summary: brief(request.summary) },
+    request: { ...request, summary: brief(uncutSummaryOf(request)) },
     answer: answer && { ...answer, summary: brief(summary ?? "") },
   };
 }
