@@ -19,6 +19,20 @@ export interface Change extends Description {
 /** Gives the first id of a range that is free and above `last`, or null if ids up to `max` have none. */
 export type ClaimRange = (last: number, max: number) => number | null;
 
+const IDS_PER_RANGE = 100_000;
+
+export function createRanges(): ClaimRange {
+  const taken = new Set<number>();
+  return (last, max) => {
+    let first = (Math.floor(Math.max(0, last) / IDS_PER_RANGE) + 1) * IDS_PER_RANGE;
+    if (!Number.isSafeInteger(2 * first)) return null;
+    while (taken.has(first)) first += IDS_PER_RANGE;
+    if (first + IDS_PER_RANGE > max) return null;
+    taken.add(first);
+    return first;
+  };
+}
+
 /** Its methods run within an event of its machine. They throw `UnavailableError` if it is worth trying again. */
 export interface Store {
   /** The same value as after the last `take` means that nothing has changed. It can be called at any time. */

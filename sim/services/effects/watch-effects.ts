@@ -7,7 +7,7 @@ import type { BackendProgram, KeptDatabase } from "../backends/backend-machine.t
 import { UnavailableError } from "../backends/store-access.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import { type Effect, netOf, type SystemEffects } from "./effect.ts";
-import type { Change, ClaimRange } from "./store.ts";
+import { type Change, createRanges } from "./store.ts";
 import { type NamedStore, openStores, type WatchedMachine } from "./watched-stores.ts";
 
 export interface WatchedSystem {
@@ -41,7 +41,6 @@ interface Watched extends NamedStore {
 const PATIENCE_MS = { brief: 100, long: 100_000 };
 /** For the connections of killed programs to close, and for providers to finish their requests. */
 const CLOSING_MS = 1000;
-const IDS_PER_RANGE = 100_000;
 
 export class EffectWatcher {
   private readonly system: WatchedSystem;
@@ -250,15 +249,3 @@ const machineOf = ({ name, server }: Watched): string => server?.primary?.() ?? 
 const isTransient = (error: Error | null): boolean => error instanceof UnavailableError;
 const failure = (action: string, { name, error }: Watched): Error =>
   new Error(`cannot ${action} ${name}: ${error?.message}`, { cause: error });
-
-function createRanges(): ClaimRange {
-  const taken = new Set<number>();
-  return (last, max) => {
-    let first = (Math.floor(Math.max(0, last) / IDS_PER_RANGE) + 1) * IDS_PER_RANGE;
-    if (!Number.isSafeInteger(2 * first)) return null;
-    while (taken.has(first)) first += IDS_PER_RANGE;
-    if (first + IDS_PER_RANGE > max) return null;
-    taken.add(first);
-    return first;
-  };
-}

@@ -59,3 +59,10 @@ test("random keys of objects are learned without digits, at any depth", () => {
   expect(areAlike(file(p, q), file(r, s), file(t, u), file(v, w, 2))).toBe(false);
   expect(areAlike(file(p, q), file(r, s), file(t, u), file(v, w, 1, "elsewhere"))).toBe(false);
 });
+
+test("the order of the items of an array does not count, but their number does", () => {
+  const tagged = (...tags: string[]): Observation => seen([200], [added("blip", { id: 1, tags })]);
+  const usual = tagged("a", "b");
+  expect(areAlike(usual, usual, usual, tagged("b", "a"))).toBe(true);
+  expect(areAlike(usual, usual, usual, tagged("a", "b", "b"))).toBe(false);
+});

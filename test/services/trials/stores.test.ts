@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { type Effect, netOf } from "../../../sim/services/effects/effect.ts";
 import {
   contentOf,
+  createRanges,
   jsonOrText,
   patternOf,
   type Rows,
@@ -85,3 +86,23 @@ test.each([
   ["sess:abcdefghijklmnopqrst", "sess:*"],
   ["settings", "settings"],
 ])("the pattern of %s is %s", (name, pattern) => expect(patternOf(name)).toBe(pattern));
+
+test("each sequence gets a free range above its last id, if its type has room", () => {
+  const claim = createRanges();
+  const sequences = [
+    [0, Infinity],
+    [-5, Infinity],
+    [7, 399_999],
+    [7, 400_000],
+    [500_000, Infinity],
+    [2 ** 52, Infinity],
+  ] as const;
+  expect(sequences.map(([last, max]) => claim(last, max))).toEqual([
+    100_000,
+    200_000,
+    null,
+    300_000,
+    600_000,
+    null,
+  ]);
+});

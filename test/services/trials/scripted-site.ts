@@ -1,0 +1,271 @@
+/** A service of a few async functions, with a database, a provider and virtual time. A whole search of it takes milliseconds. */
+import { setImmediate } from "node:timers/promises";
+import type { Data } from "../../../sim/engine/contract/history.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import type { Driver, Sent, TrialCatalog, TrialScenario } from "../../../sim/engine/contract/trials.ts";
+import { Secrets } from "../../../sim/engine/text/secrets.ts";
+import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
+import { type Effect, netOf, type SystemEffects } from "../../../sim/services/effects/effect.ts";
+import { findPairs } from "../../../sim/services/trials/catalog.ts";
+import { runTrials } from "../../../sim/services/trials/run-trials.ts";
+import type { TrialSettings } from "../../../sim/services/trials/settings.ts";
+import type { Role, Site } from "../../../sim/services/trials/site.ts";
+import type { RequestChoice, RequestSource } from "../../../sim/services/workloads/request-source.ts";
+import { defined } from "../../support/defined.ts";
+
+type Row = Effect["row"];
+
+/** What a handler can do. Each call takes 2 ms, and throws if a fault hits it. */
+export interface Handling {
+  readonly body: Row;
+  readonly key: string | undefined;
+  /** Lost in a restart. */
+  readonly memory: Map<string, Data>;
+  readonly read: (table: string) => Promise<Row[]>;
+  /** One statement for each table. A row replaces the one with its `id`, and gets a new one if it has none. */
+  readonly write: (rows: Record<string, Row>) => Promise<void>;
+  readonly post: (path: string, body: Row) => Promise<void>;
+  /** Work that follows the answer. Its errors are dropped. */
+  readonly after: (ms: number, work: () => Promise<unknown>) => void;
+}
+
+/** By method and path. A number is a status, and all else the body of a 200. An error is a 500. */
+export type Routes = Record<string, (handling: Handling) => Promise<Data | void>>;
+
+interface Message {
+  effect?: string;
+  untilUs: number;
+  holdUntil(untilUs: number): void;
+}
+
+/** This route is sent once, before all others. */
+export const SETUP = "POST /setup";
+
+const ROLES: Record<string, Role> = { clients: "clients", api: "program", db: "store", out: "provider" };
+
+export function scriptedSite(routes: Routes): Site & { readonly stored: () => Effect[] } {
+  let [nowUs, order, idCount] = [0, 0, 0];
+  let timers: { atUs: number; wake: () => void }[] = [];
+  let [stored, unreported]: [Effect[], Effect[]] = [[], []];
+  const memory = new Map<string, Data>();
+  const all: LiveCall[] = [];
+  const open = new Set<Sent>();
+  const listeners = new Set<(call: LiveCall, isAnswer: boolean, message: never) => void>();
+  const moment = () => ({ timeUs: nowUs, event: 0, order: ++order });
+  const until = (atUs: number) => new Promise<void>((wake) => void timers.push({ atUs, wake }));
+  const rowsIn = (table: string): Effect[] => stored.filter((each) => each.table === table);
+
+  function store(...effects: Effect[]): void {
+    stored = netOf([...stored, ...effects]);
+    unreported.push(...effects);
+  }
+
+  function kill(): void {
+    timers = [];
+    memory.clear();
+    for (const sent of open) sent.ended = { answer: { result: "unknown", error: "ECONNRESET" }, atUs: nowUs };
+    open.clear();
+  }
+
+  async function travel(call: LiveCall, isAnswer: boolean): Promise<string | undefined> {
+    const message: Message = { untilUs: 0, holdUntil: (untilUs) => void (message.untilUs = untilUs) };
+    for (const listener of listeners) listener(call, isAnswer, message as never);
+    if (message.effect === "crash") kill();
+    await until(message.effect === "crash" ? Infinity : Math.max(nowUs + 1000, message.untilUs));
+    return message.effect;
+  }
+
+  async function exchange<T>(activity: string, to: string, request: object, work: () => T): Promise<T> {
+    const call = {
+      activity,
+      from: to === "api" ? "clients" : "api",
+      to,
+      connection: 1,
+      transaction: null,
+      origin: { operation: activity, parent: null, stack: [], order },
+      request,
+      sentAt: moment(),
+      answer: null,
+      receivedAt: null,
+      answeredAt: null,
+      end: null,
+    } as unknown as LiveCall;
+    all.push(call);
+    function fail(fate: "answered" | "lost"): never {
+      call.end = { at: moment(), fate, problem: null };
+      throw new Error(fate);
+    }
+    const effect = await travel(call, false);
+    if (effect === "lose") fail("lost");
+    call.answer = effect === "fail" ? { status: "500", isError: true, summary: "error" } : null;
+    if (effect === "fail") fail("answered");
+    const result = await work();
+    call.answer = { status: "OK", isError: false, summary: "OK" };
+    call.answeredAt = moment();
+    if ((await travel(call, true)) === "lose") fail("lost");
+    call.end = { at: moment(), fate: "answered", problem: null };
+    return result;
+  }
+
+  function sql(verb: string, reads: string[], writes: string[]): object {
+    const kind = `${verb} ${[...reads, ...writes].join()}`;
+    return { protocol: "postgres", kind, summary: kind, access: { reads, writes } };
+  }
+
+  function http(kind: string, body: Row, key?: string): object {
+    const [method, path] = kind.split(" ");
+    const access = method === "GET" ? { reads: [path], writes: [] } : { reads: [], writes: [path] };
+    const headers = key === undefined ? {} : { "idempotency-key": key };
+    return { protocol: "http", kind, summary: kind, access, headers, body: JSON.stringify(body) };
+  }
+
+  const handlingOf = (id: string, body: Row, key: string | undefined): Handling => ({
+    body,
+    key,
+    memory,
+    read: (table) =>
+      exchange(id, "db", sql("select", [table], []), () => rowsIn(table).map(({ row }) => row)),
+    write: (rows) =>
+      exchange(id, "db", sql("upsert", [], Object.keys(rows)), () => {
+        for (const [table, fields] of Object.entries(rows)) {
+          const row = { id: fields["id"] ?? ++idCount, ...fields };
+          const old = rowsIn(table).filter((each) => each.row["id"] === row.id);
+          const now = { machine: "db", table, row, keyFields: ["id"], count: 1 };
+          store(...old.map((each) => ({ ...each, count: -1 })), now);
+        }
+      }),
+    post: (path, sent) =>
+      exchange(id, "out", http(`POST ${path}`, sent), () =>
+        store({ machine: "out", table: `POST ${path}`, row: { path, body: sent }, keyFields: [], count: 1 }),
+      ),
+    after: (ms, work) =>
+      void until(nowUs + ms * 1000)
+        .then(work)
+        .catch(() => {}),
+  });
+
+  const driver: Driver = {
+    send({ id, f, input }) {
+      const { body = {}, key } = (input ?? {}) as { body?: Row; key?: string };
+      const sent: Sent = { ended: null };
+      open.add(sent);
+      const handle = () => defined(routes[f])(handlingOf(id, body, key)).catch(() => 500);
+      const answered = until(nowUs).then(() => exchange(id, "api", http(f, body, key), handle));
+      void answered.then((result) => {
+        const output = typeof result === "number" ? { status: result } : { status: 200, body: result ?? {} };
+        sent.ended = { answer: { result: "ok", output }, atUs: nowUs };
+        open.delete(sent);
+      });
+      return sent;
+    },
+    inject(effect, _, { message, untilUs }) {
+      Object.assign(defined(message), { effect }, effect === "delay" && { untilUs });
+    },
+    async wait(ms) {
+      const endUs = nowUs + ms * 1000;
+      for (;;) {
+        const [next] = timers.toSorted((a, b) => a.atUs - b.atUs);
+        if (next === undefined || next.atUs > endUs) break;
+        timers = timers.filter((timer) => timer !== next);
+        nowUs = next.atUs;
+        next.wake();
+        await setImmediate();
+      }
+      nowUs = endUs;
+    },
+  };
+
+  const effects: SystemEffects = {
+    take: () => Promise.resolve(netOf(unreported.splice(0))),
+    undo(taken) {
+      stored = netOf([...stored, ...taken.map((each) => ({ ...each, count: -each.count }))]);
+      return Promise.resolve(true);
+    },
+    separateIds: () => Promise.resolve(void (idCount = Math.max(idCount, 100_000))),
+    reboot() {
+      kill();
+      [stored, unreported, idCount] = [[], [], 0];
+      return Promise.resolve();
+    },
+  };
+
+  return {
+    driver,
+    calls: {
+      all,
+      listen: (listener) => (listeners.add(listener), () => void listeners.delete(listener)),
+      listenToWaits: () => () => {},
+      traceSources() {},
+    } satisfies Partial<Site["calls"]> as unknown as Site["calls"],
+    machines: ["api"],
+    services: new Map(["api", "db", "out"].map((name) => [name, name])),
+    roleOf: (machine) => defined(ROLES[machine]),
+    nowUs: () => nowUs,
+    isListening: () => true,
+    endings: () => [],
+    listenToOutput: () => () => {},
+    troubles: () => "",
+    watchEffects: () => Promise.resolve(effects),
+    stored: () => stored,
+  };
+}
+
+/** A read of these tables. */
+export const listing =
+  (...tables: string[]): Routes[string] =>
+  async ({ read }) => {
+    const shown: Record<string, Data> = {};
+    for (const table of tables) shown[table] = await read(table);
+    return shown;
+  };
+
+/** Sends `{ name }` to each route, with what `bodyOf` adds. */
+export function sourceOf(
+  routes: Routes,
+  bodyOf: (choice: RequestChoice, f: string) => Row = () => ({}),
+): RequestSource {
+  return {
+    operations: Object.keys(routes).filter((f) => f !== SETUP),
+    styleCount: 1,
+    async prepare(keep) {
+      if (SETUP in routes) await keep({ f: SETUP, key: "k1", input: null });
+      return 1;
+    },
+    request: (f, choice) => ({
+      f,
+      key: "k1",
+      input: {
+        body: f.startsWith("GET") ? {} : { name: "abcdefghijklm"[choice.values] ?? "", ...bodyOf(choice, f) },
+        ...(choice.hasKey === true && { key: `the-key-${choice.values}` }),
+      },
+    }),
+  };
+}
+
+export interface Searched {
+  readonly source?: RequestSource;
+  readonly settings?: TrialSettings;
+  readonly isSearch?: boolean;
+}
+
+export async function catalogOf(
+  scenario: TrialScenario,
+  routes: Routes,
+  { source = sourceOf(routes), settings = {} }: Searched = {},
+): Promise<TrialCatalog> {
+  const options = { sources: [source], readyMs: 0, labelOf: String, settings };
+  const catalogs = await findPairs(scriptedSite(routes), { ...options, listsRaces: scenario === "races" });
+  return defined(catalogs.find((each) => each.scenario === scenario));
+}
+
+/** Lists all pairs, and tries them in one run. */
+export async function search(scenario: TrialScenario, routes: Routes, options: Searched = {}) {
+  const catalog = await catalogOf(scenario, routes, options);
+  const trials = { ...catalog, pairs: catalog.pairs.map(({ pair }) => pair), isSearch: options.isSearch };
+  const plan = { operations: catalog.operations, invariants: [], trials } as unknown as Plan;
+  const wording = { labelOf: String, secrets: new Secrets() };
+  const report = await runTrials(scriptedSite(routes), plan, options.settings ?? {}, wording);
+  const findings = report.findings([]);
+  const rules = [...new Set(findings.map(({ rule, summary }) => rule ?? summary))];
+  return { catalog, pairs: report.pairs, findings, rules };
+}

@@ -1,0 +1,167 @@
+/** Both searches from the survey to the findings, on scripted services. */
+import { describe, expect, test } from "vitest";
+import { defined } from "../../support/defined.ts";
+import { catalogOf, type Handling, listing, type Routes, search, SETUP, sourceOf } from "./scripted-site.ts";
+
+describe("races", () => {
+  const counter: Routes = {
+    [SETUP]: ({ write }) => write({ a: { id: 1, n: 5 } }),
+    "GET /a": listing("a"),
+    async "POST /a"({ read, write }) {
+      const [row] = await read("a");
+      await write({ a: { id: 1, n: Number(row?.["n"]) + 2 } });
+    },
+  };
+
+  test.each([
+    [{}, ["lost-update"], { isSuspect: true, races: [{ failed: 1 }] }],
+    [{ isSearch: true }, [], { isSuspect: true, races: [{ failed: 1 }] }],
+    [
+      { settings: { races: { accept: ["POST /a"] } } },
+      [],
+      { isSuspect: false, isAccepted: true, races: [{ warned: 1 }] },
+    ],
+  ])("a lost update with %j is reported as %j", async (options, expected, first) => {
+    const { rules, pairs } = await search("races", counter, options);
+    expect(rules).toEqual(expected);
+    expect(pairs[0]).toMatchObject(first);
+  });
+
+  test("a read and a write that do not depend on each other hold", async () => {
+    const { rules, pairs } = await search("races", {
+      "POST /a": ({ read, write, body }) => read("a").then(() => write({ a: body })),
+    });
+    expect([rules, pairs[0]]).toMatchObject([[], { orderCount: 1, isSuspect: false, races: [{ held: 1 }] }]);
+  });
+});
+
+describe("partial failures", () => {
+  const service = (handle: Routes[string]): Routes => ({ "GET /a": listing("a", "b"), "POST /a": handle });
+  const rulesOf = async (routes: Routes, options?: Parameters<typeof search>[2]) =>
+    (await search("partial-failures", routes, options)).rules;
+  const inTwoSteps = service(({ write, body }) => write({ a: body }).then(() => write({ b: body })));
+
+  test("one statement holds under each fault, and each is counted", async () => {
+    const { rules, pairs } = await search(
+      "partial-failures",
+      service(({ write, body }) => write({ a: body, b: body })),
+    );
+    expect(rules).toEqual([]);
+    expect(
+      pairs.map(({ faults = [] }) => faults.map(({ fault, held }) => `${fault} ${held}`).join()),
+    ).toEqual(["error 1,retry 1,reset 1,retry 1,reset 1,slow 1", "kill 1,SIGTERM 1"]);
+  });
+
+  test("two statements leave a part, unless the check is off", async () => {
+    expect(await rulesOf(inTwoSteps)).toEqual(["part-visible"]);
+    expect(await rulesOf(inTwoSteps, { settings: { checks: { "all-or-none": "off" } } })).toEqual([]);
+  });
+
+  test("a search only nominates", async () => {
+    const { rules, pairs } = await search("partial-failures", inTwoSteps, { isSearch: true });
+    expect([rules, pairs.map(({ isSuspect }) => isSuspect)]).toEqual([[], [true, true, true, false]]);
+  });
+
+  test("work after the answer is lost with its call or its process", async () => {
+    const { findings } = await search(
+      "partial-failures",
+      service(({ write, body, after }) =>
+        write({ a: body }).then(() => after(1000, () => write({ b: body }))),
+      ),
+    );
+    expect(findings.map(({ rule }) => rule)).toEqual([
+      "part-visible",
+      "acknowledged-in-part",
+      "part-visible",
+      "part-visible",
+    ]);
+  });
+
+  /** Stores `b` later, and once more if that seems to have failed. */
+  const withJob = (againMs: number, rowOf: (body: Handling["body"]) => Handling["body"]) =>
+    service(({ write, body, after }) => {
+      const job = () => write({ b: rowOf(body) });
+      after(100, () => job().catch(() => after(againMs, job)));
+      return Promise.resolve();
+    });
+  const atJob = async (routes: Routes) =>
+    defined(
+      (await search("partial-failures", routes)).pairs.find(({ faults }) => faults?.[0]?.fault === "error"),
+    );
+
+  test("a job that is retried within minutes has healed", async () => {
+    const pair = await atJob(withJob(200_000, () => ({ id: "one" })));
+    expect(pair).toMatchObject({ isSuspect: false, hasHealed: true, orderCount: 4 });
+  });
+
+  test("a job that seems done is waited for, since it may run again", async () => {
+    expect(await rulesOf(withJob(60_000, (body) => body))).toContain("stored-twice");
+  });
+
+  test.each([
+    { call: "that the service needs", isNeeded: true, critical: [], isExact: true },
+    { call: "that it does without", isNeeded: false, critical: [], isExact: false },
+    { call: "that the machine file names", isNeeded: false, critical: ["POST /x"], isExact: true },
+  ])("a call with a quantity $call must be exact: $isExact", async ({ isNeeded, critical, isExact }) => {
+    async function order({ write, post, body }: Handling): Promise<void> {
+      await post("/x", { n: 5 }).catch((error: unknown) => {
+        if (isNeeded) throw error;
+      });
+      await write({ a: body });
+    }
+    const rules = await rulesOf({ "POST /a": order }, { settings: { partialFailures: { critical } } });
+    expect(rules.includes("paid-in-part")).toBe(isExact);
+  });
+
+  test.each([
+    { uses: "stores it", keyOf: (key: string) => key, identity: "key" },
+    { uses: "stores a hash of it", keyOf: (key: string) => `hash-${key.length}`, identity: "key" },
+    { uses: "does not read it", keyOf: () => undefined, identity: undefined },
+  ])("a request gets an idempotency key if the service $uses: $identity", async ({ keyOf, identity }) => {
+    const routes = service(async ({ read, write, body, key }) => {
+      const own = key && keyOf(key);
+      if (own === undefined || !(await read("a")).some((row) => row["own"] === own))
+        await write({ a: { ...body, own: own ?? null } });
+    });
+    const { pairs } = await catalogOf("partial-failures", routes);
+    expect(new Set(pairs.map(({ pair }) => pair.identity))).toEqual(new Set([identity]));
+    expect(pairs.some(({ pair }) => pair.fault?.kind === "repeat")).toBe(identity !== undefined);
+  });
+
+  test.each([
+    [1, true, []],
+    [1, false, ["older-event-wins"]],
+    ["2031-01-01T00:00:00.000Z", true, []],
+  ])(
+    "events from %j on, with a check of their order (%s), break %j",
+    async (sequence, isChecked, expected) => {
+      const routes: Routes = {
+        "GET /a": listing("a"),
+        async "POST /e"({ read, write, body }) {
+          const [last] = await read("a");
+          if (
+            isChecked &&
+            last !== undefined &&
+            JSON.stringify(last["sequence"]) > JSON.stringify(body["sequence"])
+          )
+            return;
+          await write({ a: { ...body, id: "one" } });
+        },
+      };
+      const source = sourceOf(routes, ({ values }) => ({ id: `event-${values}`, sequence }));
+      const { rules, catalog } = await search("partial-failures", routes, { source });
+      expect(catalog.pairs.slice(0, 2).map(({ pair }) => pair.fault?.kind)).toEqual(["repeat", "reorder"]);
+      expect(rules).toEqual(expected);
+    },
+  );
+
+  test("a read that each request makes gets faults in two of them", async () => {
+    const guarded =
+      (table: string): Routes[string] =>
+      ({ read, write }) =>
+        read("users").then(() => write({ [table]: {} }));
+    const routes = { "POST /a": guarded("a"), "POST /b": guarded("b"), "POST /c": guarded("c") };
+    const { pairs } = await catalogOf("partial-failures", routes);
+    expect(pairs.filter(({ pair }) => JSON.stringify(pair.fault).includes("users"))).toHaveLength(2);
+  });
+});

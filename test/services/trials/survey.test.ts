@@ -1,0 +1,245 @@
+/** What a survey learns of a service, and what the catalogs make of it. */
+import { describe, expect, test } from "vitest";
+import { Survey } from "../../../sim/services/trials/survey.ts";
+import { TrialRunner } from "../../../sim/services/trials/trial-runner.ts";
+import { LOG_IN, type RequestSource } from "../../../sim/services/workloads/request-source.ts";
+import { defined } from "../../support/defined.ts";
+import { catalogOf, listing, type Routes, scriptedSite, sourceOf } from "./scripted-site.ts";
+
+async function surveyed(routes: Routes, source = sourceOf(routes), userCount = 1) {
+  const runner = await TrialRunner.open(scriptedSite(routes), 0);
+  const survey = new Survey(runner, (table) => table === "ignored");
+  const refused = await survey.survey(
+    source.operations.map((f) => [source, f] as const),
+    userCount,
+  );
+  const of = (f: string) => defined(survey.operations.findLast(({ request }) => request.f === f));
+  const states = survey.operations.map(({ before, request }) =>
+    [...before, request].map(({ f }) => f).join(),
+  );
+  return { runner, survey, refused, of, states };
+}
+
+const adding =
+  (table: string): Routes[string] =>
+  ({ write, body }) =>
+    write({ [table]: body });
+/** Adds to a table once another has a row. */
+const needing =
+  (needed: string, table: string, status = 409): Routes[string] =>
+  async ({ read, write, body }) =>
+    (await read(needed)).length === 0 ? status : write({ [table]: body });
+
+describe("a survey", () => {
+  test("finds the chain of requests that one needs, and gives the refusal of the rest", async () => {
+    const { states, refused } = await surveyed({
+      "POST /c": needing("b", "c"),
+      "POST /b": needing("a", "b"),
+      "POST /a": adding("a"),
+      "POST /d": needing("none", "d", 403),
+    });
+    expect(states).toEqual(["POST /a", "POST /a,POST /b", "POST /a,POST /b,POST /c"]);
+    expect([...refused].map(([f, answer]) => [f, answer?.status])).toEqual([["POST /d", 403]]);
+  });
+
+  test("tries a request that does nothing again after the one that it undoes", async () => {
+    const { states } = await surveyed({
+      "POST /b": adding("b"),
+      "POST /a": adding("a"),
+      "POST /undo": needing("a", "a", 200),
+    });
+    expect(states).toEqual(["POST /b", "POST /a", "POST /undo", "POST /a,POST /undo"]);
+  });
+
+  test.each([
+    [{ resource: 1 }, 1, true],
+    [{ user: 2, owner: 2 }, 2, true],
+    [{ user: 2, owner: 2 }, 1, false],
+  ])("tries %j with %i users: %s", async (wanted, userCount, isFound) => {
+    const routes: Routes = {
+      "POST /a": ({ body }) => Promise.resolve(body["style"] !== 2 ? 422 : body["fits"] ? 200 : 404),
+    };
+    const source = sourceOf(routes, (choice) => ({
+      style: choice.style,
+      fits: JSON.stringify({ ...choice, ...wanted }) === JSON.stringify(choice),
+    }));
+    const { states, refused } = await surveyed(routes, { ...source, styleCount: 3 }, userCount);
+    expect([states.length, refused.get("POST /a")?.status]).toEqual(isFound ? [1, undefined] : [0, 404]);
+  });
+
+  test.each([
+    [400, "tries", true],
+    [401, "ignored", false],
+    [429, "tries", false],
+    [500, "tries", false],
+  ])("keeps a %i that writes to %s, for races: %s", async (status, table, isKept) => {
+    const { survey, runner } = await surveyed({
+      "POST /a": ({ write, body }) => write({ [table]: body }).then(() => status),
+    });
+    expect(survey.operations.map(({ isOnlyForRaces }) => isOnlyForRaces)).toEqual(isKept ? [true] : []);
+    expect([...runner.requester.refusals]).toEqual(isKept ? [["POST /a", status]] : []);
+  });
+
+  test("takes the status that a source expects, and a GET that signs in for a write", async () => {
+    const routes: Routes = {
+      "POST /a": () => Promise.resolve(401),
+      "GET /b": adding("b"),
+      "GET /c": listing("b"),
+    };
+    const onlyForRaces = new Map([
+      ["POST /a", 401],
+      ["GET /b", null],
+    ]);
+    const { survey } = await surveyed(routes, { ...sourceOf(routes), onlyForRaces });
+    expect(survey.operations.map(({ isRead, isOnlyForRaces }) => [isRead, isOnlyForRaces])).toEqual([
+      [false, true],
+      [false, true],
+      [true, false],
+    ]);
+  });
+
+  test("sees what stays in memory, by a read or by a refusal", async () => {
+    const { survey } = await surveyed({
+      "GET /a": ({ memory }) => Promise.resolve({ name: memory.get("shown") ?? null }),
+      "POST /shown": ({ memory }) => Promise.resolve(void memory.set("shown", "yes")),
+      "POST /once": ({ memory }) => Promise.resolve(memory.has("once") ? 409 : void memory.set("once", 1)),
+      "POST /limited": ({ memory }) => Promise.resolve(memory.has("rate") ? 429 : void memory.set("rate", 1)),
+      "POST /stored": adding("a"),
+    });
+    expect(
+      survey.operations.filter(({ isRemembered }) => isRemembered).map(({ request }) => request.f),
+    ).toEqual(["POST /shown", "POST /once"]);
+  });
+
+  test.each([
+    [100, "b", 400],
+    [1000, "b", 3000],
+    [5000, "b", 12_000],
+    [1000, "ignored", 0],
+  ])("waits for work after %i ms on %s for %i ms", async (ms, table, settleMs) => {
+    const { of, runner } = await surveyed({
+      async "POST /a"({ write, after, body }) {
+        await write({ a: body });
+        after(ms, () => write({ [table]: { id: 1 } }));
+      },
+    });
+    expect([of("POST /a").settleMs, runner.setupSettleMs]).toEqual([settleMs, settleMs]);
+    expect([...of("POST /a").writes]).toEqual(settleMs > 0 ? ["a", "b"] : ["a"]);
+  });
+
+  test("waits for a job that only changes a status", async () => {
+    const { of } = await surveyed({
+      async "POST /a"({ write, after }) {
+        await write({ a: { id: 1, state: "open" } });
+        after(100, () => write({ a: { id: 1, state: "done" } }));
+      },
+    });
+    expect(of("POST /a").settleMs).toBe(400);
+  });
+
+  test.each([
+    [3, 409, ["a", "b", "c", "d"]],
+    [1, 409, ["a", "b"]],
+    [3, 429, null],
+    [20, 409, null],
+  ])("with %i seats and then %i, stops before the last: %j", async (seats, status, names) => {
+    const { survey, of } = await surveyed({
+      "POST /a": async ({ read, write, body }) =>
+        (await read("a")).length < seats ? write({ a: body }) : status,
+    });
+    const limit = await survey.atLimit(of("POST /a"));
+    expect(
+      limit && [...limit[0].before, limit[0].request, limit[1].request].map(({ input }) => input),
+    ).toEqual(names && names.map((name) => ({ body: { name } })));
+  });
+
+  test("reaches a large limit with the largest amount that is accepted", async () => {
+    const routes: Routes = {
+      async "POST /a"({ read, write, body }) {
+        const sum = [body, ...(await read("a"))].reduce((total, { amount }) => total + Number(amount), 0);
+        return sum > 250 ? 402 : write({ a: body });
+      },
+    };
+    const { survey, of } = await surveyed(
+      routes,
+      sourceOf(routes, ({ amount }) => ({ amount })),
+    );
+    const [last] = defined(await survey.atLimit(of("POST /a")));
+    expect([last.before.length, last.choice.amount]).toEqual([1, 100]);
+  });
+
+  test("follows a write with the reads of its tables, then with those without a call", async () => {
+    const { survey, of } = await surveyed({
+      "GET /memory": listing(),
+      "GET /other": listing("b"),
+      "GET /own": listing("a"),
+      "POST /a": adding("a"),
+      "GET /later": async ({ read }) => ((await read("a")).length > 0 ? 200 : 404),
+    });
+    expect(survey.readsFor(of("POST /a")).map(({ f }) => f)).toEqual(["GET /own", "GET /memory"]);
+    expect(survey.readsFor(of("GET /other")).map(({ f }) => f)).toEqual(["GET /other", "GET /memory"]);
+  });
+});
+
+describe("a catalog", () => {
+  test("gives a pair the part of the setup that it needs", async () => {
+    const routes: Routes = {
+      [LOG_IN]: listing(),
+      parent: adding("parents"),
+      child: adding("children"),
+      "POST /fill": adding("a"),
+      "POST /other": adding("others"),
+      "POST /a": adding("a"),
+    };
+    const source: RequestSource = {
+      ...sourceOf(routes, () => ({ child: "{{child-1/status}}" })),
+      operations: ["POST /a"],
+      async prepare(keep) {
+        for (const f of [LOG_IN, "POST /fill", "POST /other"]) await keep({ f, key: "k1", input: null });
+        await keep({ f: LOG_IN, key: "k1", input: null, user: 2 });
+        await keep({ f: "parent", key: "k1", input: null });
+        await keep({ f: "child", key: "k1", input: { body: { parent: "{{parent-1/status}}" } } });
+        return 1;
+      },
+    };
+    const { pairs } = await catalogOf("partial-failures", routes, { source });
+    expect(defined(pairs[0]).setup).toEqual([`${LOG_IN}-1`, "POST /fill-1", "parent-1", "child-1"]);
+  });
+
+  test("leaves out a table that changes while the service is idle, unless it is to be compared", async () => {
+    const routes: Routes = {
+      "POST /setup": ({ after, write }) => Promise.resolve(after(10_000, () => write({ beats: {} }))),
+      "POST /a": adding("a"),
+    };
+    const ignored = async (compare: string[]) =>
+      (await catalogOf("races", routes, { settings: { races: { compare } } })).ignoredTables;
+    expect([await ignored([]), await ignored(["Beats"])]).toEqual([["beats"], []]);
+  });
+
+  test("lists what is not tried, with the reason", async () => {
+    const routes: Routes = {
+      "POST /a": adding("a"),
+      "POST /b": () => Promise.resolve(403),
+      "POST /c": () => Promise.resolve({ error: "no" }),
+      "POST /d": listing(),
+    };
+    const settings = { partialFailures: { accept: ["POST /a", "POST /z"] } };
+    const { skipped, notes } = await catalogOf("partial-failures", routes, { settings });
+    expect(skipped).toEqual([
+      { request: "POST /b", why: "never accepted (HTTP 403)" },
+      { request: "POST /c", why: "never accepted (an error in the body)" },
+    ]);
+    expect(notes).toEqual(
+      [
+        /^never accepted, so.*\/b.*\/c/,
+        /^without an effect.*: POST \/d$/,
+        /^accepted by.*: POST \/a$/,
+        /has this name: POST \/z$/,
+      ].map((pattern): unknown => expect.stringMatching(pattern)),
+    );
+  });
+
+  test("is refused if no request is accepted", async () => {
+    await expect(catalogOf("races", { "POST /a": () => Promise.resolve(403) })).rejects.toThrow("HTTP 403");
+  });
+});

@@ -1,0 +1,170 @@
+/** How requests are sent in an order, and how the system is put back. */
+import { expect, test } from "vitest";
+import type { ProgramEnding } from "../../../sim/engine/contract/invariant.ts";
+import type { PlanOperation } from "../../../sim/engine/contract/plan.ts";
+import { OpenTrial } from "../../../sim/services/trials/faults/open-trial.ts";
+import { inSequence, type Order } from "../../../sim/services/trials/observation.ts";
+import { type Trial, TrialRunner } from "../../../sim/services/trials/trial-runner.ts";
+import { listing, type Routes, scriptedSite } from "./scripted-site.ts";
+
+const requestOf = (f: string): PlanOperation => ({ id: f, f, key: "k1", client: "A", atMs: 0, input: null });
+const [ADD, OTHER, LIST, VISIT, REFUSED, REMEMBER] = [
+  requestOf("POST /a"),
+  requestOf("POST /b"),
+  requestOf("GET /a"),
+  requestOf("GET /visit"),
+  requestOf("POST /refused"),
+  requestOf("POST /remember"),
+];
+
+const ROUTES: Routes = {
+  async "POST /a"({ read, write }) {
+    await read("a");
+    await write({ a: { n: (await read("a")).length } });
+  },
+  "POST /b": ({ write }) => write({ b: {} }),
+  "GET /a": listing("a"),
+  "GET /visit": ({ write }) => write({ visits: {} }),
+  "POST /refused": ({ write }) => write({ tries: {} }).then(() => 409),
+  "POST /remember": ({ memory }) => Promise.resolve({ count: memory.set(String(memory.size), 1).size }),
+};
+
+async function opened(routes = ROUTES) {
+  const site = scriptedSite(routes);
+  const runner = await TrialRunner.open(site, 0);
+  const observe = (requests: PlanOperation[], rest?: Partial<Trial>) =>
+    runner.observe({ requests, order: inSequence(...requests.keys()), reads: [], settleMs: 0, ...rest });
+  return { site, runner, observe, tables: () => site.stored().map(({ table }) => table) };
+}
+
+test("a trial is undone with what its reads store, back to the setup and what has followed it", async () => {
+  const { runner, observe, tables } = await opened();
+  await runner.keep(OTHER);
+  await runner.keep(REFUSED);
+  await runner.enter([ADD]);
+  const { effects } = await observe([ADD], { reads: [VISIT] });
+  expect(effects.map(({ row }) => row)).toEqual([{ id: 100_002, n: 1 }]);
+  expect([runner.setup, tables()]).toEqual([[OTHER], ["b", "a"]]);
+  await runner.enter([OTHER]);
+  expect(tables()).toEqual(["b", "b"]);
+  runner.requireRestart();
+  await runner.enter(runner.before);
+  expect(tables()).toEqual(["b", "b"]);
+});
+
+test.each([true, false])("programs restart unless the undo has worked: %s", async (isUndone) => {
+  const { runner, observe } = await opened();
+  runner.effects.undo = () => Promise.resolve(isUndone);
+  await observe([REMEMBER]);
+  expect((await observe([REMEMBER])).answers[0]?.body).toEqual({ count: isUndone ? 2 : 1 });
+});
+
+const held = (kind: string, nth: number) => ({ kind, nth, holdMs: 50 });
+
+test.each<[Order, number[], boolean]>([
+  [inSequence(1, 0), [0, 1], true],
+  [{ kind: "overlap", first: 0, at: held("select a", 0) }, [0, 1], true],
+  [{ kind: "overlap", first: 1, at: held("select a", 1) }, [0, 0], true],
+  [{ kind: "overlap", first: 0, at: held("select a", 2) }, [0], false],
+  [{ kind: "overlap", first: 0, at: 0 }, [0, 0], true],
+  [{ kind: "overlap", first: 0, at: 20 }, [0, 1], true],
+  [{ kind: "delay", at: held("upsert a", 0) }, [0], true],
+  [{ kind: "burst", count: 3 }, [0, 0, 0], true],
+])("the order %j stores %j", async (order, counts, isAsOrdered) => {
+  const seen = await (await opened()).observe([ADD, ADD], { order });
+  expect([seen.effects.map(({ row }) => row["n"]), seen.isAsOrdered]).toEqual([counts, isAsOrdered]);
+});
+
+test("a sequence may end at a refusal", async () => {
+  const { observe } = await opened();
+  const statuses = async (endsAtRefusal: boolean) =>
+    (await observe([ADD, REFUSED, ADD], { endsAtRefusal })).answers.map((answer) => answer?.status);
+  expect(await statuses(true)).toEqual([200, 409, undefined]);
+  expect(await statuses(false)).toEqual([200, 409, 200]);
+});
+
+test("rows that a trial deletes are gone before its reads, and are undone once", async () => {
+  const { observe, tables } = await opened();
+  const { reads } = await observe([ADD, OTHER], { reads: [LIST], deletes: "a" });
+  expect([reads[0]?.body, tables()]).toEqual([{ a: [] }, []]);
+});
+
+test.each([
+  [302, true],
+  [400, false],
+  [{ error: "no" }, false],
+  [{ name: "a", error: "of a job" }, true],
+])("the answer %j is accepted: %s", async (result, isAccepted) => {
+  const { observe } = await opened({ "POST /a": () => Promise.resolve(result) });
+  expect((await observe([ADD])).answers[0]).toMatchObject({ isAccepted, tookMs: 2, isTimedOut: false });
+});
+
+test("calls that follow the answer without a pause are waited for", async () => {
+  const { observe } = await opened({
+    "POST /a": ({ after, write }) =>
+      Promise.resolve(
+        after(0, async () => {
+          for (let n = 0; n < 20; n++) await write({ a: { n } });
+        }),
+      ),
+  });
+  expect((await observe([ADD])).effects).toHaveLength(20);
+});
+
+test("an open trial keeps what reads store apart, and undoes it too", async () => {
+  const { runner, tables } = await opened();
+  const trial = new OpenTrial(runner);
+  await trial.ask(ADD);
+  await trial.look([VISIT]);
+  expect((await trial.look([])).effects.map(({ table }) => table)).toEqual(["a"]);
+  await trial.end();
+  await trial.end();
+  expect(tables()).toEqual([]);
+});
+
+test("an open trial sees the state after each write", async () => {
+  const { runner } = await opened({
+    async "POST /a"({ write }) {
+      for (const state of ["open", "done"]) await write({ a: { id: 1, state } });
+    },
+  });
+  const steps = await new OpenTrial(runner).stepThrough(ADD, 100);
+  expect(steps.map(({ effects }) => effects.map(({ row }) => row["state"]))).toEqual([["open"], ["done"]]);
+});
+
+test("values that differ after a restart are reported as they were at first", async () => {
+  let startCount = 0;
+  const { runner, observe } = await opened({
+    "POST /b": ({ write }) => write({ b: { token: `token-of-start-${++startCount}` } }),
+    "POST /a": async ({ read, write }) => write({ a: { of: (await read("b"))[0]?.["token"] ?? null } }),
+    "GET /a": listing("a"),
+  });
+  await runner.keep(OTHER);
+  runner.requireRestart();
+  const { effects, reads } = await observe([ADD], { reads: [LIST] });
+  const row = { id: 100_001, of: "token-of-start-1" };
+  expect([startCount, effects[0]?.row, reads[0]?.body]).toEqual([2, row, { a: [row] }]);
+});
+
+test("after a crash nothing is read, and the programs restart", async () => {
+  const endings: ProgramEnding[] = [];
+  const { site, observe } = await opened({
+    ...ROUTES,
+    "POST /a": () =>
+      Promise.resolve(
+        void endings.push({ machine: "api", how: "with code 1", lastWords: "oh" } as ProgramEnding),
+      ),
+  });
+  site.endings = () => endings;
+  expect(await observe([REMEMBER, ADD], { reads: [LIST] })).toMatchObject({
+    crash: "api ended with code 1: oh",
+    reads: [],
+  });
+  expect(await observe([REMEMBER])).toMatchObject({ crash: null, answers: [{ body: { count: 1 } }] });
+});
+
+test("a system that never listens is not ready", async () => {
+  await expect(TrialRunner.open({ ...scriptedSite({}), isListening: () => false }, 0)).rejects.toThrow(
+    "api did not start listening",
+  );
+});
