@@ -87,3 +87,10 @@ test("an undo takes back the latest of equal mails", () => {
   store.undo(store.take());
   expect(mails.map(({ subject }) => subject)).toEqual(["a", "b"]);
 });
+
+test("an undo tells equal requests to two routes apart", () => {
+  const { store, send } = standIn();
+  const sent = [send(), send({ method: "PATCH" })];
+  store.undo(store.take());
+  expect(sent.map((each) => defined(each).isUndone)).toEqual([true, true]);
+});

@@ -6,11 +6,13 @@ import { repairOf, startRepairOf } from "../../../sim/services/trials/faults/adv
 import { isAcknowledged } from "../../../sim/services/trials/faults/failure-marks.ts";
 import { placesOrder } from "../../../sim/services/trials/faults/provider-calls.ts";
 import { isRedelivered, eventIdIn, passesOn } from "../../../sim/services/trials/faults/repeats.ts";
+import { credentialTables } from "../../../sim/services/trials/faults/row-roles.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { defined } from "../../support/defined.ts";
 import { added, answer, httpCall, NOW, seen, sent } from "./fault-trials.ts";
 
 const FORM = { "content-type": "application/x-www-form-urlencoded" };
+const SECRET = "kq3Zr8vLw0pXn5Ty";
 const LINK = "https://pay.example/s/1234";
 
 test.each<[string, boolean, Data, { answer?: Data; headers?: typeof FORM; path?: string; told?: Data }?]>([
@@ -123,4 +125,27 @@ test("JSON without its content type has quantities too", () => {
     return placesOrder(defined(new Variation(() => true).outcomeOf(trial).rows[0]), trial);
   }
   expect([orders({ z: 900 }), orders({ zId: 7, t: Date.parse(NOW) })]).toEqual([true, false]);
+});
+
+test.each([
+  ["a text", (ms: number) => new Date(ms).toISOString()],
+  ["seconds", (ms: number) => ms / 1000],
+  ["milliseconds", (ms: number) => ms],
+])("a row is a credential if its time, in %s, lies minutes after the request", (_, timeOf) => {
+  const calls = [{ ...httpCall("/q"), sentAt: { timeUs: 600e6, event: 0, order: 0 } }];
+  const rowAt = (table: string, seconds: number) =>
+    added(table, { t: timeOf(Date.parse(NOW) + seconds * 1000) });
+  expect([...credentialTables(seen([rowAt("y", 660), rowAt("z", 900)], { calls }))]).toEqual(["z"]);
+});
+
+test.each<[string, string, Parameters<typeof httpCall>[1], Data, boolean]>([
+  ["a cookie", "id", { headers: { cookie: SECRET } }, {}, true],
+  ["the answer", "k", {}, { t: SECRET }, true],
+  ["the answer, as the id of the row", "id", {}, { t: SECRET }, false],
+  ["the request and the answer", "k", { body: { t: SECRET } }, { t: SECRET }, false],
+  ["no message", "k", {}, {}, false],
+])("a row with a long value that is in %s", (_, field, exchange, body, isCredential) => {
+  const calls = [httpCall("/q", { from: "clients", ...exchange })];
+  const trial = seen([added("z", { id: 1, [field]: SECRET })], { calls, answers: [answer(200, body)] });
+  expect(credentialTables(trial).has("z")).toBe(isCredential);
 });

@@ -5,12 +5,12 @@ import { pointsOf } from "../../../sim/services/trials/faults/points.ts";
 import { added, call, seen } from "./race-data.ts";
 import { scriptedSite } from "./scripted-site.ts";
 
-/** `r t` reads the table t, and `w t` writes it. `answer` is when the client is answered. Default: at the end. */
+/** `r t` reads the table t, and `w t` writes it. A third word is `worker`, or another machine. The client gets its `answer` at the end, or there. */
 function faultsOf(...steps: string[]): string[] {
   const request = call("A#1", "POST /a", { from: "clients", protocol: "http" });
   let transaction: string | null = null;
   const calls = (steps.includes("answer") ? steps : [...steps, "answer"]).flatMap((step): LiveCall[] => {
-    const [verb, table = ""] = step.split(" ");
+    const [verb, table = "", other] = step.split(" ");
     const made = call("A#1", step, {
       reads: verb === "r" ? [table] : [],
       writes: verb === "w" ? [table] : [],
@@ -22,6 +22,8 @@ function faultsOf(...steps: string[]): string[] {
     if (verb === "begin") transaction = "1";
     if (verb === "begin" || verb === "commit")
       made.request = { ...made.request, edge: verb === "begin" ? "begin" : "end" };
+    if (other !== undefined)
+      return [{ ...made, ...(other === "worker" ? { activity: other } : { to: other }) }];
     const own = { ...made, transaction };
     if (verb === "commit") transaction = null;
     return [own];
@@ -64,4 +66,15 @@ test("work after the answer counts if it makes an effect, and the process may en
     "response #0: kill sigterm",
     `late db w a #0: error ${DURABLE}`,
   ]);
+});
+
+test.each([
+  [["begin", "w a", "r a worker", "commit"], true],
+  [["begin", "w a", "w q out", "commit", "r a worker"], true],
+  [["begin", "w a", "commit", "w q out", "r a worker"], false],
+  [["w q out", "begin", "w a", "commit", "r a worker"], false],
+  [["begin", "w a", "r b worker", "commit"], false],
+  [["begin", "w a", "r a worker", "commit", "r a worker"], false],
+])("in %j a worker may come before the commit: %s", (steps, isEarly) => {
+  expect(faultsOf(...steps).some((point) => point.includes("slow-worker"))).toBe(isEarly);
 });

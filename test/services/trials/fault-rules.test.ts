@@ -58,6 +58,28 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
     null,
     { whole: [a], left: [], status: 0, isAcknowledged: false, retry: [[a], 200] },
   ],
+  [
+    "a retry with a key adds a row that no read shows",
+    "leftover",
+    { whole: [a, b], left: [a], retry: [[a, a2, b], 200], identity: "key" },
+  ],
+  [
+    "events in the wrong order are not judged as a lost write",
+    "older-event-unseen",
+    { whole: [a], left: [], ...REPEAT, isReordered: true },
+  ],
+  [
+    "a write to a table that must be exact has no answer, and the failure is noted",
+    null,
+    {
+      whole: [inState("zig")],
+      left: [inState("zag")],
+      ...OK,
+      fault: "lost-answer",
+      critical: ["a"],
+      more: { calls: [{ ...httpCall("/p", { fate: "lost" }), to: "db" }] },
+    },
+  ],
   ["reads fail", "reads-fail", { whole: [a], left: [a], isUnreadable: true }],
   ["reads fail beside a leftover", "reads-fail", { whole: [a, b], left: [a], ...OK, isUnreadable: true }],
   ["an error follows the whole effect", null, { whole: [a, b], left: [a, b], shown: ["a"] }],

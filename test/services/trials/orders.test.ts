@@ -267,6 +267,11 @@ describe("pairs", () => {
     ]);
   });
 
+  test("a read that stores meets only itself", async () => {
+    const caching = operation("a", ["r t", "w cache"], { isRead: true });
+    expect(await namesOf([caching], ["resource=1"])).toEqual(["a + a"]);
+  });
+
   test("two users are private unless they name one resource", async () => {
     const pairs = await pairsOf([edit], ["user=2,owner=2,values=1,amount=2", "user=2,owner=2", "user=2"], 2);
     expect(pairs.map(({ requests, isPrivate }) => [requests[1], isPrivate])).toEqual([

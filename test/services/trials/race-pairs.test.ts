@@ -111,6 +111,16 @@ test("damage that is gone after a while is right", async () => {
   expect(await tried({ inTurn: counts, race })).toEqual({ orderCount: 2, hasHealed: true, suspect: null });
 });
 
+test("a search nominates a suspect without a run from boot", async () => {
+  const race: Script["race"] = (_, { isFromBoot }) => (isFromBoot ? null : stored(1, 1));
+  expect(Object.keys(await tried({ inTurn: counts, race }, false)).sort()).toEqual([
+    "cause",
+    "orderCount",
+    "suspect",
+    "suspicion",
+  ]);
+});
+
 test("a suspect of a search is listed unless its own plan fails, or sees it heal", async () => {
   const { suspicion = "" } = await tried({ inTurn: counts, race: () => stored(1, 1) }, false);
   expect(suspicion).toContain("lost-update");

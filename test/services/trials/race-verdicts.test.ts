@@ -153,6 +153,7 @@ test.each<[string, Observation, Case]>([
     { orders: [seen([204, 404], [noFolder])] },
   ],
   ["a rate limit has answered", seen([200, 429], []), counts],
+  ["a rate limit has answered after some of its work", seen([200, 429], [label(1)]), counts],
 ])("a race is sound if %s", (_, race, given) => {
   expect(verdictOn(race, given)).toBeNull();
 });

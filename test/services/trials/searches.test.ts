@@ -1,5 +1,6 @@
 /** Both searches from the survey to the findings, on scripted services. */
 import { describe, expect, test } from "vitest";
+import type { RequestSource } from "../../../sim/services/workloads/request-source.ts";
 import { defined } from "../../support/defined.ts";
 import { catalogOf, type Handling, listing, type Routes, search, SETUP, sourceOf } from "./scripted-site.ts";
 
@@ -154,6 +155,38 @@ describe("partial failures", () => {
       expect(rules).toEqual(expected);
     },
   );
+
+  test("what a request creates is read by its own id", async () => {
+    const routes = { "GET /a": listing("a"), a: defined(inTwoSteps["POST /a"]) };
+    const source: RequestSource = {
+      ...sourceOf(routes),
+      async prepare(keep) {
+        await keep({ f: "a", key: "k1", input: null });
+        return 1;
+      },
+      request: (f) => ({ f, key: "k1", input: { path: f === "GET /a" ? "{{a-1/body/id}}" : null } }),
+    };
+    const { operations, pairs } = await catalogOf("partial-failures", routes, { source });
+    const reads = operations.filter(({ id }) => defined(pairs[0]).pair.reads.includes(id));
+    expect(reads.map(({ input }) => input)).toEqual([
+      { path: "{{a-1/body/id}}" },
+      { path: "{{trial/body/id}}" },
+    ]);
+  });
+
+  test.each([
+    [true, "leftover"],
+    [false, "rest-never-comes"],
+  ])("if the service does without a second write (%s), a kill before it is %s", async (isOptional, rule) => {
+    const { findings } = await search("partial-failures", {
+      async "POST /a"({ read, write, body }) {
+        if ((await read("a")).length > 0) return 409;
+        await write({ a: body });
+        return write({ b: body }).catch(() => (isOptional ? 200 : 500));
+      },
+    });
+    expect(defined(findings.at(-1)).rule).toBe(rule);
+  });
 
   test("a read that each request makes gets faults in two of them", async () => {
     const guarded =

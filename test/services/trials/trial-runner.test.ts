@@ -122,6 +122,17 @@ test("an open trial keeps what reads store apart, and undoes it too", async () =
   expect(tables()).toEqual([]);
 });
 
+test("a key of Redis that a read fills is the read's, though its pattern is no name of a call", async () => {
+  const { site, runner } = await opened();
+  site.calls.listen((call) => {
+    if (call.to === "db")
+      call.request = { ...call.request, protocol: "redis", access: { reads: [], writes: ["visits:7"] } };
+  });
+  const trial = new OpenTrial(runner);
+  await trial.look([VISIT]);
+  expect((await trial.look([])).effects).toEqual([]);
+});
+
 test("an open trial sees the state after each write", async () => {
   const { runner } = await opened({
     async "POST /a"({ write }) {
