@@ -63,7 +63,8 @@ export function scriptedSite(routes: Routes): Site & { readonly stored: () => Ef
   function kill(): void {
     timers = [];
     memory.clear();
-    for (const sent of open) sent.ended = { answer: { result: "unknown", error: "ECONNRESET" }, atUs: nowUs };
+    for (const sent of open)
+      sent.ended = { answer: { result: "indeterminate", output: null, error: "ECONNRESET" }, atUs: nowUs };
     open.clear();
   }
 
@@ -75,7 +76,12 @@ export function scriptedSite(routes: Routes): Site & { readonly stored: () => Ef
     return message.effect;
   }
 
-  async function exchange<T>(activity: string, to: string, request: object, work: () => T): Promise<T> {
+  async function exchange<T>(
+    activity: string,
+    to: string,
+    request: object,
+    work: () => T | Promise<T>,
+  ): Promise<T> {
     const call = {
       activity,
       from: to === "api" ? "clients" : "api",
@@ -153,7 +159,7 @@ export function scriptedSite(routes: Routes): Site & { readonly stored: () => Ef
       const answered = until(nowUs).then(() => exchange(id, "api", http(f, body, key), handle));
       void answered.then((result) => {
         const output = typeof result === "number" ? { status: result } : { status: 200, body: result ?? {} };
-        sent.ended = { answer: { result: "ok", output }, atUs: nowUs };
+        sent.ended = { answer: { result: "ok", output, error: null }, atUs: nowUs };
         open.delete(sent);
       });
       return sent;
