@@ -46,6 +46,8 @@ export const isWriteKind = (kind: string): boolean =>
     ? !SIGN_IN.test(kind) && !isPostedRead(kind)
     : !/^(?:GET|HEAD) /.test(kind) || WRITING_GET.test(kind);
 
+export const isSignUpKind = (kind: string): boolean => kind.startsWith("POST ") && SIGN_UP.test(kind);
+
 /** It is a write only in a service that has no other, since it would hide that all others are refused. */
 export const isSignUp = ({ purpose, call }: ClientRequest): boolean =>
   purpose === "sign-in" && SIGN_UP.test(call.request.kind);

@@ -1,5 +1,5 @@
 /** How many of a service's writing operations work, and why the others do not. Signing in is not counted. */
-import { isWriteKind } from "./requests.ts";
+import { isSignUpKind, isWriteKind } from "./requests.ts";
 import type { Outcome } from "../../workloads/generated-workload.ts";
 
 /** The first that fits a status. */
@@ -31,7 +31,10 @@ export interface Writes {
 }
 
 export function writesOf(outcomes: readonly Outcome[]): Writes {
-  const writes = outcomes.filter(({ label, isWrite }) => isWrite ?? isWriteKind(label));
+  const usual = outcomes.filter(({ label, isWrite }) => isWrite ?? isWriteKind(label));
+  // Where all others are left out, the sign-up hides no refusal, and is what a search can try.
+  const isLeftOut = usual.length > 0 && usual.every(({ isExcluded }) => isExcluded === true);
+  const writes = outcomes.filter((each) => usual.includes(each) || (isLeftOut && isSignUpKind(each.label)));
   const causeOf = ({ refusal, isExcluded, isWithoutEffect }: Outcome): Cause | undefined => {
     if (isExcluded === true) return "excluded";
     if (isWithoutEffect === true) return "no-effect";
