@@ -4,9 +4,9 @@
  * hash does not cover them.
  */
 
-/** `tcp` stands for bytes that no decoder knows, and for a connection that could not be made. */
+/** `tcp` stands for bytes that no decoder knows, and for a connection that could not be made. `disk` is a write to a file or to SQLite, which only the search for partial failures sees. */
 export type CallProtocol =
-  "http" | "http2" | "grpc" | "websocket" | "postgres" | "redis" | "mysql" | "mongodb" | "tcp";
+  "http" | "http2" | "grpc" | "websocket" | "postgres" | "redis" | "mysql" | "mongodb" | "tcp" | "disk";
 
 /**
  * What came of a call, for its caller. `receivedAt` and `answeredAt` tell how far it got.

@@ -41,6 +41,8 @@ export interface Injection {
   readonly machine: string;
   readonly message: Outgoing | undefined;
   readonly untilUs: number;
+  /** It begins in the middle of the present event, as a crash between two blocking writes must. */
+  readonly isAtOnce?: boolean;
 }
 
 export type StepListener = (machine: string, verb: StepVerb, name: string, message?: Outgoing) => void;

@@ -6,10 +6,12 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import { hiddenOf } from "../nodejs/internals.ts";
-import { setWiretap, type WaitKind } from "../nodejs/net/wiretap.ts";
+import { type DiskWrite, setWiretap, type WaitKind } from "../nodejs/net/wiretap.ts";
+import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import { replaceProperty } from "../nodejs/replacement.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import type { StepListener } from "../../engine/world/moments.ts";
+import { tellOfDiskCall } from "./disk-call.ts";
 import { finishCalls, type LiveCall } from "./live-call.ts";
 import { LostWrites } from "./lost-writes.ts";
 import { Origins } from "./origins.ts";
@@ -39,6 +41,8 @@ export interface CallTap {
   listen(listener: CallListener): () => void;
   /** Hears of what programs wait for without a connection. @returns ends it */
   listenToWaits(listener: WaitListener): () => void;
+  /** Hears of each write to a file or to SQLite before it is done, as a call that `all` lacks. @returns ends it */
+  listenToDisks(listener: CallListener): () => void;
   /** Finds source lines for a while, in a recording without a sink. */
   readonly traceSources: (isOn: boolean) => void;
   /** The last event has reported that a program died of this error. */
@@ -162,7 +166,13 @@ export function recordCalls(
   traceSources(false);
   if (needsContent) onRequest.install();
   const waitListeners = new Set<WaitListener>();
+  const diskListeners = new Set<CallListener>();
+  const tellOfWrite = (instance: ProgramInstance, write: DiskWrite): boolean =>
+    tellOfDiskCall(diskListeners, instance, write, recording);
   setWiretap({
+    get writes() {
+      return diskListeners.size === 0 ? null : tellOfWrite;
+    },
     waits(instance, kind) {
       let holdMs = 0;
       for (const listener of waitListeners) holdMs += listener(instance.machine.id, kernel.cause.label, kind);
@@ -199,6 +209,10 @@ export function recordCalls(
     listenToWaits(listener) {
       waitListeners.add(listener);
       return () => void waitListeners.delete(listener);
+    },
+    listenToDisks(listener) {
+      diskListeners.add(listener);
+      return () => void diskListeners.delete(listener);
     },
     traceSources,
     died(error, text) {

@@ -12,11 +12,13 @@ export function carryOut(simulation: Simulation, fault: AimedFault, injection: I
   const actions = victims.map((machine) => inject(simulation, fault.effect, { ...injection, machine }));
   const cause = backgroundCause(`fault/aimed/${fault.effect}/${fault.target}`);
   const traced = { ...fault, machine: fault.on === "receiver" ? victims[0] : injection.machine };
-  kernel.schedule(kernel.nowUs, NEXT, WORLD_LANE, cause, () => {
+  function begin(): void {
     kernel.trace("fault.start", null, traced);
     observed.behaviour.faultStarted(fault.kind);
     for (const { start } of actions) start?.();
-  });
+  }
+  if (injection.isAtOnce === true) begin();
+  else kernel.schedule(kernel.nowUs, NEXT, WORLD_LANE, cause, begin);
   kernel.schedule(
     ["lose", "fail", "deadlock"].includes(fault.effect) ? kernel.nowUs : injection.untilUs,
     cause.hash,

@@ -3,12 +3,13 @@
  * works on files in other threads; here it is done at once, and the callback runs in the next turn.
  */
 import fs from "node:fs";
+import { resolve } from "node:path/posix";
 import { promisify } from "node:util";
 import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import { changedModule } from "../changed-module.ts";
 import { type ProgramInstance, nextTurn } from "../program-instance.ts";
 import { refusal } from "../unsimulated-error.ts";
-import type { WaitKind } from "../net/wiretap.ts";
+import { activeWiretap, type WaitKind } from "../net/wiretap.ts";
 import { afterHold } from "../work/held-work.ts";
 import { isProcessBlocked } from "../workers/atomics.ts";
 import { optionsOf, pathOf } from "./arguments.ts";
@@ -16,6 +17,7 @@ import { type ByteOptions, createByteFunctions, type StandardStreams } from "./b
 import { checkArguments, refuseMissingCallback } from "./checks.ts";
 import { createCopying } from "./copying.ts";
 import { createEntryFunctions } from "./entry-functions.ts";
+import { fileError, type FileProblem } from "./file-error.ts";
 import { FileHandle } from "./file-handle.ts";
 import { createNameFunctions } from "./name-functions.ts";
 import { createOpenFiles } from "./open-files.ts";
@@ -35,6 +37,18 @@ type Ask = (args: readonly unknown[], callback: Callback) => void;
 /** Whoever reads into bytes, or writes them, gets these back too. */
 const WITH_BYTES: ReadonlySet<string> = new Set(["read", "readv", "write", "writev"]);
 
+/** The writes at which a trial can put a fault, each with its system call and its error. */
+const STEPS: Readonly<Record<string, readonly [string, FileProblem]>> = {
+  open: ["open", "ENOSPC"],
+  writeFile: ["open", "ENOSPC"],
+  appendFile: ["open", "ENOSPC"],
+  copyFile: ["copyfile", "ENOSPC"],
+  truncate: ["ftruncate", "EIO"],
+  rename: ["rename", "EIO"],
+  unlink: ["unlink", "EIO"],
+  rm: ["unlink", "EIO"],
+};
+
 /** What Node calls each question to the disk. */
 const REQUEST = "FSReqCallback";
 
@@ -51,6 +65,21 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     const list = (): unknown => now["readdir"]?.(path, { withFileTypes: true, recursive });
     return new OpenFolder(String(path), list, later);
   };
+
+  for (const [name, [syscall, problem]] of Object.entries(STEPS)) {
+    const work = now[name] as Work;
+    now[name] = (...args) => {
+      const writes = activeWiretap()?.writes;
+      if (writes && typeof args[0] !== "number" && waitKindOf(name, args) === "file write") {
+        const given = args.slice(0, name === "rename" || name === "copyFile" ? 2 : 1).map(pathOf);
+        const paths = given.slice(name === "copyFile" ? 1 : 0).map((path) => resolve(instance.folder, path));
+        const fails = writes(instance, { verb: name, paths });
+        if (instance.isOver) throw new MachineStopped(`${instance.machine.id} is down`);
+        if (fails) throw fileError(problem, syscall, ...given);
+      }
+      return work(...args);
+    };
+  }
 
   /** A power cut in a blocking sync unwinds the program's stack. Its `catch` and `finally` blocks must not reach the disk. */
   const isCutOff = (): boolean => instance.isOver && walk.tree.isStrict;
@@ -74,6 +103,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
       step("file write", () => {
         const signal = signalOf(args);
         const { value, error } = signal?.aborted === true ? { error: null } : attempt(work, args);
+        if (isCutOff()) return;
         const finish = (): void => {
           if (signal?.aborted === true) callback(abortError(signal));
           else if (error !== null) callback(error);
@@ -164,10 +194,10 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
   const asPromise = ([name, ask]: readonly [string, Ask]): [string, Later] => [
     name,
     (...args) =>
-      new Promise((resolve, reject) => {
+      new Promise((fulfil, reject) => {
         checkArguments(name, args);
         ask(args, (error, value) => {
-          if (error === null) resolve(value);
+          if (error === null) fulfil(value);
           else reject(error);
         });
       }),

@@ -35,7 +35,17 @@ export interface SocketTap {
 /** What a program waits for without a connection. `thread` is work on the thread pool, such as hashing a password. */
 export type WaitKind = "file read" | "file write" | "sqlite" | "thread" | "timer";
 
+/** A change to the disk of a program's machine. */
+export interface DiskWrite {
+  /** A function of `node:fs`, or `transaction` for SQLite. */
+  readonly verb: string;
+  /** Absolute. A rename has its source first. */
+  readonly paths: readonly string[];
+}
+
 interface Wiretap {
+  /** Null while nobody listens. A trial may kill the program in it. @returns whether the write is to fail */
+  readonly writes: ((instance: ProgramInstance, write: DiskWrite) => boolean) | null;
   /** A program begins to wait. @returns how many milliseconds longer that takes */
   waits(instance: ProgramInstance, kind: WaitKind): number;
   socket(instance: ProgramInstance, handle: TappedHandle): SocketTap;

@@ -22,6 +22,11 @@ export class FileLocks {
     return [...this.all].some(({ level }) => level >= RESERVED);
   }
 
+  /** It is in a transaction that may write. The first slot of the index is the lock for that. */
+  get isWriter(): boolean {
+    return this.index === null ? this.level >= RESERVED : (this.exclusiveSlots & 1) !== 0;
+  }
+
   /** @returns whether it got the lock */
   lock(level: number): boolean {
     if (level <= this.level) return true;

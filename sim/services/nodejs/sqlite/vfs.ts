@@ -5,6 +5,7 @@
 import type crypto from "node:crypto";
 import type fs from "node:fs";
 import { dirname, resolve } from "node:path/posix";
+import { activeWiretap } from "../net/wiretap.ts";
 import { type ProgramInstance, rootOf } from "../program-instance.ts";
 import { createAtomics } from "../workers/atomics.ts";
 import { FileLocks } from "./locks.ts";
@@ -24,6 +25,7 @@ type Operations<Subject> = Readonly<
 
 interface OpenFile {
   readonly instance: ProgramInstance;
+  readonly path: string;
   readonly fd: number;
   readonly locks: FileLocks;
   /** The folder of a new journal, which is synced with its first sync. */
@@ -120,8 +122,25 @@ export function createVfs(): Vfs {
     holders.set(rootOf(instance), ofMachine);
     const locks = new FileLocks((ofMachine[fstatSync(fd).ino] ??= new Set()));
     const unsyncedFolder = has(OPEN.create) && has(OPEN.journals) ? dirname(path) : null;
-    files.set(++count, { instance, fd, locks, unsyncedFolder });
+    files.set(++count, { instance, path, fd, locks, unsyncedFolder });
     return count;
+  }
+
+  /** The databases whose open transaction has written, to them or to their journals. */
+  const written = new WeakSet<OpenFile>();
+
+  /** A trial can put a fault at the first write of a transaction. @returns whether that fails */
+  function failsInTrial(file: OpenFile, name: string): boolean {
+    if (!file.locks.isWriter) written.delete(file);
+    const writes = activeWiretap()?.writes;
+    if (name !== "write" || !writes) return false;
+    const { instance } = file;
+    const database = [...files.values()].find(
+      (each) => each.instance === instance && each.locks.isWriter && file.path.startsWith(each.path),
+    );
+    if (database === undefined || written.has(database)) return false;
+    written.add(database);
+    return writes(instance, { verb: "transaction", paths: [database.path] }) || instance.isOver;
   }
 
   return {
@@ -133,6 +152,7 @@ export function createVfs(): Vfs {
       if (instance?.isOver !== false) return IOERR;
       try {
         if (name === "open") return open(instance, pathIn(bytes) || "/tmp/sqlite-temporary", a);
+        if (file !== undefined && failsInTrial(file, name)) return FULL;
         return (file ? ON_FILE[name]?.(file, a, b, bytes) : ON_MACHINE[name]?.(instance, a, b, bytes)) ?? 0;
       } catch (error) {
         if (name === "open") return CANTOPEN;

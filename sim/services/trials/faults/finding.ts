@@ -39,6 +39,7 @@ const FAULT_TEXTS: Readonly<Record<Fault, (call: string) => string>> = {
   "slow-worker": (call) => `${call} comes after the commit`,
   "slow-commit": (call) => `${call} is slow`,
   kill: (call) => `the process is killed after ${call}`,
+  "kill-before": (call) => `the process is killed before ${call}`,
   sigterm: (call) => `the process gets SIGTERM at ${call}`,
   "webhook-twice": (call) => `the webhook ${call} is delivered twice`,
   "webhook-late": (call) => `the webhook ${call} comes after the next one`,
@@ -54,6 +55,7 @@ const MARKS: Readonly<Record<Fault, string>> = {
   "slow-worker": "slow",
   "slow-commit": "slow",
   kill: "then killed",
+  "kill-before": "killed before",
   sigterm: "SIGTERM",
   "webhook-twice": "twice",
   "webhook-late": "late",
@@ -87,6 +89,8 @@ function callText({ from, to, request }: Pick<LiveCall, "from" | "to" | "request
   const { kind, protocol, access } = request;
   if (from === CLIENTS) return "the response";
   if (protocol === "tcp" && isMail({ request })) return "the mail";
+  if (protocol === "disk")
+    return `the ${shortened(request.summary.replace(" ", kind.startsWith("transaction") ? " in " : " of "), LENGTH_MAX.call)}`;
   if (protocol !== "postgres" && protocol !== "mysql")
     return protocol.startsWith("http")
       ? `${shortened(kind, LENGTH_MAX.call)} to ${to}`

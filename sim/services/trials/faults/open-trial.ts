@@ -5,7 +5,7 @@ import { type Effect, netOf } from "../../effects/effect.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 import { type Answer, hasHung, inSequence, type Observation } from "../observation.ts";
-import { isWrite, writesTo } from "./points.ts";
+import { isOfJournal, isWrite, writesTo } from "./points.ts";
 
 /** In references: the latest accepted request of the trial. So a read can ask for what that has created. */
 export const LATEST = "trial";
@@ -19,6 +19,9 @@ export class OpenTrial {
   private readonly answers: Answer[] = [];
   private effects: Effect[] = [];
   private readonly effectsOfReads: Effect[] = [];
+  private readonly diskCalls: LiveCall[] = [];
+  private readonly operations = new Set<string>();
+  private readonly stopListening: () => void;
   private hasEnded = false;
 
   /** Call `enter` of the runner first. */
@@ -27,12 +30,17 @@ export class OpenTrial {
     this.fromUs = runner.site.nowUs();
     this.endingCount = runner.site.endings().length;
     runner.requester.outputs.delete(LATEST);
+    this.stopListening = runner.site.calls.listenToDisks((call) => {
+      const isOwn = this.operations.has(call.activity) && runner.site.roleOf(call.from) === "program";
+      if (isOwn && !isOfJournal(call)) this.diskCalls.push(call);
+    });
   }
 
   /** Returns as soon as it is answered. @param onSent gets the id of the operation before anything has happened */
   async ask(request: PlanOperation, onSent?: (operation: string) => void): Promise<Answer> {
     const { requester } = this.runner;
     const open = requester.send(request, this.answers.length === 0 ? "A" : "B", 0);
+    this.operations.add(open.operation);
     onSent?.(open.operation);
     const answer = await requester.answerTo(open);
     if (answer.isAccepted) requester.outputs.set(LATEST, answer.output);
@@ -89,6 +97,8 @@ export class OpenTrial {
   async look(reads: readonly PlanOperation[]): Promise<Observation> {
     const { runner, answers, crash } = this;
     const calls = runner.requester.callsSince(this.fromUs);
+    for (const call of this.diskCalls)
+      calls.splice(calls.findLastIndex(({ sentAt }) => sentAt.order < call.sentAt.order) + 1, 0, call);
     this.effects = netOf([...this.effects, ...(await runner.effects.take())]);
     const isKnown = ({ input }: PlanOperation): boolean =>
       runner.requester.outputs.has(LATEST) || !referencesIn(input).includes(LATEST);
@@ -125,6 +135,7 @@ export class OpenTrial {
   async end(): Promise<void> {
     if (this.hasEnded) return;
     this.hasEnded = true;
+    this.stopListening();
     const { runner } = this;
     const effects = [...this.effects, ...this.effectsOfReads, ...(await runner.effects.take())];
     if (this.crash !== null || this.answers.some(hasHung) || !(await runner.effects.undo(effects)))

@@ -2,7 +2,9 @@
 import type { CallPoint, TrialFault } from "../../../engine/contract/trials.ts";
 import type { Effect } from "../../../engine/world/faults/aimed.ts";
 import { isBlocking } from "../../calls/checks/checked-run.ts";
+import type { CallListener } from "../../calls/connection.ts";
 import { canFail, isEdge, type LiveCall } from "../../calls/live-call.ts";
+import { renamed } from "../aliases.ts";
 import type { Answer, Observation } from "../observation.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import type { Site } from "../site.ts";
@@ -24,6 +26,8 @@ export const FAULTS = {
   "slow-commit": { column: "read", effect: "delay", hitsAnswer: false, lastsMs: 1200 },
   "slow-worker": { column: "slow", effect: "delay", hitsAnswer: false, lastsMs: 1200 },
   kill: { column: "kill", effect: "crash", hitsAnswer: true, lastsMs: 100 },
+  /** Nothing answers a write to the disk, so the kill after it comes at the next step. */
+  "kill-before": { column: "kill", effect: "crash", hitsAnswer: false, lastsMs: 100 },
   /** Docker kills after 10 s. */
   sigterm: { column: "SIGTERM", effect: "terminate", hitsAnswer: true, lastsMs: 10_000 },
   "webhook-twice": { column: "redelivery", effect: "repeat", hitsAnswer: false, lastsMs: 3000 },
@@ -32,7 +36,7 @@ export const FAULTS = {
 
 export type Fault = keyof typeof FAULTS;
 
-export const endsProcess = (fault: Fault): boolean => fault === "kill" || fault === "sigterm";
+export const endsProcess = (fault: Fault): boolean => ["kill", "kill-before", "sigterm"].includes(fault);
 
 /** The others only change the order or the number of deliveries. */
 export const breaksSomething = (fault: Fault | null): boolean =>
@@ -51,12 +55,21 @@ export const RESPONSE = "response";
 const NAME_LENGTH_MAX = 200;
 /** A loop makes the same call many times. */
 const REPEATS_MAX = 2;
+/** Writes to one folder or one SQLite database have one name. */
+const DISK_REPEATS_MAX = 8;
 export const NO_CHANGE = /^(?:nil|no rows|(?:INSERT|UPDATE|DELETE) 0|OK, 0 affected)$|"n":0\b|"value":null/;
 
 const isCommit = ({ request }: LiveCall): boolean => /(?:^|; ?)(?:commit|end|exec)/i.test(request.kind);
 /** SMTP has no decoder. This command stands for the mail, and the 250 after the 354 for its acceptance. */
 export const isMail = ({ request }: { readonly request: { readonly body?: string | undefined } }): boolean =>
   request.body?.startsWith("MAIL FROM:") === true;
+
+const isOnDisk = ({ request }: LiveCall): boolean => request.protocol === "disk";
+const isOfSqlite = (call: LiveCall): boolean =>
+  isOnDisk(call) && call.request.kind.startsWith("transaction ");
+/** SQLite's own use of its files. */
+export const isOfJournal = (call: LiveCall): boolean =>
+  isOnDisk(call) && /-(?:journal|wal|shm)$/.test(call.request.summary);
 
 /** The table of an effect may have its schema or database before it, and a route its method. */
 export function writesTo({ access }: Pick<LiveCall["request"], "access">, table: string): boolean {
@@ -135,9 +148,32 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
       .map(({ request }) => request.kind),
   );
 
+  /** The table of a file is its folder. */
+  function changesStored(call: LiveCall): boolean {
+    const paths = renamed(call.request.access?.writes ?? [], seen.aliases);
+    const isWritten = (name: string): boolean =>
+      paths.some((path) => path === name || path.endsWith(`/${name}`));
+    return effects.some(
+      ({ machine, table, row }) =>
+        machine === call.from &&
+        !isIgnored(table) &&
+        (table.endsWith("/") ? isWritten(row["path"] as string) : isOfSqlite(call)),
+    );
+  }
+  const isRename = ({ request }: LiveCall): boolean => request.kind.startsWith("rename in ");
+  /** It writes a file that a rename then puts in place. */
+  const isDraft = (call: LiveCall): boolean =>
+    calls.some(
+      (each) =>
+        isRename(each) &&
+        each.request.access?.writes[0] === call.request.access?.writes[0] &&
+        changesStored(each),
+    );
+
   /** Later work belongs to the request if it makes one of its effects. */
   function isOfRequest(call: LiveCall): boolean {
     const { writes = [] } = call.request.access ?? {};
+    if (isOnDisk(call)) return changesStored(call) || isDraft(call);
     if (!isLate(call) || call === early) return true;
     if (isEdge(call))
       return calls.some(
@@ -159,9 +195,12 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
     const nth = named
       .slice(0, index)
       .filter((each) => each.name === name && (isLate(call) || each.call.activity === operation)).length;
-    const isDurable =
-      site.roleOf(call.from) === "program" && (isEdge(call) || (isWrite(call) && call.transaction === null));
-    return nth < (isWrite(call) ? REPEATS_MAX : 1) || isCommitPoint({ name })
+    const isDurable = isOnDisk(call)
+      ? changesStored(call)
+      : site.roleOf(call.from) === "program" &&
+        (isEdge(call) || (isWrite(call) && call.transaction === null));
+    return nth < (isOnDisk(call) ? DISK_REPEATS_MAX : isWrite(call) ? REPEATS_MAX : 1) ||
+      isCommitPoint({ name })
       ? [{ at: { name, nth, isLate: isLate(call) }, call, isDurable }]
       : [];
   });
@@ -179,6 +218,14 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
       const hasNext = later.some((each) => each.call.from === call.from);
       return hasNext ? ["webhook-twice", "webhook-late"] : ["webhook-twice"];
     }
+    const previous = earlier.at(-1);
+    const isBetweenWrites =
+      previous?.isDurable === true &&
+      isOnDisk(previous.call) &&
+      (isDurable || later.some((each) => each.isDurable));
+    const kills: Fault[] = isBetweenWrites ? ["kill-before"] : [];
+    // A rename needs no room on the disk.
+    if (isOnDisk(call)) return isRename(call) ? kills : ["error", ...kills];
     const isOfTransaction = (each: (typeof found)[number]): boolean =>
       call.transaction !== null && each.call.transaction === call.transaction && isWrite(each.call);
     const canBeRefused =
@@ -199,9 +246,9 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
       ["slow", isDurable],
       ["slow-commit", isDurable && site.roleOf(call.to) === "store" && isNotAwaited(call)],
       ["kill", isDurable],
-      ["sigterm", isDurable && !earlier.some((each) => each.isDurable)],
+      ["sigterm", isDurable && !earlier.some((each) => each.isDurable && !isOnDisk(each.call))],
     ];
-    return rules.filter(([, applies]) => applies).map(([fault]) => fault);
+    return [...rules.filter(([, applies]) => applies).map(([fault]) => fault), ...kills];
   }
 
   const points: Point[] = found.map((each, index) => ({ ...each, faults: faultsAt(each, index) }));
@@ -237,9 +284,11 @@ export function arm(
   let hasMailBegun = false;
   let target: LiveCall | undefined;
   let hit: ArmedFault["hit"] = null;
-  const disarm = site.calls.listen((call, isAnswer, message) => {
+  const listener: CallListener = (call, isAnswer, message) => {
+    if (isOfJournal(call)) return;
     if (target === undefined && !isAnswer) {
-      const counts = (isLate || call.activity === operation) && nameOf(site, call, earlier) === name;
+      const counts =
+        ((isLate && !isOnDisk(call)) || call.activity === operation) && nameOf(site, call, earlier) === name;
       if (counts && count++ === nth) target = call;
       if (call.transaction !== null) earlier.push(call);
     }
@@ -254,16 +303,19 @@ export function arm(
     if ((effect === "repeat" && message?.repeat === undefined) || message === undefined) return;
     const untilUs = site.nowUs() + lastsMs * 1000;
     hit = { call: target, untilUs };
+    if (fault === "kill-before") message.lose();
     site.driver.inject(effect, name, {
       machine: name === RESPONSE ? target.to : target.from,
       message,
       untilUs,
+      isAtOnce: isOnDisk(target),
     });
-  });
+  };
+  const stops = [site.calls.listen(listener), site.calls.listenToDisks(listener)];
   return {
     get hit() {
       return hit;
     },
-    disarm,
+    disarm: () => stops.forEach((stop) => stop()),
   };
 }

@@ -1,0 +1,48 @@
+/** Shows a write to a file or to SQLite as a call of a machine to itself, so that trials aim at it as at any other. */
+import { dirname, relative } from "node:path/posix";
+import type { DiskWrite } from "../nodejs/net/wiretap.ts";
+import type { ProgramInstance } from "../nodejs/program-instance.ts";
+import type { CallListener } from "./connection.ts";
+import type { LiveCall } from "./live-call.ts";
+import type { Recording } from "./tapped-socket.ts";
+
+/** @returns whether a listener makes it fail */
+export function tellOfDiskCall(
+  listeners: ReadonlySet<CallListener>,
+  instance: ProgramInstance,
+  { verb, paths }: DiskWrite,
+  { origins, now }: Recording,
+): boolean {
+  const names = paths.map((path) =>
+    path.startsWith(`${instance.folder}/`) ? relative(instance.folder, path) : path,
+  );
+  const name = names.at(-1) as string;
+  // The name of a file is often made up, and differs each time.
+  const place = verb === "transaction" ? name : `${dirname(name)}/`;
+  const at = now();
+  const call: LiveCall = {
+    ...origins.here(),
+    from: instance.machine.id,
+    to: instance.machine.id,
+    connection: -1,
+    isEncrypted: false,
+    transaction: null,
+    request: {
+      protocol: "disk",
+      kind: `${verb} in ${place.replaceAll(/[^/.]*\d[^/.]*/g, "*")}`,
+      summary: `${verb} ${names.join(" ")}`,
+      access: { reads: [], writes: paths },
+    },
+    answer: { status: "done", isError: false, summary: "done" },
+    sentAt: at,
+    receivedAt: at,
+    answeredAt: at,
+    end: { at, fate: "answered", problem: null },
+  };
+  function fail(): void {
+    call.answer = { status: "failed", isError: true, summary: "an error of the disk" };
+  }
+  for (const listener of listeners) listener(call, false, { fail, lose: fail, holdUntil() {} });
+  if (instance.isOver) call.answer = null;
+  return call.answer?.isError === true;
+}

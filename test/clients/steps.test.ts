@@ -1,0 +1,65 @@
+/** Faults and holds at steps that are no plain calls. For the package sqlite3, see `sqlite3.test.ts`. */
+import { copyFileSync, symlinkSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { expect, test } from "vitest";
+import { execute, root } from "../support/cli.ts";
+import { isFull } from "../support/depth.ts";
+import { projectOf } from "../support/user-project.ts";
+
+const { nodeBinary } = (await import(resolve(".ci/node-binary.js"))) as {
+  readonly nodeBinary: (major: string) => string;
+};
+const withSqlite3 = process.env["SQLITE3_PROJECT"];
+
+async function search(scenario: string, name: string, env: Record<string, string>, machines = "") {
+  const cwd = projectOf({
+    "api.sim.ts": `import { defineSystem, program, redis, routes } from "cache-sim/node";
+      export const system = defineSystem({
+        machines: { api: program("./${name}.mjs", { env: ${JSON.stringify(env)} }), ${machines} },
+        operations: routes({ "GET /${name}": null, "POST /${name}": {} }),
+        checks: { "all-or-none": "fail", "no-races": "fail" },
+      });`,
+  });
+  copyFileSync(join(root, `test/clients/programs/steps/${name}.mjs`), join(cwd, `${name}.mjs`));
+  const packages = env["STORE"] === "sqlite3" ? (withSqlite3 as string) : join(root, "test/clients");
+  symlinkSync(resolve(packages, "node_modules"), join(cwd, "node_modules"));
+  // The other two bindings do not run on Node.js 20.
+  const node = /^(?:node:sqlite|better)/.test(env["STORE"] ?? "") ? nodeBinary("24") : process.execPath;
+  const args = ["run", scenario, "--system", "./api.sim.ts", "--workers", "1"];
+  const { code, stdout, stderr } = await execute(node, [join(root, "bin/cache-sim.js"), ...args], { cwd });
+  return { code, text: (stdout + stderr).replaceAll(/\s+/g, " ") };
+}
+
+const WAL = "pragma journal_mode = wal";
+const STORES = [
+  ["blocking", "", "the writeFile of b.json (transfers.mjs:20)", true],
+  ["better-sqlite3", WAL, "the transaction in bank.db", true],
+  ["files", "", "the writeFile of b.json (transfers.mjs:20)", isFull],
+  ["node:sqlite", "", "the transaction in bank.db", isFull],
+  ["sqlite3", "", "the transaction in bank.db", withSqlite3 !== undefined],
+] as const;
+
+test.each(STORES.filter(([, , , runs]) => runs))(
+  "%s: an error and a kill between two writes leave a part, and one write does not",
+  async (STORE, PRAGMAS, call) => {
+    const { code, text } = await search("partial-failures", "transfers", { STORE, PRAGMAS });
+    expect(text).toContain(`When ${call}`);
+    expect(text).toContain("request error kill retry POST /transfers 1/2 ! 0/1 !");
+    expect(code).toBe(1);
+    const twin = await search("partial-failures", "transfers", { STORE, PRAGMAS, FIXED: "1" });
+    expect(twin.text).toContain("request error retry POST /transfers 1/1 1/1");
+    expect(twin.code).toBe(0);
+  },
+);
+
+test.for(["subtle", "script", "sqlite3"])(
+  "%s: another request comes in at that wait",
+  async (STORE, { skip }) => {
+    skip(STORE === "sqlite3" ? withSqlite3 === undefined : !isFull);
+    const machines = STORE === "script" ? "redis: redis()" : "";
+    const { code, text } = await search("races", "tickets", { STORE }, machines);
+    expect(text).toContain("Two POST /tickets both got 201. One after the other, the second gets 409.");
+    expect(code).toBe(1);
+    expect(await search("races", "tickets", { STORE, FIXED: "1" }, machines)).toMatchObject({ code: 0 });
+  },
+);
