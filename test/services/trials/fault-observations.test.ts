@@ -4,8 +4,9 @@ import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import { repairOf, startRepairOf } from "../../../sim/services/trials/faults/advice.ts";
 import { isAcknowledged } from "../../../sim/services/trials/faults/failure-marks.ts";
+import { CONTROL_VALUE } from "../../../sim/services/nodejs/http/header-reads.ts";
 import { placesOrder } from "../../../sim/services/trials/faults/provider-calls.ts";
-import { isRedelivered, eventIdIn, passesOn } from "../../../sim/services/trials/faults/repeats.ts";
+import { isRedelivered, eventIdIn, passesOn, usesKey } from "../../../sim/services/trials/faults/repeats.ts";
 import { credentialTables } from "../../../sim/services/trials/faults/row-roles.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { defined } from "../../support/defined.ts";
@@ -87,6 +88,18 @@ test("a key is in use if it is stored, looked up or sent on, and not because of 
     false,
     false,
   ]);
+});
+
+test("a key that is read by its name is in use, unless it is only logged; one that is stored with all headers is not", () => {
+  const all = `key-1 ${CONTROL_VALUE}`;
+  const uses = (isRead: boolean, printed: string, stored = "") =>
+    usesKey("key-1", { isRead, printed, seen: seen([added("z", { stored })]) }, () => false);
+  expect([uses(true, ""), uses(true, all), uses(true, "", all), uses(false, "", "key-1")]).toEqual(
+    Array(4).fill(true),
+  );
+  expect([uses(false, ""), uses(false, all), uses(false, "", all), uses(true, "key-1")]).toEqual(
+    Array(4).fill(false),
+  );
 });
 
 test("an event is known by its headers, its own id or its path", () => {

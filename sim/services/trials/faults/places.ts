@@ -1,7 +1,11 @@
 /** Lists the places for faults: each call of each request that changes something, each request that may come twice, and the start. */
 import type { Data } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { TrialPair } from "../../../engine/contract/trials.ts";
+import { watchHeader } from "../../nodejs/http/header-reads.ts";
+import { runningInstance } from "../../nodejs/program-instance.ts";
+import { IDEMPOTENCY_KEY } from "../../workloads/openapi/idempotency-key.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 import type { Observation } from "../observation.ts";
@@ -10,7 +14,7 @@ import { isSamePair } from "../settings.ts";
 import { type Candidate, type ListedPair, referencesOf, type Survey, type Surveyed } from "../survey.ts";
 import { LATEST, OpenTrial } from "./open-trial.ts";
 import { endsProcess, isWrite, type Point, pointsOf } from "./points.ts";
-import { isRedelivered, eventIdIn, keyIn, passesOn, sentIn } from "./repeats.ts";
+import { isRedelivered, eventIdIn, keyIn, type KeyUse, sentIn, usesKey } from "./repeats.ts";
 import { replicasIn, START } from "./replicas.ts";
 
 export interface PlaceOptions {
@@ -35,6 +39,7 @@ export async function listPlaces(
   const { site } = runner;
   const { isIgnored } = options;
   const [deliveries, calls, processes]: [ListedPair[], ListedPair[], ListedPair[]] = [[], [], []];
+  const keyUses = new Map<Surveyed, KeyUse & { readonly request: PlanOperation; readonly key: string }>();
   const readCounts = new Map<string, number>();
 
   async function observe(
@@ -84,23 +89,46 @@ export async function listPlaces(
     return { status, hasEffect: states[0] !== states[1] };
   }
 
+  /** Sends the request with a key, if it has none of its own. */
+  async function watchKey(of: Surveyed): Promise<void> {
+    const mayTakeKey = keyIn(of.seen) === undefined && sentIn(of.seen)?.kind.startsWith("P") === true;
+    const keyed = mayTakeKey ? await survey.variant(of, { hasKey: true }) : null;
+    const key = keyed === null ? undefined : keyIn(keyed.seen);
+    if (keyed === null || key === undefined) return;
+    const { request } = keyed;
+    // The setup may send keys to other routes.
+    await runner.enter(of.before);
+    let printed = "";
+    const stopListening = site.listenToOutput((text) => (printed += text));
+    const stop = watchHeader(
+      IDEMPOTENCY_KEY,
+      () => site.roleOf(runningInstance()?.machine.id ?? CLIENTS) === "program",
+    );
+    let isRead = false;
+    const seen = await observe(of, [request], of.settleMs).finally(() => (isRead = stop()));
+    stopListening();
+    keyUses.set(of, { request, key, seen, isRead, printed });
+  }
+
   /** The request with an idempotency key, if the service makes use of one. */
   async function withKey(of: Surveyed): Promise<PlanOperation | null> {
     const own = keyIn(of.seen);
     // A hand-written operation may draw a new key each time.
     if (own !== undefined) return keyIn(await observe(of, [of.request], 0)) === own ? of.request : null;
-    const keyed =
-      sentIn(of.seen)?.kind.startsWith("P") === true ? await survey.variant(of, { hasKey: true }) : null;
-    const key = keyed === null ? undefined : keyIn(keyed.seen);
-    if (keyed === null || key === undefined) return null;
-    if (passesOn(key, keyed.seen, isIgnored)) return keyed.request;
-    // It may store a hash of the key. Then a repeat ends otherwise than one without a key.
+    const keyed = keyUses.get(of);
+    if (keyed === undefined) return null;
+    // Keys in memory outlast the undoing of a trial. Then no trial with this one has an effect.
+    if (countOf(keyed.seen) === 0) return null;
+    // A dispatcher may read the header for all routes, of which only some take a key.
+    const isReadForAll = keyUses.size > 1 && [...keyUses.values()].every(({ isRead }) => isRead);
+    if (usesKey(keyed.key, { ...keyed, isRead: keyed.isRead && !isReadForAll }, isIgnored))
+      return keyed.request;
+    // It may read the key from a copy of the headers, and store its hash. Then a repeat ends otherwise than one without a key.
     const repeat = await repeatOf(of, keyed.request);
     if (repeat.hasEffect) return null;
     const plain = await repeatOf(of, of.request);
     const isUsed = plain.hasEffect || (repeat.status < 400 && plain.status >= 400);
-    // Keys in memory outlast the undoing of a trial.
-    return isUsed && countOf(await observe(of, [keyed.request], of.settleMs)) > 0 ? keyed.request : null;
+    return isUsed ? keyed.request : null;
   }
 
   async function isWebhook(of: Surveyed): Promise<boolean> {
@@ -170,7 +198,9 @@ export async function listPlaces(
     return (readCounts.get(at.name) as number) <= SAME_READS_MAX;
   }
 
-  for (const of of survey.operations.filter(({ isRead, isOnlyForRaces }) => !isRead && !isOnlyForRaces)) {
+  const writes = survey.operations.filter(({ isRead, isOnlyForRaces }) => !isRead && !isOnlyForRaces);
+  for (const of of writes) await watchKey(of);
+  for (const of of writes) {
     const isEvent = await isWebhook(of);
     const keyed = isEvent ? null : await withKey(of);
     const request = keyed ?? of.request;

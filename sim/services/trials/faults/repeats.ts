@@ -3,6 +3,7 @@ import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { Request } from "../../calls/decoder.ts";
 import { jsonOrText } from "../../effects/store.ts";
+import { CONTROL_VALUE } from "../../nodejs/http/header-reads.ts";
 import { fieldsOf, plainName } from "../../workloads/openapi/json.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
 import type { Observation } from "../observation.ts";
@@ -38,6 +39,25 @@ export function passesOn(key: string, seen: Observation, isIgnored: (table: stri
         : access?.writes.length === 0 && summary.includes(key),
     )
   );
+}
+
+/** A request with a key, as the programs have treated it. */
+export interface KeyUse {
+  readonly seen: Observation;
+  /** One has asked for the header by its name. */
+  readonly isRead: boolean;
+  readonly printed: string;
+}
+
+/** What happens to all headers alike is no use of the key. Nor is a read that only ends in a log. */
+export function usesKey(
+  key: string,
+  { seen, isRead, printed }: KeyUse,
+  isIgnored: (table: string) => boolean,
+): boolean {
+  if (passesOn(key, seen, isIgnored)) return isRead || !passesOn(CONTROL_VALUE, seen, isIgnored);
+  const logs = printed + JSON.stringify(seen.effects);
+  return isRead && logs.split(key).length <= logs.split(CONTROL_VALUE).length;
 }
 
 /** The id that its sender has given to an event, as in the envelopes of CloudEvents and Stripe. An id from a response is none. */

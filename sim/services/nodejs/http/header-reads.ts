@@ -1,0 +1,54 @@
+/**
+ * Sees whether programs ask for one header of a request by its name. Whoever copies or prints all headers reads that one too, so the
+ * request gets a second header that nobody knows, and only the reads beyond those of that one count.
+ */
+import { IncomingMessage } from "node:http";
+import { replaceMethod } from "../replacement.ts";
+
+const CONTROL_HEADER = "x-cache-sim-control";
+export const CONTROL_VALUE = "sent-to-tell-a-copy-from-a-read";
+
+/**
+ * @param name in lower case
+ * @param counts whether the code that runs now is of interest
+ * @returns ends it, and tells whether the header was read
+ */
+export function watchHeader(name: string, counts: () => boolean): () => boolean {
+  let balance = 0;
+  function note(asked: string): void {
+    if (counts()) balance += Number(asked === name) - Number(asked === CONTROL_HEADER);
+  }
+  function spyOn(headers: object, key: string, given: unknown): void {
+    let value = given;
+    Object.defineProperty(headers, key, {
+      get: () => (note(key), value),
+      set: (next: unknown) => void (value = next),
+      enumerable: true,
+      configurable: true,
+    });
+  }
+  const replacements = [
+    // Node's parser calls this before anybody gets the request.
+    replaceMethod(IncomingMessage.prototype, "_addHeaderLines", (add: (...args: unknown[]) => void) => {
+      return function addHeaderLines(this: IncomingMessage, ...args: unknown[]): void {
+        add.apply(this, args);
+        if (!counts() || !(name in this.headers) || CONTROL_HEADER in this.headers) return;
+        spyOn(this.headers, name, this.headers[name]);
+        spyOn(this.headers, CONTROL_HEADER, CONTROL_VALUE);
+        this.rawHeaders.push(CONTROL_HEADER, CONTROL_VALUE);
+      };
+    }),
+    replaceMethod(Headers.prototype, "get", (get: Headers["get"]) => {
+      return function watched(this: Headers, asked: string): string | null {
+        const value = get.call(this, asked);
+        if (value !== null) note(String(asked).toLowerCase());
+        return value;
+      };
+    }),
+  ];
+  for (const each of replacements) each.install();
+  return () => {
+    for (const each of replacements) each.remove();
+    return balance > 0;
+  };
+}
