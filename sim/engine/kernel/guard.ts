@@ -67,7 +67,7 @@ function read(property: PropertyDescriptor, self: unknown): unknown {
 
 /** Guards functions of one of Node's own modules. */
 export function guardModule(name: string, forbidden: RegExp): Guard {
-  const module = process.getBuiltinModule(name) as Holder;
+  const module = process.getBuiltinModule(`node:${name}`) as Holder;
   const names = Object.entries(Object.getOwnPropertyDescriptors(module))
     .filter(([property, { value, writable }]) => {
       return typeof value === "function" && writable === true && forbidden.test(property);
