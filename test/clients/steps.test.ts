@@ -63,3 +63,9 @@ test.for(["subtle", "script", "sqlite3"])(
     expect(await search("races", "tickets", { STORE, FIXED: "1" }, machines)).toMatchObject({ code: 0 });
   },
 );
+
+test.runIf(isFull)("a race that a new process does not have is unconfirmed, and not clean", async () => {
+  const { text } = await search("races", "tickets", { STORE: "script", WARM_UP: "8" }, "redis: redis()");
+  expect(text).toMatch(/ races (?:\S+ )?\d+ unconfirmed /);
+  expect(text).toContain("unconfirmed-race");
+});

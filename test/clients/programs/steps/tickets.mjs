@@ -1,9 +1,11 @@
-// Sells four tickets. Between its check and its write, it waits for what `STORE` names. With `FIXED`, requests take turns.
+// Sells four tickets. Between its check and its write, it waits for what `STORE` names. Requests take turns,
+// but wait only 12 ms for theirs, so only a hold shows the race. With `FIXED` they wait as long as it takes, and so do the first `WARM_UP`.
 import { createServer } from "node:http";
 import { createRequire } from "node:module";
+import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 
-const { STORE, FIXED } = process.env;
+const { STORE, FIXED, WARM_UP = 0 } = process.env;
 const require = createRequire(import.meta.url);
 
 const STORES = {
@@ -39,8 +41,11 @@ async function buy() {
   return 201;
 }
 
+let served = 0;
 let last = Promise.resolve();
 createServer(async (request, response) => {
   if (request.method === "GET") return void response.end(String(await count()));
-  response.writeHead(await (FIXED === "1" ? (last = last.then(buy)) : buy())).end();
+  const isPatient = FIXED === "1" || served++ < Number(WARM_UP);
+  last = (isPatient ? last : Promise.race([last, setTimeout(12)])).then(buy);
+  response.writeHead(await last).end();
 }).listen(80);
