@@ -81,7 +81,13 @@ export async function findPairs(
     [PARTIAL_FAILURES]: leftOutOf(found, "partialFailures", partialFailures),
   };
   const { isIgnored } = stateFilter(leftOut[PARTIAL_FAILURES].ignoredTables);
-  const places = await listPlaces(runner, survey, { labelOf, isIgnored, webhooks: partialFailures.webhooks });
+  const { webhooks, critical = [] } = partialFailures;
+  const { places, notes: undecided } = await listPlaces(runner, survey, {
+    labelOf,
+    isIgnored,
+    webhooks,
+    critical,
+  });
   const pairs = new PairList(survey, stateFilter(leftOut[RACES].ignoredTables).isIgnored);
   if (listsRaces) await pairs.addAll(userCount);
 
@@ -168,6 +174,7 @@ export async function findPairs(
           "without an effect or a call, so no fault is tried",
           scenario === RACES ? [] : writes.filter((label) => !isKnown(label)),
         ),
+        ...(scenario === RACES ? [] : undecided),
         ...uncompared,
         ...noteOf("ignored by the machine file", ignore),
         ...noteOf("accepted by the machine file, so never reported", accept.filter(isKnown)),

@@ -5,8 +5,14 @@ import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import { repairOf, startRepairOf } from "../../../sim/services/trials/faults/advice.ts";
 import { isAcknowledged } from "../../../sim/services/trials/faults/failure-marks.ts";
 import { CONTROL_VALUE } from "../../../sim/services/nodejs/http/header-reads.ts";
-import { placesOrder } from "../../../sim/services/trials/faults/provider-calls.ts";
-import { isRedelivered, eventIdIn, passesOn, usesKey } from "../../../sim/services/trials/faults/repeats.ts";
+import { placesOrder, routesWithoutOrder } from "../../../sim/services/trials/faults/provider-calls.ts";
+import {
+  isRedelivered,
+  eventIdIn,
+  passesOn,
+  usesKey,
+  mayBeEvent,
+} from "../../../sim/services/trials/faults/repeats.ts";
 import { credentialTables } from "../../../sim/services/trials/faults/row-roles.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { defined } from "../../support/defined.ts";
@@ -119,6 +125,25 @@ test("an event is known by its headers, its own id or its path", () => {
   const planned = (id: string) => ({ ...answer(200).request, input: { body: { id } } });
   expect(eventIdIn(planned("e1"), trial("/z"))).toBe("e1");
   expect(eventIdIn(planned("{{post-z-1/body/id}}"), trial("/z"))).toBeUndefined();
+});
+
+test("what only a name could tell is listed: a possible webhook, and a call without a quantity", () => {
+  const posted = (more = {}, status = 200) =>
+    seen([], {
+      calls: [httpCall("/z", { from: "clients", body: { z: "a" }, ...more })],
+      answers: [answer(status)],
+    });
+  expect(mayBeEvent(posted(), [])).toBe(true);
+  expect([
+    mayBeEvent(posted({}, 201), []),
+    mayBeEvent(posted({ body: {} }), []),
+    mayBeEvent(posted({ headers: { cookie: "a=b" } }), []),
+    mayBeEvent(posted(), [posted({ method: "GET" })]),
+  ]).toEqual(Array(4).fill(false));
+
+  const listed = (body: Data) =>
+    routesWithoutOrder(seen([sent("/q", body)], { calls: [httpCall("/q", { body })] }));
+  expect([listed({ z: "a" }), listed({ z: 900 })]).toEqual([["POST /q"], []]);
 });
 
 test("advice fits the database", () => {

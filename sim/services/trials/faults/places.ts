@@ -5,6 +5,7 @@ import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { TrialPair } from "../../../engine/contract/trials.ts";
 import { watchHeader } from "../../nodejs/http/header-reads.ts";
 import { runningInstance } from "../../nodejs/program-instance.ts";
+import { noteOf } from "../../workloads/generated-workload.ts";
 import { IDEMPOTENCY_KEY } from "../../workloads/openapi/idempotency-key.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import type { TrialRunner } from "../trial-runner.ts";
@@ -14,13 +15,15 @@ import { isSamePair } from "../settings.ts";
 import { type Candidate, type ListedPair, referencesOf, type Survey, type Surveyed } from "../survey.ts";
 import { LATEST, OpenTrial } from "./open-trial.ts";
 import { endsProcess, isWrite, type Point, pointsOf } from "./points.ts";
-import { isRedelivered, eventIdIn, keyIn, type KeyUse, sentIn, usesKey } from "./repeats.ts";
+import { isRedelivered, eventIdIn, keyIn, type KeyUse, mayBeEvent, sentIn, usesKey } from "./repeats.ts";
+import { routesWithoutOrder } from "./provider-calls.ts";
 import { replicasIn, START } from "./replicas.ts";
 
 export interface PlaceOptions {
   readonly labelOf: (f: string) => string;
   readonly isIgnored: (table: string) => boolean;
   readonly webhooks: readonly string[] | undefined;
+  readonly critical: readonly string[];
 }
 
 /** Work that follows a request is looked for so long. */
@@ -35,11 +38,13 @@ export async function listPlaces(
   runner: TrialRunner,
   survey: Survey,
   options: PlaceOptions,
-): Promise<ListedPair[]> {
+): Promise<{ places: ListedPair[]; notes: string[] }> {
   const { site } = runner;
   const { isIgnored } = options;
   const [deliveries, calls, processes]: [ListedPair[], ListedPair[], ListedPair[]] = [[], [], []];
   const keyUses = new Map<Surveyed, KeyUse & { readonly request: PlanOperation; readonly key: string }>();
+  const untried = { repeats: new Set<string>(), orders: new Set<string>(), calls: new Set<string>() };
+  const others = survey.operations.map(({ seen }) => seen);
   const readCounts = new Map<string, number>();
 
   async function observe(
@@ -137,11 +142,7 @@ export async function listPlaces(
     const id = eventIdIn(of.request, of.seen);
     const other = id === undefined ? null : await survey.variant(of, { values: 1 });
     const hasOwnId = other !== null && eventIdIn(other.request, other.seen) !== id;
-    return isRedelivered(
-      of.seen,
-      survey.operations.map(({ seen }) => seen),
-      hasOwnId,
-    );
+    return isRedelivered(of.seen, others, hasOwnId);
   }
 
   /** A later event about the same thing, which leaves another state. */
@@ -232,6 +233,13 @@ export async function listPlaces(
     if (isEvent || keyed !== null) deliveries.push(place({ kind: "repeat" }, 1));
     const later = isEvent ? await laterEvent(of, request) : null;
     if (later !== null) deliveries.push(place({ kind: "reorder" }, 1, later));
+    const label = options.labelOf(request.f);
+    if (isEvent && later === null) untried.orders.add(label);
+    if (!isEvent && keyed === null && options.webhooks === undefined && mayBeEvent(seen, others))
+      untried.repeats.add(label);
+    for (const route of routesWithoutOrder(seen))
+      if (!isIgnored(route) && !options.critical.some((each) => isSamePair(each, route)))
+        untried.calls.add(route);
     for (const { at, faults } of points.filter(isWorthTrying)) {
       const endings = faults.filter(endsProcess).length;
       if (endings < faults.length) calls.push(place({ kind: "call", at }, faults.length - endings));
@@ -257,8 +265,22 @@ export async function listPlaces(
             requests: [any.request],
           },
         ];
-  // A restart costs the most, so it comes last.
-  return [...starts, ...deliveries, ...calls, ...processes];
+  return {
+    // A restart costs the most, so it comes last.
+    places: [...starts, ...deliveries, ...calls, ...processes],
+    notes: [
+      ...noteOf("not known as webhooks, so not delivered twice (see partialFailures.webhooks)", [
+        ...untried.repeats,
+      ]),
+      ...noteOf("not put in the wrong order, since no later event with another effect was found", [
+        ...untried.orders,
+      ]),
+      ...noteOf(
+        "not known to order anything, so not required to happen exactly once (see partialFailures.critical)",
+        [...untried.calls],
+      ),
+    ],
+  };
 }
 
 /** The values that may be the type of an event, or a status. */

@@ -6,7 +6,7 @@ import { jsonOrText } from "../../effects/store.ts";
 import { wordsOf } from "../../workloads/openapi/json.ts";
 import { renamed } from "../aliases.ts";
 import { answersOf, type Observation } from "../observation.ts";
-import { isTime, leavesOf, type RowChange } from "../outcome.ts";
+import { isTime, leavesOf, type RowChange, Variation } from "../outcome.ts";
 
 /**
  * By their documentation these move nothing, though they carry numbers: Stripe's sessions, calculations and unconfirmed intents,
@@ -69,6 +69,13 @@ export function placesOrder({ table, after }: RowChange, seen: Observation): boo
   return hasQuantity
     ? !answerValuesOf(call).some(isNews)
     : ORDER_ROUTE.test(route) && !QUESTION_ROUTE.test(route);
+}
+
+/** The routes of providers whose calls place no order, so that one more or less only warns. */
+export function routesWithoutOrder(seen: Observation): string[] {
+  const { rows } = new Variation(() => true).outcomeOf(seen);
+  const tables = rows.filter((row) => callsTo(row.table, seen).length > 0 && !placesOrder(row, seen));
+  return tables.map(({ table }) => table);
 }
 
 /** Whether a later call has a value that the provider gave for an earlier one, as a refund has the id of its charge. */

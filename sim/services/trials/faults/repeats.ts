@@ -72,6 +72,26 @@ export function eventIdIn(request: PlanOperation, seen: Observation): unknown {
     : undefined;
 }
 
+/** What can be listed, changed or deleted at its path is a resource. @param others what the other operations send */
+function isOfResource(kind: string, others: readonly Observation[]): boolean {
+  return others.some((other) => {
+    const [method = "POST", path] = sentIn(other)?.kind.split(" ") ?? [];
+    return method !== "POST" && path?.replace(/\/:id$/, "") === kind.split(" ")[1];
+  });
+}
+
+/** Nothing speaks against it: it posts values to a path that is no resource, and has no login and no 201. */
+export function mayBeEvent(seen: Observation, others: readonly Observation[]): boolean {
+  const { kind = "", body = "", headers = {} } = sentIn(seen) ?? {};
+  return (
+    kind.startsWith("POST ") &&
+    !/^(?:\{\})?$/.test(body) &&
+    !("cookie" in headers || "authorization" in headers) &&
+    seen.answers[0]?.status !== 201 &&
+    !isOfResource(kind, others)
+  );
+}
+
 /**
  * Whether a sender delivers this request at least once.
  *
@@ -82,12 +102,7 @@ export function isRedelivered(seen: Observation, others: readonly Observation[],
   const { kind = "", body = "", headers = {} } = sentIn(seen) ?? {};
   if (!kind.startsWith("POST ")) return false;
   if (Object.keys(headers).some((name) => DELIVERY_HEADER.test(name.toLowerCase()))) return true;
-  // What can be listed, changed or deleted at its path is a resource.
-  const isResource = others.some((other) => {
-    const [method = "POST", path] = sentIn(other)?.kind.split(" ") ?? [];
-    return method !== "POST" && path?.replace(/\/:id$/, "") === kind.split(" ")[1];
-  });
-  if (isResource) return false;
+  if (isOfResource(kind, others)) return false;
   if (hasOwnId && seen.answers[0]?.status !== 201) return true;
   return WEBHOOK_PATH.test(kind) && !SUBSCRIPTION_PATH.test(kind) && !/^\{\}$|^$|"\w*url":/i.test(body);
 }
