@@ -69,3 +69,13 @@ test.runIf(isFull)("a race that a new process does not have is unconfirmed, and 
   expect(text).toMatch(/ races (?:\S+ )?\d+ unconfirmed /);
   expect(text).toContain("unconfirmed-race");
 });
+
+test.runIf(isFull)(
+  "a service that reads a key must honour it, and one that prints all headers need not",
+  async () => {
+    const { text } = await search("partial-failures", "keys", { READS: "1" });
+    expect(text).toContain("A retry with the same idempotency key of POST /keys takes effect again");
+    const twin = await search("partial-failures", "keys", {});
+    expect([twin.code, twin.text.includes("idempotency")]).toEqual([0, false]);
+  },
+);
