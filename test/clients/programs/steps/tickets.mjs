@@ -1,5 +1,5 @@
 // Sells four tickets. Between its check and its write, it waits for what `STORE` names. Requests take turns,
-// but wait only 12 ms for theirs, so only a hold shows the race. With `FIXED` they wait as long as it takes, and so do the first `WARM_UP`.
+// but wait only 8 ms for theirs, so only a hold shows the race. With `FIXED` they wait as long as it takes, and so do the first `WARM_UP`.
 import { createServer } from "node:http";
 import { createRequire } from "node:module";
 import { setTimeout } from "node:timers/promises";
@@ -46,6 +46,6 @@ let last = Promise.resolve();
 createServer(async (request, response) => {
   if (request.method === "GET") return void response.end(String(await count()));
   const isPatient = FIXED === "1" || served++ < Number(WARM_UP);
-  last = (isPatient ? last : Promise.race([last, setTimeout(12)])).then(buy);
+  last = (isPatient ? last : Promise.race([last, setTimeout(8)])).then(buy);
   response.writeHead(await last).end();
 }).listen(80);
