@@ -11,7 +11,7 @@ export function tellOfDiskCall(
   listeners: ReadonlySet<CallListener>,
   instance: ProgramInstance,
   { verb, paths }: DiskWrite,
-  { origins, now }: Recording,
+  recording: Recording,
 ): boolean {
   const names = paths.map((path) =>
     path.startsWith(`${instance.folder}/`) ? relative(instance.folder, path) : path,
@@ -19,9 +19,9 @@ export function tellOfDiskCall(
   const name = names.at(-1) as string;
   // The name of a file is often made up, and differs each time.
   const place = verb === "transaction" ? name : `${dirname(name)}/`;
-  const at = now();
+  const at = recording.now();
   const call: LiveCall = {
-    ...origins.here(),
+    ...recording.origins.here(),
     from: instance.machine.id,
     to: instance.machine.id,
     connection: -1,

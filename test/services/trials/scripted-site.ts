@@ -201,6 +201,7 @@ export function scriptedSite(routes: Routes): Site & { readonly stored: () => Ef
       all,
       listen: (listener) => (listeners.add(listener), () => void listeners.delete(listener)),
       listenToWaits: () => () => {},
+      listenToDisks: () => () => {},
       traceSources() {},
     } satisfies Partial<Site["calls"]> as unknown as Site["calls"],
     machines: ["api"],

@@ -233,6 +233,7 @@ describe("a catalog", () => {
       [
         /^never accepted, so.*\/b.*\/c/,
         /^without an effect.*: POST \/d$/,
+        /^not known as webhooks.*partialFailures.webhooks.*: POST \/a$/,
         /^accepted by.*: POST \/a$/,
         /has this name: POST \/z$/,
       ].map((pattern): unknown => expect.stringMatching(pattern)),

@@ -22,7 +22,9 @@ export function watchHeader(name: string, counts: () => boolean): () => boolean 
     let value = given;
     Object.defineProperty(headers, key, {
       get: () => (note(key), value),
-      set: (next: unknown) => void (value = next),
+      set(next: unknown) {
+        value = next;
+      },
       enumerable: true,
       configurable: true,
     });
@@ -41,7 +43,7 @@ export function watchHeader(name: string, counts: () => boolean): () => boolean 
     replaceMethod(Headers.prototype, "get", (get: Headers["get"]) => {
       return function watched(this: Headers, asked: string): string | null {
         const value = get.call(this, asked);
-        if (value !== null) note(String(asked).toLowerCase());
+        if (value !== null) note(asked.toLowerCase());
         return value;
       };
     }),

@@ -51,11 +51,11 @@ export async function listPlaces(
     of: Surveyed,
     requests: readonly PlanOperation[],
     settleMs: number,
-    mayRestart = true,
+    { mayRestart = true, waitsFirst = true } = {},
   ): Promise<Observation> {
     await runner.enter(of.before);
     // The work of an earlier request may still be under way.
-    await runner.idle(of.settleMs + 1000);
+    if (waitsFirst) await runner.idle(of.settleMs + 1000);
     const trial = new OpenTrial(runner);
     for (const request of requests) {
       await trial.ask(request);
@@ -66,7 +66,7 @@ export async function listPlaces(
     // The survey has seen it accepted. A token of the setup may have expired since.
     const hasExpired = mayRestart && seen.answers[0]?.isAccepted === false;
     if (of.isRemembered || hasExpired) runner.requireRestart();
-    return hasExpired ? observe(of, requests, settleMs, false) : seen;
+    return hasExpired ? observe(of, requests, settleMs, { mayRestart: false }) : seen;
   }
 
   const countOf = ({ effects }: Observation): number =>
@@ -110,7 +110,10 @@ export async function listPlaces(
       () => site.roleOf(runningInstance()?.machine.id ?? CLIENTS) === "program",
     );
     let isRead = false;
-    const seen = await observe(of, [request], of.settleMs).finally(() => (isRead = stop()));
+    // The late work of the variant is undone with this trial. During a wait before it, it would stay.
+    const seen = await observe(of, [request], of.settleMs, { waitsFirst: false }).finally(
+      () => (isRead = stop()),
+    );
     stopListening();
     keyUses.set(of, { request, key, seen, isRead, printed });
   }

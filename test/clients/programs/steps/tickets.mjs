@@ -18,7 +18,7 @@ const STORES = {
     return { count: () => sold, sell };
   },
   async sqlite3() {
-    const db = new (require("sqlite3").Database)("tickets.db");
+    const db = new (require(STORE).Database)("tickets.db");
     const all = promisify(db.all.bind(db));
     await all("create table if not exists tickets (seat text)");
     return {
