@@ -30,14 +30,13 @@ import { loadServer } from "./adapter/redis-operations.ts";
 import { cachePrograms } from "./adapter/processes.ts";
 import { checkPolicyModule } from "./adapter/policy-shape.ts";
 import { PRESENT } from "../engine/world/machines/release.ts";
-import { parametersOf, SMALL_WORLD, THRESHOLDS, TIMINGS } from "./adapter/cache-settings.ts";
+import { parametersOf, SMALL_WORLD, THRESHOLDS, TIMINGS, refuses } from "./adapter/cache-settings.ts";
 import { STATES } from "./adapter/cache-states.ts";
 import { loadFuzzEntry, needsFuzzEntry } from "./workload/api/fuzz-entry.ts";
 import { cacheWorkload } from "./workload/index.ts";
 import { isJoining } from "./adapter/incarnation.ts";
 import { boot } from "./adapter/boot.ts";
 import { exchangeOf, watchMemory } from "./adapter/memory.ts";
-import { recoveryOf } from "./adapter/recovery.ts";
 
 const PROTOCOLS = {
   redis: "Clients have connections to the server for clients of Redis on their machine.",
@@ -66,7 +65,14 @@ export function createCacheSystem(
     rulesOf: ({ thresholds }) =>
       thresholds?.["journalBytesPerPart"] === undefined ? undefined : ["strict-syncs"],
     hooks: { detours: DETOURS, probes: PROBES, crashpoints: CRASHPOINTS, needs: REACH_NEEDS },
-    workload: cacheWorkload,
+    workload: {
+      ...cacheWorkload,
+      // A full node may refuse a value for good.
+      progress: (plan, id) => [
+        refuses(plan) ? { f: "delete" } : { f: "set", input: { value: id } },
+        { f: "get" },
+      ],
+    },
     processes: [...new Set(choice.flatMap(({ background }) => background))],
     programs: cachePrograms,
     async prepare(plan) {
@@ -95,7 +101,7 @@ export function createCacheSystem(
     thresholds: THRESHOLDS,
     smallWorld: SMALL_WORLD,
     parametersOf: (plan) => parametersOf(plan, policyOf(plan, choice).parameters),
-    recoveryOf: (plan) => recoveryOf(plan, policyOf(plan, choice)),
+    recoveryOf: (plan) => ({ queuesByKey: plan.protocol === "redis" }),
     tellsRecovery: true,
     samplesMonitors: true,
     protocols: PROTOCOLS,

@@ -85,6 +85,7 @@ export const asyncPrimary: Policy = {
     // A key changes its primary when pings say so: first away from the silent one, and then back.
     recoveryMs: ({ timing, health }) => (1 + health.healthyAfter) * timing.healthMs,
     ownersLost: () => 0,
+    needs: "primary",
   },
   roundTrips: { get: 1, set: 1, delete: 1, touch: 1, fill: 1, compareAndSet: 1, asked: 1 },
   reach: [

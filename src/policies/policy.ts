@@ -57,15 +57,17 @@ export interface FaultBudget {
    */
   readonly lossMax?: number;
   /**
-   * The bound on recovery: how much longer than usual operations may take after the loss of a replica that the policy can spare, or
-   * after a partition or pause that it cannot tolerate has ended. Without it, the simulator allows a scenario's whole time to settle.
+   * Which nodes it needs to make progress. With `primary`, these are the first replica of the key and a majority. The simulator keeps a
+   * fault on the other nodes, and demands progress. Default: all replicas but `ownersLost`.
    */
+  readonly needs?: "one" | "majority" | "primary" | "all";
+  /** How much longer than usual operations may take after the loss of a replica. For information: a scenario bounds it with `expect`. */
   readonly recoveryMs?: (settings: PolicySettings) => number;
   /** The same for each change of members. Default: 0. */
   readonly changeMs?: (settings: PolicySettings) => number;
   /** Operations may wait while a change of members is accepted and not decided. If its caller gave up, members end that after three `repairMs`. */
   readonly waitsForUndecidedChange?: boolean;
-  /** Without `recoveryMs`: operations with a shorter deadline may fail while a lost replica is replaced. Default: 0. */
+  /** How long operations may fail while a lost replica is replaced. For information. */
   readonly failoverMs?: number;
 }
 

@@ -256,7 +256,7 @@ export function usageOf(cache: Cache, plan: Pick<Plan, "thresholds">, hasStarted
 /** @param stats those of the cache now: computing them takes long */
 export function gaugesOf(
   cache: Cache,
-  plan: Pick<Plan, "operations" | "thresholds" | "faults" | "releases" | "phases">,
+  plan: Pick<Plan, "operations" | "thresholds" | "faults" | "releases" | "phases" | "progress">,
   hasStartedAgain = false,
   stats = cache.getStats(),
 ): Gauge[] {
@@ -268,7 +268,7 @@ export function gaugesOf(
   const longest = {
     name: "milliseconds of the longest operation",
     level: longestIn(stats),
-    max: plan.phases.endMs * FAST,
+    max: (plan.phases.endMs + (plan.progress?.limitMs ?? 0)) * FAST,
   };
   const broken = { name: "failures of a disk that works", level: diskFailuresIn(stats, plan), max: 0 };
   const gauges = [...usage, unread, unexpected, longest, broken];

@@ -3,7 +3,7 @@ import { presentNameOf } from "../../../src/policies/index.ts";
 import { ms } from "@phyxius/clock";
 import type { Cache, Policy } from "../../../src/index.ts";
 import type { SnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
-import { disturbancesOf } from "../../engine/check/disturbances.ts";
+import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { SystemNode } from "../../engine/contract/system.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
@@ -17,7 +17,6 @@ import { createFlushingPerformer, createGroupedPerformer, PART, performAmongMany
 import { serve } from "./redis-operations.ts";
 import { sharedInRun } from "./shared-in-run.ts";
 import { findsAll, hasApiOperations, isCalmAt, promisesNearCopies, usesNearCopies } from "./uses.ts";
-import { longCallsOf } from "./recovery.ts";
 
 /** The machines whose programs answer questions. One that has not read its disk yet loses them. */
 const startedOf = sharedInRun(() => new Set<string>());
@@ -41,8 +40,7 @@ export function createPerformers(
   const hasNear = usesNearCopies(plan, policy);
   const isSure = findsAll(plan, policy);
   const isNearSure = promisesNearCopies(plan, policy);
-  const isUndisturbed = disturbancesOf(plan).length === 0 && plan.changes === undefined;
-  const longCalls = longCallsOf(plan);
+  const isUndisturbed = firstFaultUs(plan) === Infinity && plan.changes === undefined;
   const setBackMs = plan.faults.reduce(
     (sum, fault) =>
       sum + (fault.kind === "clock-jump" && !fault.isCorrected ? Math.max(0, -fault.jumpMs) : 0),
@@ -75,7 +73,6 @@ export function createPerformers(
         isRegular: asked.f === "near" ? isNearSure : isSure,
         isCalm: isCalmAt(plan, machine.trueUs() / 1000),
         isUndisturbed: isUndisturbed && asked.deadlineMs >= plan.deadlineMs,
-        longCalls,
         staleMsMax: hasNear ? NEAR_STALE_MS : 0,
         nearCopiesMax: nearCopiesOf(plan).recordsMax,
         setBackMs,

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { Policy } from "../../../src/index.ts";
 import { aFunction, shapeProblem, smallName } from "../../engine/contract/module-shape.ts";
+import { NEEDS } from "../../engine/contract/system.ts";
 
 /** Policy files are checked when they are loaded, because they may not have been compiled against the types. */
 const names = z.array(z.string().min(1).max(64)).max(100);
@@ -33,6 +34,7 @@ const policySchema = z.looseObject({
     recoveryMs: aFunction.optional(),
     changeMs: aFunction.optional(),
     waitsForUndecidedChange: z.boolean().optional(),
+    needs: z.enum(NEEDS).optional(),
     failoverMs: z.number().min(0).optional(),
     lossMax: z.number().min(0).max(1).optional(),
   }),

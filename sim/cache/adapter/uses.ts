@@ -49,7 +49,8 @@ const NOTICED_MS = 5000;
 export function isCalmAt(plan: Plan, nowMs: number): boolean {
   const isOver = ({ startMs, endMs, when }: Plan["faults"][number]): boolean =>
     when === undefined && (endMs + NOTICED_MS < nowMs || startMs > nowMs + plan.deadlineMs);
-  return steadyLoss(plan) === 0 && plan.faults.every(isOver);
+  const mayBeKept = plan.progress?.keepMs !== undefined && nowMs + plan.deadlineMs >= plan.phases.healMs;
+  return steadyLoss(plan) === 0 && plan.faults.every((fault) => !mayBeKept && isOver(fault));
 }
 
 /** Whether a read finds every write that was confirmed before, whatever happens. */

@@ -1,6 +1,6 @@
 /** The load of `real-load.ts`, in the simulator. */
 import { throughput } from "../../engine/check/measures/cost.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
+import { type Plan, withFixedPhases } from "../../engine/contract/plan.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import { drawPlan } from "../../engine/plan/draw/draw-plan.ts";
@@ -87,7 +87,7 @@ function simulate(
       },
       phases: { safety: "10s", settle: "1s" },
     });
-    const plan = drawPlan(scenario, { seed: 1, system, policy, invariants: [] });
+    const plan = withFixedPhases(drawPlan(scenario, { seed: 1, system, policy, invariants: [] }));
     const own = plan.operations.filter((each) => each.atMs === atMs);
     return { ...plan, operations: own.map((each) => ({ ...each, id: `${each.id}-${atMs}` })) };
   }

@@ -1,5 +1,5 @@
 import { DEFAULT_TIMING } from "../../../src/index.ts";
-import { disturbancesOf } from "../../engine/check/disturbances.ts";
+import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import { time } from "../../engine/text/time-text.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { defineInvariant } from "../../engine/check/counterexample.ts";
@@ -18,7 +18,7 @@ export const excuses = defineInvariant({
   looksInside: true,
   check({ excuses: given = [], plan }) {
     if (given.length === 0) return [];
-    const firstUs = Math.min(...disturbancesOf(plan).map(({ fromUs }) => fromUs));
+    const firstUs = firstFaultUs(plan);
     return given
       .filter(({ atUs }) => atUs < firstUs && atUs >= startingUs(plan))
       .map(({ probe, atUs }) => ({

@@ -2,7 +2,7 @@ import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { REPORT_MS } from "../../../src/operations/hot-keys.ts";
 import { byKey } from "../../engine/check/by-key.ts";
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
-import { disturbancesOf } from "../../engine/check/disturbances.ts";
+import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import { counted, placed, quoted } from "../../engine/check/wording.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
@@ -17,7 +17,7 @@ const FAILOVERS: ReadonlySet<string> = new Set(["crash", "pause", "partition"]);
 /**
  * A replica evicts a value only after `recordsMax` others were used. So a miss is wrong if all of this holds:
  *
- * - Two hits came while nothing disturbed the cluster, so far apart that every replica has heard of the first, and has the value.
+ * - Two hits came before the first fault, so far apart that every replica has heard of the first, and has the value.
  * - Since the first one, clients have used fewer other keys than a node has room for.
  * - Since then, machines have at most crashed, paused or been cut off, and none has restarted.
  * - The key was not deleted since, and none of its values has a time to live.
@@ -30,7 +30,7 @@ export const hotKeysSurvive = defineInvariant({
   summary: "Where values are evicted, one that was read recently is still there after a failover.",
   check(run) {
     if (!isPredictable(run.plan)) return [];
-    const unrest = [...disturbancesOf(run.plan), ...run.longJourneys];
+    const unrest = [{ fromUs: firstFaultUs(run.plan), untilUs: Infinity }, ...run.longJourneys];
     return [...byKey(run.history)].flatMap(([key, operations]) => {
       if (run.owners(key) === null || operations.some(({ ttlMs }) => ttlMs !== null)) return [];
       const hits = operations.filter((operation) => isHit(operation, run));

@@ -16,14 +16,13 @@ import { monotonicReads } from "../../engine/check/sessions/monotonic-reads.ts";
 import { monotonicWrites, writesFollowReads } from "../../engine/check/sessions/write-order.ts";
 import { membersAgree } from "../../engine/check/invariants/members-agree.ts";
 import { noContradiction } from "./no-contradiction.ts";
-import { noEarlyFailures } from "./no-early-failures.ts";
 import { noNeedlessMessages } from "./no-needless-messages.ts";
 import { noNeedlessWaits } from "./no-needless-waits.ts";
 import { noLeftovers } from "../../engine/check/invariants/no-leftovers.ts";
 import { noResurrection } from "../../engine/check/invariants/no-resurrection.ts";
 import { noThinAir } from "../../engine/check/invariants/no-thin-air.ts";
 import { noUnhandledRejection } from "../../engine/check/invariants/no-unhandled-rejection.ts";
-import { createOperationsEnd } from "../../engine/check/invariants/operations-end.ts";
+import { operationsEnd } from "../../engine/check/invariants/operations-end.ts";
 import { readYourWrites } from "../../engine/check/sessions/read-your-writes.ts";
 import { regular } from "../../engine/check/invariants/regular.ts";
 import { replicasConverge } from "../../engine/check/invariants/replicas-converge.ts";
@@ -31,6 +30,14 @@ import { spreadOverZones } from "../../engine/check/invariants/spread-over-zones
 import { singleFlight } from "./single-flight.ts";
 import { replicationFactor } from "../../engine/check/invariants/replication-factor.ts";
 import { statisticsAddUp } from "../../engine/check/invariants/statistics-add-up.ts";
+
+/** Saved plans and scenarios name it. */
+const noEarlyFailures: Invariant = {
+  name: "no-early-failures",
+  replacedBy: "operations-end",
+  summary: "Checks nothing: operations-end has replaced it.",
+  check: () => [],
+};
 
 /** All invariants of the cache. To add one, write its file and name it here. */
 export const invariants: readonly Invariant[] = [
@@ -55,7 +62,7 @@ export const invariants: readonly Invariant[] = [
   outsideCopies,
   increments,
   exclusiveLocks,
-  unlessRefused(createOperationsEnd({ isServedWhenCalm: true })),
+  unlessRefused(operationsEnd),
   auditComplete,
   healthFollowsHistory,
   statisticsAddUp,

@@ -1,4 +1,4 @@
-import { demandsOf } from "../../engine/check/must-succeed.ts";
+import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import { counted } from "../../engine/check/wording.ts";
 import type { History, Operation } from "../../engine/contract/history.ts";
 import { defineInvariant, firstFew } from "../../engine/check/counterexample.ts";
@@ -11,7 +11,7 @@ const CHANCE_MAX = 2;
  * caller gets the value all the same. So a cache that never stores anything looks right to each caller, and every
  * request goes to the source.
  *
- * One violation for a run in which loads met no disturbance, and not one value was stored.
+ * One violation for a run in which loads ended early before any fault, and not one value was stored.
  */
 export const loadsAreStored = defineInvariant({
   name: "loads-are-stored",
@@ -20,9 +20,12 @@ export const loadsAreStored = defineInvariant({
   check(run) {
     const loads = run.history.filter(({ kind, result }) => kind === "getOrLoad" && result === "ok");
     if (loads.length <= CHANCE_MAX || loads.some(({ effect }) => effect === "wrote")) return [];
-    const demands = demandsOf(run);
+    const faultUs = firstFaultUs(run.plan);
+    // One that took most of its time may have given up storing.
+    const hadTime = ({ callUs, returnUs, deadlineUs }: Operation): boolean =>
+      returnUs < faultUs && 2 * (returnUs - callUs) < deadlineUs - callUs;
     const isInVain = (load: Operation): boolean =>
-      load.effect === "loaded" && demands.canBeServed(load) && !isOvertaken(load, run.history);
+      load.effect === "loaded" && hadTime(load) && !isOvertaken(load, run.history);
     const inVain = loads.filter(isInVain);
     if (inVain.length <= CHANCE_MAX) return [];
     const summary = `The cache stored none of the ${counted(inVain.length, "value")} that it loaded while nothing was wrong`;

@@ -1,5 +1,5 @@
 import { compareByTime } from "../../engine/check/certificate.ts";
-import { disturbancesOf } from "../../engine/check/disturbances.ts";
+import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -31,7 +31,7 @@ export function quietOperationsOf({ plan, history }: RunRecord): QuietOperations
     (protocol !== undefined && protocol !== "many");
   if (isOther || journeyUs === null || journeyUs === 0 || cluster.durability === "journal") return null;
   const fromUs = Math.round((phases.settleMs - phases.healMs) * 1000);
-  const untilUs = Math.min(...disturbancesOf(plan).map((disturbance) => disturbance.fromUs));
+  const untilUs = firstFaultUs(plan);
   const skewUs = Math.round(2000 * (plan.clockSkewMs ?? 0));
   const isInTime = ({ callUs, returnUs }: Operation): boolean => callUs >= fromUs && returnUs < untilUs;
   return {

@@ -91,6 +91,10 @@ export interface OperationCounts {
   readonly unasked?: number | undefined;
   /** The number of runs in which clients did nothing before the final reads. Left out if there are none. */
   readonly quietRuns?: number | undefined;
+  /** The number of runs in which some operation had to succeed after the faults. Left out if there are none. */
+  readonly progressRuns?: number | undefined;
+  /** Those of them in which a fault lasted meanwhile, outside the quorum. */
+  readonly keptFaultRuns?: number | undefined;
 }
 
 /** A kind of problem: how many seeds have it, and an example from the lowest of them. */
@@ -144,6 +148,7 @@ export function tallyOutcome(
   const shapeOf = (violation: Violation): readonly string[] | undefined =>
     isFailure(violation) ? fingerprintOf(plan.policy, violation, record.history).shape : undefined;
   const untested = untestedIn(record);
+  const isDemanded = (record.progress?.demanded.size ?? 0) > 0 && plan.invariants.includes("operations-end");
   const warnings = warningsOf(record).map(({ invariant: name, summary }) => ({
     name,
     shape: [summary],
@@ -155,7 +160,11 @@ export function tallyOutcome(
     ...emptyTally,
     seedCount: 1,
     violatingSeedCount: violations.length > 0 ? 1 : 0,
-    operations: { ...statistics.operations, ...(isQuiet(plan) && { quietRuns: 1 }) },
+    operations: {
+      ...statistics.operations,
+      ...(isQuiet(plan) && { quietRuns: 1 }),
+      ...(isDemanded && { progressRuns: 1, ...(record.progress?.kept && { keptFaultRuns: 1 }) }),
+    },
     eventCount: statistics.eventCount,
     virtualUs: Math.round(statistics.virtualMs * 1000),
     probes: statistics.probes,
@@ -335,14 +344,14 @@ function byIdentity(a: ProblemKind<unknown>, b: ProblemKind<unknown>): number {
 }
 
 function addOperations(a: OperationCounts, b: OperationCounts): OperationCounts {
-  const unasked = (a.unasked ?? 0) + (b.unasked ?? 0);
-  const quietRuns = (a.quietRuns ?? 0) + (b.quietRuns ?? 0);
+  const optional = (["unasked", "quietRuns", "progressRuns", "keptFaultRuns"] as const)
+    .map((name) => [name, (a[name] ?? 0) + (b[name] ?? 0)] as const)
+    .filter(([, sum]) => sum > 0);
   return {
     total: a.total + b.total,
     ok: a.ok + b.ok,
     fail: a.fail + b.fail,
     indeterminate: a.indeterminate + b.indeterminate,
-    ...(unasked > 0 && { unasked }),
-    ...(quietRuns > 0 && { quietRuns }),
+    ...Object.fromEntries(optional),
   };
 }

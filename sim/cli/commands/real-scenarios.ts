@@ -20,6 +20,7 @@ import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import { realWords, refuseWithReal } from "./real-flags.ts";
 import { realPageName, type RealPlan, runReal, type RealOutcomes } from "./real-runs.ts";
 import { oneSeedRemark } from "../parse/parse-seeds.ts";
+import { withFixedPhases } from "../../engine/contract/plan.ts";
 
 const SEEDS_USUAL: SeedRange = { first: 1, last: 1 };
 
@@ -87,7 +88,7 @@ function planned(
   seed: number,
   { html, reports, programs }: GivenRunFlags,
 ): RealPlan {
-  const plan = planOf(registry, job, seed);
+  const plan = withFixedPhases(planOf(registry, job, seed));
   const { policy, file } = job;
   const system = isSubjectFile(plan.system) ? plan.system : undefined;
   return {

@@ -1,5 +1,5 @@
 /** Detects a run that proves nothing: invariants hold trivially if no operation did any work. */
-import { type Operation, REFUSED } from "../contract/history.ts";
+import { type Operation, REFUSED, isPlanned } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Blocked } from "../contract/tested.ts";
 import { countEach } from "../kernel/collections.ts";
@@ -30,7 +30,7 @@ export function untestedIn(run: RunRecord): Untested | null {
   if (unreachable.some(({ kind }) => kind === "never-listened")) {
     return { reason: "never-listened", summary: `A service never came up${troubles()}` };
   }
-  const early = history.filter(({ callUs }) => callUs < plan.phases.settleMs * 1000);
+  const early = history.filter((each) => each.callUs < plan.phases.settleMs * 1000 && isPlanned(each));
   if (early.length > 0 && early.every(({ f = "" }) => standalone.includes(f))) {
     return {
       reason: "policy-unused",

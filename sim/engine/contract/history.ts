@@ -20,6 +20,14 @@ export const REFUSABLE_KINDS: ReadonlySet<OperationKind> = new Set([
 /** The error of an operation that the policy does not support. It certainly did not happen. */
 export const REFUSED = "not-supported";
 
+/** How the names of the clients begin that a run adds to see whether a quorum makes progress. No client of a plan has such a name. */
+export const PROGRESS_CLIENT = "progress:";
+
+/** Whether a client of the plan called an operation. */
+export function isPlanned({ client }: { readonly client: string }): boolean {
+  return !client.startsWith(PROGRESS_CLIENT);
+}
+
 /**
  * What an operation that ended `ok` has done. Only kinds with more than one possible effect have one:
  *

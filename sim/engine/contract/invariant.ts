@@ -30,7 +30,7 @@ export interface MachineEnd {
   readonly isUp: boolean;
   readonly bootedAtUs: number;
   readonly replicas: readonly ReplicaEntry[];
-  /** The lowest levels shortly before: see `SystemNode.leftovers`. Left out if the system reports none. */
+  /** The levels at rest: see `SystemNode.leftovers`. Left out if the system reports none, or was not at rest. */
   readonly leftovers?: readonly Gauge[] | undefined;
   /** Left out if the machine does not report it. */
   readonly members?: KnownMembers | undefined;
@@ -115,30 +115,35 @@ export interface RoundTrips {
   readonly asked?: number | undefined;
 }
 
-/** How long a subject may keep operations waiting, with the settings of one plan. */
+/** How a subject counts deadlines, with the settings of one plan. */
 export interface Recovery {
-  /** After the loss of a replica that it can spare, and after a fault that it cannot tolerate has ended. */
-  readonly boundMs: number;
-  /** For each change of members. */
-  readonly changeMs: number;
-  /** In addition, for each change whose operator may give up. Default: 0. */
-  readonly givenUpChangeMs?: number;
-  /** The longest pause before it repeats a request that was lost. Later operations may wait behind that one. */
-  readonly retryMs: number;
-  /** It sends nothing for an operation after this time, whatever its deadline. */
-  readonly triesForMs: number;
-  readonly longCalls?: LongCalls;
   /** A machine runs the operations on a key one after another, and the deadline of each counts from its turn. */
   readonly queuesByKey?: boolean;
+  /** @deprecated No check reads this or the following fields. A scenario bounds how long recovery takes with `expect`. */
+  readonly boundMs?: number;
+  readonly changeMs?: number;
+  readonly givenUpChangeMs?: number;
+  readonly retryMs?: number;
+  readonly triesForMs?: number;
+  readonly longCalls?: Readonly<Record<string, number>>;
 }
 
-/** By the name of a call with many round trips, how many milliseconds it may need on the plan's network. */
-export type LongCalls = Readonly<Record<string, number>>;
+/** What a run of a plan with `progress` has demanded of the system. */
+export interface Progress {
+  /** The ids of the operations that had to succeed. One that failed was the last of its attempts. */
+  readonly demanded: ReadonlySet<string>;
+  /** The machines that had to serve clients when the faults had ended. Left out if only the final reads had to succeed. */
+  readonly quorum?: readonly string[];
+  /** The fault that the other machines had meanwhile, if any. */
+  readonly kept?: Plan["faults"][number] | null;
+}
 
 /** Everything that an invariant may know about a finished run. Only runs of programs have `ProgramReports`. */
 export interface RunRecord extends Partial<ProgramReports> {
+  /** With `progress`, this has the times at which the phases really ended, all operations that were called, and the kept fault. */
   readonly plan: Plan;
   readonly history: History;
+  readonly progress?: Progress | undefined;
   /** False when all operations are about one thing, so that their keys say nothing. */
   readonly isKeyed?: boolean;
   /** See the field of the same name in `Workload`. */
@@ -164,9 +169,9 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly owners: (key: string) => readonly string[] | null;
   /** How many of them may be out of reach while operations on the other machines still succeed. Default: 0. */
   readonly ownersLost?: number | undefined;
-  /** Left out if the subject states no bound on recovery. */
+  /** Left out if each deadline counts from its call. */
   readonly recovery?: Recovery | undefined;
-  /** Without `recovery`: operations with a shorter deadline may fail while a lost replica is replaced. Default: 0. */
+  /** @deprecated What the subject states. No check reads it. */
   readonly failoverMs?: number | undefined;
   /** Left out if the subject does not say. */
   readonly roundTrips?: RoundTrips | undefined;
@@ -271,6 +276,10 @@ export interface Invariant {
    * end. Shrinking may then end a plan early.
    */
   readonly isPrefixClosed?: boolean;
+  /** True if it judges a healed system that has become quiet. A run waits until it holds, up to the plan's limit. */
+  readonly isAtRest?: boolean;
+  /** The invariant that has taken its place. Plans may still name it, and no new plan does by default. */
+  readonly replacedBy?: string;
   /** True if it needs what only the simulator knows of machines, such as what they store. */
   readonly looksInside?: boolean;
   /** True if a busy computer can break it in a run with processes. */

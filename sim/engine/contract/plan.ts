@@ -206,6 +206,18 @@ export const planSchema = z.strictObject({
     endMs: millis,
   }),
   /**
+   * With this, the times of `phases` are the earliest ones. When the faults end, a quorum must make progress. Then the run waits until
+   * the system is quiet, and repeats final reads that fail. Operations that are planned after `healMs` move with that.
+   */
+  progress: z
+    .strictObject({
+      /** How long the system may take for each of these. */
+      limitMs: millis,
+      /** For how long at least a fault is kept outside the quorum. Without it, only the final reads must succeed. */
+      keepMs: millis.optional(),
+    })
+    .optional(),
+  /**
    * How accurate the system may assume wall clocks to be: the errors of all of them, over the whole run, lie
    * in a band of this width around the true time. Default: 0.
    */
@@ -262,6 +274,11 @@ export function certainFaults({
 /** Whether clients do nothing before the final reads. */
 export function isQuiet({ operations, phases }: Pick<Plan, "operations" | "phases">): boolean {
   return operations.every(({ atMs }) => atMs >= phases.settleMs);
+}
+
+/** The plan with phases that end at its own times, for runs that measure a system or go through its orders. */
+export function withFixedPhases({ progress: _, ...plan }: Plan): Plan {
+  return plan;
 }
 
 export type Plan = z.infer<typeof planSchema>;

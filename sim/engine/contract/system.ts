@@ -65,7 +65,7 @@ export interface SystemNode {
   gauges?(): readonly Gauge[];
   /**
    * The level of everything that work needs only while it is under way, and how much of it background work may
-   * need at any time. It is called a few times before the last reads begin, and before the run ends.
+   * need at any time. It is called while the run waits until the system is quiet.
    */
   leftovers?(): readonly Gauge[];
   /**
@@ -98,6 +98,10 @@ export interface SubjectParameter {
 /** Values of a subject's parameters, by name. */
 export type SubjectParameters = Readonly<Record<string, number>>;
 
+/** What a subject needs to make progress: one machine, a majority, the first replica of the key with a majority, or all machines. */
+export const NEEDS = ["one", "majority", "primary", "all"] as const;
+export type Needs = (typeof NEEDS)[number];
+
 /** What lists and verdicts need to know about a subject: its description and its promises. */
 export interface SubjectGuarantees {
   readonly name: string;
@@ -113,7 +117,9 @@ export interface SubjectGuarantees {
      * Without it, any.
      */
     readonly lossMax?: number;
-    /** Operations with a shorter deadline may fail while a lost replica is replaced, as by an election. Default: 0. */
+    /** Which machines it needs to make progress. Default: all but `ownersLost`. */
+    readonly needs?: Needs;
+    /** @deprecated No check reads it. A scenario bounds `failover-gap` with `expect`. */
     readonly failoverMs?: number;
     /**
      * How many replicas of a key may be out of reach while operations on the other machines still succeed. Default: 0.
@@ -282,7 +288,7 @@ export interface System {
    * message, so it must be fast.
    */
   kindOf?(frame: Uint8Array): string | null;
-  /** The bounds that `operations-end` holds the subject of a plan to. Default: the plan's time to settle. */
+  /** How `operations-end` counts the deadlines of a plan. Default: each from its call. */
   recoveryOf?(plan: Plan): Recovery | undefined;
   /** For calibrated CPU costs. Default: the kind of `kindOf`, without records. */
   workOf?(frame: Uint8Array): MessageWork;

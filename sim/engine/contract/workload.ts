@@ -72,6 +72,13 @@ export interface Workload {
   readonly machines?: readonly string[];
   /** Chooses an operation. Pure: everything random comes from the turn. */
   draw(turn: Turn): Asked;
+  /**
+   * What a client of a healed quorum must get done, one operation after the other, on a key of its own. Each is repeated until it
+   * succeeds. Without this, only the final reads show progress.
+   *
+   * @param id the name of the attempt, unique in the run
+   */
+  progress?(plan: Plan, id: string, draw: Draw): readonly Asked[];
   /** The same workload, in which rare operations are as frequent as the others. */
   evened?(): Workload;
   /** Changes a plan that has just been drawn, for example to add a last operation. Pure. */

@@ -1,4 +1,4 @@
-import type { Plan } from "../contract/plan.ts";
+import { type Plan, withFixedPhases } from "../contract/plan.ts";
 import type { System } from "../contract/system.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
 
@@ -22,7 +22,8 @@ export function withEarlyAudit(
   const savedMs = Math.floor(phases.settleMs - settleMs);
   if (savedMs <= 0) return null;
   return {
-    ...plan,
+    // Waiting longer would only put off the run of the whole plan.
+    ...(workload.progress === undefined ? withFixedPhases(plan) : plan),
     operations: operations.map((operation) =>
       operation.atMs < phases.settleMs
         ? operation

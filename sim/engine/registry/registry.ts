@@ -107,7 +107,9 @@ export function planOf(
     system: withNamedSteps(found.system, scenario, registry),
     invariants: checkedIn(
       null,
-      invariantsOf(registry, found.system).map(({ name }) => name),
+      invariantsOf(registry, found.system).flatMap(({ name, replacedBy }) =>
+        replacedBy === undefined ? name : [],
+      ),
     ).filter((name) => !isInvariantFile(name)),
   });
   return { ...plan, invariants: [...new Set([...plan.invariants, ...invariantFiles])] };

@@ -1,6 +1,6 @@
 import { operationCause } from "../kernel/cause.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../kernel/kernel.ts";
-import type { Operation } from "../contract/history.ts";
+import { type Operation, REFUSED } from "../contract/history.ts";
 import type { Load } from "../contract/invariant.ts";
 import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
 import type { SystemNode } from "../contract/system.ts";
@@ -18,6 +18,9 @@ const REFUSAL: OperationAnswer = { result: "fail", error: "refused" };
 
 /** How often a waiting client looks for a machine that is up. */
 const RETRY_US = 100_000;
+
+/** A client that insists begins its next attempt so long after the last, and then ever later. */
+const AGAIN_US = { first: 50_000, max: 2_000_000 };
 
 /** What clients need from the machines. */
 export interface Servers {
@@ -56,6 +59,26 @@ export interface Clients {
   start(): void;
   /** Calls an operation that the plan has no time for, whatever else its client has open. */
   readonly send: Driver["send"];
+  /**
+   * Lets clients go on with the operations that are planned before `untilMs`, each later by `shiftMs`. In a plan with `progress`, they
+   * wait for this when the faults have ended, and again before the final reads. Until `endUs` they catch up with the workload,
+   * or repeat a final read that fails.
+   */
+  release(untilMs: number, shiftMs: number, endUs: number): void;
+  /** Calls an operation on a machine until it succeeds, each time with twice the deadline, and gives up at `untilUs`. */
+  insist(
+    attempt: (id: string) => PlanOperation,
+    id: string,
+    machine: string,
+    untilUs: number,
+    done: (hasSucceeded: boolean) => void,
+  ): void;
+  /** Whether every client of the plan has finished, or waits for `release`. */
+  readonly areIdle: () => boolean;
+  /** The operations that were called and are not in the plan. */
+  added(): readonly { readonly operation: PlanOperation; readonly machine: string }[];
+  /** The ids of the operations that had to succeed: of those that were repeated, the last attempt. */
+  demanded(): ReadonlySet<string>;
   /** The idle client whose operation is next calls it now. The final reads keep their times. */
   hurry(): void;
   /**
@@ -89,6 +112,16 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
   const home = new Map(plan.clients.map((client) => [client.id, client.machine]));
 
   const waitsUntilUs = hasRule(plan, "waiting-clients") ? Math.round(plan.phases.healMs * 1000) : 0;
+
+  const added: { operation: PlanOperation; machine: string }[] = [];
+  const demanded = new Set<string>();
+  let released = {
+    untilMs: plan.progress === undefined ? Infinity : plan.phases.healMs,
+    shiftUs: 0,
+    endUs: Infinity,
+  };
+  let held: (() => void)[] = [];
+  let busyCount = 0;
 
   function chooseMachine(client: string): string | null {
     const { machines } = plan.cluster;
@@ -202,38 +235,87 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
     );
   }
 
+  /** @param machine default: that of the client, or the next one that is up */
+  function insist(
+    client: number,
+    first: PlanOperation,
+    attempt: (id: string) => PlanOperation,
+    { machine, untilUs }: { readonly machine?: string; readonly untilUs: number },
+    done: (hasSucceeded: boolean) => void,
+  ): void {
+    function ask(planned: PlanOperation, number: number): void {
+      const nextUs = kernel.nowUs + Math.min(AGAIN_US.max, AGAIN_US.first * 2 ** (number - 1));
+      const answered = ({ result, error }: OperationAnswer): void => {
+        const hasSucceeded = result === "ok" || error === REFUSED;
+        const atUs = Math.max(kernel.nowUs, nextUs);
+        if (hasSucceeded || atUs >= untilUs) {
+          demanded.add(planned.id);
+          return done(hasSucceeded);
+        }
+        const deadlineMs = Math.ceil(
+          Math.max(grantedUs(first), Math.min(2 * grantedUs(planned), untilUs - atUs)) / 1000,
+        );
+        const again = { ...attempt(`${first.id}~${number + 1}`), atMs: atUs / 1000, deadlineMs };
+        added.push({ operation: again, machine: machine ?? home.get(first.client) ?? "" });
+        at(atUs, again, () => ask(again, number + 1));
+      };
+      call(client, planned, answered, machine);
+    }
+    ask(first, 1);
+  }
+
+  function at(atUs: number, { id }: PlanOperation, work: () => void): Scheduled {
+    const cause = operationCause(id);
+    return kernel.schedule(atUs, cause.hash, WORLD_LANE, cause, work);
+  }
+
+  /** Calls an operation of the plan. */
+  function perform(client: number, planned: PlanOperation, done: () => void): void {
+    if (plan.progress === undefined) return call(client, planned, done);
+    const { endUs } = released;
+    if (planned.atMs < plan.phases.settleMs) return call(client, planned, done);
+    // Only a read can be repeated without harm.
+    const untilUs = planned.f === workload.audit ? endUs : 0;
+    insist(client, planned, (id) => ({ ...planned, id }), { untilUs }, done);
+  }
+
   function runClient(client: number, operations: readonly PlanOperation[]): void {
     let next = 0;
     /** The time that was left after the client's last wait, as a share of what the plan had left. */
     let pace = 1;
     function dueUs({ atMs }: PlanOperation): number {
       const atUs = Math.round(atMs * 1000);
+      if (atMs >= plan.phases.healMs) return atUs + released.shiftUs;
       return atUs >= waitsUntilUs ? atUs : waitsUntilUs - Math.round((waitsUntilUs - atUs) * pace);
     }
     function callOrWait(planned: PlanOperation): void {
       const retryUs = kernel.nowUs + RETRY_US;
       if (retryUs >= waitsUntilUs || chooseMachine(planned.client) !== null) {
-        call(client, planned, arm);
+        perform(client, planned, arm);
         return;
       }
       pace = (waitsUntilUs - retryUs) / (waitsUntilUs - Math.round(planned.atMs * 1000));
       kernel.schedule(retryUs, kernel.cause.hash, WORLD_LANE, kernel.cause, () => callOrWait(planned));
     }
     function arm(): void {
-      const planned = operations[next++];
-      if (planned === undefined) return;
-      const cause = operationCause(planned.id);
+      const isLeft = (): boolean => (operations[next]?.atMs ?? Infinity) < plan.phases.settleMs;
+      while (kernel.nowUs > released.endUs && isLeft()) next++;
+      const planned = operations[next];
+      if (planned === undefined || planned.atMs >= released.untilMs) {
+        busyCount--;
+        if (planned !== undefined) held.push(resume);
+        return;
+      }
+      next++;
       const earliestUs =
         planned.afterMs === undefined ? 0 : kernel.nowUs + Math.round(planned.afterMs * 1000);
-      upcoming[client] = kernel.schedule(
-        Math.max(dueUs(planned), earliestUs),
-        cause.hash,
-        WORLD_LANE,
-        cause,
-        () => callOrWait(planned),
-      );
+      upcoming[client] = at(Math.max(dueUs(planned), earliestUs), planned, () => callOrWait(planned));
     }
-    arm();
+    function resume(): void {
+      busyCount++;
+      arm();
+    }
+    resume();
   }
 
   return {
@@ -249,13 +331,23 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
     },
     send(planned, machine) {
       const sent: Sent = { ended: null };
-      const cause = operationCause(planned.id);
       const done = (answer: OperationAnswer): void => void (sent.ended = { answer, atUs: kernel.nowUs });
-      kernel.schedule(kernel.nowUs, cause.hash, WORLD_LANE, cause, () =>
-        call(open.length, planned, done, machine),
-      );
+      at(kernel.nowUs, planned, () => call(open.length, planned, done, machine));
       return sent;
     },
+    release(untilMs, shiftMs, endUs) {
+      const waiting = held;
+      [released, held] = [{ untilMs, shiftUs: Math.round(shiftMs * 1000), endUs }, []];
+      for (const resume of waiting) resume();
+    },
+    insist(attempt, id, machine, untilUs, done) {
+      const first = { ...attempt(id), atMs: kernel.nowUs / 1000 };
+      added.push({ operation: first, machine });
+      at(kernel.nowUs, first, () => insist(open.length, first, attempt, { machine, untilUs }, done));
+    },
+    areIdle: () => busyCount === 0,
+    added: () => added,
+    demanded: () => demanded,
     hurry() {
       const [next] = upcoming
         .filter(({ due }) => due > kernel.nowUs && due < plan.phases.healMs * 1000)

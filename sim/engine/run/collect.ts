@@ -1,23 +1,77 @@
 /** Collects the record and the statistics of a simulation that has ended. */
-import type { Machine } from "../world/machines/machine.ts";
 import { excusesOf } from "../contract/conditional-promises.ts";
-import type { RunRecord } from "../contract/invariant.ts";
+import type { MachineEnd, RunRecord } from "../contract/invariant.ts";
 import { latestMembers, withMembers } from "../contract/members.ts";
 import { parseSubject } from "../contract/subject-text.ts";
 import { type History, REFUSED } from "../contract/history.ts";
 import type { Plan } from "../contract/plan.ts";
+import { wholeMicros } from "../world/quantities/quantity-text.ts";
 import type { Behaviour } from "./behaviour/behaviour.ts";
 import type { RunStatistics } from "./outcome.ts";
-import type { QuietPhases } from "./phases.ts";
+import type { QuorumPhase } from "./quorum-phase.ts";
+import { lookAtMachines } from "./rest.ts";
+import type { PairResult } from "../contract/trials.ts";
 import type { Simulation } from "./simulation.ts";
 
-export function collectRecord(
-  simulation: Simulation,
-  { settled, leftovers, sentBefore, pairs }: QuietPhases,
-): RunRecord {
-  const { plan, system, host, guarantees, kernel, world, nodes, clients, meter } = simulation;
+/** What the phases of a run have shown. */
+export interface Phases {
+  /** The machines at the end. Default: as they are now, without leftovers. */
+  readonly machines?: readonly MachineEnd[];
+  /** The same before the final reads. */
+  readonly settled?: readonly MachineEnd[];
+  /** How many messages of each kind had been sent by then. */
+  readonly sentBefore?: ReadonlyMap<string | null, number>;
+  /** When the phases really ended, if the plan has `progress`. */
+  readonly times?: Plan["phases"];
+  readonly quorum?: QuorumPhase | undefined;
+  readonly pairs?: readonly PairResult[];
+}
+
+/** Ends the accounts of the machines that are up. */
+export function closeAccounts({ plan, kernel, world, nodes, observed }: Simulation): void {
+  kernel.inspect(() => {
+    for (const machine of plan.cluster.machines) {
+      const node = nodes.get(machine);
+      if (node !== undefined)
+        observed.accounts.close(machine, world.machine(machine).incarnation, node, kernel.nowUs);
+    }
+  });
+}
+
+/** The plan with what its run has added: later times, further operations, and the fault that was kept. */
+function extendedPlan({ plan, clients }: Simulation, { times, quorum }: Phases): Plan {
+  if (times === undefined) return plan;
+  const added = clients.added();
+  const machineOf = new Map(added.map(({ operation, machine }) => [operation.client, machine]));
+  for (const { id } of plan.clients) machineOf.delete(id);
+  const { healMs, settleMs } = plan.phases;
+  const shiftOf = (atMs: number): number =>
+    atMs >= settleMs ? times.settleMs - settleMs : atMs >= healMs ? times.healMs - healMs : 0;
+  return {
+    ...plan,
+    clients: [...plan.clients, ...[...machineOf].map(([id, machine]) => ({ id, machine }))],
+    operations: [
+      ...plan.operations.map((each) =>
+        each.atMs < healMs ? each : { ...each, atMs: wholeMicros(each.atMs + shiftOf(each.atMs)) },
+      ),
+      ...added.map(({ operation }) => operation),
+    ],
+    faults: quorum?.kept ? [...plan.faults, quorum.kept] : plan.faults,
+    phases: times,
+  };
+}
+
+/** While no operation is open, this changes nothing, and the run can go on. */
+export function collectRecord(simulation: Simulation, phases: Phases): RunRecord {
+  const { plan, system, host, guarantees, kernel, world, clients, meter } = simulation;
   const { audit, health, accounts, crashedAtUs, rejections, contradictions } = simulation.observed;
-  const machines = kernel.inspect(() => plan.cluster.machines.map((id) => endOf(world.machine(id))));
+  const {
+    machines = lookAtMachines(simulation, new Map()),
+    settled = [],
+    sentBefore,
+    quorum,
+    pairs,
+  } = phases;
   const made = withMembers(plan, latestMembers(machines));
   const history = clients.history();
   const { hits, steps, triggered } = simulation.observed;
@@ -27,7 +81,7 @@ export function collectRecord(
       : fault.when !== undefined && !triggered.has(fault),
   );
   return {
-    plan,
+    plan: extendedPlan(simulation, phases),
     history,
     isKeyed: system.workload.isKeyed,
     standalone: system.workload.standalone,
@@ -38,7 +92,12 @@ export function collectRecord(
     accounts: accounts.incarnations(),
     crashedAtUs,
     machines,
-    settled,
+    settled: settled.map(({ machine, isUp, replicas, leftovers }) => ({
+      machine,
+      replicas: isUp ? replicas : null,
+      leftovers,
+    })),
+    ...(phases.times !== undefined && { progress: { demanded: clients.demanded(), ...quorum } }),
     owners: (key) => system.owners(key, made),
     ownersLost: guarantees?.faultBudget?.ownersLost?.(
       plan.cluster.replication,
@@ -64,24 +123,10 @@ export function collectRecord(
       return hardware.monoUsAt(untilUs) - hardware.monoUsAt(fromUs);
     },
     longJourneys: world.network.longJourneys,
-    ...(sentBefore !== null && { sentWhenSettled: increase(sentBefore, world.network.kinds) }),
+    ...(sentBefore !== undefined && { sentWhenSettled: increase(sentBefore, world.network.kinds) }),
     excuses: excusesOf(guarantees, world.hooks.reached),
     endUs: kernel.nowUs,
   };
-
-  function endOf(machine: Machine) {
-    const node = nodes.get(machine.id);
-    if (node !== undefined) accounts.close(machine.id, machine.incarnation, node, kernel.nowUs);
-    return {
-      machine: machine.id,
-      incarnation: machine.incarnation,
-      isUp: node !== undefined,
-      bootedAtUs: machine.bootedAtUs,
-      replicas: node?.replicas() ?? [],
-      leftovers: leftovers.of(machine.id),
-      members: node?.members?.() ?? undefined,
-    };
-  }
 }
 
 export function collectStatistics({ plan, kernel, world }: Simulation, record: RunRecord): RunStatistics {
@@ -94,7 +139,7 @@ export function collectStatistics({ plan, kernel, world }: Simulation, record: R
     ...(plan.cpu !== undefined && {
       cpuUs: Object.fromEntries(world.machines.map((id) => [id, world.machine(id).processor.usedUs])),
     }),
-    recoveryUs: recoveryUs(record.history, plan),
+    recoveryUs: recoveryUs(record.history, record.plan),
     probes: [...world.hooks.reached.keys()].sort(),
     disk: { ...world.diskStatistics },
     crashCount: record.crashedAtUs.size,

@@ -15,12 +15,12 @@ import type { SystemNode } from "../contract/system.ts";
  *
  * Some operators ask only once, and give up after a while (`givesUpMs`). What they have begun is the system's business then.
  */
-export function startOperator(
+export function createOperator(
   kernel: Kernel,
   plan: Plan,
   moments: Moments,
   machines: OperatedMachines,
-): void {
+): Operator {
   const changes = plan.changes ?? [];
   const operated = { kernel, order: plan.cluster.machines, machines };
   const healUs = Math.round(plan.phases.healMs * 1000);
@@ -71,7 +71,13 @@ export function startOperator(
     });
   }
 
-  goOn();
+  return { start: () => goOn(), isDone: () => completed === changes.length };
+}
+
+export interface Operator {
+  start(): void;
+  /** Whether every change was made or given up. */
+  isDone(): boolean;
 }
 
 export type PlanChange = NonNullable<Plan["changes"]>[number];

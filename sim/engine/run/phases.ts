@@ -1,16 +1,17 @@
-/** Drives a simulation through the phases of its plan: faults, healing, settling, and the last reads. */
+/** Drives a simulation through the phases of its plan: faults, progress of a quorum, rest, and the final reads. */
 import { MachineStopped } from "../world/machines/hooks.ts";
-import type { SettledMachine } from "../contract/invariant.ts";
-import { movesMachines } from "../contract/members.ts";
-import { hasRule } from "../contract/plan.ts";
+import type { MachineEnd } from "../contract/invariant.ts";
+import { hasRule, type Plan } from "../contract/plan.ts";
 import { needsSteps } from "../contract/program-steps.ts";
 import { runUntilBooted } from "./boot-time.ts";
 import { aimFaults } from "./aim/aim-faults.ts";
 import { carryOut } from "./aim/inject.ts";
+import { collectRecord, type Phases } from "./collect.ts";
 import { createFaultGate } from "./fault-gate.ts";
-import { startOperator } from "./operator.ts";
-import { LEAK_SAMPLES_MS, LeakSamples } from "./leak-samples.ts";
+import { runQuorumPhase } from "./quorum-phase.ts";
 import { watchRejections } from "./rejections.ts";
+import { type Leftovers, lookAtMachines, runToRest, runUntilClean } from "./rest.ts";
+import { runUntil } from "./run-until.ts";
 import { scheduleFaults } from "./schedule-faults.ts";
 import { describeError } from "../text/describe-error.ts";
 import type { Simulation } from "./simulation.ts";
@@ -18,19 +19,11 @@ import type { PairResult } from "../contract/trials.ts";
 import { AbortedError } from "../kernel/kernel.ts";
 import type { RunOptions } from "./run.ts";
 
-/** What was seen of the machines after the faults had ended. Nothing, for a system with a host. */
-export interface QuietPhases {
-  readonly settled: readonly SettledMachine[];
-  readonly leftovers: LeakSamples;
-  /** How many messages of each kind had been sent when the cluster had settled. */
-  readonly sentBefore: ReadonlyMap<string | null, number> | null;
-  readonly pairs?: readonly PairResult[];
-}
+const NO_LEFTOVERS: Leftovers = new Map();
+const micros = (ms: number): number => Math.round(ms * 1000);
 
-export async function drivePhases(
-  simulation: Simulation,
-  { stopsUs = [], onBooted, isAborted }: RunOptions,
-): Promise<QuietPhases> {
+export async function drivePhases(simulation: Simulation, options: RunOptions): Promise<Phases> {
+  const { stopsUs = [], onBooted, isAborted } = options;
   const { plan, host, kernel, world, nodes } = simulation;
   const { rejections } = simulation.observed;
   const stopWatching = watchRejections((reason) => {
@@ -46,14 +39,17 @@ export async function drivePhases(
     world.start();
     if (host?.ready !== undefined) await host.ready();
     if (plan.trials !== undefined) {
-      const pairs = await runTrials(simulation, isAborted);
-      return { settled: [], leftovers: new LeakSamples(), sentBefore: null, pairs };
+      return { pairs: await runTrials(simulation, isAborted) };
     }
     schedulePlan(simulation);
-    if (host === undefined && onBooted !== undefined) onBooted(await runUntilBooted(simulation));
-    if (host === undefined) return await runAndLook(simulation, stopsUs);
-    await runToEnd(simulation);
-    return { settled: [], leftovers: new LeakSamples(), sentBefore: null };
+    if (host === undefined) {
+      if (onBooted !== undefined) onBooted(await runUntilBooted(simulation));
+      for (const atUs of stopsUs) await kernel.run(atUs);
+    }
+    if (plan.progress !== undefined) return await runByProgress(simulation, plan.progress, options);
+    if (host === undefined) return await runByTimes(simulation);
+    await runToEnd(simulation, 0);
+    return {};
   } finally {
     await host?.end();
     await stopWatching();
@@ -85,7 +81,8 @@ function runTrials(
 /** How often a run looks whether it may end: after the last operation of a generated workload, and after an early audit. */
 const STEP_MS = { last: 2000, audit: 50 };
 
-async function runToEnd({ plan, system, kernel, clients }: Simulation): Promise<void> {
+/** @param shiftMs how much later than planned the final reads have begun */
+async function runToEnd({ plan, system, kernel, clients }: Simulation, shiftMs: number): Promise<void> {
   const { settleMs, endMs } = plan.phases;
   const isEarly = hasRule(plan, "ends-after-audit");
   const awaited = plan.operations.filter(({ id, atMs }) =>
@@ -93,70 +90,76 @@ async function runToEnd({ plan, system, kernel, clients }: Simulation): Promise<
   );
   const stepMs = isEarly ? STEP_MS.audit : STEP_MS.last;
   for (let ms = settleMs + stepMs; awaited.length > 0 && ms < endMs; ms += stepMs) {
-    await kernel.run(Math.round(ms * 1000));
+    await kernel.run(micros(ms + shiftMs));
     if (awaited.every(({ id }) => clients.hasEnded(id))) return;
   }
-  await kernel.run(Math.round(endMs * 1000));
+  await kernel.run(micros(endMs + shiftMs));
 }
 
 /** Schedules the faults, the operations of clients, and the changes of members. */
-function schedulePlan({ plan, system, kernel, world, nodes, mover, clients, observed }: Simulation): void {
+function schedulePlan(simulation: Simulation): void {
+  const { plan, system, kernel, world, nodes, clients, operator } = simulation;
   const nowMs = (): number => kernel.nowUs / 1000;
   const gate = createFaultGate(plan, system, world, (machine) => nodes.get(machine), nowMs);
-  scheduleFaults(plan, kernel, world, observed, gate);
+  scheduleFaults(simulation, gate);
   clients.start();
-  startOperator(
-    kernel,
-    plan,
-    world.moments,
-    movesMachines(plan)
-      ? { node: () => mover, enter: (_machine, work) => work() }
-      : {
-          node: (machine) => nodes.get(machine) ?? null,
-          enter: (machine, work) => world.machine(machine).enter(work),
-        },
-  );
+  operator.start();
 }
 
-async function runAndLook(
-  { plan, kernel, world, nodes }: Simulation,
-  stopsUs: Iterable<number>,
-): Promise<QuietPhases> {
-  for (const atUs of stopsUs) await kernel.run(atUs);
-  // What waits for long was there at an earlier look.
-  await lookAt(plan.phases.healMs, new LeakSamples());
-  // Reads may repair what they find. So what background work has done is seen before the last ones begin.
-  const { settleMs } = plan.phases;
-  const samples = new LeakSamples();
-  for (const beforeMs of LEAK_SAMPLES_MS) if (beforeMs > 0) await lookAt(settleMs - beforeMs, samples);
-  // The first of them begins at `settleMs`, and may write at once.
-  await kernel.run(Math.max(kernel.nowUs, Math.round(settleMs * 1000) - 1));
-  const replicas = kernel.inspect(() =>
-    plan.cluster.machines.map((machine) => nodes.get(machine)?.replicas()),
-  );
-  await lookAt(settleMs, samples);
-  const settled = kernel.inspect(() =>
-    plan.cluster.machines.map((machine, index) => ({
-      machine,
-      replicas: replicas[index] ?? null,
-      leftovers: samples.of(machine),
-    })),
-  );
+/** Each phase lasts at least as long as the plan says, and then until the system has done what it must. */
+async function runByProgress(
+  simulation: Simulation,
+  { keepMs, limitMs }: NonNullable<Plan["progress"]>,
+  { invariants }: RunOptions,
+): Promise<Phases> {
+  const { plan, system, host, kernel, world, clients } = simulation;
+  const { healMs, settleMs, endMs } = plan.phases;
+  const nowMs = (): number => kernel.nowUs / 1000;
+  const runUntilIdle = () => runUntil(kernel, clients.areIdle, Infinity);
+
+  await kernel.run(micros(healMs));
+  const hasQuorumPhase = keepMs !== undefined && system.workload.progress !== undefined;
+  const quorum = hasQuorumPhase ? await runQuorumPhase(simulation, { keepMs, limitMs }) : undefined;
+  const healedMs = nowMs();
+  clients.release(settleMs, healedMs - healMs, micros(healedMs + endMs - healMs));
+  await kernel.run(micros(healedMs + settleMs - healMs));
+  await runUntilIdle();
+
+  // Reads may repair what they find. So what background work has done is seen before the final ones begin.
+  const soFar = (machines: readonly MachineEnd[], settledMs = nowMs()): Phases => ({
+    machines,
+    quorum,
+    times: { healMs: healedMs, settleMs: settledMs, endMs: nowMs() },
+  });
+  const restFor = (ms: number, settledMs?: number) =>
+    runToRest(simulation, invariants, micros(ms), (machines) =>
+      collectRecord(simulation, soFar(machines, settledMs)),
+    );
+  const first = await restFor(limitMs);
+  const settledMs = nowMs();
   const sentBefore = new Map(world.network.kinds);
-  return { settled, sentBefore, leftovers: await lookUntil(plan.phases.endMs) };
 
-  async function lookUntil(endMs: number): Promise<LeakSamples> {
-    const quiet = new LeakSamples();
-    for (const beforeMs of LEAK_SAMPLES_MS) await lookAt(endMs - beforeMs, quiet);
-    return quiet;
-  }
+  clients.release(Infinity, settledMs - settleMs, micros(settledMs + endMs - settleMs + limitMs));
+  await runToEnd(simulation, settledMs - settleMs);
+  await runUntilIdle();
+  const last = await restFor(first.isReached ? limitMs : 0, settledMs);
+  return {
+    ...soFar(last.machines, settledMs),
+    ...(host === undefined && { settled: first.machines, sentBefore }),
+  };
+}
 
-  async function lookAt(atMs: number, quiet: LeakSamples): Promise<void> {
-    const atUs = Math.round(atMs * 1000);
-    if (atUs < kernel.nowUs) return;
-    await kernel.run(atUs);
-    kernel.inspect(() => {
-      for (const machine of plan.cluster.machines) quiet.look(machine, nodes.get(machine));
-    });
-  }
+/** A plan without `progress` has fixed times. It is judged for leaks only if its clients have left the machines alone for a deadline. */
+async function runByTimes(simulation: Simulation): Promise<Phases> {
+  const { plan, kernel, world, clients } = simulation;
+  const [settleUs, endUs] = [micros(plan.phases.settleMs), micros(plan.phases.endMs)];
+  // The first of the final reads begins at `settleMs`, and may write at once.
+  await kernel.run(Math.max(kernel.nowUs, settleUs - 1));
+  const settled = lookAtMachines(simulation, NO_LEFTOVERS);
+  await kernel.run(Math.max(kernel.nowUs, settleUs));
+  const sentBefore = new Map(world.network.kinds);
+  const isQuiet = await runUntil(kernel, clients.areIdle, endUs - micros(plan.deadlineMs));
+  const leftovers = isQuiet && endUs > settleUs ? await runUntilClean(simulation, endUs) : NO_LEFTOVERS;
+  await kernel.run(Math.max(kernel.nowUs, endUs));
+  return { settled, sentBefore, machines: lookAtMachines(simulation, leftovers) };
 }

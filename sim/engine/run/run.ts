@@ -11,7 +11,7 @@ import { runsPrograms } from "../contract/program-steps.ts";
 import type { Snapshot, System } from "../contract/system.ts";
 import { withReferencesResolved } from "../plan/secret-references.ts";
 import { givenSecrets, knownSecrets, Secrets, withoutSecretsInError } from "../text/secrets.ts";
-import { collectBehaviour, collectRecord, collectStatistics } from "./collect.ts";
+import { closeAccounts, collectBehaviour, collectRecord, collectStatistics } from "./collect.ts";
 import { judge } from "./judge.ts";
 import type { Outcome } from "./outcome.ts";
 import { drivePhases } from "./phases.ts";
@@ -136,12 +136,13 @@ function withoutSecrets(
 }
 
 async function runAlone(simulation: Simulation, options: RunOptions): Promise<Outcome> {
-  const quietPhases = await drivePhases(simulation, options);
+  const phases = await drivePhases(simulation, options);
   const { leaks } = simulation.tripwire;
   if (leaks.length > 0) throw new NondeterminismError(leaks);
 
   const { plan, host } = simulation;
-  const collected = collectRecord(simulation, quietPhases);
+  closeAccounts(simulation);
+  const collected = collectRecord(simulation, phases);
   const secrets = host !== undefined && runsPrograms(plan) ? secretsOf(host, collected) : undefined;
   const checkFindings = withoutSecrets(host?.check?.(collected) ?? [], secrets);
   const checked = checkFindings.length === 0 ? collected : { ...collected, checkFindings };

@@ -1,33 +1,32 @@
 import { backgroundCause } from "../kernel/cause.ts";
-import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
-import type { Plan } from "../contract/plan.ts";
+import { WORLD_LANE } from "../kernel/kernel.ts";
 import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import { stepOf, type When } from "../world/faults/when.ts";
-import type { BuiltWorld } from "../world/world.ts";
 import type { FaultGate } from "./fault-gate.ts";
-import type { Observations } from "./simulation.ts";
+import type { Simulation } from "./simulation.ts";
 
 /** What begins in the middle of an event comes before everything else that is due at that moment. */
 export const NEXT = Number.MIN_SAFE_INTEGER;
 
 /** Schedules every fault of the plan, except those of `aim/`. */
-export function scheduleFaults(
-  { faults }: Plan,
-  kernel: Kernel,
-  world: BuiltWorld,
-  observed: Observations,
-  gate: FaultGate,
-): void {
-  for (const fault of faults) if (fault.kind !== "aimed") scheduleFault(fault, kernel, world, observed, gate);
+export function scheduleFaults(simulation: Simulation, gate: FaultGate): void {
+  for (const fault of simulation.plan.faults)
+    if (fault.kind !== "aimed") scheduleFault(fault, simulation, gate);
 }
 
-function scheduleFault(
+export function switchFault(
+  { kernel, world, observed }: Simulation,
   fault: Fault,
-  kernel: Kernel,
-  world: BuiltWorld,
-  { behaviour, triggered }: Observations,
-  gate: FaultGate,
+  to: "start" | "stop",
 ): void {
+  kernel.trace(`fault.${to}`, null, { ...fault });
+  if (to === "start") observed.behaviour.faultStarted(fault.kind);
+  else observed.behaviour.faultStopped(fault.kind);
+  kindOfFault(fault)[to](world, fault);
+}
+
+function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): void {
+  const { kernel, world, observed } = simulation;
   const definition = kindOfFault(fault);
   const label = `fault/${fault.kind}/${definition.machines(fault).join("+")}@${fault.startMs}`;
   const begin = backgroundCause(`${label}/start`);
@@ -37,17 +36,8 @@ function scheduleFault(
   // If a fault ends at the time at which it begins, its beginning must come first.
   const endTie = endUs > startUs ? end.hash : begin.hash + 1;
 
-  function start(): void {
-    kernel.trace("fault.start", null, fault);
-    behaviour.faultStarted(fault.kind);
-    definition.start(world, fault);
-  }
-
-  function stop(): void {
-    kernel.trace("fault.stop", null, fault);
-    behaviour.faultStopped(fault.kind);
-    definition.stop(world, fault);
-  }
+  const start = (): void => switchFault(simulation, fault, "start");
+  const stop = (): void => switchFault(simulation, fault, "stop");
 
   /** Begins right after the event in which the step happens. Gives up when the fault should be over. */
   function wait(when: When): void {
@@ -56,7 +46,7 @@ function scheduleFault(
     kernel.trace("fault.wait", null, fault);
     world.moments.wait(fault, step, () => {
       if (!gate.take(fault)) return false;
-      triggered.add(fault);
+      observed.triggered.add(fault);
       const { nowUs } = kernel;
       kernel.schedule(nowUs, NEXT, WORLD_LANE, begin, start);
       kernel.schedule(

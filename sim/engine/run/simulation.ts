@@ -24,7 +24,9 @@ import { type BehaviourRecorder, createBehaviour } from "./behaviour/behaviour.t
 import { changedEnv } from "./changed-env.ts";
 import { type Clients, createClients } from "./clients.ts";
 import { createExpiryMeter, type ExpiryMeter } from "./expiry-meter.ts";
-import { createMover, type Mover, unusedAtFirst } from "./moves.ts";
+import { createMover, unusedAtFirst } from "./moves.ts";
+import { movesMachines } from "../contract/members.ts";
+import { createOperator, type Operator } from "./operator.ts";
 import type { RunOptions } from "./run.ts";
 import { ReportCollector } from "./report-collector.ts";
 
@@ -62,7 +64,7 @@ export interface Simulation extends PlanKernel {
   readonly world: BuiltWorld;
   /** The nodes of the machines that are up. */
   readonly nodes: ReadonlyMap<string, SystemNode>;
-  readonly mover: Mover;
+  readonly operator: Operator;
   readonly clients: Clients;
   /** Only where TTLs are relative. */
   readonly meter: ExpiryMeter | null;
@@ -161,6 +163,17 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
     },
   );
   const mover = createMover(world, (machine) => nodes.get(machine));
+  const operator = createOperator(
+    kernel,
+    plan,
+    world.moments,
+    movesMachines(plan)
+      ? { node: () => mover, enter: (_machine, work) => work() }
+      : {
+          node: (machine) => nodes.get(machine) ?? null,
+          enter: (machine, work) => world.machine(machine).enter(work),
+        },
+  );
   options.states?.((machine) => nodes.get(machine)?.snapshot?.() ?? null);
   const clients = createClients(kernel, plan, system.workload, {
     node: (machine) => (host === undefined ? (nodes.get(machine) ?? null) : host.through(machine)),
@@ -188,7 +201,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
     planChooser,
     world,
     nodes,
-    mover,
+    operator,
     clients,
     meter,
     observed,

@@ -1,4 +1,4 @@
-import type { Plan } from "../contract/plan.ts";
+import { type Plan, withFixedPhases } from "../contract/plan.ts";
 import type { Registry } from "../registry/registry.ts";
 import type { Attempts } from "./attempts.ts";
 
@@ -24,7 +24,7 @@ export function endedAt(plan: Plan, endMs: number): Plan {
   const upTo = (ms: number): number => Math.min(ms, endMs);
   const { healMs, settleMs } = plan.phases;
   return {
-    ...plan,
+    ...withFixedPhases(plan),
     operations: plan.operations.filter(({ atMs }) => atMs <= endMs),
     ...(plan.changes === undefined ? {} : { changes: plan.changes.filter(({ atMs }) => atMs <= endMs) }),
     faults: plan.faults

@@ -1,4 +1,4 @@
-import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
+import { type Plan, type PlanOperation, withFixedPhases } from "../../engine/contract/plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { loadScenario } from "../../engine/plan/load/load-scenario.ts";
 import { LATENCY_MS, MACHINES, OPERATIONS_MAX, START_MS } from "./scope.ts";
@@ -82,7 +82,7 @@ function drawOperations(registry: Registry, subject: string) {
     workload: each.workload.evened?.() ?? each.workload,
   }));
   const planWith = (seed: number): Plan =>
-    planOf({ ...registry, systems }, { scenario: loaded.value, policy: subject }, seed);
+    withFixedPhases(planOf({ ...registry, systems }, { scenario: loaded.value, policy: subject }, seed));
   const first = planWith(1);
   const drawn = new Map<string, PlanOperation>();
   const kinds = new Set<string>();

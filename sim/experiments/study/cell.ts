@@ -4,7 +4,7 @@ import { type ObservedHit, observedHits } from "../../engine/check/measures/stal
 import { isAnswered, workloadOperations } from "../../engine/check/measures/workload-operations.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
+import { type Plan, withFixedPhases } from "../../engine/contract/plan.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import { run, type RunOptions } from "../../engine/run/run.ts";
 import { findSubject, planOf, type Registry } from "../../engine/registry/registry.ts";
@@ -106,7 +106,7 @@ async function runSeed(
     ...checked.filter(({ isUnconditional }) => isUnconditional === true).map(({ name }) => name),
     ...promises.map(({ invariant }) => invariant),
   ]);
-  const plan = planOf(registry, { scenario, policy }, seed);
+  const plan = withFixedPhases(planOf(registry, { scenario, policy }, seed));
   try {
     const outcome = await runMeasured(plan, scenario, { system, invariants: checked });
     const broken = [...new Set(outcome.violations.map(({ invariant }) => invariant))];

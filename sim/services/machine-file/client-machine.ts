@@ -25,10 +25,11 @@ const AGAIN_MS = { usual: 50, patient: 400 };
 
 /**
  * Whether clients take their time before they ask again, since requests cost more CPU time than waiting. They do not in the final
- * reads of a whole plan, which must get every chance to succeed.
+ * reads of a whole plan, until these have failed for longer than the plan had time.
  */
 export function areClientsPatient(plan: Plan, nowMs: number): boolean {
-  const { healMs, settleMs } = plan.phases;
+  const { healMs, settleMs, endMs } = plan.phases;
+  if (plan.progress !== undefined && nowMs > endMs) return true;
   return nowMs < healMs
     ? hasRule(plan, "patient-clients")
     : nowMs >= settleMs && hasRule(plan, "ends-after-audit");

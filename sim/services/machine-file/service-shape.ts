@@ -8,6 +8,7 @@ import { shortened } from "../../engine/text/shortened.ts";
 import type { NamedMachine, ServiceInvariant, ServiceSystem } from "./service-system.ts";
 import { CHECK_NAMES } from "../../engine/contract/built-in-checks.ts";
 import { didYouMean, suggest } from "../../engine/text/suggest.ts";
+import { progressShape } from "../../engine/registry/custom/own-system-shape.ts";
 
 /** Names that stand for something else on simulated machines. */
 const TAKEN: readonly string[] = [CLIENTS, "cluster", "localhost"];
@@ -249,6 +250,7 @@ const systemSchema = z.looseObject({
   clockDriftPpm: z.int().min(0).max(200_000).optional(),
   isReadOnly: z.boolean().optional(),
   workingWrites: z.int().min(0).optional(),
+  progress: progressShape.optional(),
   survives: z.array(z.literal("disk-loss")).optional(),
   variants: z.record(z.string(), z.looseObject({ env: environment.optional() })).optional(),
   invariants: z
@@ -293,6 +295,7 @@ export function ownSystemFrom(services: ServiceSystem): OwnSystem {
     machines,
     operations,
     audit,
+    progress,
     invariants = {},
     model,
     isolation,
@@ -311,6 +314,7 @@ export function ownSystemFrom(services: ServiceSystem): OwnSystem {
     ),
     isKeyed: isKeyed ?? model !== undefined,
     ...(audit !== undefined && { audit }),
+    ...(progress !== undefined && { progress }),
     ...(model !== undefined && { model }),
     ...(isolation !== undefined && { isolation }),
     ...(initial !== undefined && { initial }),

@@ -157,6 +157,11 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
   /** Whether each operation is about one of the scenario's keys. By default it is when there is a model. */
   readonly isKeyed?: boolean;
   /**
+   * When the faults end, the instances of the first service that it `needs` are healed, and the others keep a fault. A client of each
+   * healed instance then repeats these operations, one after the other, until each has succeeded. By default only the `audit` must.
+   */
+  readonly progress?: { readonly needs: "one" | "majority" | "all"; readonly operations: readonly string[] };
+  /**
    * With `disk-loss`, one machine at a time may restart with an empty disk. A database server never does. Default:
    * every crash keeps what was synced.
    */

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { createOperationsEnd, operationsEnd } from "../../../sim/engine/check/invariants/operations-end.ts";
+import { operationsEnd } from "../../../sim/engine/check/invariants/operations-end.ts";
 import { history, record, type RecordParts } from "./history-builder.ts";
 
-function check(lines: readonly string[], parts: RecordParts = {}, invariant = operationsEnd) {
-  return invariant.check(record(history(...lines), { settleMs: 5000, endMs: 10_000, ...parts }));
+function check(lines: readonly string[], parts: RecordParts = {}) {
+  return operationsEnd.check(record(history(...lines), { settleMs: 5000, endMs: 10_000, ...parts }));
 }
 
 describe("before the system must have settled", () => {
@@ -123,7 +123,7 @@ describe("excused", () => {
     expect(check(["c1 get - 6000..6010!"], without(10))).toHaveLength(1);
   });
 
-  test("operations for more than half of whose time the network had one message under way", () => {
+  test("in a plan with fixed times, a final read during which the network held a message back", () => {
     const during = (fromMs: number, untilMs: number) => ({
       longJourneys: [
         { fromUs: 1_000_000, untilUs: 1_500_000 },
@@ -133,8 +133,8 @@ describe("excused", () => {
     const failed = ["c1 get - 6000..6500!"];
     expect(check(failed, during(6249, 7000))).toEqual([]);
     expect(check(failed, during(5000, 6251))).toEqual([]);
-    expect(check(failed, during(6250, 7000))).toHaveLength(1);
-    expect(check(failed, during(5000, 6250))).toHaveLength(1);
+    expect(check(failed, during(6500, 7000))).toHaveLength(1);
+    expect(check(failed, during(5000, 6000))).toHaveLength(1);
     expect(check(failed)).toHaveLength(1);
     // Nothing excuses no answer at all.
     expect(check(["c1 get - 6000..6550? error=deadline"], during(5000, 7000))).toHaveLength(1);
@@ -148,129 +148,24 @@ describe("excused", () => {
   });
 });
 
-describe("while nothing is wrong", () => {
-  const strict = createOperationsEnd({ isServedWhenCalm: true });
-  const failed = (lines: readonly string[], parts: RecordParts = {}) =>
-    check(lines, { settleMs: 5000, ...parts }, strict).flatMap(({ operations }) =>
-      operations.map(({ id }) => id),
-    );
+describe("in a plan with progress", () => {
+  const run = record(history("c1 get - 6000..6500!", "c1 get - 6500..7000!", "c2 get - 6000..6010"), {
+    settleMs: 5000,
+    endMs: 10_000,
+    longJourneys: [{ fromUs: 0, untilUs: 10_000_000 }],
+    crashes: { "n1@1": 6700 },
+  });
+  const renamed = run.history.map((each) => (each.id === "c1#2" ? { ...each, id: "c1#1~2" } : each));
+  const demanding = (...ids: string[]) =>
+    operationsEnd.check({ ...run, history: renamed, progress: { demanded: new Set(ids) } });
 
-  test("an operation must succeed in its time, if that is asked for", () => {
-    expect(failed(["c1 set a 100..600!"])).toEqual(["c1#1"]);
-    expect(check(["c1 set a 100..600!"])).toEqual([]);
+  test("an attempt may fail", () => {
+    expect(demanding("c2#1")).toEqual([]);
   });
 
-  test("one that fails for another reason than time need not", () => {
-    expect(failed(["c1 set a 100..110! error=store-full"])).toEqual([]);
+  test("the last one may not, whatever the network or the machine does", () => {
+    expect(demanding("c1#1~2", "c2#1")).toMatchObject([
+      { operations: [{ id: "c1#1~2" }], notes: ["None of 2 attempts since 6000.000 ms succeeded."] },
+    ]);
   });
-
-  test("those that change a key at the same time may keep each other from it", () => {
-    const busy = ["c2 set b 90..300", "c2 set c 310..590"];
-    expect(failed(["c1 set a 100..600!", ...busy])).toEqual([]);
-    expect(failed(["c1 set a 100..600!", busy[0] as string])).toEqual(["c1#1"]);
-    expect(failed(["c1 set a 100..600!", "c2 set b 90..590 key=other"])).toEqual(["c1#1"]);
-  });
-
-  test("a fault is an excuse until the system has had time to recover", () => {
-    const faults: RecordParts["faults"] = [{ kind: "pause", startMs: 1000, endMs: 1100, machine: "n1" }];
-    const lines = ["c1 set a 100..600!", "c1 set b 1050..1550!", "c1 set c 1200..1700!"];
-    expect(failed(lines, { faults })).toEqual(["c1#1"]);
-  });
-
-  test("a fault of owners that the policy can do without is no excuse for others", () => {
-    const pause = (machine: string, startMs = 2000) =>
-      ({ kind: "pause", startMs, endMs: startMs + 2000, machine }) as const;
-    const failedWith = (ownersLost: number, ...faults: ReturnType<typeof pause>[]) =>
-      failed(["c1 set a 3000..3500! on=n1", "c2 set b 3000..3500! on=n2 key=other"], {
-        faults,
-        ownersLost,
-        owners: () => ["n1", "n2", "n3"],
-      });
-    expect(failedWith(1, pause("n2"))).toEqual(["c1#1"]);
-    expect(failedWith(1, pause("n2"), pause("n2"))).toEqual(["c1#1"]);
-    expect(failedWith(1, pause("n2"), pause("n3"))).toEqual([]);
-    expect(failedWith(2, pause("n2"), pause("n3"))).toEqual(["c1#1"]);
-    expect(failedWith(0, pause("n2"))).toEqual([]);
-    // It owns nothing.
-    expect(failedWith(0, pause("n4"))).toEqual(["c1#1", "c2#1"]);
-    // The others may still have been waiting for it to start.
-    expect(failedWith(1, pause("n2", 900), pause("n2"))).toEqual([]);
-  });
-
-  describe("with a bound on recovery", () => {
-    const recovery = { boundMs: 0, changeMs: 0, retryMs: 100, triesForMs: Infinity };
-    const owners = () => ["n1", "n2", "n3"];
-
-    test("an outage ends after the bound and one retry, unless it leaves something to repair", () => {
-      const lines = ["c1 set a 1399..1899!", "c2 set b 1400..1900! key=other"];
-      const after = (kind: "pause" | "crash") =>
-        failed(lines, {
-          faults: [{ kind, startMs: 1000, endMs: 1100, machine: "n1" }],
-          recovery: { ...recovery, boundMs: 200 },
-        });
-      expect(after("pause")).toEqual(["c2#1"]);
-      expect(after("crash")).toEqual([]);
-    });
-
-    test("while a replica is lost that can be spared, an operation needs the bound and half of its deadline", () => {
-      const faults: RecordParts["faults"] = [{ kind: "pause", startMs: 2000, endMs: 4000, machine: "n2" }];
-      const within = (boundMs: number, line: string) =>
-        failed([line], { faults, owners, ownersLost: 1, recovery: { ...recovery, boundMs } });
-      expect(within(250, "c1 set a 3000..3500!")).toEqual(["c1#1"]);
-      expect(within(251, "c1 set a 3000..3500!")).toEqual([]);
-      expect(within(251, "c1 set a 1000..1500!")).toEqual(["c1#1"]);
-    });
-
-    test("a fault that interrupts the start lasts until all machines can reach each other", () => {
-      const after = (firstMs: number, secondMs: number) =>
-        failed(["c1 set a 3000..3500!"], {
-          faults: [
-            { kind: "pause", startMs: firstMs, endMs: 1500, machine: "n3" },
-            { kind: "pause", startMs: secondMs, endMs: 4000, machine: "n2" },
-          ],
-          owners,
-          ownersLost: 1,
-          recovery: { ...recovery, boundMs: 0 },
-        });
-      expect(after(50, 1400)).toEqual([]);
-      expect(after(1000, 1400)).toEqual(["c1#1"]);
-      expect(after(50, 2000)).toEqual(["c1#1"]);
-    });
-
-    test("while members change, it needs the time for that before the policy stops trying", () => {
-      const changes = [{ drain: ["n3"], atMs: 2000 }];
-      const within = (triesForMs: number, line: string) =>
-        failed([line], { changes, recovery: { ...recovery, changeMs: 200, triesForMs } });
-      expect(within(400, "c1 set a 3000..3500!")).toEqual(["c1#1"]);
-      expect(within(399, "c1 set a 3000..3500!")).toEqual([]);
-      expect(within(399, "c1 set a 1000..1500!")).toEqual(["c1#1"]);
-    });
-
-    test("it needs more only for a change whose operator may give up", () => {
-      const after = (change: object) =>
-        failed(["c1 set a 3000..3500!"], {
-          changes: [{ add: ["s1"], atMs: 2000, ...change }],
-          recovery: { ...recovery, changeMs: 0, givenUpChangeMs: 251 },
-        });
-      expect(after({})).toEqual(["c1#1"]);
-      expect(after({ givesUpMs: 10 })).toEqual([]);
-    });
-
-    test("it needs that time for each change that has begun", () => {
-      const changes = [
-        { add: ["s1"], atMs: 2000 },
-        { drain: ["n3"], atMs: 3000 },
-      ];
-      const parts = { changes, recovery: { ...recovery, changeMs: 200 } };
-      expect(failed(["c1 set a 2400..2900!", "c2 set b 2600..3100! key=other"], parts)).toEqual(["c1#1"]);
-    });
-  });
-});
-
-test("a client that gives less than half of the plan's time must bear with a failure, and still has its answer in time", () => {
-  const settled = { settleMs: 0 };
-  expect(check(["c1 get - 10..15! error=unavailable due=15"], settled)).toEqual([]);
-  expect(check(["c1 get - 10..260! error=unavailable due=260"], settled)).toHaveLength(1);
-  expect(check(["c1 get - 10..15! error=unavailable"], settled)).toHaveLength(1);
-  expect(check(["c1 get - 10..400 due=15"], settled)).toHaveLength(1);
 });

@@ -3,7 +3,7 @@ import { type Cache, edgeOf } from "../../../src/index.ts";
 import { choiceOf, createPick, must } from "../../../sim/cache/workload/api/api-call.ts";
 import type { FuzzCall } from "../../../sim/cache/workload/api/fuzz-entry.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
-import { within } from "../../../sim/cache/workload/api/deadlines.ts";
+import { within } from "../harness/deadlines.ts";
 
 const KEYS = Array.from({ length: 24 }, (_, number) => `key ${number}`);
 const POLICIES = ["abd", "quorum", "async-primary", "paxos"] as const;

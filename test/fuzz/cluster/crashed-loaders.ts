@@ -4,7 +4,7 @@ import type { Cache } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import type { FuzzCall } from "../../../sim/cache/workload/api/fuzz-entry.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
-import { watchTimers } from "../../../sim/cache/workload/api/deadlines.ts";
+import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 
 /** How long nodes wait for the load of another one, and how long that has been under way when its node is gone. */

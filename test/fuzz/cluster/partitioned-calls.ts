@@ -15,7 +15,7 @@ import {
 } from "../../../sim/cache/workload/api/api-call.ts";
 import type { FuzzCall } from "../../../sim/cache/workload/api/fuzz-entry.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
-import { watchTimers } from "../../../sim/cache/workload/api/deadlines.ts";
+import { watchTimers } from "../harness/deadlines.ts";
 
 const POLICIES = ["abd", "quorum", "paxos"] as const;
 /** How long calls take that say nothing, and what others say. */

@@ -4,7 +4,7 @@ import { type Cache, type KeyedOperations, NotSupportedError } from "../../../sr
 import { createPick, endOf, API_NAMESPACE, must } from "../../../sim/cache/workload/api/api-call.ts";
 import type { FuzzCall } from "../../../sim/cache/workload/api/fuzz-entry.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
-import { watchTimers } from "../../../sim/cache/workload/api/deadlines.ts";
+import { watchTimers } from "../harness/deadlines.ts";
 
 const TTL_MS = 60_000;
 const SHORT_MS = 20;

@@ -3,7 +3,7 @@ import { ms } from "@phyxius/clock";
 import { createPick, endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 import type { FuzzCall } from "../../../sim/cache/workload/api/fuzz-entry.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
-import { watchTimers } from "../../../sim/cache/workload/api/deadlines.ts";
+import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../../sim/cache/workload/api/load-methods.ts";
 
 /** They have different first replicas. */

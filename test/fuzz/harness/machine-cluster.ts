@@ -4,7 +4,7 @@ import type { Cache } from "../../../src/index.ts";
 import type { InMemoryNetwork } from "../../../src/wire/transport/in-memory-transport.ts";
 import { createPick, isFailure, must } from "../../../sim/cache/workload/api/api-call.ts";
 import type { FuzzCall } from "../../../sim/cache/workload/api/fuzz-entry.ts";
-import { watchTimers } from "../../../sim/cache/workload/api/deadlines.ts";
+import { watchTimers } from "./deadlines.ts";
 import { createTestCluster, type NodeOptions } from "./test-cluster.ts";
 
 const NODES = ["a", "b", "c"] as const;

@@ -10,7 +10,6 @@ import {
 import { API_NAMESPACE, type ApiCall, createPick, endOf, must } from "./api-call.ts";
 import { loadElsewhere, waitingFor, type Wanted } from "./peer-programs.ts";
 import { load, loadedValue, lookUpOrLoad } from "./load-methods.ts";
-import { watchTimers } from "./deadlines.ts";
 
 const LOAD_MS = 10;
 /** How many loaders ask for each other. */
@@ -170,7 +169,7 @@ async function timeQuickLoad(apiCall: ApiCall, namespace: string, headStartMs: n
   return tookMs;
 }
 
-export const BATCH_KEYS = Array.from({ length: 40 }, (_, number) => `key ${number}`);
+const BATCH_KEYS = Array.from({ length: 40 }, (_, number) => `key ${number}`);
 /** How long the loader may take, and how long it does. */
 const BATCH_LIMIT_MS = 100;
 const BATCH_LOAD_MS = 30;
@@ -182,22 +181,24 @@ const BATCH_LOAD_MS = 30;
 export async function manyKeys({ cache, clock, id, number, isUndisturbed, left }: ApiCall): Promise<void> {
   const part = cache.namespace(`${API_NAMESPACE} loaded by ${id}`);
   const asked: string[] = [];
+  /** On a machine that stands still, the loader takes longer. */
+  const quick = new Set<string>();
   const load = async (keys: readonly string[]) => {
     asked.push(...keys);
+    const { monoMs } = clock.now();
     await clock.sleep(ms(BATCH_LOAD_MS));
+    if (2 * (clock.now().monoMs - monoMs) <= BATCH_LIMIT_MS) for (const key of keys) quick.add(key);
     return new Map(keys.map((key) => [key, `${id} ${key}`]));
   };
   // A load does not wait for its own node to catch up, and stores nothing then.
   const mustStore = isUndisturbed && cache.getStateSnapshot().catchUp.isDone;
-  const endWatch = watchTimers(clock);
   const options = { loadMs: BATCH_LIMIT_MS, concurrency: 1 + (number % 2), ...left() };
-  const loaded = await part.getOrLoadMany<string>(BATCH_KEYS, load, options).finally(endWatch);
+  const loaded = await part.getOrLoadMany<string>(BATCH_KEYS, load, options);
   must(loaded.size === BATCH_KEYS.length, `${loaded.size} of ${BATCH_KEYS.length} keys had a result`);
   must(new Set(asked).size === asked.length, `a loader was asked twice for the same key in one call`);
-  const isPunctual = endWatch();
   for (const [key, result] of loaded) {
     if (result.status === "failed") {
-      const isLate = result.error instanceof LoadError && isPunctual;
+      const isLate = result.error instanceof LoadError && quick.has(key);
       must(
         !isLate,
         `"${key}" was loaded within ${BATCH_LIMIT_MS} ms, and failed with "${result.error.message}"`,

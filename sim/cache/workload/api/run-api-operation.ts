@@ -4,9 +4,7 @@
  */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, IndeterminateError, LoadError } from "../../../../src/index.ts";
-import { isTooLong } from "../../../engine/check/must-succeed.ts";
 import { type Data, REFUSED } from "../../../engine/contract/history.ts";
-import type { LongCalls } from "../../../engine/contract/invariant.ts";
 import type { OperationAnswer } from "../../../engine/contract/workload.ts";
 import { MODEL_DEADLINE_MS } from "../../../engine/plan/scenario/scenario-workload.ts";
 import type { EdgeInput, CacheRequest } from "../cache-input.ts";
@@ -78,14 +76,11 @@ async function load(apiCall: ApiCall): Promise<void> {
 /** These find what they expect, even if the policy loses confirmed writes. */
 const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ApiName>(["ask", "load", "crowd"]);
 
-/** One call of these may go through many keys in turn. */
-const WITH_BULK_CALLS: ReadonlySet<string> = new Set<ApiName>(["load", "backup"]);
-
 /** What API operations know of the run. */
 export type ApiSurroundings = Pick<
   ApiCall,
   "files" | "policy" | "isCalm" | "isRegular" | "isUndisturbed" | "staleMsMax" | "nearCopiesMax" | "setBackMs"
-> & { readonly longCalls?: LongCalls };
+>;
 
 /** @throws Error if an answer was wrong */
 export async function runApiOperation(
@@ -102,15 +97,8 @@ export async function runApiOperation(
   if (!surroundings.isRegular && !WITHOUT_PROMISES.has(f)) return { result: "fail", error: REFUSED };
   if (f === "model" && !suitsModel(surroundings, deadlineMs)) return { result: "fail", error: REFUSED };
   const untilMs = clock.now().monoMs + deadlineMs;
-  /** Each call of the cache asks for the time that is left, so no call took longer than the longest gap. */
-  const gaps = { lastMs: clock.now().monoMs, longestMs: 0 };
-  const endGap = (): number => {
-    const { monoMs } = clock.now();
-    gaps.longestMs = Math.max(gaps.longestMs, monoMs - gaps.lastMs);
-    return (gaps.lastMs = monoMs);
-  };
   const left = () => {
-    const leftMs = Math.floor(untilMs - endGap());
+    const leftMs = Math.floor(untilMs - clock.now().monoMs);
     if (leftMs < 1) throw new IndeterminateError("no time is left", null);
     return { deadlineMs: leftMs };
   };
@@ -122,11 +110,9 @@ export async function runApiOperation(
     // No source fails that is not expected to.
     if (!isFailure(error) || (surroundings.isUndisturbed && error instanceof LoadError)) throw error;
     const isRefused = error.code === REFUSED;
-    const tookMs = deadlineMs - (untilMs - endGap());
-    // As for any operation, half of the deadline must be enough for a single call.
-    const hasStalled = !WITH_BULK_CALLS.has(f) && 2 * gaps.longestMs >= deadlineMs;
-    const isOutOfTime = !hasStalled && isTooLong(surroundings.longCalls?.[f], tookMs, deadlineMs);
-    const isNeedless = surroundings.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && !isOutOfTime;
+    // Whatever runs out of time may only be slow: a scenario bounds that with `expect`.
+    const hasTimeLeft = 2 * (untilMs - clock.now().monoMs) > deadlineMs;
+    const isNeedless = surroundings.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && hasTimeLeft;
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
     return { result: isRefused || isRead(f) ? "fail" : "indeterminate", error: error.code };
   }

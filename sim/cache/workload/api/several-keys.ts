@@ -15,7 +15,6 @@ import {
   FOREVER_MS,
   must,
 } from "./api-call.ts";
-import { within } from "./deadlines.ts";
 import { areSame, askHolders, type Change, changeSomewhere, type Holder } from "./peer-programs.ts";
 import { loadedValue } from "./load-methods.ts";
 
@@ -105,8 +104,7 @@ export async function count(apiCall: ApiCall): Promise<void> {
   const before = await askHolders(apiCall, namespace);
   const counts: number[] = [];
   const countsOutside: number[] = [];
-  const counted = (of?: string) =>
-    within(clock, COUNT_MS, () => cache.countKeys({ namespace: of, deadlineMs: COUNT_MS }));
+  const counted = (of?: string) => cache.countKeys({ namespace: of, deadlineMs: COUNT_MS });
   for (let look = 0; look < LOOKS && left().deadlineMs > LAST_MS; look++) {
     if (look > 0) await clock.sleep(ms(PAUSE_MS));
     try {
@@ -190,13 +188,11 @@ export async function batch({ cache, clock, id, number, left }: ApiCall): Promis
   const writingMs = number % 2 === 0 ? deadlineMs : Math.min(deadlineMs, SHORT_MS);
   // The last value of a key counts.
   const entries = ["replaced", id].flatMap((name) => KEYS.map((key) => [key, `${name} ${key}`] as const));
-  const written = await within(clock, writingMs, () =>
-    asWhole(part.setMany(entries, FOREVER_MS, { ...options(), deadlineMs: writingMs })),
-  );
+  const written = await asWhole(part.setMany(entries, FOREVER_MS, { ...options(), deadlineMs: writingMs }));
   const { writes } = part.getStats();
   const readingMs = number % 4 < 2 ? left().deadlineMs : Math.min(left().deadlineMs, SHORT_MS);
-  const found = await within(clock, readingMs, () =>
-    asWhole(part.getMany<string>([...KEYS, ...KEYS], { ...options(), deadlineMs: readingMs })),
+  const found = await asWhole(
+    part.getMany<string>([...KEYS, ...KEYS], { ...options(), deadlineMs: readingMs }),
   );
   requireOrder(written);
   requireOrder(found);

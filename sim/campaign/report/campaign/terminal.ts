@@ -1,5 +1,5 @@
 /** The report of a campaign in a terminal, without its last lines. */
-import { groupBy } from "../../../engine/kernel/collections.ts";
+import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { countSeeds } from "../../../engine/registry/job.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { type CampaignDocument, documentFindings } from "../../search/document/document.ts";
@@ -26,6 +26,7 @@ import { campaignLegend, createCampaignTable } from "./table.ts";
 import { renderWarnings } from "./warnings.ts";
 import { isTrialScenario } from "../../../engine/contract/trials.ts";
 import { renderFaultTables } from "./fault-table.ts";
+import { wrap } from "../text/wrap.ts";
 
 export interface TerminalOptions {
   readonly document: CampaignDocument;
@@ -64,6 +65,7 @@ export function renderCampaign(
     ...(saved !== undefined ? ["", `After a repair: ${page.style.command(verifyCommand(saved))}`] : []),
     "",
     ...tableOf(document, findings, isFull, page),
+    ...progressLines(rows, page),
     ...(isFull ? details() : []),
     ...renderFaultTables(rows, isFull, page),
     ...renderAimedSteps(rows, isFull, page),
@@ -78,6 +80,18 @@ export function renderCampaign(
           `  ${page.style.command(shrinkCommand(failure, fileOf(failure)))}`,
         ]),
   ];
+}
+
+/** In how many runs liveness was tested. Trials have no phases. */
+function progressLines(rows: readonly CampaignRow[], { width, style }: Page): string[] {
+  const tallies = rows.filter(({ scenario }) => !isTrialScenario(scenario)).map(({ tally }) => tally);
+  const runs = sumOf(tallies, ({ seedCount }) => seedCount);
+  const demanded = sumOf(tallies, ({ operations }) => operations.progressRuns ?? 0);
+  const kept = sumOf(tallies, ({ operations }) => operations.keptFaultRuns ?? 0);
+  if (demanded === 0) return [];
+  const lasting = kept === 0 ? "" : `, in ${count(kept)} while a fault lasted outside the quorum`;
+  const text = `Progress was demanded in ${count(demanded)} of ${counted(runs, "run")}${lasting}.`;
+  return wrap(text, width).map(style.faint);
 }
 
 const isOfServices = (rows: readonly CampaignRow[]): boolean =>

@@ -113,6 +113,8 @@ const tally = z.strictObject({
     unasked: count
       .optional()
       .describe("Further ones of the plans, which the clients did not come to before the runs ended."),
+    progressRuns: count.optional().describe("Runs in which some operation had to succeed after the faults."),
+    keptFaultRuns: count.optional().describe("Those of them in which a fault lasted outside the quorum."),
     quietRuns: count.optional().describe("Runs in which nobody asked for anything before the final reads."),
   }),
   eventCount: count,

@@ -13,6 +13,7 @@ import { defineInvariant } from "../counterexample.ts";
  */
 export const membersAgree = defineInvariant({
   name: "members-agree",
+  isAtRest: true,
   isUnconditional: true,
   looksInside: true,
   dependsOnDelivery: true,

@@ -1,23 +1,17 @@
 import { CLIENT_PATIENCE_MS } from "../../run/clients.ts";
-import { type Operation, REFUSABLE_KINDS, REFUSED } from "../../contract/history.ts";
+import { isPlanned, type Operation, REFUSABLE_KINDS, REFUSED } from "../../contract/history.ts";
 import type { Invariant, RunRecord } from "../../contract/invariant.ts";
 import { isGivenUp } from "../answered.ts";
 import { compareByTime } from "../certificate.ts";
-import { demandsOf } from "../must-succeed.ts";
 import { countBelow } from "../register/sorted-search.ts";
 import { time } from "../../text/time-text.ts";
-import { counted, placed, quoted } from "../wording.ts";
+import { counted, listed, placed, quoted } from "../wording.ts";
 import { defineInvariant, type Counterexample, firstFew } from "../counterexample.ts";
 import { pushTo } from "../../kernel/collections.ts";
 import { programTroubles } from "./program-troubles.ts";
 
-export interface OperationsEndOptions {
-  /** Whether operations must also succeed before, while nothing is wrong: see `demandsOf`. */
-  readonly isServedWhenCalm?: boolean;
-}
-
-/** The errors that say that time was up. Others, such as that there is no room, may come at any time. */
-const TIME_UP: ReadonlySet<string | null> = new Set(["unavailable", "indeterminate", "deadline"]);
+/** How the id of an operation ends that repeats another. */
+const ATTEMPT = /~\d+$/;
 
 /** How long after its deadline an answer may still come. */
 const ALLOWANCE_US = CLIENT_PATIENCE_MS * 1000;
@@ -28,49 +22,41 @@ const ALLOWANCE_US = CLIENT_PATIENCE_MS * 1000;
  *    open when the run ended, that its client gave up on it, or that the answer came later still. Only the time counts in
  *    which its machine ran: not while that was down, paused or busy, or after the run had ended. With `Recovery.queuesByKey`,
  *    it counts from the operation's turn.
- * 2. *served*: once the system must have settled, an operation ends `ok` if `demandsOf` says so, unless the policy cannot do it at
- *    all. With `isServedWhenCalm`, an earlier one must not time out either.
+ * 2. *progress*: the clients of a healed quorum, and the final reads, repeat each operation until it succeeds. The last attempt ends
+ *    `ok`, unless the policy cannot do it at all. Nothing is demanded of the result of any other operation.
  *
  * One violation for each machine and kind of failure, with the first few operations as its certificate; in the
  * order of the first failures.
  */
-export function createOperationsEnd({ isServedWhenCalm = false }: OperationsEndOptions = {}): Invariant {
-  return defineInvariant({
-    name: "operations-end",
-    dependsOnDelivery: true,
-    dependsOnSpeed: true,
-    summary:
-      "Liveness: every operation is answered by its deadline, and succeeds once the system has settled.",
-    check(run) {
-      const settleUs = Math.round(run.plan.phases.settleMs * 1000);
-      const demands = demandsOf(run);
-      const isJudged = (operation: Operation): boolean =>
-        (operation.callUs >= settleUs || (isServedWhenCalm && isTimeOut(operation))) &&
-        demands.mustSucceed(operation);
-      const crashes = crashTimes(run);
-      const turnOf = run.recovery?.queuesByKey === true ? createTurns() : undefined;
-      const failures = new Map<string, { kind: string; operations: Operation[] }>();
-      for (const operation of [...run.history].sort(compareByTime)) {
-        const { machine, callUs } = operation;
-        const turnUs = turnOf?.(operation) ?? callUs;
-        const ownTimeUs = (untilUs: number): number => {
-          if (machine === "none") return untilUs - callUs;
-          const endUs = Math.min(untilUs, run.endUs);
-          return run.ownTimeUs(machine, Math.min(turnUs, endUs), endUs);
-        };
-        const kind = failureOf(operation, ownTimeUs) ?? shortfallOf(operation, settleUs, isJudged);
-        if (kind === null || isExcused(operation, run.endUs, crashes)) continue;
-        const group = `${operation.machine} ${kind}`;
-        const failure = failures.get(group);
-        if (failure === undefined) failures.set(group, { kind, operations: [operation] });
-        else failure.operations.push(operation);
-      }
-      return [...failures.values()].map(({ kind, operations }) => describe(kind, operations, run));
-    },
-  });
-}
-
-export const operationsEnd: Invariant = createOperationsEnd();
+export const operationsEnd: Invariant = defineInvariant({
+  name: "operations-end",
+  dependsOnDelivery: true,
+  dependsOnSpeed: true,
+  summary: "Liveness: every operation is answered by its deadline, and a healed quorum makes progress.",
+  check(run) {
+    const crashes = crashTimes(run);
+    const turnOf = run.recovery?.queuesByKey === true ? createTurns() : undefined;
+    const failures = new Map<string, { kind: string; operations: Operation[] }>();
+    for (const operation of [...run.history].sort(compareByTime)) {
+      const { machine, callUs } = operation;
+      const turnUs = turnOf?.(operation) ?? callUs;
+      const ownTimeUs = (untilUs: number): number => {
+        if (machine === "none") return untilUs - callUs;
+        const endUs = Math.min(untilUs, run.endUs);
+        return run.ownTimeUs(machine, Math.min(turnUs, endUs), endUs);
+      };
+      const kind = failureOf(operation, ownTimeUs) ?? shortfallOf(operation, run);
+      // The faults are over by then, so a crash is the system's own.
+      const wasRepeated = run.progress?.demanded.has(operation.id) === true && ATTEMPT.test(operation.id);
+      if (kind === null || (!wasRepeated && isExcused(operation, run.endUs, crashes))) continue;
+      const group = `${operation.machine} ${kind}`;
+      const failure = failures.get(group);
+      if (failure === undefined) failures.set(group, { kind, operations: [operation] });
+      else failure.operations.push(operation);
+    }
+    return [...failures.values()].map(({ kind, operations }) => describe(kind, operations, run));
+  },
+});
 
 /** Takes operations in the order of their calls, and says when the earlier ones on the same machine and key have ended. */
 function createTurns(): (operation: Operation) => number {
@@ -84,11 +70,6 @@ function createTurns(): (operation: Operation) => number {
     busyUntilUs.set(queue, Math.max(turnUs, isGivenUp(operation) ? dueUs : Math.min(returnUs, dueUs)));
     return turnUs;
   };
-}
-
-/** A register has these errors at once too, as when a flush or a failover leaves it unknown whether a write has happened. */
-function isTimeOut({ kind, error, callUs, returnUs, deadlineUs }: Operation): boolean {
-  return TIME_UP.has(error) && (kind === "call" || 2 * (returnUs - callUs) >= deadlineUs - callUs);
 }
 
 /** What is wrong with an operation, as the end of "n1 left 3 operations ..."; null when nothing is. */
@@ -105,17 +86,27 @@ function failureOf(operation: Operation, ownTimeUs: (untilUs: number) => number)
 }
 
 /** The same of an operation that was answered, but should have succeeded. */
-function shortfallOf(
-  operation: Operation,
-  settleUs: number,
-  isJudged: (operation: Operation) => boolean,
-): string | null {
-  const { kind, callUs, result, error } = operation;
+function shortfallOf(operation: Operation, run: RunRecord): string | null {
+  const { kind, result, error } = operation;
   // Asked for what the policy cannot do, it has said so.
   const isRefused = error === REFUSED && REFUSABLE_KINDS.has(kind);
-  if (result === "ok" || isRefused || !isJudged(operation)) return null;
-  const since = callUs >= settleUs ? "after the system had to be settled" : "while nothing was wrong";
+  if (result === "ok" || isRefused || !isDemanded(operation, run)) return null;
+  const since = isPlanned(operation) ? "after the system had to be settled" : "in a healed quorum";
   return `${result === "fail" ? "failed" : "indeterminate"}${error === null ? "" : ` (${error})`} ${since}`;
+}
+
+/** A plan with fixed times gives each final operation one attempt. That counts unless the network held a message back meanwhile. */
+function isDemanded(
+  { id, callUs, returnUs }: Operation,
+  { plan, progress, longJourneys }: RunRecord,
+): boolean {
+  if (progress !== undefined) return progress.demanded.has(id);
+  const settleUs = Math.round(plan.phases.settleMs * 1000);
+  return (
+    callUs >= settleUs &&
+    !plan.operations.some((each) => each.id === id && each.atMs < plan.phases.settleMs) &&
+    !longJourneys.some(({ fromUs, untilUs }) => fromUs < returnUs && untilUs > callUs)
+  );
 }
 
 function isExcused(
@@ -149,8 +140,25 @@ function describe(kind: string, operations: readonly Operation[], run: RunRecord
     first.machine === "none"
       ? `No machine was up for ${counted(operations.length, "operation")}: `
       : `${first.machine} left ${counted(operations.length, "operation")} ${kind}; the first was `;
+  const certificate = firstFew(operations);
   return {
     summary: `${place}${placed(first)}${subject}, due by ${time(first.deadlineUs)}${programTroubles(run, first)}`,
-    ...firstFew(operations),
+    ...certificate,
+    notes: [...attemptNotes(first, run), ...certificate.notes],
   };
+}
+
+/** Since when a client had tried, and under which fault. */
+function attemptNotes(last: Operation, { history, progress }: RunRecord): string[] {
+  if (progress?.demanded.has(last.id) !== true) return [];
+  const nameOf = ({ id }: Operation): string => id.replace(ATTEMPT, "");
+  const attempts = history.filter((each) => nameOf(each) === nameOf(last));
+  const { quorum = [], kept } = progress;
+  const others = kept ? `, while the fault ${kept.kind} lasted outside them` : ", and no fault lasted";
+  return [
+    ...(attempts.length > 1
+      ? [`None of ${attempts.length} attempts since ${time((attempts[0] as Operation).callUs)} succeeded.`]
+      : []),
+    ...(isPlanned(last) ? [] : [`The subject says that it makes progress with ${listed(quorum)}${others}.`]),
+  ];
 }

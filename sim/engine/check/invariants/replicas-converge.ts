@@ -27,6 +27,7 @@ import { groupBy } from "../../kernel/collections.ts";
  */
 export const replicasConverge = defineInvariant({
   name: "replicas-converge",
+  isAtRest: true,
   looksInside: true,
   dependsOnClocks: true,
   dependsOnDelivery: true,

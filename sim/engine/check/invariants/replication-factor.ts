@@ -14,6 +14,7 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
  */
 export const replicationFactor = defineInvariant({
   name: "replication-factor",
+  isAtRest: true,
   looksInside: true,
   dependsOnClocks: true,
   summary: "When the run ends, every key that has a value has its full number of replicas.",

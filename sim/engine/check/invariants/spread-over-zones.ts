@@ -9,6 +9,7 @@ import { defineInvariant } from "../counterexample.ts";
  */
 export const spreadOverZones = defineInvariant({
   name: "spread-over-zones",
+  isAtRest: true,
   isUnconditional: true,
   looksInside: true,
   summary: "The replicas of a key are in as many zones as possible.",

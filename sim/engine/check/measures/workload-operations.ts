@@ -1,4 +1,4 @@
-import type { Operation } from "../../contract/history.ts";
+import { type Operation, isPlanned } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 
 /**
@@ -8,7 +8,7 @@ import type { RunRecord } from "../../contract/invariant.ts";
 export function workloadOperations({ history, plan }: RunRecord): readonly Operation[] {
   const settleUs = Math.round(plan.phases.settleMs * 1000);
   const fromUs = Math.round((plan.measuredFromMs ?? 0) * 1000);
-  return history.filter(({ callUs }) => callUs >= fromUs && callUs < settleUs);
+  return history.filter((each) => each.callUs >= fromUs && each.callUs < settleUs && isPlanned(each));
 }
 
 /** The same run without the calls of a system of its own, which only that system's model can judge. */

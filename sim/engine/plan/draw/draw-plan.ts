@@ -168,6 +168,7 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
     ...(detours !== null && { detours }),
     ...(workload.warmUpMs !== undefined && { measuredFromMs: workload.beginsMs ?? 0 }),
     phases: { healMs, settleMs, endMs },
+    progress: drawProgress(scenario, scenario.invariants ?? invariants, draw.at("progress")),
     ...(scenario.timing !== undefined && { timing: { ...scenario.timing } }),
     ...(scenario.thresholds !== undefined && { thresholds: { ...scenario.thresholds } }),
     ...(budget.clockSkewMs > 0 && { clockSkewMs: budget.clockSkewMs }),
@@ -176,6 +177,24 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
     ...(system.samplesMonitors === true && !hasAllMonitors(scenario, seed, draw) && { monitors: "basic" }),
     ...(strategy !== undefined && { strategy }),
   };
+}
+
+const LIMIT = { msMin: 60_000, settlePhases: 4 };
+/** The longest are longer than the time-outs of failure detectors. */
+const QUORUM_MS = { min: 100, max: 8000 };
+
+/** Bounds of measures are about the faults of the scenario, so no other is added. */
+function drawProgress(
+  { phases, expect }: Scenario,
+  invariants: readonly string[],
+  draw: Draw,
+): Plan["progress"] {
+  const { limitMs = Math.max(LIMIT.msMin, LIMIT.settlePhases * phases.settleMs) } = phases;
+  const { quorumMs = expect.length === 0 ? QUORUM_MS : undefined } = phases;
+  if (quorumMs === undefined || !invariants.includes("operations-end")) return { limitMs };
+  // Idle time costs CPU time, so most are short.
+  const keepMs = quorumMs.min + (quorumMs.max - quorumMs.min) * draw.uniform("keep") ** 4;
+  return { limitMs, keepMs: Math.round(keepMs) };
 }
 
 /** A short campaign has all monitors in every run. A long one finds more bugs by running more seeds. */

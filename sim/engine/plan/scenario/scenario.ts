@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { count, duration, share, shareRange } from "../../world/quantities/quantity.ts";
+import { count, duration, share, shareRange, durationRange } from "../../world/quantities/quantity.ts";
 import { nameSchema, thresholdCount } from "../../contract/plan.ts";
 import type { Releases } from "../../contract/release.ts";
 import { STRATEGY, strategyProblem } from "../strategy.ts";
@@ -75,8 +75,21 @@ const phases = z
       .describe(
         "For Node.js programs. when-ready (the default): the phases wait for a service that starts slowly. at-boot: they do not.",
       ),
-    safety: duration.prefault("10s").describe("Faults happen here; at its end everything heals."),
-    settle: duration.prefault("5s").describe("Time to recover, while clients still act."),
+    safety: duration.prefault("10s").describe("Faults happen here."),
+    quorum: durationRange
+      .optional()
+      .describe(
+        "After the safety phase, a quorum must make progress while one fault stays outside it for at least this long. " +
+          "Default: 100ms..8s. A scenario with `expect` has this phase only if it names it.",
+      ),
+    limit: duration
+      .optional()
+      .describe(
+        "How long the system may take to make progress, to become quiet, and to answer a final read. Default: 60s, or 4 times `settle`.",
+      ),
+    settle: duration
+      .prefault("5s")
+      .describe("Everything is healed, and clients still act. Then the run waits until the system is quiet."),
     earlyAudit: duration
       .optional()
       .describe(
@@ -214,6 +227,8 @@ export const scenarioSchema = z
     phases: {
       ...(input.phases.begin !== undefined && { begin: input.phases.begin }),
       safetyMs: input.phases.safety,
+      ...(input.phases.quorum !== undefined && { quorumMs: input.phases.quorum }),
+      ...(input.phases.limit !== undefined && { limitMs: input.phases.limit }),
       settleMs: input.phases.settle,
       ...(input.phases.earlyAudit !== undefined && { earlyAuditMs: input.phases.earlyAudit }),
       auditMs: input.phases.audit,

@@ -114,7 +114,8 @@ function guaranteesOf(
   levels: readonly IsolationLevel[],
 ): SubjectGuarantees[] {
   const all = invariants.map(({ name }) => name);
-  if (own.variants === undefined) return [{ name: file, summary: own.summary, promises: all }];
+  const budget = own.progress && { faultBudget: { needs: own.progress.needs } };
+  if (own.variants === undefined) return [{ name: file, summary: own.summary, promises: all, ...budget }];
   const isOfOthers = (name: string, level: IsolationLevel | undefined): boolean =>
     name !== level?.name && levels.some((other) => other.name === name);
   return Object.entries(own.variants).map(([variant, definition]) => {
@@ -127,7 +128,7 @@ function guaranteesOf(
         `${file}: system.variants.${variant}.promises: ${unknownName("invariants", unknown, all)}`,
       );
     }
-    return { name: `${file}#${variant}`, summary, promises };
+    return { name: `${file}#${variant}`, summary, promises, ...budget };
   });
 }
 

@@ -14,6 +14,11 @@ const invariantName = z
   .regex(/^[A-Za-z][A-Za-z0-9 ,'-]{0,99}$/, "expected a name of letters, digits, spaces and '-'");
 const hookPoints = z.record(smallName, oneLineText).optional();
 
+export const progressShape = z.strictObject({
+  needs: z.enum(["one", "majority", "all"]),
+  operations: z.array(z.string()).min(1).max(10),
+});
+
 const systemSchema = z.looseObject({
   summary: oneLineText,
   operations: z
@@ -44,6 +49,7 @@ const systemSchema = z.looseObject({
     .optional(),
   hooks: z.looseObject({ detours: hookPoints, probes: hookPoints, crashpoints: hookPoints }).optional(),
   messages: z.array(oneLineText).max(1000).optional(),
+  progress: progressShape.optional(),
   tellsRecovery: z.boolean().optional(),
   survives: z.array(z.enum(DATA_LOSSES)).optional(),
   describeFrame: aFunction.optional(),
@@ -67,6 +73,9 @@ export function ownSystemOf(file: string, module: { readonly system: unknown }):
   if (audit !== undefined && !operations.includes(audit)) {
     fail(`system.audit: ${unknownName("operations", audit, operations)}`);
   }
+  const lacking = system.progress?.operations.find((f) => !operations.includes(f));
+  if (lacking !== undefined)
+    fail(`system.progress.operations: ${unknownName("operations", lacking, operations)}`);
   levelsOf(file, system);
   const model = modelOf(file, system);
   const unknown = model === null ? undefined : operations.find((f) => !Object.hasOwn(model.names, f));

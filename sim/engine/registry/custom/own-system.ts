@@ -25,6 +25,11 @@ export interface OwnSystem {
    */
   readonly audit?: string;
   /**
+   * When the faults end, the machines that it `needs` are healed, and the others keep a fault. A client of each healed machine then
+   * repeats these operations, one after the other, until each has succeeded. By default only the `audit` must succeed.
+   */
+  readonly progress?: { readonly needs: "one" | "majority" | "all"; readonly operations: readonly string[] };
+  /**
    * How one key behaves when operations follow each other: the name of a built-in model, or one made with
    * `defineModel`. Without a model, only `invariants` check the answers.
    */

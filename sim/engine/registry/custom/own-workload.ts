@@ -8,19 +8,22 @@ import { type OwnOperation, type OwnSystem, SystemFileError } from "./own-system
 /** Creates the clients of a user's system. They choose its operations by weight. */
 export function createOwnWorkload(
   file: string,
-  own: Pick<OwnSystem, "operations" | "isKeyed" | "audit">,
+  own: Pick<OwnSystem, "operations" | "isKeyed" | "audit" | "progress">,
 ): Workload {
-  const { operations, isKeyed = true, audit } = own;
+  const { operations, isKeyed = true, audit, progress } = own;
   const choice = Object.entries(operations);
   const weights = choice.map(([, { weight = 1 }]) => weight);
+  function asked(f: string, draw: Draw, id: string): Asked {
+    const { input } = operations[f] as OwnOperation;
+    return input === undefined ? { f } : { f, input: drawInput(file, f, input, draw.at("input"), id) };
+  }
   return {
     isKeyed,
     audit: audit ?? null,
-    draw({ draw, id }: Turn): Asked {
-      const [f, { input }] = choice[draw.weighted("call", weights)] as [string, OwnOperation];
-      if (input === undefined) return { f };
-      return { f, input: drawInput(file, f, input, draw.at("input"), id) };
-    },
+    draw: ({ draw, id }: Turn) => asked(choice[draw.weighted("call", weights)]?.[0] as string, draw, id),
+    ...(progress !== undefined && {
+      progress: (_plan, id, draw) => progress.operations.map((f) => asked(f, draw, id)),
+    }),
     evened() {
       const even = choice.map(([f, each]) => [f, { ...each, weight: each.weight === 0 ? 0 : 1 }] as const);
       return createOwnWorkload(file, { ...own, operations: Object.fromEntries(even) });

@@ -1,6 +1,6 @@
 /** Calls that must end in time, on a machine that does not stand still meanwhile. */
 import { type Clock, ms } from "@phyxius/clock";
-import { endOf, must } from "./api-call.ts";
+import { endOf, must } from "../../../sim/cache/workload/api/api-call.ts";
 
 /** How often it is looked whether this machine stands still, and how late its timers may be. */
 const LOOK_MS = 10;

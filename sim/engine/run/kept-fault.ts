@@ -1,0 +1,121 @@
+/** Which fault lasts while a quorum must make progress, and which machines it may hit. */
+import { clusterOf, type Plan } from "../contract/plan.ts";
+import { parseSubject } from "../contract/subject-text.ts";
+import type { SubjectGuarantees, SubjectParameters } from "../contract/system.ts";
+import { createDraw } from "../kernel/draw.ts";
+import { minorityOf } from "../plan/scenario/scenario.ts";
+import { type Fault, kindOfFault, outagesOf } from "../world/faults/index.ts";
+
+export interface KeptFault {
+  /** Its times are not set yet. */
+  readonly fault: Fault;
+  /** The machines outside the quorum. */
+  readonly outsiders: readonly string[];
+}
+
+/** How many of `memberCount` machines the subject says that it can do without. */
+export function spareCountOf(
+  plan: Plan,
+  guarantees: SubjectGuarantees | undefined,
+  memberCount: number,
+  parameters: SubjectParameters | undefined = parseSubject(plan.policy, guarantees?.parameters)?.parameters,
+): number {
+  const { needs, ownersLost } = guarantees?.faultBudget ?? {};
+  const replicaCount = Math.min(plan.cluster.replication, memberCount);
+  switch (needs) {
+    case "all":
+      return 0;
+    case "one":
+      return memberCount - 1;
+    case "majority":
+      return minorityOf(memberCount);
+    case "primary":
+      return minorityOf(replicaCount);
+    default:
+      return replicaCount < plan.cluster.replication ? 0 : (ownersLost?.(replicaCount, parameters) ?? 0);
+  }
+}
+
+/**
+ * Of the faults that can last, the one that ends last, confined to at most `spareCount` of the members. Null if there is none.
+ *
+ * @param mayForget whether a machine may lose its memory now
+ */
+export function keptFaultOf(
+  plan: Plan,
+  members: readonly string[],
+  spareCount: number,
+  mayForget: boolean,
+): KeptFault | null {
+  if (spareCount <= 0) return null;
+  const shuffled = createDraw(plan.seed).shuffle("outsiders", members);
+  const cluster = clusterOf(plan);
+
+  /** Those of the named machines that are members, or else any member. */
+  function outsidersOf(named: readonly (string | undefined)[], count = 1): string[] {
+    const known = shuffled.filter((machine) => named.includes(machine));
+    return (known.length > 0 ? known : shuffled).slice(0, count).sort();
+  }
+
+  function cut(named: readonly string[], direction: "both" | "out" | "in" = "both"): KeptFault {
+    const outsiders = outsidersOf(named, Math.min(spareCount, Math.max(1, named.length)));
+    const others = plan.cluster.machines.filter((machine) => !outsiders.includes(machine));
+    const [left, right] = direction === "in" ? [others, outsiders] : [outsiders, others];
+    const shape = direction !== "both" ? "one-way" : outsiders.length === 1 ? "isolate-one" : "random-split";
+    return { fault: { kind: "partition", startMs: 0, endMs: 0, shape, left, right }, outsiders };
+  }
+
+  function confined(given: Fault): KeptFault | null {
+    const { when: _, ...rest } = { when: undefined, ...given };
+    const fault = rest as Fault;
+    const named = kindOfFault(fault).machines(fault);
+    const outsiders = outsidersOf(named);
+    const machine = outsiders[0] as string;
+    switch (fault.kind) {
+      case "partition": {
+        const isLeftSmaller = fault.right.length === 0 || fault.left.length <= fault.right.length;
+        const side = isLeftSmaller ? fault.left : fault.right;
+        if (fault.shape !== "one-way") return cut(side);
+        // A plan cuts what one machine sends. One that sends and does not hear is the greater danger to a leader.
+        return cut(side, isLeftSmaller && createDraw(plan.seed).uniform("deaf") < 0.5 ? "out" : "in");
+      }
+      case "rolling-partition":
+      case "swizzle-clog":
+      case "clog":
+        return cut(outsiders);
+      case "slow-link":
+      case "loss":
+      case "corrupt":
+      case "congestion":
+      case "jitter":
+      case "duplicate":
+      case "reorder": {
+        const end = members.includes(fault.from ?? "") || !members.includes(fault.to ?? "") ? "from" : "to";
+        const [at = machine] = outsidersOf([fault[end]]);
+        return { fault: { ...fault, [end]: at }, outsiders: [at] };
+      }
+      case "pause":
+      case "slow":
+      case "slow-cpu":
+      case "slow-disk":
+      case "full-disk":
+      case "sync-failure":
+      case "accept-only":
+      case "slow-reader":
+        return { fault: { ...fault, machine }, outsiders };
+      default: {
+        if (outagesOf(kindOfFault(fault), fault, cluster).length === 0) return null;
+        const kind = fault.kind === "half-open" ? "half-open" : "crash";
+        const crash: Fault = { kind, startMs: 0, endMs: 0, machine, keepsDisk: true };
+        const forgets = kindOfFault(crash).forgets(crash, cluster).length > 0;
+        return forgets && !mayForget ? cut(outsiders) : { fault: crash, outsiders };
+      }
+    }
+  }
+
+  for (const fault of plan.faults.toSorted((a, b) => b.endMs - a.endMs)) {
+    const kept = fault.kind === "aimed" ? null : confined(fault);
+    if (kept !== null) return kept;
+  }
+  return null;
+}

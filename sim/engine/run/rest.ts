@@ -1,0 +1,88 @@
+/** Waits until a healed system is quiet. */
+import type { Gauge } from "../contract/accounts.ts";
+import { promisedUntil } from "../contract/conditional-promises.ts";
+import type { Invariant, MachineEnd, RunRecord } from "../contract/invariant.ts";
+import { parseSubject, promisesOf } from "../contract/subject-text.ts";
+import { runUntil } from "./run-until.ts";
+import type { Simulation } from "./simulation.ts";
+
+/** By machine, the levels when it had nothing left over, or else at the last look. */
+export type Leftovers = ReadonlyMap<string, readonly Gauge[]>;
+
+/** Background work holds something now and then, on one machine or another. So a machine that was clean once stays so. */
+export async function runUntilClean({ kernel, nodes }: Simulation, limitUs: number): Promise<Leftovers> {
+  const leftovers = new Map<string, readonly Gauge[]>();
+  const isClean = (gauges: readonly Gauge[] = []): boolean => gauges.every(({ level, max }) => level <= max);
+  function look(): boolean {
+    for (const [machine, node] of nodes) {
+      const known = leftovers.get(machine);
+      const gauges = known !== undefined && isClean(known) ? known : node.leftovers?.();
+      if (gauges !== undefined) leftovers.set(machine, gauges);
+    }
+    return [...leftovers.values()].every((gauges) => isClean(gauges));
+  }
+  await runUntil(kernel, () => kernel.inspect(look), limitUs);
+  return leftovers;
+}
+
+export function lookAtMachines({ plan, kernel, world, nodes }: Simulation, left: Leftovers): MachineEnd[] {
+  return kernel.inspect(() =>
+    plan.cluster.machines.map((machine) => {
+      const { incarnation, bootedAtUs } = world.machine(machine);
+      const node = nodes.get(machine);
+      return {
+        machine,
+        incarnation,
+        isUp: node !== undefined,
+        bootedAtUs,
+        replicas: node?.replicas() ?? [],
+        leftovers: left.get(machine),
+        members: node?.members?.() ?? undefined,
+      };
+    }),
+  );
+}
+
+export interface Rest {
+  readonly machines: readonly MachineEnd[];
+  readonly isReached: boolean;
+}
+
+/**
+ * Runs until all that the subject promises of a system at rest holds, or else for `limitUs`. No operation may be open.
+ *
+ * @param recordOf the record of the run if it ended now
+ */
+export async function runToRest(
+  simulation: Simulation,
+  invariants: readonly Invariant[],
+  limitUs: number,
+  recordOf: (machines: readonly MachineEnd[]) => RunRecord,
+): Promise<Rest> {
+  const { kernel } = simulation;
+  const untilUs = kernel.nowUs + limitUs;
+  const awaited = promisedAtRest(simulation, invariants);
+  const awaitsLeftovers = awaited.some(({ name }) => name === "no-leftovers");
+  const leftovers = await runUntilClean(simulation, awaitsLeftovers ? untilUs : kernel.nowUs);
+  let machines: readonly MachineEnd[] = [];
+  function holds(): boolean {
+    machines = lookAtMachines(simulation, leftovers);
+    if (awaited.length === 0) return true;
+    const record = recordOf(machines);
+    return awaited.every((invariant) => invariant.check(record).length === 0);
+  }
+  const isReached = await runUntil(kernel, holds, untilUs);
+  return { machines, isReached };
+}
+
+function promisedAtRest({ plan, guarantees }: Simulation, invariants: readonly Invariant[]): Invariant[] {
+  const parameters = parseSubject(plan.policy, guarantees?.parameters)?.parameters ?? {};
+  const promises =
+    guarantees === undefined
+      ? []
+      : [...promisesOf(guarantees, parameters, plan.cluster.replication), ...promisedUntil(guarantees)];
+  return invariants.filter(
+    ({ name, isAtRest, isUnconditional }) =>
+      isAtRest === true && (isUnconditional === true || promises.includes(name)),
+  );
+}
