@@ -37,7 +37,6 @@ export const OWED_BY_ALL: ReadonlySet<string> = new Set([
   "hot-keys-survive",
   "spread-over-zones",
   "no-contradiction",
-  "no-early-failures",
   "no-needless-waits",
   "no-needless-messages",
   "excuses",

@@ -1,7 +1,7 @@
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { drawPlan as drawFrom } from "../../engine/plan/draw/draw-plan.ts";
-import type { Invariant } from "../../engine/contract/invariant.ts";
+import { type Invariant, usualNames } from "../../engine/contract/invariant.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type AnyPlan as Plan, withFormerNames } from "../../engine/contract/former-plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
@@ -79,7 +79,8 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
     isForeign === true && present.name !== cacheSystem.name
       ? { ...drawn, invariants: adaptedInvariants(drawn, available) }
       : drawn;
-  return withFormerNames(drawFrom(adapted, { seed, system: chosen, policy, invariants: names ?? known }));
+  const checked = names ?? usualNames(invariantsOf(registry, present));
+  return withFormerNames(drawFrom(adapted, { seed, system: chosen, policy, invariants: checked }));
 }
 
 /** If only the name of a system is known, its clients perform the operations of the cache. */

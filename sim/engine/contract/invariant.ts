@@ -289,3 +289,8 @@ export interface Invariant {
   /** Pure: the same record gives the same violations in the same order. */
   check(run: RunRecord): readonly Violation[];
 }
+
+/** The names of the invariants that a new plan has by default. */
+export function usualNames(invariants: readonly Invariant[]): string[] {
+  return invariants.flatMap(({ name, replacedBy }) => (replacedBy === undefined ? name : []));
+}

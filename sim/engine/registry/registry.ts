@@ -1,7 +1,7 @@
 import { expectationProblem } from "../check/measures/expectations.ts";
 import { promisedUntil } from "../contract/conditional-promises.ts";
 import { drawPlan } from "../plan/draw/draw-plan.ts";
-import type { Invariant } from "../contract/invariant.ts";
+import { type Invariant, usualNames } from "../contract/invariant.ts";
 import type { KnownNames } from "../plan/load/load-names.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isInvariantFile } from "../contract/invariant-file.ts";
@@ -105,12 +105,9 @@ export function planOf(
     seed,
     policy,
     system: withNamedSteps(found.system, scenario, registry),
-    invariants: checkedIn(
-      null,
-      invariantsOf(registry, found.system).flatMap(({ name, replacedBy }) =>
-        replacedBy === undefined ? name : [],
-      ),
-    ).filter((name) => !isInvariantFile(name)),
+    invariants: checkedIn(null, usualNames(invariantsOf(registry, found.system))).filter(
+      (name) => !isInvariantFile(name),
+    ),
   });
   return { ...plan, invariants: [...new Set([...plan.invariants, ...invariantFiles])] };
 }

@@ -244,7 +244,7 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
     done: (hasSucceeded: boolean) => void,
   ): void {
     function ask(planned: PlanOperation, number: number): void {
-      const nextUs = kernel.nowUs + Math.min(AGAIN_US.max, AGAIN_US.first * 2 ** (number - 1));
+      const nextUs = kernel.nowUs + Math.min(AGAIN_US.max, AGAIN_US.first << Math.min(number - 1, 10));
       const answered = ({ result, error }: OperationAnswer): void => {
         const hasSucceeded = result === "ok" || error === REFUSED;
         const atUs = Math.max(kernel.nowUs, nextUs);

@@ -12,6 +12,7 @@ import type { QuorumPhase } from "./quorum-phase.ts";
 import { lookAtMachines } from "./rest.ts";
 import type { PairResult } from "../contract/trials.ts";
 import type { Simulation } from "./simulation.ts";
+import { withFormerNames } from "../contract/former-plan.ts";
 
 /** What the phases of a run have shown. */
 export interface Phases {
@@ -47,7 +48,7 @@ function extendedPlan({ plan, clients }: Simulation, { times, quorum }: Phases):
   const { healMs, settleMs } = plan.phases;
   const shiftOf = (atMs: number): number =>
     atMs >= settleMs ? times.settleMs - settleMs : atMs >= healMs ? times.healMs - healMs : 0;
-  return {
+  const extended: Plan = {
     ...plan,
     clients: [...plan.clients, ...[...machineOf].map(([id, machine]) => ({ id, machine }))],
     operations: [
@@ -59,6 +60,8 @@ function extendedPlan({ plan, clients }: Simulation, { times, quorum }: Phases):
     faults: quorum?.kept ? [...plan.faults, quorum.kept] : plan.faults,
     phases: times,
   };
+  // Programs that gave the plan read its operations by their former names too.
+  return "kind" in (plan.operations[0] ?? {}) ? withFormerNames(extended) : extended;
 }
 
 /** While no operation is open, this changes nothing, and the run can go on. */

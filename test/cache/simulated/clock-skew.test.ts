@@ -125,7 +125,6 @@ describe("in a plan whose clocks are wrong by more than it says", () => {
       "bounds",
       "no-leftovers",
       "no-contradiction",
-      "no-early-failures",
       "no-needless-waits",
       "no-needless-messages",
       "excuses",

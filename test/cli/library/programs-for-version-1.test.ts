@@ -50,7 +50,9 @@ test("writes can be made reads by their kind alone", async () => {
   const plan = drawPlan("calm", { seed: 3 });
   const operations = plan.operations.map((operation) => ({ ...operation, kind: "get" as const }));
   const { history } = (await run({ ...plan, operations })).record;
-  expect(history.every(({ kind, value }) => kind === "get" && value === null)).toBe(true);
+  const planned = history.filter(({ id }) => operations.some((each) => each.id === id));
+  expect(planned).toHaveLength(operations.length);
+  expect(planned.every(({ kind, value }) => kind === "get" && value === null)).toBe(true);
 });
 
 test("a system that says nothing of its clients is asked as the cache is", async () => {

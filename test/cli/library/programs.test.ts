@@ -31,6 +31,7 @@ import { drawPlan as drawFrom } from "../../../sim/engine/plan/draw/draw-plan.ts
 import type { PagePayload } from "../../../sim/campaign/report/page/payload.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 import { namesOf, planOf } from "../../../sim/engine/registry/registry.ts";
+import { usualNames } from "../../../sim/engine/contract/invariant.ts";
 
 /** Programs that say no more than they have to, and programs that say it wrong. */
 
@@ -59,7 +60,7 @@ test("from a scenario to what it breaks takes its name and a policy", async () =
 test("a scenario may be written in the program, and everything has a default", async () => {
   const plan = drawPlan(small);
   expect(plan).toMatchObject({ system: "cache", policy: "abd", seed: 1 });
-  expect(plan.invariants).toEqual(invariants.map(({ name }) => name));
+  expect(plan.invariants).toEqual(usualNames(invariants));
   expect((await run(plan)).violations).toEqual([]);
   expect(drawPlan(loadScenario(JSON.stringify(small)))).toEqual(plan);
   expect(drawPlan(small, { system: cacheSystem, invariants })).toEqual(plan);

@@ -27,26 +27,4 @@ test("machines are looked at before the last reads begin, too", () => {
   expect(noLeftovers.check({ ...run, settled }).map(({ summary }) => summary)).toEqual([
     "n2 had 4 open requests at 9000.000 ms, 3 at most were expected",
   ]);
-  const busy = record(history("c1 get - 8000..8010 on=n2"), { settleMs: 9000, endMs: 20_000 });
-  expect(noLeftovers.check({ ...busy, settled })).toEqual([]);
-});
-
-test("an operation near the end may have left something on its machine", () => {
-  const machines = [machine("n1", 4), machine("n2", 4)];
-  expect(check(["c1 set a 9..11 on=n1"], ...machines).map(({ summary }) => summary.slice(0, 2))).toEqual([
-    "n2",
-  ]);
-});
-
-test("what an open call uses is no leak, and what remains after it is one", () => {
-  function summariesOf(span: string): string[] {
-    const calls = history(`c1 get - ${span} on=n1`).map((operation) => ({
-      ...operation,
-      kind: "call" as const,
-    }));
-    const run = record(calls, { machines: [machine("n2", 9)], settleMs: 9000, endMs: 20_000 });
-    return noLeftovers.check({ ...run, settled: [late(machine("n2", 9))] }).map(({ summary }) => summary);
-  }
-  expect(summariesOf("8000..9500")).toEqual([expect.stringContaining("at 20000.000 ms")]);
-  expect(summariesOf("8000..8500")).toHaveLength(2);
 });

@@ -16,6 +16,8 @@ import { shrink } from "../../../sim/engine/shrink/shrink.ts";
 import { systems } from "../../../sim/cache/index.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 import { history, record } from "../check/history-builder.ts";
+import { usualNames } from "../../../sim/engine/contract/invariant.ts";
+import { withFixedPhases } from "../../../sim/engine/contract/plan.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 mkdirSync(join(root, "reports"), { recursive: true });
@@ -43,7 +45,7 @@ describe("the invariant that init writes", () => {
   test("is checked beside the others, and proves what it finds under the name of its file", async () => {
     const extended = await withFilesOf(registry, ownJob);
     const plan = planOf(extended, ownJob, 1);
-    expect(plan.invariants).toEqual([...invariants.map(({ name }) => name), file]);
+    expect(plan.invariants).toEqual([...usualNames(invariants), file]);
     const { violations } = await run(plan, optionsFor(extended, plan));
     expect(violations).toMatchObject([{ invariant: file, key: null, notes: [] }]);
     expect(violations[0]?.operations).toHaveLength(1);
@@ -56,7 +58,7 @@ describe("the invariant that init writes", () => {
     const [first] = drawn.operations;
     const endMs = (first?.atMs ?? 0) + 0.001;
     const plan = {
-      ...drawn,
+      ...withFixedPhases(drawn),
       operations: drawn.operations.slice(0, 1),
       faults: [],
       phases: { healMs: 0, settleMs: 0, endMs },

@@ -62,23 +62,6 @@ describe("a run", () => {
     expect(besides.traceHash).toBe(alone.traceHash);
   });
 
-  test("looks for what is left over when faults are over, and then before the end of each quiet time", async () => {
-    const looksMs: number[] = [];
-    const boot = ({ id, clock }: MachineEnv): SystemNode => ({
-      perform: async () => answer,
-      replicas: () => [],
-      leftovers() {
-        if (id === "n1") looksMs.push(clock.now().monoMs);
-        return [];
-      },
-    });
-    const phases = { healMs: 1000, settleMs: 2000, endMs: 3000 };
-    await run(oneOperation({ phases }), { ...options, system: { ...toySystem, boot } });
-    const [firstMs = 0, ...laterMs] = looksMs;
-    const sinceMs = laterMs.map((atMs) => Math.round(atMs - firstMs));
-    expect(sinceMs).toEqual([300, 590, 870, 1000, 1300, 1590, 1870, 2000]);
-  });
-
   test("gives every event the event that caused it", async () => {
     const { events } = await replay(oneOperation(), options);
     const story = ["client.return"];

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { cacheSystem as system } from "../../../sim/cache/cache.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
-import { planSchema } from "../../../sim/engine/contract/plan.ts";
+import { planSchema, withFixedPhases } from "../../../sim/engine/contract/plan.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
 import type { Outcome } from "../../../sim/engine/run/outcome.ts";
@@ -33,7 +33,7 @@ async function simulate({ costs, fields, workload, cores, policy = "abd" }: Give
   const cpu = scenario.cpu && { ...scenario.cpu, calibration: { file: "costs.json", content } };
   const names = invariants.map(({ name }) => name);
   const plan = drawPlan({ ...scenario, cpu }, { seed: 1, policy, system, invariants: names });
-  const outcome = await run(planSchema.parse(plan), { system, invariants });
+  const outcome = await run(planSchema.parse(withFixedPhases(plan)), { system, invariants });
   expect(outcome.violations).toEqual([]);
   return outcome;
 }

@@ -193,7 +193,8 @@ function drawProgress(
   const { quorumMs = expect.length === 0 ? QUORUM_MS : undefined } = phases;
   if (quorumMs === undefined || !invariants.includes("operations-end")) return { limitMs };
   // Idle time costs CPU time, so most are short.
-  const keepMs = quorumMs.min + (quorumMs.max - quorumMs.min) * draw.uniform("keep") ** 4;
+  const share = draw.uniform("keep");
+  const keepMs = quorumMs.min + (quorumMs.max - quorumMs.min) * share * share * share * share;
   return { limitMs, keepMs: Math.round(keepMs) };
 }
 

@@ -1,0 +1,200 @@
+import { describe, expect, test } from "vitest";
+import { noLeftovers } from "../../../sim/engine/check/invariants/no-leftovers.ts";
+import { operationsEnd } from "../../../sim/engine/check/invariants/operations-end.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import type { Needs, System, SystemNode } from "../../../sim/engine/contract/system.ts";
+import { keptFaultOf, spareCountOf } from "../../../sim/engine/run/kept-fault.ts";
+import { run } from "../../../sim/engine/run/run.ts";
+import type { MachineEnv } from "../../../sim/engine/world/machines/machine-env.ts";
+import { cachePlan } from "../../support/cache-plan.ts";
+import { toySystem } from "../../support/toy-system.ts";
+
+type Fault = Plan["faults"][number];
+const MACHINES = ["n1", "n2", "n3"];
+const during = { startMs: 1000, endMs: 2000 };
+const pause = (machine: string): Fault => ({ kind: "pause", ...during, machine });
+
+/** Faults until 4 s, final reads from 5 s, and the end at 6 s. */
+const planWith = (changes: Partial<Plan> = {}): Plan =>
+  cachePlan({
+    system: "toy",
+    policy: "central",
+    deadlineMs: 100,
+    operations: [
+      { id: "c2#1", client: "c2", atMs: 4500, f: "get", key: "k" },
+      { id: "c3#1", client: "c3", atMs: 5000, f: "get", key: "k" },
+    ],
+    progress: { limitMs: 10_000, keepMs: 700 },
+    ...changes,
+  });
+
+function outcomeOf(
+  plan: Plan,
+  needs: Needs,
+  change: (env: MachineEnv, node: SystemNode) => Partial<SystemNode>,
+) {
+  const promises = ["operations-end", "no-leftovers"];
+  const system: System = {
+    ...toySystem,
+    policies: [{ name: "central", summary: "", promises, faultBudget: { needs } }],
+    workload: { ...toySystem.workload, progress: (_plan, id) => [{ f: "set", input: { value: id } }] },
+    boot(env, given) {
+      const node = toySystem.boot(env, given);
+      return { ...node, ...change(env, node) };
+    },
+  };
+  return run(plan, { system, invariants: [operationsEnd, noLeftovers] });
+}
+
+const FAILURE = { result: "fail", error: "unavailable" } as const;
+const failing =
+  (isOut: (nowMs: number) => boolean) =>
+  ({ clock }: MachineEnv, node: SystemNode): Partial<SystemNode> => ({
+    perform: async (request) => (isOut(clock.now().monoMs) ? FAILURE : node.perform(request)),
+  });
+
+describe("when the faults end", () => {
+  test("a fault is kept outside the quorum, and later operations move with it", async () => {
+    const { violations, record } = await outcomeOf(
+      planWith({ faults: [pause("n3")] }),
+      "majority",
+      () => ({}),
+    );
+    const { faults, phases } = record.plan;
+    expect(violations).toEqual([]);
+    expect(record.progress?.quorum).toEqual(["n1", "n2"]);
+    expect(faults[1]).toEqual({ kind: "pause", machine: "n3", startMs: 4000, endMs: phases.healMs });
+    expect(phases.healMs).toBeGreaterThan(4700);
+    const callMs = (id: string) => (record.history.find((each) => each.id === id)?.callUs ?? 0) / 1000;
+    expect(callMs("c2#1")).toBeCloseTo(phases.healMs + 500);
+    expect(callMs("c3#1")).toBeCloseTo(phases.healMs + 1000);
+  });
+
+  test("a system that needs one machine fails if it says that any majority will do, and not if it needs all", async () => {
+    const plan = planWith({ faults: [pause("n1")] });
+    const { violations } = await outcomeOf(plan, "majority", () => ({}));
+    expect(violations.map(({ summary }) => summary.slice(0, 2))).toEqual(["n2", "n3"]);
+    expect((await outcomeOf(plan, "all", () => ({}))).violations).toEqual([]);
+  });
+
+  test("a quorum that gets on at first must still do so at the end", async () => {
+    const stalling = failing((nowMs) => nowMs > 4500 && nowMs < 14_800);
+    const { violations } = await outcomeOf(planWith({ faults: [pause("n3")] }), "majority", stalling);
+    expect(violations.map(({ summary }) => summary)).toContainEqual(
+      expect.stringContaining("in a healed quorum"),
+    );
+  });
+
+  test.each([
+    [11_000, 0],
+    [14_100, 3],
+  ])("a system that is out until %d ms has %d violations", async (untilMs, count) => {
+    const { violations } = await outcomeOf(
+      planWith(),
+      "all",
+      failing((nowMs) => nowMs < untilMs),
+    );
+    expect(violations.filter(({ summary }) => summary.includes("in a healed quorum"))).toHaveLength(count);
+  });
+});
+
+describe("a final read", () => {
+  const plan = planWith({ progress: { limitMs: 10_000 } });
+
+  test("is repeated until it succeeds", async () => {
+    const { violations, record } = await outcomeOf(
+      plan,
+      "all",
+      failing((nowMs) => nowMs < 5200),
+    );
+    expect(violations).toEqual([]);
+    expect(record.history.map(({ id, result }) => `${id} ${result}`)).toEqual([
+      "c2#1 fail",
+      "c3#1 fail",
+      "c3#1~2 fail",
+      "c3#1~3 fail",
+      "c3#1~4 ok",
+    ]);
+  });
+
+  test("must succeed within the limit", async () => {
+    const { violations } = await outcomeOf(
+      plan,
+      "all",
+      failing(() => true),
+    );
+    expect(violations).toMatchObject([{ invariant: "operations-end", operations: [{ client: "c3" }] }]);
+  });
+
+  test("has one attempt in a plan with fixed times", async () => {
+    const fixed = planWith({ progress: undefined });
+    const { violations, record } = await outcomeOf(
+      fixed,
+      "all",
+      failing((nowMs) => nowMs < 5200),
+    );
+    expect(violations).toMatchObject([{ operations: [{ id: "c3#1" }] }]);
+    expect(record.endUs).toBe(6_000_000);
+  });
+});
+
+describe("leftovers", () => {
+  const holding =
+    (untilMs: number) =>
+    ({ clock, id }: MachineEnv): Partial<SystemNode> => ({
+      leftovers: () => [
+        { name: "timers", level: id === "n2" && clock.now().monoMs < untilMs ? 1 : 0, max: 0 },
+      ],
+    });
+
+  test("put off the final reads until they are gone", async () => {
+    const { violations, record } = await outcomeOf(planWith(), "all", holding(9000));
+    expect(violations).toEqual([]);
+    expect(record.history.find(({ id }) => id === "c3#1")?.callUs).toBeGreaterThanOrEqual(9_000_000);
+  });
+
+  test("are a leak if they outlast the limit, or a plan with fixed times", async () => {
+    for (const plan of [planWith(), planWith({ progress: undefined })]) {
+      const { violations } = await outcomeOf(plan, "all", holding(Infinity));
+      expect([...new Set(violations.map(({ invariant }) => invariant))]).toEqual(["no-leftovers"]);
+    }
+  });
+});
+
+describe("the kept fault", () => {
+  const kept = (faults: Fault[], spareCount = 1, mayForget = true) =>
+    keptFaultOf(cachePlan({ faults }), MACHINES, spareCount, mayForget);
+
+  test("is the one that ends last, of those that can last", () => {
+    const jump = { kind: "kill-process", startMs: 0, endMs: 3000, machine: "n1", process: "any" } as const;
+    expect(kept([{ ...pause("n2"), endMs: 2500 }, pause("n3"), jump])?.outsiders).toEqual(["n2"]);
+    expect(kept([jump])).toBeNull();
+    expect(kept([pause("n2")], 0)).toBeNull();
+  });
+
+  test("hits only the links of a machine outside the quorum", () => {
+    expect(kept([{ kind: "loss", ...during, share: 1, to: "n3" }])).toMatchObject({
+      fault: { to: "n3" },
+      outsiders: ["n3"],
+    });
+    const everywhere = kept([{ kind: "loss", ...during, share: 0.5 }]);
+    expect(everywhere).toMatchObject({ fault: { kind: "loss", from: everywhere?.outsiders[0] } });
+  });
+
+  test("cuts a machine off in place of a crash, unless it may lose its memory", () => {
+    const crash: Fault = { kind: "crash", ...during, machine: "n2" };
+    expect(kept([crash])).toMatchObject({ fault: { kind: "crash", machine: "n2", keepsDisk: true } });
+    expect(kept([crash], 1, false)).toMatchObject({ fault: { left: ["n2"], right: ["n1", "n3"] } });
+  });
+
+  test.each([
+    ["one", 4],
+    ["majority", 2],
+    ["primary", 1],
+    ["all", 0],
+    [undefined, 1],
+  ] as const)("of five machines with three replicas, a subject that needs %s spares %d", (needs, count) => {
+    const faultBudget = { ...(needs && { needs }), ownersLost: () => 1 };
+    expect(spareCountOf(cachePlan(), { name: "abd", summary: "", promises: [], faultBudget }, 5)).toBe(count);
+  });
+});
