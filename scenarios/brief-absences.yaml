@@ -38,7 +38,7 @@ timing: { graceMs: 200ms, expiryMs: 20ms, repairMs: 50ms }
 # What a machine has missed does not fit into one answer.
 thresholds: { charactersPerPage: 100, keysPerRange: 1, rangesPerComparison: 3, recordsPerLeaf: 3 }
 swarm: false
-phases: { safety: 1600ms, settle: 300ms, audit: 401ms }
+phases: { safety: 1600ms, quorum: 100ms..500ms, settle: 300ms, audit: 401ms }
 # The other checks need more time than a run has.
 invariants:
   [
@@ -47,5 +47,6 @@ invariants:
     no-expired-hit,
     acknowledged-writes-survive,
     no-contradiction,
+    operations-end,
     no-unhandled-rejection,
   ]

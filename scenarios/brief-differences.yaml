@@ -39,6 +39,7 @@ faults:
 timing: { repairMs: 50ms }
 budget: { forgetting: 1, catchUp: 100ms, clockSkew: 80ms }
 swarm: false
-phases: { safety: 700ms, settle: 700ms, audit: 401ms }
+phases: { safety: 700ms, quorum: 100ms..500ms, settle: 700ms, audit: 401ms }
 # The other checks need more time than a run has.
-invariants: [replicas-converge, linearizable, regular, no-contradiction, no-unhandled-rejection]
+invariants:
+  [replicas-converge, linearizable, regular, no-contradiction, operations-end, no-unhandled-rejection]

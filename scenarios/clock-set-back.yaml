@@ -38,7 +38,7 @@ budget: { clockSkew: 20ms }
 
 swarm: false
 detours: { share: 0% } # a single machine has nobody else to ask first
-phases: { safety: 2s, settle: 500ms, audit: 401ms }
+phases: { safety: 2s, quorum: 100ms..500ms, settle: 500ms, audit: 401ms }
 # The other checks need more time than a run has.
 invariants:
   [
@@ -47,5 +47,6 @@ invariants:
     no-expired-hit,
     acknowledged-writes-survive,
     no-contradiction,
+    operations-end,
     no-unhandled-rejection,
   ]

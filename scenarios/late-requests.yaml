@@ -41,7 +41,7 @@ faults:
 timing: { retryMs: 20ms, healthMs: 40ms }
 thresholds: { suspectedAfter: 1, logSlackBytes: 1 }
 swarm: false
-phases: { safety: 600ms, settle: 300ms, audit: 501ms }
+phases: { safety: 600ms, quorum: 100ms..500ms, settle: 300ms, audit: 501ms }
 # The other checks need more time than a run has.
 invariants:
   [
@@ -50,5 +50,6 @@ invariants:
     no-expired-hit,
     acknowledged-writes-survive,
     no-contradiction,
+    operations-end,
     no-unhandled-rejection,
   ]

@@ -31,6 +31,6 @@ faults:
 
 budget: { forgetting: 1, catchUp: 100ms, clockSkew: 250ms }
 swarm: false
-phases: { safety: 1s, settle: 700ms, audit: 401ms }
+phases: { safety: 1s, quorum: 100ms..500ms, settle: 700ms, audit: 401ms }
 # The other checks need more time than a run has.
-invariants: [linearizable, regular, no-contradiction, no-unhandled-rejection]
+invariants: [linearizable, regular, no-contradiction, operations-end, no-unhandled-rejection]
