@@ -44,10 +44,32 @@ const OK = { status: 200 };
 const REPEAT = { ...OK, fault: null, identity: "event" } as const;
 const PROVIDER = { hitsProvider: true, fault: "lost-answer" } as const;
 const halfDone = { whole: [a, b], left: [a], retry: [[a], 409] } as const;
+const ENDED = { crash: "api ended" };
+const onDisk = {
+  ...httpCall("/f"),
+  request: { protocol: "disk", kind: "writeFile", summary: "f" },
+} as LiveCall;
 
 /** What happens, the rule that it breaks, and the trial. */
 const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
   ["a process ends", "crash", { whole: [a], left: [a], more: { crash: "api ended" } }],
+  [
+    "it ends at an error of its disk",
+    "stops-at-disk-error",
+    { whole: [a], left: [], hit: onDisk, more: ENDED },
+  ],
+  [
+    "it has answered 200 by then",
+    "acknowledged-but-lost",
+    { whole: [a], left: [], ...OK, hit: onDisk, more: ENDED },
+  ],
+  ["it ends at an error of a provider", "crash", { whole: [a], left: [], hit: charged, more: ENDED }],
+  [
+    "it ends after a kill at its disk",
+    "crash",
+    { whole: [a], left: [], hit: onDisk, fault: "kill-before", more: ENDED },
+  ],
+  ["it reports an error of its disk", null, { whole: [a], left: [], hit: onDisk, retry: [[a], 200] }],
   [
     "no answer comes",
     "hang",

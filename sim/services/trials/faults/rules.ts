@@ -47,6 +47,9 @@ const isVisible = ({ unlikeAll, unlikeNone }: EffectDiff): boolean =>
 /** The service was up to see a call to a provider fail. */
 const hasSeenProviderFail = ({ hitsProvider, fault }: Attempt): boolean =>
   hitsProvider && fault !== null && !endsProcess(fault);
+/** To stop when its own disk fails is a usual choice. What it has acknowledged by then is judged all the same. */
+const stopsAtDiskError = ({ fault, hit, first }: Attempt): boolean =>
+  fault === "error" && hit?.request.protocol === "disk" && first.seen.crash !== null;
 const isFinished = (retry: Stage): boolean => lastAnswerOf(retry).isAccepted && hasAllTables(retry.diff);
 
 // The situations.
@@ -164,7 +167,11 @@ const either =
     situations.map((situation) => situation(attempt)).find(Boolean) ?? null;
 
 export const FAILURES = {
-  crash: rule("crash", last, (_, { first, retry }) => (retry ?? first).seen.crash !== null),
+  crash: rule(
+    "crash",
+    last,
+    (_, attempt) => (attempt.retry ?? attempt.first).seen.crash !== null && !stopsAtDiskError(attempt),
+  ),
   hang: rule("hang", last, (_, { first, retry }) => answersOf((retry ?? first).seen).some(hasHung)),
   "own-write-unseen": rule(
     "unseen",
@@ -249,6 +256,7 @@ export const FAILURES = {
 
 /** The same situations, where no client is seen to come to harm. */
 export const WARNINGS = {
+  "stops-at-disk-error": rule("crash", last, (_, attempt) => stopsAtDiskError(attempt)),
   "early-job-unseen": rule("early-job", workerHeld, ({ extent }) => extent !== "all"),
   "older-event-unseen": rule("wrong-order", reordered, ({ extent }) => extent !== "all"),
   "repeat-unseen": rule("twice", doubled),
