@@ -6,7 +6,7 @@ import { finishCalls } from "../../../sim/services/calls/live-call.ts";
 import type { Observation } from "../../../sim/services/trials/observation.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { harmOf } from "../../../sim/services/trials/races/harm.ts";
-import { inShort } from "../../../sim/services/trials/races/story.ts";
+import { blamedCall, inShort } from "../../../sim/services/trials/races/story.ts";
 import { judge, type Suspect } from "../../../sim/services/trials/races/verdict.ts";
 import { stepLines } from "../../../sim/services/trials/steps.ts";
 import { added, answer, call, seen } from "./race-data.ts";
@@ -52,4 +52,29 @@ test("a 5xx is not called the answer that was due", () => {
   expect(harmIn(seen([201, 201], [one, two]), seen([201, answer(500, "oops")], [one]))).toEqual([
     "zork has 2 new rows; one after the other it has 1.",
   ]);
+});
+
+/** `A r t` is a read of the table t by A, and `B w t` a write by B. A is held at `*`, and the line of `!` is blamed. The table `zork` is damaged. */
+test.each([
+  ["a middleware's read is held", "A r d *, B r d, A r zork !, B r zork, A w zork, A r zork, B w zork"],
+  ["the middleware refills its cache", "A r d *, A w d, A r zork !, B r zork, B w zork, A w zork"],
+  ["a middleware has read the same table", "A r zork *, A r zork !, B r zork, B w zork, A w zork"],
+  ["the hold follows the read", "A r zork !, A r u, A r d *, B r zork, B w zork, B w u, A w zork"],
+  ["the check is of another table", "A r d *, A r u !, B r u, B w u, B w zork, A w zork"],
+  ["the held check guards the damaged table", "A r zork, A r u * !, A r d, B w u, B w d, B w zork, A w zork"],
+  ["the damaged table is read after its change", "A r u * !, B w u, B w zork, A r zork, A w zork"],
+  ["a write is held", "A r zork, A w u * !, B w u, B w zork, A w zork"],
+  ["nothing that it has read is written", "A r u, A r d * !, B r zork, B w zork"],
+])("the read on which the write depends is blamed if %s", (_, story) => {
+  const steps = story.split(", ");
+  const calls = steps.map((step, at) => {
+    const [client, verb, table = ""] = step.split(" ");
+    const access = { [verb === "r" ? "reads" : "writes"]: [table] };
+    return call(client === "A" ? "A#1" : "B#2", step, { ...access, line: at + 1 });
+  });
+  const at = { kind: steps.find((step) => step.includes("*")) ?? "", nth: 0, holdMs: 1 };
+  const observation = seen([200, 200], [], { calls, order: { kind: "overlap", first: 0, at } });
+  const suspect = { race: { observation }, verdict: { difference: { table: "Zork" } } } as Suspect;
+  const all = finishCalls(calls, new Secrets());
+  expect(blamedCall(all, all, suspect)?.source?.line).toBe(steps.findIndex((step) => step.includes("!")) + 1);
 });

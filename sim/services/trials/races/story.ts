@@ -3,6 +3,7 @@ import type { Call } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
 import { answersOf, hasFailed, holdKindOf, type Observation } from "../observation.ts";
+import { patternOf } from "../orders.ts";
 import { leavesOf } from "../outcome.ts";
 import { inOrder, STEPS_MAX, uncutSummaryOf } from "../steps.ts";
 import type { Suspect } from "./verdict.ts";
@@ -55,15 +56,34 @@ export function blamedCall(
   const held = heldCall(all, race.observation);
   if (held === undefined || held.source === null || (isOfError && failed !== undefined))
     return failed ?? known.at(-1);
-  // The other request may be late, so that this one reads again before anything has changed.
+  // Nothing has become stale between two writes, or without another request.
+  if (held.access.writes.length > 0 || race.observation.order.kind === "delay") return held;
   const calls = inOrder(all.filter(({ from }) => from !== CLIENTS));
-  const isOnSameTable = (tables: readonly string[]): boolean =>
-    tables.some((table) => held.access.reads.includes(table));
-  const later = calls.slice(calls.indexOf(held));
-  const writeAt = later.findIndex(({ access }) => isOnSameTable(access.writes));
-  const isStale = ({ activity, access, source }: Call): boolean =>
-    activity === held.activity && source !== null && isOnSameTable(access.reads);
-  return later.slice(0, Math.max(0, writeAt)).findLast(isStale) ?? held;
+  const stale = staleReads(calls, held);
+  const damaged = "difference" in verdict ? [patternOf(verdict.difference.table)] : [];
+  const ofDamage = stale.filter(({ access }) => overlap(access.reads.map(patternOf), damaged));
+  // The held read may be a middleware's, which only lets the other request catch up.
+  return (
+    ofDamage.findLast((call) => calls.indexOf(call) >= calls.indexOf(held)) ??
+    stale.findLast(({ access }) => overlap(access.reads, held.access.reads)) ??
+    ofDamage.at(-1) ??
+    stale.at(-1) ??
+    held
+  );
+}
+
+const overlap = (a: readonly string[], b: readonly string[]): boolean => a.some((name) => b.includes(name));
+
+/** The reads of the held request that come before the first write to their table or key after the hold. */
+function staleReads(calls: readonly Call[], held: Call): Call[] {
+  const heldAt = calls.indexOf(held);
+  return calls.filter(
+    ({ activity, source, access: { reads, writes } }, at) =>
+      activity === held.activity &&
+      source !== null &&
+      writes.length === 0 &&
+      at < calls.findIndex(({ access }, index) => index > heldAt && overlap(access.writes, reads)),
+  );
 }
 
 function heldCall(all: readonly Call[], { order, answers, calls }: Observation): Call | undefined {
