@@ -28,6 +28,10 @@ export interface Trial {
   readonly order: Order;
   readonly reads: readonly PlanOperation[];
   readonly settleMs: number;
+  /** Between the requests of a sequence. Default: `settleMs`. */
+  readonly pauseMs?: number;
+  /** It begins in a later second of the clock than this. Tokens that are signed within one second may be equal. */
+  readonly inSecondAfter?: "setup" | "now";
   /** Sends the second request to another machine, if there is one. */
   readonly isApart?: boolean;
   /** Opens two connections first, by two reads at once, so that neither request is late for want of one. */
@@ -58,6 +62,8 @@ export class TrialRunner {
   private readonly firstResults = new Map<PlanOperation, unknown>();
   private readonly results = new Map<PlanOperation, unknown>();
   private aliases: Aliases = new Map();
+  /** When the latest request of the setup or of `before` was answered. */
+  private preparedUs = -Infinity;
   private needsRestart = false;
   private hasSeparateIds = false;
 
@@ -129,6 +135,8 @@ export class TrialRunner {
   async observe(trial: Trial): Promise<Observation> {
     const { site } = this;
     await this.enter(this.before);
+    if (trial.inSecondAfter !== undefined)
+      await this.untilSecondAfter(trial.inSecondAfter === "now" ? site.nowUs() : this.preparedUs);
     const [first] = trial.reads;
     if (trial.warmsUp === true && first !== undefined) {
       const machines = [0, Number(trial.isApart === true)];
@@ -210,7 +218,14 @@ export class TrialRunner {
     return untilListening(this.site, hasGivenUp);
   }
 
-  private async start({ requests, order, isApart, settleMs, endsAtRefusal }: Trial) {
+  private async untilSecondAfter(timeUs: number): Promise<void> {
+    const waitMs = Math.ceil(((Math.floor(timeUs / 1e6) + 1) * 1e6 - this.site.nowUs()) / 1000);
+    if (waitMs <= 0) return;
+    const effects = await this.idle(waitMs);
+    if (this.before.length > 0) this.effectsOfBefore.push(...effects);
+  }
+
+  private async start({ requests, order, isApart, settleMs, pauseMs = settleMs, endsAtRefusal }: Trial) {
     const open: (Open | undefined)[] = requests.map(() => undefined);
     const send = (index: number): Open =>
       (open[index] = this.requester.send(
@@ -250,7 +265,7 @@ export class TrialRunner {
       for (const [at, index] of order.requests.entries()) {
         const sent = send(index);
         if (at === order.requests.length - 1) break;
-        const [answer] = await this.requester.answersTo([sent], settleMs);
+        const [answer] = await this.requester.answersTo([sent], pauseMs);
         if (endsAtRefusal === true && answer?.isAccepted !== true) break;
       }
     } else if (order.kind === "burst") {
@@ -284,6 +299,7 @@ export class TrialRunner {
     }
     const effects = await this.effects.take();
     const result = [answer.output, effects.map(({ table, row }) => ({ table, row }))];
+    this.preparedUs = this.site.nowUs();
     this.requester.outputs.set(request.id, answer.output);
     this.results.set(request, result);
     if (answer.isAccepted && !this.firstResults.has(request)) this.firstResults.set(request, result);

@@ -19,6 +19,7 @@ type Row = Effect["row"];
 export interface Handling {
   readonly body: Row;
   readonly key: string | undefined;
+  readonly nowMs: () => number;
   /** Lost in a restart. */
   readonly memory: Map<string, Data>;
   readonly read: (table: string) => Promise<Row[]>;
@@ -128,6 +129,7 @@ export function scriptedSite(routes: Routes): Site & { readonly stored: () => Ef
   const handlingOf = (id: string, body: Row, key: string | undefined): Handling => ({
     body,
     key,
+    nowMs: () => nowUs / 1000,
     memory,
     read: (table) =>
       exchange(id, "db", sql("select", [table], []), () => rowsIn(table).map(({ row }) => row)),

@@ -28,6 +28,49 @@ describe("races", () => {
     expect(pairs[0]).toMatchObject(first);
   });
 
+  const signed = ({ nowMs }: Handling): string => `signed-at-${Math.floor(nowMs() / 1000)}`;
+
+  test.each([
+    { of: "the second", isOfClock: true, expected: [] },
+    { of: "the stored rows", isOfClock: false, expected: ["duplicate-value"] },
+  ])("a value that is made of $of, and that two requests share, breaks $expected", async (given) => {
+    const { rules } = await search("races", {
+      async "POST /a"(handling) {
+        const { length } = await handling.read("a");
+        const value = given.isOfClock ? signed(handling) : `number-${length}`;
+        await handling.write({ a: { value } });
+        // The orders wait for this, so their requests lie seconds apart.
+        handling.after(1000, () => handling.write({ b: {} }));
+        return { value };
+      },
+    });
+    expect(rules).toEqual(given.expected);
+  });
+
+  test("a token works twice, although one that is signed in the second of the setup would be the same", async () => {
+    async function issue(handling: Handling) {
+      const token = signed(handling);
+      await handling.write({ a: { token } });
+      return { token };
+    }
+    const routes: Routes = {
+      login: issue,
+      async "POST /a"(handling) {
+        const rows = await handling.read("a");
+        const row = rows.find(({ token }) => token === handling.body["token"]);
+        if (row === undefined) return 401;
+        await handling.write({ a: { ...row, token: null } });
+        return issue(handling);
+      },
+    };
+    const source: RequestSource = {
+      ...sourceOf(routes, () => ({ token: "{{login-1/body/token}}" })),
+      operations: ["POST /a"],
+      prepare: (keep) => keep({ f: "login", key: "k1", input: null }).then(() => 1),
+    };
+    expect((await search("races", routes, { source })).rules).toEqual(["both-accepted"]);
+  });
+
   test("a read and a write that do not depend on each other hold", async () => {
     const { rules, pairs } = await search("races", {
       "POST /a": ({ read, write, body }) => read("a").then(() => write({ a: body })),

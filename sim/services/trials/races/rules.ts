@@ -119,9 +119,10 @@ function doubleGrant(race: Outcome, controls: Controls) {
   return controls.orders.every(refusesOne) ? grantIn(race, controls) : null;
 }
 
-/** What is lost or done twice repeats values too, and has its own rule. */
+/** What is lost or done twice repeats values too, and has its own rule. What only the passing of time keeps distinct is no race. */
 function duplicateValue(race: Outcome, controls: Controls) {
-  const { orders } = controls;
+  const { inOneSecond } = controls;
+  const orders = [...controls.orders, ...(inOneSecond && !refusesOne(inOneSecond) ? [inOneSecond] : [])];
   const found = repeatedInAnswers(race, orders);
   if (found !== null || onlyReads(race) || unblamed(race, controls).length > 0) return found;
   return repeatedInColumn(race, orders);

@@ -9,6 +9,7 @@ import type { Controls } from "./controls.ts";
 import { differencesOf, placeOf, placesIn } from "./differences.ts";
 import { ExpiringKeys } from "./expiring-keys.ts";
 import { findingOf, unconfirmedText, warningCauseOf, warningText } from "./finding.ts";
+import type { Trial } from "../trial-runner.ts";
 import { isWarning, judge, LONG_SETTLE_MS, type Suspect } from "./verdict.ts";
 
 interface Tried extends Pick<TriedPair, "orderCount" | "isUntested" | "isUnconfirmed" | "hasHealed"> {
@@ -18,6 +19,9 @@ interface Tried extends Pick<TriedPair, "orderCount" | "isUntested" | "isUnconfi
 
 /** How often a pair runs from boot for one rule. */
 const SUSPECTS_MAX = 2;
+/** The name of the order that runs within one second of the clock, and the longest pause between its requests. */
+const IN_ONE_SECOND = "in one second";
+const SHORT_PAUSE_MS = 400;
 
 export async function tryPair(context: TrialContext, pair: TrialPair, confirms: boolean): Promise<TriedPair> {
   const { suspects, ...counts } = await tryOrders(context, pair, confirms);
@@ -97,7 +101,7 @@ class PairTrials {
       // Most races end as one of the orders does, and need no further controls.
       if (this.judge(race, this.sequences) === null && !this.isInMemory()) continue;
       if (!this.hasParts && !(await this.runParts())) return null;
-      const suspect = this.judge(race, this.sequences);
+      const suspect = await this.judgeFully(race, this.sequences);
       if (suspect !== null && isWarning(suspect.verdict)) warning ??= suspect;
       if (suspect === null || !this.isNewFailure(suspect)) continue;
       if (!confirms) return { orderCount, suspects: [suspect] };
@@ -179,8 +183,7 @@ class PairTrials {
 
   private async observe(
     order: Order,
-    settleMs = this.pair.settleMs,
-    warmsUp = isTimed(order),
+    timing: Partial<Pick<Trial, "settleMs" | "warmsUp" | "pauseMs" | "inSecondAfter">> = {},
   ): Promise<Observation> {
     const { context, pair, requests } = this;
     const reads = order.kind === "burst" ? [] : pair.reads.map(context.requestOf);
@@ -188,9 +191,11 @@ class PairTrials {
       requests,
       order,
       reads,
-      settleMs,
-      warmsUp,
+      settleMs: pair.settleMs,
+      warmsUp: isTimed(order),
+      inSecondAfter: "setup",
       isApart: pair.isPrivate !== true,
+      ...timing,
     });
     if (pair.restarts === true) context.runner.requireRestart();
     return seen;
@@ -229,7 +234,8 @@ class PairTrials {
       runner.requireRestart();
       await runner.enter(this.pair.before.map(this.context.requestOf));
       traceSources(hasSources);
-      const seen = await this.observe(each, Math.max(LONG_SETTLE_MS, this.pair.settleMs), isTimed(order));
+      const settleMs = Math.max(LONG_SETTLE_MS, this.pair.settleMs);
+      const seen = await this.observe(each, { settleMs, warmsUp: isTimed(order) });
       traceSources(false);
       return { ...seen, effects: seen.effects.filter(({ table }) => tables.has(table)) };
     };
@@ -250,7 +256,16 @@ class PairTrials {
       if (requests[0] === 0) variation.learn(control, await fresh(control.order));
       sequences.set(requests.join(), control);
     }
-    return race.isAsOrdered ? this.judge(race, sequences) : "not repeated";
+    return race.isAsOrdered ? this.judgeFully(race, sequences) : "not repeated";
+  }
+
+  /** Two values may differ in the orders only because the clock has moved on between their requests. */
+  private async judgeFully(race: Observation, sequences: Map<string, Observation>): Promise<Suspect | null> {
+    const suspect = this.judge(race, sequences);
+    if (suspect?.verdict.kind !== "duplicate-value" || sequences.has(IN_ONE_SECOND)) return suspect;
+    const pauseMs = Math.min(SHORT_PAUSE_MS, this.pair.settleMs);
+    sequences.set(IN_ONE_SECOND, await this.observe(inSequence(0, 1), { pauseMs, inSecondAfter: "now" }));
+    return this.judge(race, sequences);
   }
 
   private isInMemory(view = (seen: Observation) => seen): boolean {
@@ -285,6 +300,7 @@ class PairTrials {
     const texts = this.textsByUser();
     const controls: Controls = {
       orders: observation.order.kind === "delay" ? named("0") : named("0,1", "1,0"),
+      ...(sequences.has(IN_ONE_SECOND) && { inOneSecond: outcomeOf(sequences.get(IN_ONE_SECOND)) }),
       parts: untouched && { alone: named("0", "1"), untouched },
       privateTexts: this.pair.isPrivate === true ? texts : null,
       sentValues: new Set([...texts.values()].flatMap((each) => [...each])),
