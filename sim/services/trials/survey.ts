@@ -339,15 +339,20 @@ export class Survey {
     let settleMs = 0;
     const operation = { ...first, source, isRead, isOnlyForRaces, isRemembered, settleMs };
     this.operations.push(operation);
-    for (let last = seen; countOf(again) > 0 && tablesOf(last) !== tablesOf(again) && settleMs < longest;) {
+    const isAtOnce = countOf(again) === 0 || tablesOf(seen) === tablesOf(again);
+    // `again` may have the late work of the first attempt beside its own.
+    const whole = isAtOnce ? again : await this.observe([request], [], longest);
+    for (let last = seen; !isAtOnce && tablesOf(last) !== tablesOf(whole) && settleMs < longest;) {
+      // What the shorter wait has missed is taken and undone first.
+      if (settleMs > 0) await this.observe([], [], longest - settleMs);
       settleMs = LATE_WORK_MS.find((ms) => ms > settleMs) as number;
-      last = await this.observe([request], [], settleMs);
+      last = settleMs === longest ? whole : await this.observe([request], [], settleMs);
     }
     // Late work belongs to the request too.
     if (settleMs > 0)
       Object.assign(operation, {
         settleMs: 2 * settleMs,
-        writes: profileOf(again, 0, this.isIgnored).writes,
+        writes: profileOf(whole, 0, this.isIgnored).writes,
       });
     this.runner.setupSettleMs = Math.max(this.runner.setupSettleMs, operation.settleMs);
   }

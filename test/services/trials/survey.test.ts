@@ -120,7 +120,7 @@ describe("a survey", () => {
     const { of, runner } = await surveyed({
       async "POST /a"({ write, after, body }) {
         await write({ a: body });
-        after(ms, () => write({ [table]: { id: 1 } }));
+        after(ms, () => write({ [table]: body }));
       },
     });
     expect([of("POST /a").settleMs, runner.setupSettleMs]).toEqual([settleMs, settleMs]);
