@@ -150,3 +150,17 @@ test("an id of MongoDB is secret only under the name of a secret", () => {
   expect(new Secrets().hide(JSON.stringify(error))).toBe(JSON.stringify(error));
   expect(new Secrets().hideIn({ resetToken: id })).toEqual({ resetToken: { $oid: "[hidden]" } });
 });
+
+test.each([
+  ['Both sent {"password":"[hi….', 'Both sent {"password":"[hidden]….'],
+  ['Both sent {"password":"[….', 'Both sent {"password":"[hidden]….'],
+  ['Both sent {"password":"….', 'Both sent {"password":"….'],
+  ['Both sent {"password":"Zq8vLw0p…. Then\nmore', 'Both sent {"password":"[hidden]…. Then\nmore'],
+  ['{"password":"Zq8…vLw0p…. Then', '{"password":"[hidden]…. Then'],
+  ['{"password":"Zq8…vLw0p"}', '{"password":"[hidden]"}'],
+  ['{"password":"Zq8 vLw0p', '{"password":"[hidden]'],
+  ['{"password":"[hidd… → {"n":1}', '{"password":"[hidden]… → {"n":1}'],
+])("a shortened value keeps its end: %j", (text, shown) => {
+  const secrets = new Secrets();
+  expect([secrets.hide(text), secrets.hide(shown)]).toEqual([shown, shown]);
+});

@@ -96,14 +96,19 @@ function bareValue(name: string, separator: string): readonly [RegExp, Secrecy] 
   ];
 }
 
-/** The content of the string that opens there. One that was cut off ends with its line. */
+/** What is left of `[hidden]` in a text that was shortened. */
+const CUT_MARKER = /^\[(?:h|hi|hid|hidd|hidde|hidden\]?)?…/;
+
+/** The content of the string that opens there. One that was cut off ends with the last ellipsis of its line, or else with that. */
 function quotedAt(text: string, at: number): Span | null {
   const [opening, { length: depth } = "", quote] = /^(\\*)(["'`])/.exec(text.slice(at, at + 16)) ?? [];
   if (opening === undefined) return null;
   const start = at + opening.length;
-  let backslashes = 0;
-  for (let end = start; end < text.length; end++) {
-    if (text[end] === "\n") return { start, end };
+  const marker = CUT_MARKER.exec(text.slice(start, start + 16))?.[0];
+  if (marker !== undefined) return { start, end: start + marker.length };
+  let [backslashes, end, cutAt] = [0, start, -1];
+  for (; end < text.length && text[end] !== "\n"; end++) {
+    if (text[end] === "…") cutAt = end;
     // SQL doubles a quote.
     if (text[end] === "'" && quote === "'" && text[end + 1] === "'") end++;
     // Each further level of JSON doubles the backslashes, and adds one before a quote.
@@ -111,7 +116,7 @@ function quotedAt(text: string, at: number): Span | null {
       return { start, end: end - Math.min(depth, backslashes) };
     backslashes = text[end] === "\\" ? backslashes + 1 : 0;
   }
-  return { start, end: text.length };
+  return { start, end: cutAt < 0 ? end : cutAt + 1 };
 }
 
 /** Adds the strings in the object or array that opens there, as JSON or `util.inspect` write them. Returns its end. */
@@ -132,7 +137,8 @@ function findNested(text: string, at: number, secrecy: Secrecy, found: NamedSpan
       if (!isName && isSecret(name, value, own) && (/^(?:|value)$/.test(name) || !isCommon(value)))
         found.push({ ...quoted, name });
       // The rest was cut off, so the indented lines that follow are other text.
-      if (text[quoted.end] === "\n" && /(?:…|\[hidden\])$/.test(value)) return index;
+      const isCut = value.endsWith("…") && !text.startsWith(sign, quoted.end);
+      if (isCut || (text[quoted.end] === "\n" && value.endsWith("[hidden]"))) return index;
     } else if (sign === "[" || sign === "{") open.push(own);
     else open.length = sign === "]" || sign === "}" ? open.length - 1 : 0;
     if (open.length === 0 || index - at > NESTED_LENGTH_MAX) return index;

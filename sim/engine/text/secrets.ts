@@ -144,13 +144,13 @@ function partsOf(value: string): string[] {
 // oxlint-disable-next-line no-control-regex
 const LAYOUT = /\n|\x1b\[[\d;]*m/g;
 
-/** Line ends and colours stay, and so do the quotes and escapes around a span. */
+/** Line ends and colours stay, and so do the quotes and escapes around a span, and the ellipsis of one that was shortened. */
 function hidden(text: string, spans: readonly Span[]): string {
   let [shown, done] = ["", 0];
   for (const span of spans.toSorted((a, b) => a.start - b.start)) {
     let [start, end] = [Math.max(span.start, done), span.end];
     while (start < end && text[start] === '"') start++;
-    while (end > start && /["\\]/.test(text[end - 1] ?? "")) end--;
+    while (end > start && /["\\…]/.test(text[end - 1] ?? "")) end--;
     if (end <= start) continue;
     const isNew = start > done || done === 0;
     const before = text.slice(done, start);
