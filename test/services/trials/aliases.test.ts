@@ -19,3 +19,30 @@ test.each(["originalMa…", "[hidden]"])(
     expect(new Secrets().hide(steps.join("\n")).split("\n")[1]).toBe(next);
   },
 );
+
+test.each<[unknown, unknown, [string, unknown][]]>([
+  ["123456", "654321", [["123456", "654321"]]],
+  ["short", "a1b2c3d4e5", []],
+  ["a1b2c3d4e5", "short", []],
+  [["a1b2c3d4e5"], ["f6e5d4c3b2", 1], []],
+  [["a"], "f6e5d4c3b2", []],
+  [["a1b2c3d4e5", "f6e5d4c3b2"], ["f6e5d4c3b2", 1], []],
+  [
+    [100_001, 100_002],
+    [100_002, 100_003],
+    [
+      ["100001", 100_002],
+      ["100002", 100_003],
+    ],
+  ],
+])("%j in place of %j gives the aliases %j", (now, first, expected) => {
+  expect([...aliasesBetween(now, first)]).toEqual(expected);
+});
+
+test("a number stays a number if its alias is one", () => {
+  const aliases = new Map([
+    ["100001", "100002"],
+    ["100003", "new row"],
+  ]);
+  expect(renamed([100_001, 100_003, 100_004], aliases)).toEqual([100_002, "new row", 100_004]);
+});

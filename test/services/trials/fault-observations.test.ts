@@ -2,14 +2,21 @@
 import { expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
+import { OTHER_ROUTE_HEADER } from "../../../sim/services/backends/store-access.ts";
+import { missingRouteIn } from "../../../sim/services/trials/faults/attempt.ts";
 import { repairOf, startRepairOf } from "../../../sim/services/trials/faults/advice.ts";
 import { isAcknowledged } from "../../../sim/services/trials/faults/failure-marks.ts";
 import { CONTROL_VALUE } from "../../../sim/services/nodejs/http/header-reads.ts";
-import { placesOrder, routesWithoutOrder } from "../../../sim/services/trials/faults/provider-calls.ts";
+import {
+  placesOrder,
+  refersToAnswer,
+  routesWithoutOrder,
+} from "../../../sim/services/trials/faults/provider-calls.ts";
 import {
   isRedelivered,
   eventIdIn,
   passesOn,
+  keyIn,
   usesKey,
   mayBeEvent,
 } from "../../../sim/services/trials/faults/repeats.ts";
@@ -38,6 +45,7 @@ test.each<[string, boolean, Data, { answer?: Data; headers?: typeof FORM; path?:
   ["an intent", false, { z: 900 }, { path: "/v1/payment_intents" }],
   ["only texts, to a route for goods", true, { z: "a" }, { path: "/shipments" }],
   ["only texts, to a route that asks about them", false, { z: "a" }, { path: "/shipments/track" }],
+  ["a short word for the client", true, { z: 900 }, { answer: { u: "ok" }, told: { v: "ok" } }],
   ["only texts", false, { z: "+15550100", y: "10115" }],
   ["an id, a time and a zero", false, { zId: 7, t: Date.parse(NOW), y: 0 }],
   ["an answer with a price", false, { z: 900 }, { answer: { y: 171 } }],
@@ -54,6 +62,8 @@ test.each<[string, boolean, Data, { answer?: Data; headers?: typeof FORM; path?:
 test.each<[Data, boolean]>([
   [{ s: "zag", n: "N-9", r: "c", b: true }, true],
   [{ s: null, t: NOW, again: true }, true],
+  [{ s: "" }, true],
+  [{ s: "E-503" }, false],
   [{ s: "zog" }, false],
   [{ e: "zog" }, false],
   [{ b: false }, false],
@@ -186,4 +196,61 @@ test.each<[string, string, Parameters<typeof httpCall>[1], Data, boolean]>([
   const calls = [httpCall("/q", { from: "clients", ...exchange })];
   const trial = seen([added("z", { id: 1, [field]: SECRET })], { calls, answers: [answer(200, body)] });
   expect(credentialTables(trial).has("z")).toBe(isCredential);
+});
+
+test.each<[string, Data, boolean]>([
+  ["/hooks", { z: "a" }, true],
+  ["/hooks/test", { z: "a" }, false],
+  ["/hooks", { url: "a" }, false],
+  ["/hooks", {}, false],
+])("a POST to %s with %j is a delivery: %s", (path, body, expected) => {
+  expect(isRedelivered(seen([], { calls: [httpCall(path, { from: "clients", body })] }), [], false)).toBe(
+    expected,
+  );
+});
+
+test("a key is the client's, and is passed on only as a key", () => {
+  const keyed = (key: string, from = "clients") =>
+    httpCall("/z", { from, headers: { "idempotency-key": key } });
+  const ping = { ...keyed("b"), request: { ...keyed("b").request, isHousekeeping: true } };
+  expect(keyIn(seen([], { calls: [keyed("a", "api"), ping, keyed("c")] }))).toBe("c");
+  const calls = [keyed("other", "api"), httpCall("/p", { headers: { trace: "key-1" } })];
+  expect(passesOn("key-1", seen([], { calls }), () => false)).toBe(false);
+  const signedIn = httpCall("/z", { from: "clients", body: { z: 1 }, headers: { authorization: "a" } });
+  expect(mayBeEvent(seen([], { calls: [signedIn] }), [])).toBe(false);
+});
+
+test.each([
+  ["ch_71", true],
+  ["word", false],
+  ["own_5", false],
+])("a later call with %s refers to an answer: %s", (value, expected) => {
+  const calls = [
+    httpCall("/p", { body: { o: "own_5" }, answer: { value } }),
+    httpCall("/u", { body: { value } }),
+  ];
+  const trial = seen([sent("/p"), sent("/u")], { calls });
+  const [earlier, later] = new Variation(() => true).outcomeOf(trial).rows;
+  expect(refersToAnswer(defined(later), defined(earlier), trial)).toBe(expected);
+});
+
+test.each([
+  [{ [OTHER_ROUTE_HEADER]: "1" }, [], "POST /q to out"],
+  [{ [OTHER_ROUTE_HEADER]: "1" }, ["/q"], undefined],
+  [{}, [], undefined],
+])("an answer with %j to a call that writes %j lacks the route %s", (headers, writes, route) => {
+  const made = httpCall("/q");
+  const request = { ...made.request, access: { reads: [], writes } };
+  expect(
+    missingRouteIn(seen([], { calls: [{ ...made, request, answer: { ...defined(made.answer), headers } }] })),
+  ).toBe(route);
+});
+
+test.each([
+  ["mails", [], true],
+  ["mails", ["id"], false],
+  ["z", [], false],
+])("a secret that is in %s, with the key %j, is a credential: %s", (table, keyFields, expected) => {
+  const effects = [added("y", { id: 1, k: SECRET }), { ...added(table, { id: 2, text: SECRET }), keyFields }];
+  expect(credentialTables(seen(effects)).has("y")).toBe(expected);
 });

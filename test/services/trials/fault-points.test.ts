@@ -1,7 +1,17 @@
 /** Which calls of a request get which faults. */
 import { expect, test } from "vitest";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
-import { pointsOf } from "../../../sim/services/trials/faults/points.ts";
+import {
+  arm,
+  type Fault,
+  isOfJournal,
+  isSamePoint,
+  isWrite,
+  pointsOf,
+  writesTo,
+} from "../../../sim/services/trials/faults/points.ts";
+import type { Effect } from "../../../sim/services/effects/effect.ts";
+import type { Site } from "../../../sim/services/trials/site.ts";
 import { added, call, seen } from "./race-data.ts";
 import { scriptedSite } from "./scripted-site.ts";
 
@@ -77,4 +87,231 @@ test.each([
   [["begin", "w a", "r a worker", "commit", "r a worker"], false],
 ])("in %j a worker may come before the commit: %s", (steps, isEarly) => {
   expect(faultsOf(...steps).some((point) => point.includes("slow-worker"))).toBe(isEarly);
+});
+
+const made = (kind: string, options: Parameters<typeof call>[2], rest: Partial<LiveCall> = {}): LiveCall => ({
+  ...call("A#1", kind, options),
+  ...rest,
+});
+const sending = (each: LiveCall, request: Partial<LiveCall["request"]>): LiveCall => ({
+  ...each,
+  request: { ...each.request, ...request },
+});
+const disk = (kind: string, ...writes: string[]) => made(kind, { protocol: "disk", writes }, { to: "api" });
+const file = (path: string, machine = "api", table = "d/"): Effect => ({
+  ...added(table, { path }),
+  machine,
+});
+const write = (rest?: Partial<LiveCall>, body = "") => made("w", { writes: ["a"], body }, rest);
+const tcp = (body: string, rest?: Partial<LiveCall>) =>
+  sending(made("bytes", { protocol: "tcp" }, { to: "out", ...rest }), { body });
+const commit = (rest?: Partial<LiveCall>) =>
+  sending(made("commit", {}, { transaction: "1", ...rest }), { edge: "end" });
+const hook = (kind: string) => made(kind, { from: "out", protocol: "http", writes: ["/h"] }, { to: "api" });
+const [ROW, SENT] = [added("a", { id: 1 }), { ...added("mails", {}), machine: "out" }];
+const [JOB, ALL] = [{ activity: "job" }, `error ${DURABLE} sigterm`];
+const AFTER_ANSWER = "response: kill sigterm";
+
+/** The client gets its answer after all calls, unless `isAnsweredFirst`. */
+function pointsIn(
+  make: () => LiveCall[],
+  effects: Effect[],
+  status = 200,
+  isAnsweredFirst = false,
+): string[] {
+  const request = call("A#1", "POST /a", { from: "clients", protocol: "http" });
+  const calls = make();
+  if (!isAnsweredFirst) request.answeredAt = call("A#1", "answer").sentAt;
+  return pointsOf(
+    scriptedSite({}),
+    seen([status], effects, { calls: [request, ...calls] }),
+    (table) => table === "ignored/",
+  ).map(({ at, faults }) => `${at.name}: ${faults.join(" ")}`);
+}
+
+test.each<[string, () => LiveCall[], Effect[], string[]]>([
+  [
+    "two files",
+    () => [disk("one", "/app/d/x"), disk("two", "d/y")],
+    [file("d/x"), file("d/y")],
+    ["api one: error", "api two: error kill-before"],
+  ],
+  ["a file that does not change", () => [disk("one", "d/x")], [file("d/y")], []],
+  ["a file of another machine", () => [disk("one", "d/x")], [file("d/x", "db")], []],
+  ["an ignored file", () => [disk("one", "d/x")], [file("d/x", "api", "ignored/")], []],
+  [
+    "SQLite",
+    () => [disk("transaction x"), disk("one", "d/x")],
+    [{ ...ROW, machine: "api" }],
+    ["api transaction x: error"],
+  ],
+  [
+    "a draft that is renamed",
+    () => [disk("draft", "d/t"), disk("other", "d/u"), disk("rename in d", "d/t", "d/x")],
+    [file("d/x")],
+    ["api draft: error"],
+  ],
+  ["a rename without an effect", () => [disk("draft", "d/t"), disk("rename in d", "d/t", "d/x")], [], []],
+  ["a copy", () => [disk("draft", "d/t"), disk("copy", "d/t", "d/x")], [file("d/x")], ["api copy: error"]],
+  [
+    "a file and a rename",
+    () => [disk("one", "d/x"), disk("rename in d", "d/t", "d/y")],
+    [file("d/x"), file("d/y")],
+    ["api one: error", "api rename in d: kill-before"],
+  ],
+  [
+    "a file and a read",
+    () => [disk("one", "d/x"), made("r", { reads: ["a"] })],
+    [file("d/x")],
+    ["api one: error", "db r: error lost-request"],
+  ],
+  [
+    "a file, a read and a row",
+    () => [disk("one", "d/x"), made("r", { reads: ["a"] }), write()],
+    [file("d/x"), ROW],
+    ["api one: error", "db r: error lost-request kill-before", `db w: ${ALL}`],
+  ],
+  ["a mail", () => [tcp("EHLO"), tcp("MAIL FROM:<a>")], [SENT], [`out mail: ${ALL}`]],
+  ["housekeeping", () => [sending(write(), { isHousekeeping: true })], [ROW], []],
+  ["a wait for a lock", () => [made("select pg_advisory_lock(1)", {})], [], []],
+  [
+    "two webhooks",
+    () => [hook("one"), hook("two")],
+    [],
+    ["out one: webhook-twice webhook-late", "out two: webhook-twice"],
+  ],
+  ["a late webhook", () => [{ ...hook("one"), ...JOB }], [], [AFTER_ANSWER, "out one: webhook-twice"]],
+  ["a call of a store", () => [write({ from: "db" })], [ROW], []],
+  ["a call to another program", () => [write({ to: "api" })], [ROW], [`api w: ${DURABLE} sigterm`]],
+  ["an encrypted call", () => [write({ isEncrypted: true })], [ROW], [`db w: ${DURABLE} sigterm`]],
+  ["a commit without a transaction", () => [write(), commit({ transaction: null })], [ROW], [`db w: ${ALL}`]],
+  [
+    "a transaction of MySQL",
+    () => [sending(write({ transaction: "1" }), { protocol: "mysql" })],
+    [ROW],
+    ["db w: error deadlock lost-request"],
+  ],
+  [
+    "a transaction of MongoDB",
+    () => [sending(write({ transaction: "1" }), { protocol: "mongodb" })],
+    [ROW],
+    ["db w: error lost-request"],
+  ],
+  [
+    "a job's transaction",
+    () => [write({ ...JOB, transaction: "1" }), commit(JOB)],
+    [ROW],
+    [AFTER_ANSWER, "db w: error deadlock lost-request", `db commit after w: ${DURABLE} sigterm`],
+  ],
+  ["a job's transaction without an effect", () => [write({ ...JOB, transaction: "1" }), commit(JOB)], [], []],
+  ["a poll", () => [write(JOB, "UPDATE 0"), write(JOB, "UPDATE 1")], [ROW], []],
+  [
+    "a job's call to a provider",
+    () => [write({ ...JOB, to: "out" })],
+    [SENT],
+    [AFTER_ANSWER, `out w: ${ALL}`],
+  ],
+  ["one without an effect there", () => [write({ ...JOB, to: "out" })], [ROW], []],
+])("the faults of %s", (_, make, effects, expected) => {
+  expect(pointsIn(make, effects)).toEqual(expected);
+});
+
+test.each([
+  [200, "db", true],
+  [202, "db", false],
+  [200, "out", false],
+])("a write that a %i has not waited for, to %s, gets a slow commit: %s", (status, to, isSlow) => {
+  const points = pointsIn(() => [write({ to })], [ROW, SENT], status, true);
+  expect(points.map((point) => point.includes("slow-commit"))).toEqual([false, isSlow]);
+});
+
+test.each([
+  ["list", 2],
+  ["bull:q:wait", 0],
+])("a late write to the key %s has %i places", (key, count) => {
+  expect(pointsIn(() => [made("w", { protocol: "redis", writes: [key] })], [], 200, true)).toHaveLength(
+    count,
+  );
+});
+
+test("what writes, and to which table", () => {
+  const calls = [
+    made("call p()", {}),
+    made("select f(1)", { reads: ["a"] }),
+    made("select 1", {}),
+    tcp("EHLO"),
+    made("savepoint a", { writes: ["a"] }),
+  ];
+  expect(calls.map(isWrite)).toEqual([true, false, false, false, false]);
+  expect(["A", "s.a", "POST a", "ba"].map((table) => writesTo(write().request, table))).toEqual([
+    true,
+    true,
+    true,
+    false,
+  ]);
+  expect([disk("x-wal"), disk("x"), made("x-wal", {})].map(isOfJournal)).toEqual([true, false, false]);
+  const at = { name: "a", nth: 0, isLate: false };
+  expect(
+    [{}, { name: "b" }, { nth: 1 }, { isLate: true }].map((other) => isSamePoint(at, { ...at, ...other })),
+  ).toEqual([true, false, false, false]);
+});
+
+const reply = (body: string, connection = 1) => tcp(body, { from: "out", to: "api", connection });
+
+/** Each call is seen twice: 0 is the request of the first, 1 its answer, 2 the request of the second. */
+test.each<[string, Fault, [name: string, nth: number, isLate: boolean], LiveCall[], string[]]>([
+  ["the request, once", "error", ["db w", 0, false], [write(), write()], ["fail api 0"]],
+  ["the answer to the second", "kill", ["db w", 1, false], [write(), write()], ["crash api 3"]],
+  ["its own request", "error", ["db w", 0, false], [write(JOB), write()], ["fail api 2"]],
+  ["a job, if it is late", "error", ["db w", 0, true], [write(JOB)], ["fail api 0"]],
+  [
+    "only its own file",
+    "error",
+    ["api one", 0, true],
+    [{ ...disk("one"), ...JOB }, disk("one")],
+    ["fail api 2"],
+  ],
+  ["no journal", "error", ["api x-wal", 0, false], [disk("x-wal")], []],
+  [
+    "a write before it happens",
+    "kill-before",
+    ["api one", 0, false],
+    [disk("one")],
+    ["lost 0", "crash api 0"],
+  ],
+  [
+    "a commit",
+    "kill",
+    ["db commit after w", 0, false],
+    [write({ transaction: "1" }), commit()],
+    ["crash api 3"],
+  ],
+  [
+    "the server of a response",
+    "kill",
+    ["response", 0, false],
+    [made("POST /a", { from: "clients" }, { to: "api" })],
+    ["crash api 1"],
+  ],
+  ["nothing that cannot be repeated", "webhook-twice", ["out one", 0, false], [hook("one")], []],
+  [
+    "the acceptance of a mail",
+    "kill",
+    ["out mail", 0, false],
+    [tcp("MAIL FROM:"), reply("250"), reply("354"), reply("250", 2), tcp("250"), reply("250")],
+    ["crash api 10"],
+  ],
+])("an armed fault hits %s", (_, fault, [name, nth, isLate], calls, expected) => {
+  const site = scriptedSite({});
+  const events: string[] = [];
+  let step = 0;
+  let listener: Parameters<Site["calls"]["listen"]>[0] = () => {};
+  site.calls.listen = (each) => ((listener = each), () => {});
+  site.driver.inject = (effect, _name, { machine }) => void events.push(`${effect} ${machine} ${step}`);
+  arm(site, "A#1", { name, nth, isLate }, fault);
+  for (; step < 2 * calls.length; step++)
+    listener(calls[step >> 1] as LiveCall, step % 2 === 1, {
+      lose: () => events.push(`lost ${step}`),
+    } as never);
+  expect(events).toEqual(expected);
 });

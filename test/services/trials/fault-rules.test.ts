@@ -102,6 +102,139 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
       more: { calls: [{ ...httpCall("/p", { fate: "lost" }), to: "db" }] },
     },
   ],
+  [
+    "a slow worker's request is refused",
+    null,
+    { whole: [a], left: [], fault: "slow-worker", shown: ["a"], retry: [[a], 200] },
+  ],
+  [
+    "events in the wrong order add a row",
+    "stored-twice",
+    { whole: [a], left: [a, a2], ...REPEAT, isReordered: true, shown: ["a"] },
+  ],
+  [
+    "a retry from nothing adds two rows",
+    "stored-twice",
+    { whole: [a], left: [], retry: [[a, a2], 200], shown: ["a"] },
+  ],
+  ["a refused retry does so", "retry-refused", { whole: [a], left: [], retry: [[a, a2], 409], shown: ["a"] }],
+  [
+    "a retry with its key repeats a part, and is refused",
+    "rest-never-comes",
+    { whole: [a, b], left: [a], retry: [[a, a2, b], 409], identity: "key", shown: ["a"] },
+  ],
+  [
+    "a retry after an error in the body finishes it",
+    null,
+    { whole: [a, b], left: [a], ...OK, isAcknowledged: false, retry: [[a, b], 200] },
+  ],
+  [
+    "a webhook that comes twice sends two mails",
+    "sent-twice",
+    { whole: [mail], left: [sent("/m", {}, 2)], ...OK, fault: "webhook-twice" },
+  ],
+  [
+    "a key does not stop a row that reads leave out",
+    "repeat-unseen",
+    { whole: [a, b], left: [a, b], ...REPEAT, identity: "key", retry: [[a, a2, b], 200], shown: ["b"] },
+  ],
+  [
+    "a 200 lacks a mail, and reads lag behind",
+    "optional-part-lost",
+    { whole: [a, mail], left: [a], ...OK, shown: ["a"], more: { reads: [answer(200, [])] } },
+  ],
+  ...(
+    [
+      ["slow", "paid-but-failed", { fault: "slow" }],
+      ["refused", null, { fault: "error" }],
+      ["answered", null, { more: { calls: [httpCall("/p")] } }],
+    ] as const
+  ).map(
+    ([how, rule, other]) =>
+      [
+        `a call is ${how}, and a worker notes a failure`,
+        rule,
+        {
+          whole: [pay, inState("zag")],
+          left: [pay, inState("zog")],
+          ...OK,
+          ...PROVIDER,
+          more: lostCall,
+          critical,
+          ...other,
+        },
+      ] as const,
+  ),
+  [
+    "a worker notes a failure, and nothing critical is missing",
+    null,
+    { whole: [inState("zag"), ...number(99)], left: [inState("zog"), ...number(99)], ...OK, shown: ["c"] },
+  ],
+  [
+    "it stores less, and lacks another row too",
+    "acknowledged-in-part",
+    {
+      whole: [inState("zag"), b, mail],
+      left: [added("a", { id: 1, s: null })],
+      ...OK,
+      hitsProvider: true,
+      shown: ["a"],
+    },
+  ],
+  [
+    "it stores less after a kill at the provider",
+    "acknowledged-in-part",
+    {
+      whole: [inState("zag"), mail],
+      left: [added("a", { id: 1, s: null })],
+      ...OK,
+      hitsProvider: true,
+      fault: "kill",
+      shown: ["a"],
+    },
+  ],
+  [
+    "a mail is missing after a refusal",
+    "leftover",
+    { ...halfDone, whole: [a, mail], hitsProvider: true, status: 409 },
+  ],
+  [
+    "only a session is left to delete",
+    "leftover",
+    { whole: [part, session], left: [part], retry: [[part], 500] },
+  ],
+  [
+    "a retry is accepted, and the owner stays",
+    "leftover",
+    { whole: [part, owner], left: [part], retry: [[part], 200] },
+  ],
+  [
+    "a balance grows by a little more",
+    "optional-part-lost",
+    { whole: number(110), left: number(112), ...OK },
+  ],
+  [
+    "BullMQ has a job waiting",
+    "acknowledged-but-lost",
+    { whole: [a], left: [added("bull:q:wait", { key: "bull:q:wait" })], ...OK },
+  ],
+  [
+    "a dead letter quotes a value",
+    null,
+    {
+      whole: [added("a", { id: 1, x: "ann-marie" })],
+      left: [added("z", { id: 9, p: "for ann-marie" })],
+      ...OK,
+    },
+  ],
+  [
+    "another row has a short value within its text",
+    "acknowledged-but-lost",
+    { whole: [a], left: [added("z", { id: 9, p: "planned" })], ...OK },
+  ],
+  ["an empty text is no mark", "optional-part-lost", { whole: [inState("zag")], left: [inState("")], ...OK }],
+  ["a time is no mark", "optional-part-lost", { whole: [inState("zag")], left: [inState(NOW)], ...OK }],
+  ["a code in place of a word is a mark", null, { whole: [inState("zag")], left: [inState("E-503")], ...OK }],
   ["reads fail", "reads-fail", { whole: [a], left: [a], isUnreadable: true }],
   ["reads fail beside a leftover", "reads-fail", { whole: [a, b], left: [a], ...OK, isUnreadable: true }],
   ["an error follows the whole effect", null, { whole: [a, b], left: [a, b], shown: ["a"] }],

@@ -301,3 +301,24 @@ test.each([
   const inTurn: Script["inTurn"] = (count, { deletes }) => session(count, deletes === undefined ? count : 0);
   expect(await rulesOf({ inTurn, race: () => session(1, shown) })).toEqual([rule]);
 });
+
+test.each<[string, Partial<Observation>]>([
+  ["is refused", { answers: seen([409, 200], []).answers }],
+  ["meets a rate limit", { answers: [answer(200), answer(200), answer(429)] }],
+  ["hangs", { answers: [answer(200), answer(200), { ...answer(0), isTimedOut: true }] }],
+  ["crashes", { crash: "ended" }],
+])("a pair whose order %s is untested", async (_, seenInTurn) => {
+  expect(await tried({ inTurn: () => seenInTurn, race: () => null })).toEqual({
+    orderCount: 0,
+    isUntested: true,
+    suspect: null,
+  });
+});
+
+test("a pair that never overlaps is untested", async () => {
+  expect(await tried({ inTurn: counts, race: () => ({ isAsOrdered: false }) })).toEqual({
+    orderCount: 0,
+    isUntested: true,
+    suspect: null,
+  });
+});

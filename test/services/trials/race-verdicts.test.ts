@@ -223,6 +223,11 @@ const revising = (...values: number[]): Observation =>
     [200, 200],
     values.flatMap((n, id) => [removed("zork", { id, n: 0, frob: id }), added("zork", { id, n, frob: 0 })]),
   );
+const telling = (status: number, ...numbers: Data[]): Observation =>
+  seen(
+    numbers.map((number) => answer(status, { number })),
+    [],
+  );
 const NOW = new Date(WALL_START_MS).toISOString();
 
 test.each<[RuleName | null, string, Observation, Case]>([
@@ -259,6 +264,51 @@ test.each<[RuleName | null, string, Observation, Case]>([
     secretly("second-note-7", "second-note-7"),
   ],
   [null, "the other's text is a short word", toBoth("red"), secretly("red", "blue")],
+  [null, "both get a short value of the row", ...twice({ frob: "a1" }, fetches('"a1"'))],
+  [null, "both get a time of the row", ...twice({ frob: NOW }, fetches(NOW))],
+  [null, "both get a list", ...twice({ frob: ["key of room-4711"] })],
+  [
+    "duplicate-value",
+    "a number in memory is given twice",
+    telling(201, 1, 1),
+    { orders: [telling(201, 1, 2)] },
+  ],
+  [null, "it is only a result", telling(200, 1, 1), { orders: [telling(200, 1, 2)] }],
+  [null, "it is a time", telling(201, NOW, NOW), { orders: [telling(201, 1, 2)] }],
+  [null, "it is a flag", telling(201, true, true), { orders: [telling(201, true, false)] }],
+  [null, "it is in a list", telling(201, [1], [1]), { orders: [telling(201, [1], [2])] }],
+  [
+    null,
+    "an order does not give it to both",
+    telling(201, 1, 1),
+    { orders: [seen([201, answer(201, { number: 1 })], [])] },
+  ],
+  [
+    null,
+    "the rows have two numbers",
+    { ...telling(201, 1, 1), effects: numbered(1, 2).effects },
+    { orders: [numbered(1, 2)] },
+  ],
+  ["other-state", "a column of lists repeats a value", placed([1], [1]), { orders: [placed([1], [2])] }],
+  ["other-state", "an order has a time in that column", placed(1, 1), { orders: [placed(1, NOW)] }],
+  [
+    null,
+    "a refusal has the other's text",
+    seen([answer(409, ["second-note-7"]), answer(200, [], 2)], []),
+    secretly("second-note-7", "blue"),
+  ],
+  [
+    "lost-update",
+    "each order deletes a row that stays",
+    seen([200, 200], renaming),
+    { orders: [seen([200, 200], renaming.slice(0, 1))] },
+  ],
+  [
+    "lost-update",
+    "a row is gone that each order keeps",
+    seen([200, 200], renaming.slice(0, 1)),
+    { orders: [seen([200, 200], renaming)] },
+  ],
   ["other-state", "a column repeats a time", placed(NOW, NOW), inTurn],
   [
     "repeated-effect",
@@ -402,4 +452,19 @@ test.each([
   expect(
     judge(outcomeOf(race), { orders: orders.map(outcomeOf), parts: null, privateTexts: null }),
   ).toMatchObject({ kind: rule });
+});
+
+test.each([
+  ["repeats it too", numbered(1, 1), "other-state"],
+  ["keeps it distinct", numbered(1, 2), "duplicate-value"],
+  ["refuses one", seen([200, 429], []), "duplicate-value"],
+])("a value is repeated, and the order within one second %s", (_, order, kind) => {
+  const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
+  const controls = {
+    orders: [outcomeOf(numbered(1, 2))],
+    inOneSecond: outcomeOf(order),
+    parts: null,
+    privateTexts: null,
+  };
+  expect(judge(outcomeOf(numbered(1, 1)), controls)).toMatchObject({ kind });
 });

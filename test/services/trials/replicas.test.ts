@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
-import { replicasIn, tryStart } from "../../../sim/services/trials/faults/replicas.ts";
+import { replicasIn, tryStart, watchFirstStart } from "../../../sim/services/trials/faults/replicas.ts";
 import type { Site } from "../../../sim/services/trials/site.ts";
 import type { TrialContext } from "../../../sim/services/trials/trial-context.ts";
 import { TrialRunner } from "../../../sim/services/trials/trial-runner.ts";
@@ -63,6 +63,17 @@ test.each<[string, Start, string | undefined]>([
   ["one dies once more than the other", { calls: byBoth("create"), ended: ["a", "b", "b"] }, "replica-dies"],
   ["both die alike", { calls: byBoth("create"), ended: ["a", "b"] }, undefined],
   ["one dies without an answer", { calls: byBoth("create", { answer: null }), ended: ["b"] }, undefined],
+  ["one and a worker insert", { calls: [made("a", INSERT), made("worker", INSERT)] }, undefined],
+  [
+    "both insert after the start",
+    { calls: byBoth(INSERT, { sentAt: { timeUs: 1e9, event: 0, order: 0 } }) },
+    undefined,
+  ],
+  [
+    "one dies before its call",
+    { calls: byBoth("create", { sentAt: { timeUs: 2, event: 0, order: 0 } }), ended: ["b"] },
+    undefined,
+  ],
   ["both insert", { calls: byBoth(INSERT) }, "seeded-twice"],
   ["both insert and commit", { calls: endingWith("commit") }, "seeded-twice"],
   ["both roll back", { calls: endingWith("rollback") }, undefined],
@@ -88,4 +99,20 @@ test.each<[string, Start, string | undefined]>([
   const { suspect, faults } = await tryStart(context as unknown as TrialContext, pair);
   expect(suspect?.describe().rule).toBe(rule);
   expect(faults).toMatchObject([rule === undefined ? { held: 2, failed: 0 } : { held: 0, failed: 1 }]);
+});
+
+test.each([
+  ["create table if not exists a", null, false, true],
+  ["create table if not exists a", "1", false, false],
+  ["create table if not exists a", null, true, false],
+  ["create table a", null, false, false],
+])("%s in the transaction %s, as an answer (%s), takes time: %s", (kind, transaction, isAnswer, expected) => {
+  const site = scriptedSite({});
+  let isProlonged = false;
+  site.calls.listen = (listener) => {
+    listener(made("a", kind, { transaction }), isAnswer, { prolong: () => (isProlonged = true) } as never);
+    return () => {};
+  };
+  watchFirstStart(site, false)();
+  expect(isProlonged).toBe(expected);
 });

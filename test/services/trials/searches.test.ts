@@ -241,3 +241,92 @@ describe("partial failures", () => {
     expect(pairs.filter(({ pair }) => JSON.stringify(pair.fault).includes("users"))).toHaveLength(2);
   });
 });
+
+describe("what a catalog and a search make of unusual services", () => {
+  const adding: Routes[string] = ({ write, body }) => write({ a: body });
+  const remembering: Routes = {
+    "GET /a": ({ memory }) => Promise.resolve({ n: memory.get("n") ?? 0 }),
+    async "POST /a"({ memory, read }) {
+      const n = Number(memory.get("n") ?? 0);
+      await read("a");
+      memory.set("n", n + 2);
+    },
+  };
+
+  test("state in memory is compared by reads, from a new start each time", async () => {
+    const { rules, catalog } = await search("races", remembering);
+    expect([rules, catalog.pairs[0]?.pair.restarts]).toEqual([["lost-update"], true]);
+  });
+
+  test("the machine file may name the webhooks, and then nothing else is one", async () => {
+    const routes = { "POST /a": adding, "POST /hooks": adding };
+    const { pairs, notes } = await catalogOf("partial-failures", routes, {
+      settings: { partialFailures: { webhooks: ["POST /a"] } },
+    });
+    expect(
+      pairs
+        .filter(({ pair }) => pair.identity === "event" && pair.fault?.kind === "repeat")
+        .map(({ pair }) => pair.requests[0]),
+    ).toEqual(["POST /a-1"]);
+    expect(notes).toEqual([expect.stringMatching(/^not put in the wrong order.*: POST \/a$/)]);
+  });
+
+  test.each([
+    [{}, 1],
+    [{ critical: ["POST /x"] }, 0],
+    [{ ignore: ["POST /y"] }, 1],
+  ])("with %j, %i note lists a call without a quantity", async (partialFailures, count) => {
+    const routes: Routes = {
+      "POST /a": ({ post, write, body }) => post("/x", body).then(() => write({ a: body })),
+    };
+    const { notes } = await catalogOf("partial-failures", routes, { settings: { partialFailures } });
+    expect(notes.filter((note) => note.startsWith("not known to order"))).toHaveLength(count);
+  });
+
+  test("a refusal that stores something is tried for races, and gets no faults", async () => {
+    const routes: Routes = {
+      "POST /a": adding,
+      "POST /b": ({ read, write }) =>
+        read("b")
+          .then(() => write({ b: {} }))
+          .then(() => 401),
+    };
+    const [races, faults] = [await catalogOf("races", routes), await catalogOf("partial-failures", routes)];
+    expect(races.refusals).toEqual({ "POST /b": 401 });
+    expect(races.notes).toEqual([
+      "never accepted, but tried, since the refusal stores something: POST /b (HTTP 401)",
+    ]);
+    expect([...new Set(faults.pairs.map(({ pair }) => pair.requests[0]))]).toEqual(["POST /a-1"]);
+  });
+
+  test("a refused request of a needed setup stops the search", async () => {
+    const routes: Routes = { [SETUP]: () => Promise.resolve(403), "POST /a": adding };
+    await expect(
+      catalogOf("races", routes, { source: { ...sourceOf(routes), needsSetup: true } }),
+    ).rejects.toThrow("was refused: HTTP 403");
+    expect((await catalogOf("races", routes)).setup).toEqual([]);
+  });
+
+  test("a write that the answer does not wait for is lost with its call", async () => {
+    const { rules } = await search("partial-failures", {
+      "GET /a": listing("a"),
+      "POST /a": (handling) => Promise.resolve(void adding(handling).catch(() => {})),
+    });
+    expect(rules).toContain("acknowledged-but-lost");
+  });
+
+  test.each([
+    [false, ["reads-fail"]],
+    [true, []],
+  ])("reads that fail after a fault, and without one (%s), break %j", async (isAlways, expected) => {
+    const { rules } = await search("partial-failures", {
+      async "GET /a"({ read, memory }) {
+        const rows = await read("a");
+        return memory.has("broken") || (isAlways && rows.length > 0) ? 500 : 200;
+      },
+      "POST /a": (handling) =>
+        adding(handling).catch(() => (isAlways || handling.memory.set("broken", 1), 500)),
+    });
+    expect(rules.filter((rule) => rule === "reads-fail")).toEqual(expected);
+  });
+});

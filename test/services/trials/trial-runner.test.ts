@@ -179,3 +179,41 @@ test("a system that never listens is not ready", async () => {
     "api did not start listening",
   );
 });
+
+test("a trial may wait for the next second, after the setup or from now", async () => {
+  const { runner, observe } = await opened({
+    ...ROUTES,
+    "GET /a": ({ nowMs }) => Promise.resolve([Math.floor(nowMs() / 1000)]),
+  });
+  await runner.keep(OTHER);
+  const seconds: unknown[] = [];
+  for (const inSecondAfter of [undefined, "setup", "setup", "now"] as const)
+    seconds.push((await observe([LIST], inSecondAfter && { inSecondAfter })).answers[0]?.body);
+  expect(seconds.flat()).toEqual([0, 1, 1, 2]);
+});
+
+test.each([true, false])(
+  "after an open trial, a refused setup or another state, programs restart unless the undo has worked: %s",
+  async (isUndone) => {
+    const steps = [
+      (runner: TrialRunner) => new OpenTrial(runner).end(),
+      (runner: TrialRunner) => runner.keep(REFUSED),
+      (runner: TrialRunner) => runner.enter([OTHER]),
+    ];
+    for (const step of steps) {
+      const { runner, observe } = await opened();
+      await observe([REMEMBER]);
+      runner.effects.undo = () => Promise.resolve(isUndone);
+      await step(runner);
+      expect((await observe([REMEMBER])).answers[0]?.body).toEqual({ count: isUndone ? 2 : 1 });
+    }
+  },
+);
+
+test.each([
+  [true, 2],
+  [false, 0],
+])("a trial that warms up (%s) sends %i reads first", async (warmsUp, count) => {
+  const { effects } = await (await opened()).observe([LIST], { warmsUp, reads: [VISIT] });
+  expect(effects).toHaveLength(count);
+});
