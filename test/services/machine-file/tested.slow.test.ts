@@ -108,6 +108,7 @@ test("a service of which no write succeeds is untested, and every format says wh
   expect(tested.find(({ policy }) => policy.endsWith("#forbidden"))).toMatchObject({
     operationCount: 2,
     workedCount: 1,
+    neverWorked: ["addNote"],
     writeCount: 1,
     workedWriteCount: 0,
     lookedFor: ["uncaught errors", "leaks"],

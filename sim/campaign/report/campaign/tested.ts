@@ -1,6 +1,6 @@
 /** What a campaign of services has tested, and what not. Every format has it beside its verdict. */
 import { subjectName } from "../../../engine/contract/subject.ts";
-import { mergeTested } from "../../../engine/contract/tested.ts";
+import { mergeRoutes, mergeTested } from "../../../engine/contract/tested.ts";
 import type { RaceCount } from "../../../engine/contract/trials.ts";
 import { groupBy, pushTo } from "../../../engine/kernel/collections.ts";
 import { BUG_KINDS } from "../../../services/machine-file/tested/bug-kinds.ts";
@@ -24,6 +24,11 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
     const workedOf = (names: readonly string[]): number => names.filter((name) => worked.has(name)).length;
     const [races] = own.flatMap(({ tally }) => tally.races ?? []);
     const [faults] = own.flatMap(({ tally }) => tally.faults ?? []);
+    const others = mergeRoutes(own.flatMap(({ tally }) => tally.routes ?? [])).filter(
+      (each) => !each.hasWorked,
+    );
+    const neverWorked = others.flatMap(({ request, refusals }) => (refusals.length > 0 ? request : []));
+    const neverSent = others.flatMap(({ request, refusals }) => (refusals.length > 0 ? [] : request));
     const kinds = [
       ...BUG_KINDS.map(({ name }) => name),
       ...(firstStarts.includes("skipped") ? [FIRST_START] : []),
@@ -32,6 +37,8 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
       policy: subject,
       operationCount: operations.length,
       workedCount: workedOf(operations),
+      ...(neverWorked.length > 0 && { neverWorked }),
+      ...(neverSent.length > 0 && { neverSent }),
       writeCount: writes.length,
       workedWriteCount: workedOf(writes),
       lookedFor: kinds.filter((name) => bugKinds.has(name)),
@@ -87,6 +94,8 @@ const PARTS: readonly Part[] = [
   ({ operationCount, workedCount, writeCount, workedWriteCount }) =>
     `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
     (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),
+  ({ neverWorked }) => (neverWorked === undefined ? null : `Never worked: ${some(neverWorked)}`),
+  ({ neverSent }) => (neverSent === undefined ? null : `Never sent: ${some(neverSent)}`),
   ...TRIAL_PARTS,
   ({ races }) => untestedPairsLine(races?.table ?? []),
   ({ lookedFor, invariants }) =>

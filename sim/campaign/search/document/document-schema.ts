@@ -317,6 +317,8 @@ export const documentSchema = z
           policy: name,
           operationCount: count,
           workedCount: count.describe("Operations that succeeded at least once."),
+          neverWorked: z.array(name).optional().describe("Operations that were sent, and always failed."),
+          neverSent: z.array(name).optional().describe("Operations that no run sent."),
           writeCount: count.describe("Operations that were seen to write."),
           workedWriteCount: count,
           races: z.strictObject({ ...trialCounts, table: raceTable }).optional(),

@@ -97,7 +97,10 @@ export interface ListedTested {
   /** How many operations there are, and how many of them succeeded at least once. */
   readonly operationCount: number;
   readonly workedCount: number;
-  /** The same of those that were seen to write. */
+  /** The others, if there are any: those that always failed, and those that no run sent. */
+  readonly neverWorked?: readonly string[] | undefined;
+  readonly neverSent?: readonly string[] | undefined;
+  /** The same counts of those that were seen to write. */
   readonly writeCount: number;
   readonly workedWriteCount: number;
   /** Kinds of bugs. */

@@ -1,0 +1,33 @@
+/** What the verdict says of the operations that did not work. */
+import { expect, test } from "vitest";
+import { testedLines } from "../../../sim/campaign/report/campaign/tested.ts";
+import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
+import { TESTED_LISTS } from "../../../sim/engine/contract/tested.ts";
+
+const operations = ["GET /a", "POST /b", "PUT /c"];
+
+function rowOf(worked: string[], refused: string[]): CampaignRow {
+  const empty = Object.fromEntries(Object.keys(TESTED_LISTS).map((list) => [list, []]));
+  const routes = operations.map((request) => ({
+    request,
+    hasWorked: worked.includes(request),
+    refusals: refused.includes(request) ? [{ status: "403", count: 1, example: "" }] : [],
+  }));
+  return {
+    policy: "a.sim.ts",
+    tally: { tested: { ...empty, operations, worked }, routes },
+  } as unknown as CampaignRow;
+}
+
+test("operations that never worked are named apart from those that were never sent", () => {
+  const first = rowOf(["GET /a"], ["POST /b"]);
+  expect(testedLines([first]).slice(0, 3)).toEqual([
+    "Operations that worked: 1 of 3; no write was seen",
+    "Never worked: POST /b",
+    "Never sent: PUT /c",
+  ]);
+  expect(testedLines([first, rowOf(["POST /b", "PUT /c"], [])]).slice(0, 2)).toEqual([
+    "Operations that worked: 3 of 3; no write was seen",
+    "Looked for: nothing",
+  ]);
+});
