@@ -110,6 +110,8 @@ export function buriedTooEarly(
   if (value !== null || operation !== NONE || version.node !== self.id) return null;
   // Later on, the same deletion is confirmed under other versions.
   if (changes !== undefined) return null;
+  // After a restart, the node gets back what it gave up before. That was judged then.
+  if (version.incarnation < (standingOf(self)?.incarnation ?? 0)) return null;
   if (ask(self, ({ voteOn }) => voteOn?.(key)) !== null) {
     return `${self.id} gave up the value of "${key}", though it had all that it needed to vote on it`;
   }

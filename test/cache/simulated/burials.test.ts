@@ -53,3 +53,8 @@ test("what clients delete is not given up, nor what is confirmed again", () => {
   expect(judge(all, { ...GIVEN_UP, changes: [GIVEN_UP.version] })).toBeNull();
   expect(judge(all, { ...GIVEN_UP, version: { ...GIVEN_UP.version, node: "n2" } })).toBeNull();
 });
+
+test("a node that gets back what an earlier incarnation gave up gives up nothing", () => {
+  const earlier = { ...GIVEN_UP, version: { ...GIVEN_UP.version, incarnation: 4 } };
+  expect(judge(["n2", "n3"], earlier)).toBeNull();
+});
