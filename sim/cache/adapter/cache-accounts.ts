@@ -230,13 +230,18 @@ const WRITES_PER_OPERATION_MAX = 10;
 /** Why a message is refused that is none, whoever sends it, and when. */
 const UNREADABLE = ["truncated", "too-large", "version", "type", "checksum", "malformed"] as const;
 
+function corrupts({ faults, network }: Pick<Plan, "faults" | "network">): boolean {
+  const settings = [network, network.crossZone, ...(network.links ?? [])];
+  return faults.some(({ kind }) => kind === "corrupt") || settings.some((each) => (each?.corrupt ?? 0) > 0);
+}
+
 /** Counts what a node could not read, though it was sent whole, and by the same release. Earlier releases do not report it. */
 function unreadIn(
   { rejectedFrames }: Stats,
-  { faults, releases }: Pick<Plan, "faults" | "releases">,
+  plan: Pick<Plan, "faults" | "network" | "releases">,
 ): number {
   const count = UNREADABLE.reduce((sum, why) => sum + (rejectedFrames?.[why] ?? 0), 0);
-  return count > 0 && releases === undefined && faults.every(({ kind }) => kind !== "corrupt") ? count : 0;
+  return count > 0 && plan.releases === undefined && !corrupts(plan) ? count : 0;
 }
 
 /** A disk that is full, slow or without power has not failed. */
@@ -256,7 +261,7 @@ export function usageOf(cache: Cache, plan: Pick<Plan, "thresholds">, hasStarted
 /** @param stats those of the cache now: computing them takes long */
 export function gaugesOf(
   cache: Cache,
-  plan: Pick<Plan, "operations" | "thresholds" | "faults" | "releases" | "phases" | "progress">,
+  plan: Pick<Plan, "operations" | "thresholds" | "faults" | "network" | "releases" | "phases" | "progress">,
   hasStartedAgain = false,
   stats = cache.getStats(),
 ): Gauge[] {

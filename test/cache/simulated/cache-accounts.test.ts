@@ -74,3 +74,16 @@ test("a node that has restarted catches up", () => {
   };
   expect([leftBehind(true), leftBehind(false)]).toEqual([false, true]);
 });
+
+test("a message is unreadable only where the network flips bits", () => {
+  const stats = { rejectedFrames: { checksum: 1 } };
+  const cache = { getUsage: () => [], getStats: () => stats } as unknown as Cache;
+  const isRight = (settings: Partial<Plan["network"]>): boolean => {
+    const plan = cachePlan();
+    const gauges = gaugesOf(cache, { ...plan, network: { ...plan.network, ...settings } });
+    return gauges.every(({ level, max }) => level <= max);
+  };
+  expect(isRight({ loss: 0.01 })).toBe(false);
+  expect(isRight({ corrupt: 0.01 })).toBe(true);
+  expect(isRight({ links: [{ from: "n1", to: "n2", corrupt: 0.01 }] })).toBe(true);
+});
