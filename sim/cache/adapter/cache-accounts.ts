@@ -236,10 +236,7 @@ function corrupts({ faults, network }: Pick<Plan, "faults" | "network">): boolea
 }
 
 /** Counts what a node could not read, though it was sent whole, and by the same release. Earlier releases do not report it. */
-function unreadIn(
-  { rejectedFrames }: Stats,
-  plan: Pick<Plan, "faults" | "network" | "releases">,
-): number {
+function unreadIn({ rejectedFrames }: Stats, plan: Pick<Plan, "faults" | "network" | "releases">): number {
   const count = UNREADABLE.reduce((sum, why) => sum + (rejectedFrames?.[why] ?? 0), 0);
   return count > 0 && plan.releases === undefined && !corrupts(plan) ? count : 0;
 }

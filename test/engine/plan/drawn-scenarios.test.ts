@@ -1,0 +1,58 @@
+import { expect, test } from "vitest";
+import { stringify } from "yaml";
+import { knownNames } from "../../../sim/cli/known.ts";
+import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
+import { MIX_NAMES } from "../../../sim/engine/plan/scenario/scenario-workload.ts";
+import { faultKinds } from "../../../sim/engine/world/faults/index.ts";
+import { scenarioJsonSchema } from "../../support/scenario-schema.ts";
+import { LEFT_OUT, SLOW_SYNCS } from "../../support/sweep/choices.ts";
+import { drawScenario } from "../../support/sweep/draw-scenario.ts";
+import { fieldsOf, type Schema } from "../../support/sweep/draw-value.ts";
+
+const drawn = Array.from({ length: 250 }, (_, at) => drawScenario(at + 1));
+
+/** Paths such as `faults.crash.disk`: the kind of an object comes before its fields. */
+function pathsIn(value: unknown, path: string): string[] {
+  if (Array.isArray(value)) return [path, ...value.flatMap((item) => pathsIn(item, path))];
+  if (typeof value !== "object" || value === null) return [path, `${path}=${String(value)}`];
+  const inside = "kind" in value ? `${path}.${String(value.kind)}` : path;
+  return [
+    path,
+    inside,
+    ...Object.entries(value).flatMap(([name, each]) => pathsIn(each, `${inside}.${name}`)),
+  ];
+}
+
+const paths = new Set(drawn.flatMap((scenario) => pathsIn(scenario, "")));
+const missing = (wanted: readonly string[]): string[] => wanted.filter((path) => !paths.has(path));
+
+test("a seed always gives the same scenario, and its file loads", () => {
+  expect(drawScenario(7)).toEqual(drawn[6]);
+  for (const scenario of drawn.slice(0, 30)) {
+    const text = stringify(scenario, { aliasDuplicateObjects: false });
+    expect(loadScenario(text, "drawn.yaml", knownNames)).toMatchObject({ ok: true });
+  }
+});
+
+test("every kind of fault, operation and protocol is drawn", () => {
+  expect(missing(faultKinds.map(({ kind }) => `.faults.${kind}`))).toEqual([]);
+  expect(missing(MIX_NAMES.map((name) => `.workload.mix.${name}`))).toEqual([]);
+  expect(missing((knownNames.protocols ?? []).map((name) => `.workload.protocol=${name}`))).toEqual([]);
+});
+
+test("every field of every section is drawn, unless it is left out on purpose", () => {
+  const kept = (schema: Schema) => fieldsOf(schema).filter(([name]) => !LEFT_OUT.includes(name));
+  const fields = kept(scenarioJsonSchema()).flatMap(([name, section]) => [
+    `.${name}`,
+    ...kept(name === "changes" ? (section.items as Schema) : section).map(([field]) => `.${name}.${field}`),
+  ]);
+  expect(fields.length).toBeGreaterThan(60);
+  expect(missing(fields)).toEqual([]);
+});
+
+test("some journals are on disks with 2 % slow syncs", () => {
+  const isSlow = ({ cluster, disk }: (typeof drawn)[number]): boolean =>
+    pathsIn(cluster, "").includes(".durability=journal") &&
+    SLOW_SYNCS.includes((disk as { sync?: unknown } | undefined)?.sync);
+  expect(drawn.filter(isSlow).length).toBeGreaterThan(10);
+});
