@@ -32,6 +32,7 @@ import { checkPolicyModule } from "./adapter/policy-shape.ts";
 import { PRESENT } from "../engine/world/machines/release.ts";
 import { parametersOf, SMALL_WORLD, THRESHOLDS, TIMINGS, refuses } from "./adapter/cache-settings.ts";
 import { STATES } from "./adapter/cache-states.ts";
+import { API_NAMESPACE } from "./workload/api/api-call.ts";
 import { loadFuzzEntry, needsFuzzEntry } from "./workload/api/fuzz-entry.ts";
 import { cacheWorkload } from "./workload/index.ts";
 import { isJoining } from "./adapter/incarnation.ts";
@@ -112,6 +113,8 @@ export function createCacheSystem(
       if (!policyOf(plan, choice).hasFixedOwners) return null;
       const { replication } = plan.cluster;
       const placement = createPlacement({ nodes: membersAtLast(plan), replication, zones: zonesOf(plan) });
+      // API operations use the cache itself, whatever the protocol of the clients.
+      if (key.startsWith(API_NAMESPACE)) return placement.ownersOf(key);
       if (plan.protocol === "flushes") return placement.ownersOf(keyAmongFlushes(key));
       return placement.ownersOf(plan.protocol === "many" ? prefixOf(PART, "") + key : key);
     },
