@@ -92,8 +92,11 @@ class RelativeCodec implements Codec {
 
   decode(bytes: Uint8Array): Message {
     const { codec, sender, times } = this;
+    const frame = withoutStamp(bytes);
+    // Only a whole frame shows that the peer sends no stamps. Otherwise the mark was damaged, and this throws.
+    if (frame === bytes) codec.decode(frame);
     const stamp = readStamp(bytes);
-    const message = codec.decode(withoutStamp(bytes));
+    const message = codec.decode(frame);
     this.epoch = codec.epoch;
     times.peers.note(sender, message.incarnation, stamp.sentMs);
     return restate(message, restatingOf(stamp, sender, times));
