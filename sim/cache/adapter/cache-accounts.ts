@@ -8,6 +8,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";
 import type { Holdings } from "../monitors/holdings.ts";
 import { type Keeping, refuses } from "./cache-settings.ts";
+import { corrupts } from "./uses.ts";
 
 /** The answer of a node that has not read its disk yet. */
 export const STARTING = "starting";
@@ -229,11 +230,6 @@ const WRITES_PER_OPERATION_MAX = 10;
 
 /** Why a message is refused that is none, whoever sends it, and when. */
 const UNREADABLE = ["truncated", "too-large", "version", "type", "checksum", "malformed"] as const;
-
-function corrupts({ faults, network }: Pick<Plan, "faults" | "network">): boolean {
-  const settings = [network, network.crossZone, ...(network.links ?? [])];
-  return faults.some(({ kind }) => kind === "corrupt") || settings.some((each) => (each?.corrupt ?? 0) > 0);
-}
 
 /** Counts what a node could not read, though it was sent whole, and by the same release. Earlier releases do not report it. */
 function unreadIn({ rejectedFrames }: Stats, plan: Pick<Plan, "faults" | "network" | "releases">): number {

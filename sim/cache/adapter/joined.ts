@@ -11,6 +11,7 @@ import type { SystemNote } from "../../engine/contract/system-note.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { createSimulatedSockets } from "./sockets.ts";
 import { zonesOf } from "./cache-members.ts";
+import { corrupts } from "./uses.ts";
 
 const PORT = 7400;
 
@@ -48,9 +49,9 @@ const NEVER: ReadonlySet<string> = new Set<Problem["code"]>([
 ]);
 
 /** Whether operators would look for something that is not there. */
-function isNone({ code }: Problem, { faults }: Plan): boolean {
+function isNone({ code }: Problem, plan: Plan): boolean {
   // A greeting that was damaged proves nothing.
-  return NEVER.has(code) && !(code === "wrong-secret" && faults.some(({ kind }) => kind === "corrupt"));
+  return NEVER.has(code) && !(code === "wrong-secret" && corrupts(plan));
 }
 
 /** The run then breaks `no-unhandled-rejection`. */

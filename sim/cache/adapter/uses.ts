@@ -68,3 +68,9 @@ export function isRegular({ policy, cluster }: Plan, guarantees: Policy): boolea
     cluster.replication,
   ).includes("regular");
 }
+
+/** Whether the network flips bits, always or during a fault. */
+export function corrupts({ faults, network }: Pick<Plan, "faults" | "network">): boolean {
+  const settings = [network, network.crossZone, ...(network.links ?? [])];
+  return faults.some(({ kind }) => kind === "corrupt") || settings.some((each) => (each?.corrupt ?? 0) > 0);
+}
