@@ -4,6 +4,7 @@ import { ms } from "@phyxius/clock";
 import type { Cache, Policy } from "../../../src/index.ts";
 import type { SnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
 import { firstFaultUs } from "../../engine/run/first-fault.ts";
+import { REFUSED } from "../../engine/contract/history.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { SystemNode } from "../../engine/contract/system.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
@@ -13,7 +14,13 @@ import { runApiOperation } from "../workload/api/run-api-operation.ts";
 import type { CacheAnswer, CacheRequest } from "../workload/cache-input.ts";
 import { perform } from "./cache-operations.ts";
 import { NEAR_STALE_MS, nearCopiesOf } from "./cache-settings.ts";
-import { createFlushingPerformer, createGroupedPerformer, PART, performAmongMany } from "./protocols.ts";
+import {
+  createFlushingPerformer,
+  createGroupedPerformer,
+  PART,
+  performAmongMany,
+  readsMovedKey,
+} from "./protocols.ts";
 import { serve } from "./redis-operations.ts";
 import { sharedInRun } from "./shared-in-run.ts";
 import { findsAll, hasApiOperations, isCalmAt, promisesNearCopies, usesNearCopies } from "./uses.ts";
@@ -90,6 +97,7 @@ export function createPerformers(
     return (request) => {
       const asked = request as CacheRequest;
       if (asked.kind !== "call") return others(request);
+      if (readsMovedKey(plan, asked.f)) return Promise.resolve({ result: "fail", error: REFUSED });
       return isUndisturbed && !haveAllStarted() ? callAfterStart(asked) : apiCall(asked);
     };
   };

@@ -1,11 +1,17 @@
 /** Other ways in which clients ask the cache: by groups, with flushes, and for several keys at once. */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, DEFAULT_LIMITS, type KeyedOperations } from "../../../src/index.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { API_NAMESPACE } from "../workload/api/api-call.ts";
 import type { CacheAnswer, CacheRequest } from "../workload/cache-input.ts";
 import { prefixOf } from "../../../src/base/key-names.ts";
 import { flusherOf } from "../../../src/node/flush.ts";
 import { answerOf, answerOfError, answerOfLoad, perform, runLoader } from "./cache-operations.ts";
+
+/** Copies are read under the name of the key, but these protocols keep the keys of clients in namespaces. */
+export function readsMovedKey({ protocol = "" }: Pick<Plan, "protocol">, f: string): boolean {
+  return (f === "near" || f === "outside") && ["groups", "flushes", "many"].includes(protocol);
+}
 
 /**
  * Performs operations on keys that are deleted together with others.
