@@ -66,20 +66,21 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
     kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => wait(when));
     return;
   }
-  let isLeftOut = false;
+  // A step at the time of the beginning may come before it. Whichever is first asks the gate.
+  let isTaken: boolean | undefined;
+  const happens = (): boolean => (isTaken ??= gate.take(fault));
   kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => {
-    isLeftOut = !gate.take(fault);
-    if (!isLeftOut) start();
+    if (happens()) start();
   });
   for (const [index, { atMs, what, run: step }] of (definition.steps?.(fault) ?? []).entries()) {
     const cause = backgroundCause(`${label}/step-${index + 1}`);
     kernel.schedule(Math.round(atMs * 1000), cause.hash, WORLD_LANE, cause, () => {
-      if (isLeftOut) return;
+      if (!happens()) return;
       kernel.trace("fault.step", null, { kind: fault.kind, what });
       step(world);
     });
   }
   kernel.schedule(endUs, endTie, WORLD_LANE, end, () => {
-    if (!isLeftOut) stop();
+    if (happens()) stop();
   });
 }
