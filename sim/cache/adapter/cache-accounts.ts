@@ -7,7 +7,7 @@ import { type Operation, REFUSED } from "../../engine/contract/history.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";
 import type { Holdings } from "../monitors/holdings.ts";
-import { type Keeping, refuses } from "./cache-settings.ts";
+import { evicts, type Keeping, refuses } from "./cache-settings.ts";
 import { corrupts } from "./uses.ts";
 
 /** The answer of a node that has not read its disk yet. */
@@ -245,8 +245,9 @@ function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): numb
 
 /** How much the node uses of each of its limits. */
 export function usageOf(cache: Cache, plan: Pick<Plan, "thresholds">, hasStartedAgain: boolean): Gauge[] {
-  const mayBeFull = refuses(plan);
   return cache.getUsage().map(({ what, level, max }) => {
+    // A node that evicts has the same reserve for tombstones.
+    const mayBeFull = refuses(plan) || (evicts(plan) && what === "records");
     return { name: NAMES[what], level, max: mayBeFull ? boundWhereFull(what, max, hasStartedAgain) : max };
   });
 }
