@@ -163,7 +163,8 @@ export function leftoversOf(
   const maxOf = ({ ofAll, ofEach }: typeof REQUESTS): number => ofAll + ofEach * nodeCount;
   return [
     { name: "requests without an answer", level: unansweredIn(stats), max: maxOf(REQUESTS) },
-    { name: "timers", level: timers.count(), max: maxOf(TIMERS) },
+    // The node is one of those that it asks.
+    { name: "timers", level: timers.count(), max: maxOf(TIMERS) + TIMERS.ofEach },
     { name: "nodes last heard of at no time of day", level: heardAtNoTime(cache), max: 0 },
     { name: "restarts after which it has not caught up", level: isBehind(cache) ? 1 : 0, max: 0 },
     ...(fillsDisks
