@@ -17,9 +17,7 @@ test("each seed gives API operations other choices to make", () => {
   expect(new Set(pairs).size).toBe(9);
 });
 
-test("a question that always fails at once is a wrong answer, and no endless loop", async () => {
+test("a question that always fails at once ends with that failure, and is no endless loop", async () => {
   const ask = () => Promise.reject(new UnavailableError("nobody answers", null));
-  await expect(repeated(() => ({ deadlineMs: 100 }), ask)).rejects.toThrow(
-    "wrong answer: a question failed again and again, and no time passed: nobody answers",
-  );
+  await expect(repeated(() => ({ deadlineMs: 100 }), ask)).rejects.toThrow(UnavailableError);
 });

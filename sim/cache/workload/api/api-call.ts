@@ -77,7 +77,8 @@ export async function repeated<Result>(
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       atOnce = left().deadlineMs === deadlineMs ? atOnce + 1 : 0;
-      must(atOnce < AT_ONCE_MAX, `a question failed again and again, and no time passed: ${error.message}`);
+      // A node that has left is known to be gone at once. In an undisturbed run, the failure is a wrong answer.
+      if (atOnce >= AT_ONCE_MAX) throw error;
     }
   }
 }
