@@ -244,6 +244,13 @@ function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): numb
   return count === 0 || faults.some(({ kind }) => kind === "sync-failure") ? 0 : count;
 }
 
+/** Whether the node has no room for the write that shows progress: a deletion where it refuses, or else a value. */
+export function isFull(cache: Cache, plan: Pick<Plan, "thresholds">): boolean {
+  if (plan.thresholds?.["recordsMax"] === undefined) return false;
+  const share = refuses(plan) ? RESERVE : 1;
+  return cache.getUsage().some(({ what, level, max }) => what === "records" && level >= max * share);
+}
+
 /** How much the node uses of each of its limits. */
 export function usageOf(cache: Cache, plan: Pick<Plan, "thresholds">, hasStartedAgain: boolean): Gauge[] {
   return cache.getUsage().map(({ what, level, max }) => {

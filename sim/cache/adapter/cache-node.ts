@@ -9,7 +9,7 @@ import type { ChangeWatch } from "../monitors/change-watch.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { SystemNode } from "../../engine/contract/system.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
-import { STARTING, talliesOf, talliesWithoutAnswers } from "./cache-accounts.ts";
+import { isFull, STARTING, talliesOf, talliesWithoutAnswers } from "./cache-accounts.ts";
 import { administer } from "./cache-members.ts";
 import { createSnapshots } from "./cache-snapshot.ts";
 import { countsOthers } from "./uses.ts";
@@ -103,6 +103,7 @@ export function nodeOf(
     processes: () => ask((cache) => cache.background.names, []),
     kill: (process) => present()?.background.fail(process),
     hasRecovered: () => ask((cache) => cache.getStateSnapshot().catchUp.isDone, false),
+    isFull: () => ask((cache) => isFull(cache, plan), false),
     isStartingOver: () => ask(isStartingOver, false),
     replicas: () => ask(replicas, []),
     tallies: () => ask(countsOthers(plan) ? talliesWithoutAnswers : (cache) => talliesOf(cache, plan), []),

@@ -32,6 +32,8 @@ export interface MachineEnd {
   readonly replicas: readonly ReplicaEntry[];
   /** The levels at rest: see `SystemNode.leftovers`. Left out if the system reports none, or was not at rest. */
   readonly leftovers?: readonly Gauge[] | undefined;
+  /** See `SystemNode.isFull`. */
+  readonly isFull?: boolean | undefined;
   /** Left out if the machine does not report it. */
   readonly members?: KnownMembers | undefined;
 }
@@ -42,6 +44,7 @@ export interface SettledMachine {
   readonly replicas: readonly ReplicaEntry[] | null;
   /** As in `MachineEnd`. */
   readonly leftovers?: readonly Gauge[] | undefined;
+  readonly isFull?: boolean | undefined;
 }
 
 /** One call of a client's loader, until it ended or the machine's incarnation did. */

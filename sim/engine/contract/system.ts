@@ -77,6 +77,8 @@ export interface SystemNode {
   hasRecovered?(): boolean;
   /** Whether this machine has dropped its memory without a crash, and has not recovered. It counts against the fault budget. */
   isStartingOver?(): boolean;
+  /** Whether this machine has no room for a new key. Then a quorum need only read, and the machine may lack a key. */
+  isFull?(): boolean;
   /** The background processes that a fault can make fail, each once. */
   processes?(): readonly string[];
   /** Makes a background process fail, as an error in its own code would. The system must cope with it. */

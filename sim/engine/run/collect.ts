@@ -95,10 +95,11 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     accounts: accounts.incarnations(),
     crashedAtUs,
     machines,
-    settled: settled.map(({ machine, isUp, replicas, leftovers }) => ({
+    settled: settled.map(({ machine, isUp, replicas, leftovers, isFull }) => ({
       machine,
       replicas: isUp ? replicas : null,
       leftovers,
+      isFull,
     })),
     ...(phases.times !== undefined && { progress: { demanded: clients.demanded(), ...quorum } }),
     owners: (key) => system.owners(key, made),

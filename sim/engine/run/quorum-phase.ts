@@ -48,7 +48,8 @@ export async function runQuorumPhase(
       const goOn = (step: number): void => {
         const id = `${client}#${round}.${step + 1}`;
         if (step >= ask(id).length) return void results.push(true);
-        const attempt = (name: string) => ({ id: name, client, key, ...ask(name)[step] }) as PlanOperation;
+        const attempt = (name: string) =>
+          ({ id: name, client, key, ...(readIfFull() ?? ask(name)[step]) }) as PlanOperation;
         clients.insist(attempt, id, machine, untilUs, (isDone) =>
           isDone ? goOn(step + 1) : results.push(false),
         );
@@ -57,6 +58,13 @@ export async function runQuorumPhase(
     }
     await runUntil(kernel, () => results.length === served.length, Infinity);
     return results.every(Boolean);
+  }
+
+  /** A full machine may refuse a new key for good. */
+  function readIfFull(): Pick<PlanOperation, "f"> | undefined {
+    const { audit } = system.workload;
+    const isFull = kernel.inspect(() => [...nodes.values()].some((node) => node.isFull?.() === true));
+    return isFull && audit !== null ? { f: audit } : undefined;
   }
 
   /** A key of its own, so that the workload's keys stay as the faults left them. It misses a replica, but not the primary. */

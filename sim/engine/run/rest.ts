@@ -37,6 +37,7 @@ export function lookAtMachines({ plan, kernel, world, nodes }: Simulation, left:
         bootedAtUs,
         replicas: node?.replicas() ?? [],
         leftovers: left.get(machine),
+        ...(node?.isFull?.() === true && { isFull: true }),
         members: node?.members?.() ?? undefined,
       };
     }),

@@ -18,6 +18,8 @@ import { groupBy } from "../../kernel/collections.ts";
  * clears away what has expired at a moment of its own. Example: n1 still holds a value that expired, n2 has cleared it: they agree. But if n2
  * holds an older value that lives on, they do not. The same holds for a tombstone at the end of its grace.
  *
+ * A machine that has no room for a new key may lack one.
+ *
  * A key that was still written to after all had to be settled is not judged: what came last may be under way.
  *
  * Reads may bring the machines to an agreement that they had not reached by themselves. So the same must hold when the
@@ -41,8 +43,8 @@ export const replicasConverge = defineInvariant({
       when: "when the run ends",
       writtenUntilMs: settleMs,
     });
-    const settled = (run.settled ?? []).flatMap(({ machine, replicas }) =>
-      replicas === null ? [] : [{ machine, replicas }],
+    const settled = (run.settled ?? []).flatMap(({ machine, replicas, isFull }) =>
+      replicas === null ? [] : [{ machine, replicas, isFull }],
     );
     const known = new Set(differing.map(({ key }) => key));
     const before = differencesIn(run, {
@@ -64,7 +66,7 @@ interface Moment {
   readonly writtenUntilMs: number;
 }
 
-type Holder = Pick<MachineEnd, "machine" | "replicas">;
+type Holder = Pick<MachineEnd, "machine" | "replicas" | "isFull">;
 
 function differencesIn(
   run: RunRecord,
@@ -120,7 +122,7 @@ function statesOf(
 ): State[] {
   const counts = replicas === null ? copies : new Set(replicas);
   return up
-    .filter(({ machine }) => counts.has(machine))
+    .filter(({ machine, isFull }) => counts.has(machine) && (isFull !== true || copies.has(machine)))
     .map(({ machine }) => ({ machine, entry: copies.get(machine) }));
 }
 
