@@ -92,7 +92,8 @@ export function latestMembers(
 /** The plan with changes that lead to these members. Where operators have given up, only the machines know what was made. */
 export function withMembers(plan: Plan, latest: KnownMembers | null): Plan {
   const isCertain = !(plan.changes ?? []).some(({ givesUpMs }) => givesUpMs !== undefined);
-  if (isCertain || latest === null) return plan;
+  // A machine that is started or ended needs no answer, so nothing is given up.
+  if (isCertain || movesMachines(plan) || latest === null) return plan;
   const first = membersAtFirst(plan);
   const add = latest.members.filter((machine) => !first.includes(machine));
   const remove = first.filter((machine) => !latest.members.includes(machine));

@@ -1,5 +1,5 @@
 /** After the faults, a quorum is healed and one fault stays. Clients of that quorum must make progress. */
-import { latestMembers, membersAtLast, withMembers } from "../contract/members.ts";
+import { latestMembers, membersAtLast, movesMachines, withMembers } from "../contract/members.ts";
 import { PROGRESS_CLIENT } from "../contract/history.ts";
 import { clusterOf, type PlanOperation } from "../contract/plan.ts";
 import { backgroundCause } from "../kernel/cause.ts";
@@ -89,8 +89,12 @@ export async function runQuorumPhase(
       return !hasOutages || serve(membersNow(), []);
     }
     const hasRecovered = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === true;
+    // Where machines are ended without a word, the others take a while to find out.
+    const hasFoundOut = (): boolean =>
+      !movesMachines(plan) || (latestMembers(views())?.members ?? []).every((id) => membersNow().includes(id));
     const isStable = (): boolean =>
       operator.isDone() &&
+      hasFoundOut() &&
       views().every(({ members }) => members?.isChanging !== true) &&
       membersNow().every((machine) => kernel.inspect(() => hasRecovered(machine)));
     return runUntil(kernel, isStable, kernel.nowUs + limitUs);
