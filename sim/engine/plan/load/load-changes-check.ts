@@ -42,7 +42,25 @@ export function checkScenarioChanges(
   const awaited = changes.flatMap(({ when }, index) =>
     when === undefined ? [] : checkSteps(["changes", index, "when"], when, steps),
   );
-  return [...late, ...checkAsked(cluster, changes), ...awaited, ...checkMoves(cluster, changes)];
+  const moves = checkMoves(cluster, changes);
+  const lost = moves.length > 0 ? moves : checkLostMachines(cluster, changes);
+  return [...late, ...checkAsked(cluster, changes), ...awaited, ...lost];
+}
+
+/** With discovery, a machine that is removed is lost at once with its disk, and new ones know the addresses of the first members. */
+function checkLostMachines(cluster: Plan["cluster"], changes: readonly Moves[]): ContentProblem[] {
+  if (cluster.discovery !== true) return [];
+  const most = minorityOf(cluster.replication);
+  const found = changes.flatMap(({ remove = [] }, index) => {
+    const message =
+      `with discovery these machines are lost at once, and a majority of ${cluster.replication} replicas must stay: ` +
+      `remove at most ${most}, or drain them`;
+    return remove.length > most ? [problem(["changes", index, "remove"], message)] : [];
+  });
+  const gone = changes.map(changeOf).flatMap(({ drain, remove }) => [...drain, ...remove]);
+  if (!membersAtFirst({ cluster }).every((machine) => gone.includes(machine))) return found;
+  const message = "with discovery, new machines know only the addresses of the first members: let one of them stay";
+  return [...found, problem(["changes"], message)];
 }
 
 function checkAsked({ machines }: Plan["cluster"], changes: readonly Moves[]): ContentProblem[] {
