@@ -102,7 +102,7 @@ export function createCacheSystem(
     thresholds: THRESHOLDS,
     smallWorld: SMALL_WORLD,
     parametersOf: (plan) => parametersOf(plan, policyOf(plan, choice).parameters),
-    recoveryOf: (plan) => ({ queuesByKey: plan.protocol === "redis" }),
+    recoveryOf: ({ protocol }) => ({ queuesByKey: protocol === "redis", hasOneDeadline: protocol === "redis" }),
     tellsRecovery: true,
     samplesMonitors: true,
     protocols: PROTOCOLS,

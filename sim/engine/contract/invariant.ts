@@ -122,6 +122,8 @@ export interface RoundTrips {
 export interface Recovery {
   /** A machine runs the operations on a key one after another, and the deadline of each counts from its turn. */
   readonly queuesByKey?: boolean;
+  /** The protocol of the clients carries no deadline, so a machine gives each read and write that of the plan. */
+  readonly hasOneDeadline?: boolean;
   /** @deprecated No check reads this or the following fields. A scenario bounds how long recovery takes with `expect`. */
   readonly boundMs?: number;
   readonly changeMs?: number;

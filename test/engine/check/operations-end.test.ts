@@ -53,6 +53,17 @@ describe("before the system must have settled", () => {
     expect(late("200..")).toBe(1);
   });
 
+  test("where requests carry no deadline, that of the plan counts", () => {
+    const late = (line: string, hasOneDeadline: boolean): number => {
+      const impatient = history(line).map((operation) => ({ ...operation, deadlineUs: 1000 }));
+      const run = record(impatient, { settleMs: 5000, endMs: 10_000, recovery: { hasOneDeadline } });
+      return operationsEnd.check({ ...run, plan: { ...run.plan, deadlineMs: 500 } }).length;
+    };
+    expect(late("c1 get - 0..51? error=deadline", false)).toBe(1);
+    expect(late("c1 get - 0..51? error=deadline", true)).toBe(0);
+    expect(late("c1 get - 0..600", true)).toBe(1);
+  });
+
   test("hundreds of failures of a kind are one violation that shows the first three", () => {
     const lines = Array.from({ length: 300 }, (_, index) => `c${index} get - ${index}..`);
     const [violation, ...others] = check(lines);

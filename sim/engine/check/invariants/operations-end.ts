@@ -37,7 +37,7 @@ export const operationsEnd: Invariant = defineInvariant({
     const crashes = crashTimes(run);
     const turnOf = run.recovery?.queuesByKey === true ? createTurns() : undefined;
     const failures = new Map<string, { kind: string; operations: Operation[] }>();
-    for (const operation of [...run.history].sort(compareByTime)) {
+    for (const operation of withKnownDeadlines(run).sort(compareByTime)) {
       const { machine, callUs } = operation;
       const turnUs = turnOf?.(operation) ?? callUs;
       const ownTimeUs = (untilUs: number): number => {
@@ -57,6 +57,15 @@ export const operationsEnd: Invariant = defineInvariant({
     return [...failures.values()].map(({ kind, operations }) => describe(kind, operations, run));
   },
 });
+
+/** A client may give up early, but its machine is bound only by a deadline that it was told. */
+function withKnownDeadlines({ history, plan, recovery }: RunRecord): Operation[] {
+  if (recovery?.hasOneDeadline !== true) return [...history];
+  return history.map((operation) => {
+    const deadlineUs = operation.callUs + Math.round(plan.deadlineMs * 1000);
+    return operation.kind === "call" || deadlineUs <= operation.deadlineUs ? operation : { ...operation, deadlineUs };
+  });
+}
 
 /** Takes operations in the order of their calls, and says when the earlier ones on the same machine and key have ended. */
 function createTurns(): (operation: Operation) => number {
