@@ -156,15 +156,16 @@ export function leftoversOf(
   cache: Cache,
   holdings: Holdings,
   timers: MachineTimers,
-  { forgetsSoon, replication, fillsDisks }: Keeping,
+  { forgetsSoon, replication, fillsDisks, addresses = [] }: Keeping,
 ): Gauge[] {
   const stats = cache.getStats();
   const { nodeCount } = stats;
   const maxOf = ({ ofAll, ofEach }: typeof REQUESTS): number => ofAll + ofEach * nodeCount;
+  const calledCount = addresses.filter((name) => !cache.members().members.some(({ id }) => id === name)).length;
   return [
     { name: "requests without an answer", level: unansweredIn(stats), max: maxOf(REQUESTS) },
     // The node is one of those that it asks.
-    { name: "timers", level: timers.count(), max: maxOf(TIMERS) + TIMERS.ofEach },
+    { name: "timers", level: timers.count(), max: maxOf(TIMERS) + TIMERS.ofEach + calledCount },
     { name: "nodes last heard of at no time of day", level: heardAtNoTime(cache), max: 0 },
     { name: "restarts after which it has not caught up", level: isBehind(cache) ? 1 : 0, max: 0 },
     ...(fillsDisks

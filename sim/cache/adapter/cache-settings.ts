@@ -11,6 +11,7 @@ import type {
 import type { PolicyParameters } from "../../../src/base/policy-parameters.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { HEDGE } from "../../../src/replication/quorum/hedging.ts";
+import { membersAtFirst } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { SmallWorld } from "../../engine/contract/system.ts";
@@ -240,18 +241,22 @@ export interface Keeping {
   readonly replication: number | null;
   /** Whether a disk may be full at some time. */
   readonly fillsDisks: boolean;
+  /** With discovery, a node goes on calling these machines when they are no members, and has a timer for each. */
+  readonly addresses?: readonly string[];
 }
 
 export function keepingOf(
-  { cluster: { replication }, faults, timing, thresholds }: Plan,
+  { cluster, faults, timing, thresholds }: Plan,
   { endsWithOperations = false, hasFixedOwners }: Pick<Policy, "endsWithOperations" | "hasFixedOwners">,
 ): Keeping {
+  const { replication } = cluster;
   const { shortPercent = 0 } = thresholds ?? {};
   const { expiryMs = Infinity } = timing ?? {};
   return {
     forgetsSoon: endsWithOperations && expiryMs <= SOON_MS && shortPercent > 100 * replication,
     replication: hasFixedOwners ? replication : null,
     fillsDisks: faults.some(({ kind }) => kind === "full-disk"),
+    ...(cluster.discovery === true && { addresses: membersAtFirst({ cluster }) }),
   };
 }
 
