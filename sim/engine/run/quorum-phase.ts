@@ -60,11 +60,11 @@ export async function runQuorumPhase(
     return results.every(Boolean);
   }
 
-  /** A full machine may refuse a new key for good. */
-  function readIfFull(): Pick<PlanOperation, "f"> | undefined {
+  /** A full machine may refuse a new key for good. A read may have to complete such a write, so it takes another key. */
+  function readIfFull(): Pick<PlanOperation, "f" | "key"> | undefined {
     const { audit } = system.workload;
     const isFull = kernel.inspect(() => [...nodes.values()].some((node) => node.isFull?.() === true));
-    return isFull && audit !== null ? { f: audit } : undefined;
+    return isFull && audit !== null ? { f: audit, key: "progress-unwritten" } : undefined;
   }
 
   /** A key of its own, so that the workload's keys stay as the faults left them. It misses a replica, but not the primary. */
