@@ -111,7 +111,7 @@ function calmScenario(seed: number, machines: number, draw: Draw): DrawnScenario
     ...scenario,
     workload: { clients: 1, operations: 2, keys: 1, deadline: `${MODEL_DEADLINE_MS}ms`, mix: { model: 4 } },
     timing: { healthMs: "60s", expiryMs: "60s", repairMs: "60s" },
-    phases: { ...scenario.phases, audit: `${MODEL_DEADLINE_MS + 200}ms` },
+    phases: { ...scenario.phases, audit: `${MODEL_DEADLINE_MS + 200}ms`, limit: "10m" },
   };
 }
 
