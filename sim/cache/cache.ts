@@ -102,7 +102,10 @@ export function createCacheSystem(
     thresholds: THRESHOLDS,
     smallWorld: SMALL_WORLD,
     parametersOf: (plan) => parametersOf(plan, policyOf(plan, choice).parameters),
-    recoveryOf: ({ protocol }) => ({ queuesByKey: protocol === "redis", hasOneDeadline: protocol === "redis" }),
+    recoveryOf: ({ protocol }) => ({
+      queuesByKey: protocol === "redis",
+      hasOneDeadline: protocol === "redis",
+    }),
     tellsRecovery: true,
     samplesMonitors: true,
     protocols: PROTOCOLS,

@@ -36,7 +36,7 @@ for (const file of isOnlyDrawn ? [] : readdirSync("scenarios").filter((name) => 
   writeFileSync(`${FOLDER}/${file}`, `${readFileSync(`scenarios/${file}`, "utf8")}\nmonitors: all\n`);
 for (let seed = drawn.first; seed <= drawn.last; seed++) {
   const scenario = drawScenario(seed);
-  writeFileSync(`${FOLDER}/${scenario.name}.yaml`, stringify(scenario, { aliasDuplicateObjects: false }));
+  writeFileSync(`${FOLDER}/drawn-${seed}.yaml`, stringify(scenario, { aliasDuplicateObjects: false }));
 }
 process.stderr.write(`Drawn scenarios: --drawn ${drawn.first}..${drawn.last}\n`);
 

@@ -161,7 +161,9 @@ export function leftoversOf(
   const stats = cache.getStats();
   const { nodeCount } = stats;
   const maxOf = ({ ofAll, ofEach }: typeof REQUESTS): number => ofAll + ofEach * nodeCount;
-  const calledCount = addresses.filter((name) => !cache.members().members.some(({ id }) => id === name)).length;
+  const calledCount = addresses.filter(
+    (name) => !cache.members().members.some(({ id }) => id === name),
+  ).length;
   return [
     { name: "requests without an answer", level: unansweredIn(stats), max: maxOf(REQUESTS) },
     // The node is one of those that it asks.

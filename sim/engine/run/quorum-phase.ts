@@ -91,7 +91,8 @@ export async function runQuorumPhase(
     const hasRecovered = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === true;
     // Where machines are ended without a word, the others take a while to find out.
     const hasFoundOut = (): boolean =>
-      !movesMachines(plan) || (latestMembers(views())?.members ?? []).every((id) => membersNow().includes(id));
+      !movesMachines(plan) ||
+      (latestMembers(views())?.members ?? []).every((id) => membersNow().includes(id));
     const isStable = (): boolean =>
       operator.isDone() &&
       hasFoundOut() &&

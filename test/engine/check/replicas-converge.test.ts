@@ -142,3 +142,9 @@ test("a tombstone may be what is left of a value that has expired, unless someth
   expect(outcomeOf("c1 set a 0..1")).toHaveLength(1);
   expect(outcomeOf("c1 set a 0..1 ttl=100", "c2 delete 2..3")).toHaveLength(1);
 });
+
+test("a full machine may lack a key, but may not hold another value", () => {
+  const others = [machine("n1", "k=a"), machine("n2", "k=a")];
+  expect(check(OWNERS, ...others, { ...machine("n3"), isFull: true })).toEqual([]);
+  expect(check(OWNERS, ...others, { ...machine("n3", "k=b"), isFull: true })).toHaveLength(1);
+});

@@ -139,6 +139,25 @@ describe("changes of members", () => {
     expect(problemsOf("", "[{ drain: [n3] }, { add: [n3] }]")).toEqual(isRefused);
   });
 
+  test("lose no majority at once, nor all known addresses, if machines find each other", () => {
+    const problemsOf = (changes: string): readonly string[] => {
+      const cluster = "{ machines: 3, spares: 3, transport: connections, discovery: true }";
+      const loaded = loadScenario(
+        `name: x\nstory: y\ncluster: ${cluster}\nchanges: ${changes}\n`,
+        "s.yaml",
+        known,
+      );
+      return loaded.ok ? [] : loaded.problems.map(({ message }) => message);
+    };
+    expect(problemsOf("[{ add: [s1, s2], remove: [n1], drain: [n2] }]")).toEqual([]);
+    expect(problemsOf("[{ add: [s1, s2], remove: [n1, n2] }]")).toEqual([
+      expect.stringContaining("remove at most 1"),
+    ]);
+    expect(problemsOf("[{ add: [s1, s2, s3], drain: [n1, n2, n3] }]")).toEqual([
+      expect.stringContaining("let one of them stay"),
+    ]);
+  });
+
   test("leave a plan without them as it was", () => {
     const plan = planOf("");
     expect("changes" in plan).toBe(false);

@@ -90,3 +90,11 @@ test("without a limit, a crash is left out only if it exceeds the budget beside 
   expect(mayCrash("n2", "n2")).toBe(true);
   expect(mayCrash("n1", "n2", 5)).toBe(true);
 });
+
+test("a machine that the first step of a fault stops is started again", async () => {
+  for (const startMs of [1000, 1001, 1002, 1003, 1004]) {
+    const fault: Fault = { kind: "rolling-restart", startMs, endMs: 3000, machines: ["n3"], downMs: 100 };
+    const { outcome } = await replayCache(cachePlan({ faults: [fault], forgettingMax: 1 }));
+    expect(outcome.record.machines.at(-1)).toMatchObject({ isUp: true, incarnation: 2 });
+  }
+});

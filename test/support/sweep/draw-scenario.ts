@@ -18,7 +18,7 @@ const SCHEMA = z.toJSONSchema(scenarioSchema, { io: "input" }) as Schema;
 const FIELDS = new Map(fieldsOf(SCHEMA));
 
 /** Their fields are proposed one by one. */
-const SECTIONS = ["cluster", "network", "disk", "workload", "budget", "phases"];
+const SECTIONS = new Set(["cluster", "network", "disk", "workload", "budget", "phases"]);
 /** In how many scenarios a field is proposed. Most faults need one of those that are named. */
 const SHARES: Readonly<Record<string, number>> = {
   durability: 0.9,
@@ -67,7 +67,7 @@ export function drawScenario(seed: number): DrawnScenario {
 
   if (draw.uniform("slow syncs") < 0.3) propose(["disk", "sync"], draw.pick("slow sync", SLOW_SYNCS));
   for (const [name, schema] of FIELDS) {
-    if (!SECTIONS.includes(name)) proposeField([name], schema);
+    if (!SECTIONS.has(name)) proposeField([name], schema);
     else for (const [field, inner] of fieldsOf(schema)) proposeField([name, field], inner);
   }
   if (valueAt(scenario, ["workload", "like"]) === undefined) {
@@ -117,7 +117,9 @@ function calmScenario(seed: number, machines: number, draw: Draw): DrawnScenario
 
 function isAccepted(scenario: DrawnScenario): boolean {
   const parsed = scenarioSchema.safeParse(scenario);
-  return parsed.success && checkScenario(parsed.data, knownNames).length === 0 && !mayLoseMajority(parsed.data);
+  return (
+    parsed.success && checkScenario(parsed.data, knownNames).length === 0 && !mayLoseMajority(parsed.data)
+  );
 }
 
 /** With discovery, a machine that is removed loses its disk. The fault budget does not count that, so no other may forget. */

@@ -63,7 +63,9 @@ function withKnownDeadlines({ history, plan, recovery }: RunRecord): Operation[]
   if (recovery?.hasOneDeadline !== true) return [...history];
   return history.map((operation) => {
     const deadlineUs = operation.callUs + Math.round(plan.deadlineMs * 1000);
-    return operation.kind === "call" || deadlineUs <= operation.deadlineUs ? operation : { ...operation, deadlineUs };
+    return operation.kind === "call" || deadlineUs <= operation.deadlineUs
+      ? operation
+      : { ...operation, deadlineUs };
   });
 }
 

@@ -57,9 +57,10 @@ function checkLostMachines(cluster: Plan["cluster"], changes: readonly Moves[]):
       `remove at most ${most}, or drain them`;
     return remove.length > most ? [problem(["changes", index, "remove"], message)] : [];
   });
-  const gone = changes.map(changeOf).flatMap(({ drain, remove }) => [...drain, ...remove]);
-  if (!membersAtFirst({ cluster }).every((machine) => gone.includes(machine))) return found;
-  const message = "with discovery, new machines know only the addresses of the first members: let one of them stay";
+  const gone = new Set(changes.map(changeOf).flatMap(({ drain, remove }) => [...drain, ...remove]));
+  if (!membersAtFirst({ cluster }).every((machine) => gone.has(machine))) return found;
+  const message =
+    "with discovery, new machines know only the addresses of the first members: let one of them stay";
   return [...found, problem(["changes"], message)];
 }
 
