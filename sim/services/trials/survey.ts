@@ -341,8 +341,8 @@ export class Survey {
     this.operations.push(operation);
     const isAtOnce = countOf(again) === 0 || tablesOf(seen) === tablesOf(again);
     // `again` may have the late work of the first attempt beside its own.
-    const whole = isAtOnce ? again : await this.observe([request], [], longest);
-    for (let last = seen; !isAtOnce && tablesOf(last) !== tablesOf(whole) && settleMs < longest;) {
+    const whole = isAtOnce ? seen : await this.observe([request], [], longest);
+    for (let last = seen; tablesOf(last) !== tablesOf(whole) && settleMs < longest;) {
       // What the shorter wait has missed is taken and undone first.
       if (settleMs > 0) await this.observe([], [], longest - settleMs);
       settleMs = LATE_WORK_MS.find((ms) => ms > settleMs) as number;
