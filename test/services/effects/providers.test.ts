@@ -94,3 +94,11 @@ test("an undo tells equal requests to two routes apart", () => {
   store.undo(store.take());
   expect(sent.map((each) => defined(each).isUndone)).toEqual([true, true]);
 });
+
+test.each(["unref", "addListener"])("an undo leaves a part of the state with %s alone", (method) => {
+  const part = { [method]: () => {}, n: 0 };
+  const { store, send } = standIn({ part });
+  send({ handle: () => part.n++ });
+  store.undo(store.take());
+  expect(part.n).toBe(1);
+});

@@ -25,6 +25,7 @@ test.each<[unknown, unknown, [string, unknown][]]>([
   ["short", "a1b2c3d4e5", []],
   ["a1b2c3d4e5", "short", []],
   [["a1b2c3d4e5"], ["f6e5d4c3b2", 1], []],
+  [["a1b2c3d4e5", "f6e5d4c3b2"], ["f6e5d4c3b2", {}], []],
   [["a"], "f6e5d4c3b2", []],
   [["a1b2c3d4e5", "f6e5d4c3b2"], ["f6e5d4c3b2", 1], []],
   [

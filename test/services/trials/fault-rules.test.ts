@@ -235,6 +235,11 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
   ["an empty text is no mark", "optional-part-lost", { whole: [inState("zag")], left: [inState("")], ...OK }],
   ["a time is no mark", "optional-part-lost", { whole: [inState("zag")], left: [inState(NOW)], ...OK }],
   ["a code in place of a word is a mark", null, { whole: [inState("zag")], left: [inState("E-503")], ...OK }],
+  [
+    "a row is deleted, not changed",
+    "acknowledged-in-part",
+    { whole: word("zag"), left: word("zag").slice(0, 1), ...OK, shown: ["c"] },
+  ],
   ["reads fail", "reads-fail", { whole: [a], left: [a], isUnreadable: true }],
   ["reads fail beside a leftover", "reads-fail", { whole: [a, b], left: [a], ...OK, isUnreadable: true }],
   ["an error follows the whole effect", null, { whole: [a, b], left: [a, b], shown: ["a"] }],

@@ -302,6 +302,15 @@ describe("pairs", () => {
     });
   });
 
+  test("each operation meets each later one, in that order", async () => {
+    const names = await namesOf(["a", "b", "c"].map((f) => operation(f, ["r t", "w t"])));
+    expect(names.slice(3)).toEqual(["a + b", "a + c", "b + c"]);
+  });
+
+  test("a write that needs another before it meets no other resource", async () => {
+    expect(await namesOf([{ ...edit, before: [requestOf("b")] }], ["resource=1"])).toEqual(["a + a"]);
+  });
+
   test("a single statement has no order, and a read meets itself only if it is long", async () => {
     const reads = [
       ["r t", "r t"],

@@ -33,7 +33,7 @@ interface Script {
   ) => Partial<Observation> | null;
 }
 
-function tried({ inTurn, race }: Script, confirms = true): Promise<TriedPair> {
+function tried({ inTurn, race }: Script, confirms = true, isTriedAlone = false): Promise<TriedPair> {
   let isFromBoot = false;
   function observe(trial: Trial): Observation {
     const { order, settleMs } = trial;
@@ -68,7 +68,11 @@ function tried({ inTurn, race }: Script, confirms = true): Promise<TriedPair> {
     labelOf: (f: string) => f,
     secrets: new Secrets(),
   } as unknown as TrialContext;
-  return tryPair(context, { before: [], requests: ["r1", "r1"], reads: ["r2"], settleMs: 0 }, confirms);
+  return tryPair(
+    context,
+    { before: [], requests: ["r1", "r1"], reads: ["r2"], settleMs: 0, isTriedAlone },
+    confirms,
+  );
 }
 
 const findingsOf = ({ suspect, others }: TriedPair): TrialFinding[] =>
@@ -321,4 +325,11 @@ test("a pair that never overlaps is untested", async () => {
     isUntested: true,
     suspect: null,
   });
+});
+
+test("a burst is tried only while the pair has not failed", async () => {
+  const calls = [WRITE, ...stepsOf("A#1").map((each) => ({ ...each, transaction: "1" }))];
+  const inTurn: Script["inTurn"] = (count) => ({ ...stored(count, Math.sign(count)), calls });
+  const countWith = async (race: Script["race"]) => (await tried({ inTurn, race }, true, true)).orderCount;
+  expect([await countWith(() => null), await countWith(() => stored(1, 1))]).toEqual([3, 2]);
 });

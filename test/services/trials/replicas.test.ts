@@ -116,3 +116,17 @@ test.each([
   watchFirstStart(site, false)();
   expect(isProlonged).toBe(expected);
 });
+
+test("the replica that starts later is down for a moment", async () => {
+  const site = siteOf({ calls: byBoth(INSERT) });
+  const downUs: number[] = [];
+  site.driver.inject = (_effect, _name, { untilUs }) => void downUs.push(untilUs - site.nowUs());
+  const context = { runner: await TrialRunner.open(site, 0), requestOf: () => answer(200).request };
+  await tryStart(context as unknown as TrialContext, {
+    before: [],
+    requests: ["r1", "r1"],
+    reads: [],
+    settleMs: 0,
+  });
+  expect(downUs).toEqual([1000]);
+});

@@ -299,6 +299,18 @@ describe("what a catalog and a search make of unusual services", () => {
     expect([...new Set(faults.pairs.map(({ pair }) => pair.requests[0]))]).toEqual(["POST /a-1"]);
   });
 
+  test("a step of the sign-in is listed only by the search that does not try it", async () => {
+    const routes: Routes = {
+      "POST /a": adding,
+      "POST /b": ({ read, write }) => read("b").then(() => write({ b: {} })),
+    };
+    const source = { ...sourceOf(routes), onlyForRaces: new Map([["POST /b", null]]) };
+    expect((await catalogOf("races", routes, { source })).notes).toEqual([]);
+    expect((await catalogOf("partial-failures", routes, { source })).notes).toContain(
+      "tried only for races: POST /b",
+    );
+  });
+
   test("a refused request of a needed setup stops the search", async () => {
     const routes: Routes = { [SETUP]: () => Promise.resolve(403), "POST /a": adding };
     await expect(
