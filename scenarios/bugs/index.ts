@@ -3,6 +3,7 @@ import type { Invariant } from "../../sim/engine/contract/invariant.ts";
 import type { Bug } from "../../sim/cache/bugs/bug.ts";
 import { ageFromItsArrival } from "./age-from-its-arrival.ts";
 import { aliasedValues } from "./aliased-values.ts";
+import { allAfterALoss } from "./all-after-a-loss.ts";
 import { announcesOwnLoss } from "./announces-own-loss.ts";
 import { announcesWithoutTombstone } from "./announces-without-tombstone.ts";
 import { answersOfAFormerLife } from "./answers-of-a-former-life.ts";
@@ -16,8 +17,10 @@ import { everyStartIsTheFirst } from "./every-start-is-the-first.ts";
 import { expiryCheckedTooEarly } from "./expiry-checked-too-early.ts";
 import { failedButStored } from "./failed-but-stored.ts";
 import { failuresNotCounted } from "./failures-not-counted.ts";
+import { followsADeafLeader } from "./follows-a-deaf-leader.ts";
 import { forgetsByTimeAlone } from "./forgets-by-time-alone.ts";
 import { forgetsDeletesEarly } from "./forgets-deletes-early.ts";
+import { fullQueueBlocksWrites } from "./full-queue-blocks-writes.ts";
 import { growsWithoutBound } from "./grows-without-bound.ts";
 import { halfOfTheHealthy } from "./half-of-the-healthy.ts";
 import { handlerWithoutMethods } from "./handler-without-methods.ts";
@@ -240,7 +243,7 @@ export const bugs: readonly Bug[] = [
     defect: "Nothing ever starts the background processes.",
     schedule: "A damaged journal, or a replica that missed a write which nobody reads again.",
     scenario: "bit-rot",
-    expected: ["operations-end", "replicas-converge"],
+    expected: ["operations-end", "replicas-converge", "no-leftovers"],
     ...neverScheduled,
   },
   {
@@ -504,6 +507,34 @@ export const bugs: readonly Bug[] = [
     scenario: "announced-evictions",
     expected: ["no-contradiction"],
     ...announcesWithoutTombstone,
+  },
+  {
+    id: 57,
+    name: "all-after-a-loss",
+    defect: "Once a replica has missed a ping, a write waits for every replica.",
+    schedule: "The links of one node lose messages until a ping fails, and go on doing so.",
+    scenario: "bugs/dead-links",
+    expected: ["operations-end"],
+    ...allAfterALoss,
+  },
+  {
+    id: 58,
+    name: "follows-a-deaf-leader",
+    defect:
+      "Pings of the leader count as heartbeats, so one that sends and does not receive is never replaced.",
+    schedule: "Nothing reaches the leader any more, and all that it sends arrives.",
+    scenario: "bugs/one-way",
+    expected: ["operations-end"],
+    ...followsADeafLeader,
+  },
+  {
+    id: 59,
+    name: "full-queue-blocks-writes",
+    defect: "The send queue of an unreachable replica fills, and then blocks writes to the others.",
+    schedule: "A replica is away until background messages have filled its queue; then a write.",
+    scenario: "bugs/long-absence",
+    expected: ["operations-end"],
+    ...fullQueueBlocksWrites,
   },
 ];
 
