@@ -5,7 +5,7 @@ import { byKey } from "./by-key.ts";
 
 /** A violation without the name of its invariant. By default it has no key, no operations and no notes. */
 export type Counterexample = Pick<Violation, "summary"> &
-  Partial<Pick<Violation, "key" | "operations" | "notes" | "error">>;
+  Partial<Pick<Violation, "key" | "operations" | "notes" | "error" | "cause">>;
 
 export function defineInvariant(
   definition: Omit<Invariant, "check"> & { check(run: RunRecord): readonly Counterexample[] },
@@ -14,13 +14,14 @@ export function defineInvariant(
   return {
     ...definition,
     check: (run) =>
-      definition.check(run).map(({ key = null, summary, operations = [], notes = [], error }) => ({
+      definition.check(run).map(({ key = null, summary, operations = [], notes = [], error, cause }) => ({
         invariant,
         key,
         summary,
         operations,
         notes,
         ...(error !== undefined && { error }),
+        ...(cause !== undefined && { cause }),
       })),
   };
 }

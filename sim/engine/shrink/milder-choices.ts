@@ -1,6 +1,7 @@
 import { choiceIdentity } from "../kernel/choices.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isAlwaysSeeded } from "../run/other-choices.ts";
+import type { Outcome } from "../run/outcome.ts";
 import { run } from "../run/run.ts";
 import { type Registry, optionsFor } from "../registry/registry.ts";
 import type { Attempts } from "./attempts.ts";
@@ -39,6 +40,18 @@ export function withChoices(given: Plan, kept: readonly Choice[]): Plan {
   const { choices: _, otherChoices: __, ...plan } = given;
   const choices = kept.length === 0 ? {} : { choices: Object.fromEntries(kept) };
   return { ...plan, ...choices, otherChoices: "mildest" };
+}
+
+/**
+ * The plan of a run, without the choices that the run never asked for, so it runs the same. A search that is cut short leaves those of
+ * the parts that it has removed.
+ */
+export function withAppliedChoices({ plan, choices: { notApplied } }: Outcome): Plan {
+  if (notApplied.length === 0) return plan;
+  const unused = new Set(notApplied);
+  const { choices = {}, ...others } = plan;
+  const applied = Object.entries(choices).filter(([identity]) => !unused.has(identity));
+  return applied.length === 0 ? others : { ...plan, choices: Object.fromEntries(applied) };
 }
 
 /** All choices of a run that are not the mildest. */

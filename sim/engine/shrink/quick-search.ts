@@ -11,6 +11,7 @@ import { cut, momentsOf, withTimes } from "./earlier-times.ts";
 import { endEarly, endedAt } from "./end-early.ts";
 import { type Choice, choicesOf, withChoices } from "./milder-choices.ts";
 import { keepLikely } from "./minimize.ts";
+import { shortenQuorumPhase } from "./quorum-phase.ts";
 import { removeFaults, withFaults } from "./remove-faults.ts";
 import { removeIdleClients } from "./remove-machines.ts";
 import { keepingOperations, withOperations } from "./remove-operations.ts";
@@ -18,6 +19,7 @@ import { simplifyWorld, usualSettings } from "./simplify-world.ts";
 import { narrowFaults } from "./weaken-faults.ts";
 
 export async function quickSearch(attempts: Attempts, registry: Registry): Promise<void> {
+  await shortenQuorumPhase(attempts);
   await keepNearOperations(attempts);
   await keepNearFaults(attempts);
   await endEarly(attempts, registry);

@@ -9,8 +9,9 @@ import { type Registry, optionsFor, systemOf } from "../registry/registry.ts";
 import { type AttemptCounts, type Attempts, AttemptsOver, createAttempts } from "./attempts.ts";
 import { earlierTimes } from "./earlier-times.ts";
 import { endEarly } from "./end-early.ts";
-import { milderChoices } from "./milder-choices.ts";
+import { milderChoices, withAppliedChoices } from "./milder-choices.ts";
 import { pinTargets, pinTimes } from "./pin.ts";
+import { shortenQuorumPhase } from "./quorum-phase.ts";
 import { quickSearch } from "./quick-search.ts";
 import { removeFaults } from "./remove-faults.ts";
 import { removeMachines } from "./remove-machines.ts";
@@ -143,8 +144,11 @@ export async function shrink(
   }
 
   // Its violation is shown, and some values are known to be secret only from decoded calls.
+  const { checksDeterminism } = options;
   const last =
-    options.checksDeterminism === false ? null : await believe(attempts.plan, { registry }, { warns: true });
+    checksDeterminism === false && attempts.plan.choices === undefined
+      ? null
+      : await believe(attempts.plan, { registry, checksDeterminism }, { warns: true });
   if (last !== null && last.kind !== "ran") return last;
   const proof = last === null ? attempts.violation : matching(last.outcome, fingerprint);
   if (proof === null) {
@@ -153,7 +157,7 @@ export async function shrink(
   }
   return {
     kind: "shrunk",
-    plan: attempts.plan,
+    plan: last === null ? attempts.plan : withAppliedChoices(last.outcome),
     fingerprint,
     violation: proof,
     original: plan,
@@ -172,6 +176,7 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
   for (;;) {
     const { plan } = attempts;
     await endEarly(attempts, registry);
+    await shortenQuorumPhase(attempts);
     await removeOperations(attempts);
     await removeFaults(attempts);
     await removeMachines(attempts);

@@ -155,6 +155,9 @@ function describe(kind: string, operations: readonly Operation[], run: RunRecord
   return {
     summary: `${place}${placed(first)}${subject}, due by ${time(first.deadlineUs)}${programTroubles(run, first)}`,
     ...certificate,
+    // Otherwise it would look like any operation without an answer, and shrinking could end at one of those.
+    ...(!isPlanned(first) &&
+      isDemanded(first, run) && { cause: `no ${first.f ?? first.kind} succeeds in a healed quorum` }),
     notes: [...attemptNotes(first, run), ...certificate.notes],
   };
 }
@@ -165,7 +168,7 @@ function attemptNotes(last: Operation, { history, progress }: RunRecord): string
   const nameOf = ({ id }: Operation): string => id.replace(ATTEMPT, "");
   const attempts = history.filter((each) => nameOf(each) === nameOf(last));
   const { quorum = [], kept } = progress;
-  const others = kept ? `, while the fault ${kept.kind} lasted outside them` : ", and no fault lasted";
+  const others = kept ? `, while a fault (${kept.kind}) lasted outside that quorum` : ", and no fault lasted";
   return [
     ...(attempts.length > 1
       ? [`None of ${attempts.length} attempts since ${time((attempts[0] as Operation).callUs)} succeeded.`]
