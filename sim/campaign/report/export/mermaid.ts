@@ -20,7 +20,8 @@ export function* mermaidLines(
   { outcome, events }: Replay,
   whyExpected: (violation: Violation) => string | null,
 ): Generator<string> {
-  const { plan, record, violations } = outcome;
+  const { record, violations } = outcome;
+  const { plan } = record;
   const [violation] = failuresFirst(violations, whyExpected);
   const around = violation === undefined ? events.slice(0, 10 * EVENTS_MAX) : eventsAround(events, violation);
   const shown = mostRelevant(

@@ -29,7 +29,8 @@ export function perfettoLines(replay: Replay): Iterable<string> {
 }
 
 function* entries({ outcome, events }: Replay): Generator<object> {
-  const { plan, record } = outcome;
+  const { record } = outcome;
+  const { plan } = record;
   const machines = new Map(plan.cluster.machines.map((name, place) => [name, place + 1]));
   const clients = new Map(plan.clients.map(({ id }, place) => [id, place + 1]));
   yield* names(CLIENTS, "clients", clients);

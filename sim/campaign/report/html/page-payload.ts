@@ -53,7 +53,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   const { machines } = plan.cluster;
   const changes = pageChanges(plan, events, record.endUs);
   const shown = failuresFirst(violations, options.whyExpected).slice(0, VIOLATIONS_MAX);
-  const clients = plan.clients.map(({ id }) => id);
+  const clients = record.plan.clients.map(({ id }) => id);
   const placeOf = new Map(record.history.map(({ id }, place) => [id, place]));
   const places = (operations: readonly Operation[]): number[] =>
     operations.map(({ id }) => placeOf.get(id)).filter((place) => place !== undefined);
@@ -73,9 +73,9 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     plan: planText(plan),
     machines,
     clients,
-    healUs: plan.phases.healMs * 1000,
+    healUs: record.plan.phases.healMs * 1000,
     endUs: record.endUs,
-    faults: plan.faults.map((fault) => pageFault(fault, machines, events)),
+    faults: record.plan.faults.map((fault) => pageFault(fault, machines, events)),
     operations: pageOperations(
       hasKeys ? record.history : record.history.map((each) => ({ ...each, key: "" })),
       clients,
@@ -147,7 +147,7 @@ function facts(
       ? []
       : [["messages", `${count(network.sent)} sent, ${count(network.delivered)} delivered`] as const]),
     ...(calls.length === 0 ? [] : [["calls", count(calls.length)] as const]),
-    ...(plan.trials === undefined ? [["faults", count(plan.faults.length)] as const] : []),
+    ...(plan.trials === undefined ? [["faults", count(outcome.record.plan.faults.length)] as const] : []),
     ...membersFacts(plan),
     ["violations", count(violations.length)],
     ["written by", `cache-sim ${writer.code}, Node ${writer.node}`],

@@ -1,4 +1,5 @@
 import { clocksBeyondSkew } from "../../../engine/plan/clock-band.ts";
+import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { changeOf, nameOf, membersAtFirst } from "../../../engine/contract/members.ts";
 import { CALLS, isQuiet, type Plan } from "../../../engine/contract/plan.ts";
 import { runsPrograms } from "../../../engine/contract/program-steps.ts";
@@ -22,11 +23,16 @@ import { hanging, wrapPhrases } from "../text/wrap.ts";
 
 const MACHINES_SHOWN_MAX = 9;
 
+type Ran = Pick<RunRecord, "plan" | "progress">;
 type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
 
-/** What a plan does, in a few lines: the cluster, the clients, the faults and when they happen. */
-export function renderPlan(plan: Plan, page: Page): string[] {
-  const { clients, operations, phases, network, deadlineMs, protocol = CALLS } = plan;
+/**
+ * What a plan does, in a few lines: the cluster, the clients, the faults and when they happen.
+ *
+ * @param ran a run of the plan, which knows when the phases ended and which fault was kept
+ */
+export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
+  const { clients, operations, network, deadlineMs, protocol = CALLS } = plan;
   const impatient = operations.filter((operation) => operation.deadlineMs !== undefined).length;
   const choiceCount = Object.keys(plan.choices ?? {}).length;
   const facts: Facts = [
@@ -37,7 +43,11 @@ export function renderPlan(plan: Plan, page: Page): string[] {
       [
         `${count(clients.length)} with ${counted(operations.length, "operation")};`,
         ...(protocol === CALLS ? [] : [`they speak ${visible(protocol)} to a server on their machine;`]),
-        ...(isQuiet(plan) ? ["nobody asks for anything before the final reads;"] : []),
+        ...(isQuiet(plan)
+          ? [
+              `nobody asks for anything before ${plan.progress?.keepMs === undefined ? "the final reads" : "the faults end"};`,
+            ]
+          : []),
         `each is answered within ${exactSpan(deadlineMs)}${impatient === 0 ? "" : ","}`,
         ...(impatient === 0 ? [] : [`${count(impatient)} of them sooner`]),
       ],
@@ -47,9 +57,7 @@ export function renderPlan(plan: Plan, page: Page): string[] {
           "phases",
           [
             ...(plan.startupMs === undefined ? [] : [`a start takes up to ${exactSpan(plan.startupMs)},`]),
-            `faults until ${exactSpan(phases.healMs)},`,
-            `recovered by ${exactSpan(phases.settleMs)},`,
-            `end at ${exactSpan(phases.endMs)}`,
+            ...phasesText(plan, ran),
           ],
         ]
       : [
@@ -67,8 +75,34 @@ export function renderPlan(plan: Plan, page: Page): string[] {
     page.style.strong(visible(runName(plan))),
     ...facts.flatMap(([name, words]) => factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page)),
     // A trial brings about its own faults.
-    ...(plan.trials === undefined ? factLines("faults", faultLines(plan.faults), page) : []),
+    ...(plan.trials === undefined
+      ? factLines("faults", faultLines((ran?.plan ?? plan).faults, ran?.progress?.kept), page)
+      : []),
     ...(plan.changes === undefined ? [] : factLines("changes", changesText(plan.changes), page)),
+  ];
+}
+
+function phasesText({ phases, progress }: Plan, ran: Ran | undefined): string[] {
+  const faults = `faults until ${exactSpan(phases.healMs)},`;
+  if (progress !== undefined && ran === undefined) {
+    const { keepMs, limitMs } = progress;
+    return [
+      faults,
+      ...(keepMs === undefined
+        ? []
+        : [`progress of a quorum while the last fault is kept for ${exactSpan(keepMs)} or more,`]),
+      `${exactSpan(phases.settleMs - phases.healMs)} or more to recover,`,
+      "final reads;",
+      `each may take ${exactSpan(limitMs)}`,
+    ];
+  }
+  const { healMs, settleMs, endMs } = ran?.plan.phases ?? phases;
+  const quorum = ran?.progress?.quorum;
+  return [
+    faults,
+    ...(quorum === undefined ? [] : [`progress of ${names(quorum)} demanded until ${exactSpan(healMs)},`]),
+    `${progress === undefined ? "recovered by" : "final reads from"} ${exactSpan(settleMs)},`,
+    `end at ${exactSpan(endMs)}`,
   ];
 }
 
@@ -131,12 +165,14 @@ function factLines(name: string, lines: readonly string[], { style }: Page): str
 }
 
 /** @returns one line a fault, in the order of their beginnings */
-function faultLines(faults: readonly Fault[]): string[] {
+function faultLines(faults: readonly Fault[], kept?: Fault | null): string[] {
   const inOrder = [...faults].sort((a, b) => a.startMs - b.startMs);
   const times = intervals(
     inOrder.map(({ startMs, endMs }) => ({ fromUs: startMs * 1000, toUs: endMs * 1000 })),
   );
-  return inOrder.map((fault, index) => `${times[index]} ms  ${faultText(fault)}`);
+  return inOrder.map(
+    (fault, index) => `${times[index]} ms  ${faultText(fault)}${fault === kept ? " (kept)" : ""}`,
+  );
 }
 
 /** "at 2 s: add s1, remove n2", a line each, in the order in which they are made. */

@@ -49,7 +49,7 @@ export function renderReplay(
   const events = showsKeys(plan) ? replay.events : replay.events.map(withoutKey);
   const ranked = failuresFirst(violations, whyExpected);
   const shown = ranked.slice(0, isFull ? VIOLATIONS_SHOWN_MAX : 1);
-  const [title = "", ...facts] = renderPlan(plan, page);
+  const [title = "", ...facts] = renderPlan(plan, page, outcome.record);
   const untested = untestedIn(outcome.record);
   return [
     title,
