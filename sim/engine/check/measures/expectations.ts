@@ -45,19 +45,20 @@ export interface Expectation {
 }
 
 /**
- * The bounds of a scenario that are about a policy, in their order.
+ * The bounds of a scenario that are about a policy, in their order. Those of a shipped scenario assume its default parameters.
  *
  * @throws RangeError for a text that is no bound
  */
 export function expectationsFor(
-  { expect }: Pick<Scenario, "expect">,
+  { expect, isShipped }: Pick<Scenario, "expect" | "isShipped">,
   subject: string,
 ): readonly Expectation[] {
+  const name = isShipped === true ? subject : subjectBaseName(subject);
   return expect
     .map(expectationOf)
     .filter(
       ({ bound: { within } }) =>
-        within === null || isSameSubject(within, subject) || isSameSubject(within, subjectBaseName(subject)),
+        within === null || isSameSubject(within, subject) || isSameSubject(within, name),
     );
 }
 
