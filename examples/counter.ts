@@ -19,6 +19,8 @@ export const system: OwnSystem = {
     read: { weight: 3 },
   },
   audit: "read",
+  // A counter has one machine, so none can be spared.
+  progress: { needs: "all", operations: ["add", "read"] },
   model: "counter",
   variants: {
     sound: { summary: "remembers on disk what it has done" },

@@ -5,6 +5,7 @@ export const system = defineSystem({
   machines: { raft: program("./raft.mjs", { count: 3 }) },
   operations: { write: { input: ownId, run: ask("write") }, read: { run: ask("read") } },
   audit: "read",
+  progress: { needs: "majority", operations: ["write", "read"] },
   model: "register",
   invariants: {
     "one-leader": (run) => conflicts(run, "elected").map((term) => `term ${term} has two leaders`),
