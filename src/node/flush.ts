@@ -82,6 +82,7 @@ export class Flusher {
   async flush(deadlineMs?: number): Promise<boolean> {
     const { operations, reconfiguration, leaseMs } = this.parts;
     const limitMs = deadlineMs ?? this.patienceMs(reconfiguration.isPending() ? "change" : "flush");
+    const untilMs = this.kit.clock.now().monoMs + (deadlineMs ?? Infinity);
     let isProposed = false;
     try {
       const isDone = await operations.task(
@@ -98,8 +99,10 @@ export class Flusher {
         limitMs,
       );
       if (isDone) operations.task((context) => reconfiguration.finish(context), null).catch(() => {});
-      if (isDone && leaseMs > 0)
-        await operations.task((context) => pause(this.kit.clock, context, leaseMs), null);
+      if (isDone && leaseMs > 0) {
+        const leftMs = Math.max(1, Math.floor(untilMs - this.kit.clock.now().monoMs));
+        await operations.task((context) => pause(this.kit.clock, context, leaseMs), leftMs < leaseMs ? leftMs : null);
+      }
       return isDone;
     } catch (error) {
       if (!(error instanceof EffectTimeoutError || error instanceof EffectInterruptedError)) throw error;
