@@ -75,7 +75,10 @@ export function talliesOf(cache: Cache, { protocol }: Pick<Plan, "protocol"> = {
   /** Earlier releases do not report it. */
   const { failuresByKind, latencies }: Partial<typeof stats> = stats;
   const tallies: Tally[] = [
-    { name: "hits", count: stats.hits, entries: ["cache.get.hit"] },
+    // The server of a node that is alone reads by `peek`, which the journal does not record.
+    ...(protocol === "redis" && cache.members().members.length === 1
+      ? []
+      : [{ name: "hits", count: stats.hits, entries: ["cache.get.hit"] }]),
     {
       name: "hits near and far",
       count: stats.hits + (near?.hits ?? 0),
