@@ -258,18 +258,20 @@ export function isFull(cache: Cache, plan: Pick<Plan, "thresholds">): boolean {
 }
 
 /** How much the node uses of each of its limits. */
-export function usageOf(cache: Cache, plan: Pick<Plan, "thresholds">, hasStartedAgain: boolean): Gauge[] {
+export function usageOf(cache: Cache, plan: Pick<Plan, "thresholds" | "cluster" | "changes">, hasStartedAgain: boolean): Gauge[] {
+  // It takes over whatever the others hold, when it starts again and when members change.
+  const holderCount = hasStartedAgain || plan.changes !== undefined ? plan.cluster.machines.length : 1;
   return cache.getUsage().map(({ what, level, max }) => {
     // A node that evicts has the same reserve for tombstones.
     const mayBeFull = refuses(plan) || (evicts(plan) && what === "records");
-    return { name: NAMES[what], level, max: mayBeFull ? boundWhereFull(what, max, hasStartedAgain) : max };
+    return { name: NAMES[what], level, max: mayBeFull ? boundWhereFull(what, max, holderCount) : max };
   });
 }
 
 /** @param stats those of the cache now: computing them takes long */
 export function gaugesOf(
   cache: Cache,
-  plan: Pick<Plan, "operations" | "thresholds" | "faults" | "network" | "releases" | "phases" | "progress">,
+  plan: Plan,
   hasStartedAgain = false,
   stats = cache.getStats(),
 ): Gauge[] {
@@ -300,13 +302,11 @@ function longestIn({ latencies = {} }: Stats): number {
 
 /** For deletions, and for what others hold already. */
 const RESERVE = 1.5;
-/** A node that starts takes over whatever others hold, and every key is on two of three replicas, or on more. */
-const TAKEN_OVER = 1.5;
 /** A key and the longest value that clients write. What is accepted last may exceed the limit. */
 const LAST_BYTES = 20;
 
-function boundWhereFull(what: keyof typeof NAMES, max: number, hasStartedAgain: boolean): number {
-  const most = max * RESERVE * (hasStartedAgain ? TAKEN_OVER : 1);
+function boundWhereFull(what: keyof typeof NAMES, max: number, holderCount: number): number {
+  const most = max * RESERVE * holderCount;
   if (what === "bytes") return most + LAST_BYTES;
   return what === "records" ? most : max;
 }

@@ -29,7 +29,7 @@ test("a full node may exceed its limit by half, and by what it takes over when i
   const isWithin = (records: number, hasStartedAgain: boolean): boolean =>
     gaugesOf(holding(records), plan, hasStartedAgain).every(({ level, max }) => level <= max);
   expect([isWithin(6, false), isWithin(7, false)]).toEqual([true, false]);
-  expect([isWithin(9, true), isWithin(10, true)]).toEqual([true, false]);
+  expect([isWithin(18, true), isWithin(19, true)]).toEqual([true, false]);
 });
 
 test("no operation takes longer than the run, and each kind is timed as often as it ends", () => {
