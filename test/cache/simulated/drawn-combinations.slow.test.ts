@@ -12,6 +12,7 @@ test.each([
   "cluster: { replication: 2 }, workload: { protocol: flushes, mix: { follow: 1 } }",
   "workload: { mix: { set: 1, crowd: 1, lock: 1 } }, thresholds: { recordsMax: 4 }",
   "workload: { mix: { set: 1, others: 1 } }, thresholds: { recordsMax: 2, stubsMax: 4 }",
+  "cluster: { machines: 1 }, workload: { protocol: redis }",
   `cluster: { machines: 1, ${FINDING} }, workload: { mix: { near: 1, outside: 1 } }`,
   `cluster: { machines: 4, ${FINDING} }, changes: [{ remove: [n4], at: 1900ms, givesUp: { after: 1ms } }]`,
 ])("abd breaks no promise with %s", async (fields) => {
