@@ -101,7 +101,10 @@ export class Flusher {
       if (isDone) operations.task((context) => reconfiguration.finish(context), null).catch(() => {});
       if (isDone && leaseMs > 0) {
         const leftMs = Math.max(1, Math.floor(untilMs - this.kit.clock.now().monoMs));
-        await operations.task((context) => pause(this.kit.clock, context, leaseMs), leftMs < leaseMs ? leftMs : null);
+        await operations.task(
+          (context) => pause(this.kit.clock, context, leaseMs),
+          leftMs < leaseMs ? leftMs : null,
+        );
       }
       return isDone;
     } catch (error) {

@@ -258,7 +258,11 @@ export function isFull(cache: Cache, plan: Pick<Plan, "thresholds">): boolean {
 }
 
 /** How much the node uses of each of its limits. */
-export function usageOf(cache: Cache, plan: Pick<Plan, "thresholds" | "cluster" | "changes">, hasStartedAgain: boolean): Gauge[] {
+export function usageOf(
+  cache: Cache,
+  plan: Pick<Plan, "thresholds" | "cluster" | "changes">,
+  hasStartedAgain: boolean,
+): Gauge[] {
   // It takes over whatever the others hold, when it starts again and when members change.
   const holderCount = hasStartedAgain || plan.changes !== undefined ? plan.cluster.machines.length : 1;
   return cache.getUsage().map(({ what, level, max }) => {
