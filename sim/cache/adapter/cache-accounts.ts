@@ -251,9 +251,10 @@ function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): numb
 }
 
 /** Whether the node has no room for the write that shows progress: a deletion where it refuses, or else a value. */
-export function isFull(cache: Cache, plan: Pick<Plan, "thresholds">): boolean {
+export function isFull(cache: Cache, plan: Pick<Plan, "thresholds" | "protocol">): boolean {
   if (plan.thresholds?.["recordsMax"] === undefined) return false;
-  const share = refuses(plan) ? RESERVE : 1;
+  // To clear a group is to write a value, which may not use the reserve.
+  const share = refuses(plan) && plan.protocol !== "groups" ? RESERVE : 1;
   return cache.getUsage().some(({ what, level, max }) => what === "records" && level >= max * share);
 }
 
