@@ -75,10 +75,7 @@ export function talliesOf(cache: Cache, { protocol }: Pick<Plan, "protocol"> = {
   /** Earlier releases do not report it. */
   const { failuresByKind, latencies }: Partial<typeof stats> = stats;
   const tallies: Tally[] = [
-    // The server of a node that is alone reads by `peek`, which the journal does not record.
-    ...(protocol === "redis" && cache.members().members.length === 1
-      ? []
-      : [{ name: "hits", count: stats.hits, entries: ["cache.get.hit"] }]),
+    { name: "hits", count: stats.hits, entries: ["cache.get.hit"] },
     {
       name: "hits near and far",
       count: stats.hits + (near?.hits ?? 0),
@@ -138,11 +135,7 @@ export function talliesOf(cache: Cache, { protocol }: Pick<Plan, "protocol"> = {
 
 /** For clients that make additional calls, whose answers cannot be compared with the counters. */
 export function talliesWithoutAnswers(cache: Cache): Tally[] {
-  // A node that is alone answers a `peek` by itself, which its journal does not record.
-  const isAlone = cache.members().members.length === 1;
-  return talliesOf(cache)
-    .filter(({ name }) => !isAlone || name !== "hits")
-    .map(({ answers: _answers, ...tally }) => tally);
+  return talliesOf(cache).map(({ answers: _answers, ...tally }) => tally);
 }
 
 /**

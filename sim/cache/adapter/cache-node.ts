@@ -12,7 +12,7 @@ import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { isFull, STARTING, talliesOf, talliesWithoutAnswers } from "./cache-accounts.ts";
 import { administer } from "./cache-members.ts";
 import { createSnapshots } from "./cache-snapshot.ts";
-import { countsOthers } from "./uses.ts";
+import { countsOthers, mayPeekAlone } from "./uses.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { CacheState } from "../../../src/base/state.ts";
 
@@ -106,7 +106,10 @@ export function nodeOf(
     isFull: () => ask((cache) => isFull(cache, plan), false),
     isStartingOver: () => ask(isStartingOver, false),
     replicas: () => ask(replicas, []),
-    tallies: () => ask(countsOthers(plan) ? talliesWithoutAnswers : (cache) => talliesOf(cache, plan), []),
+    tallies: () =>
+      ask(countsOthers(plan) ? talliesWithoutAnswers : (cache) => talliesOf(cache, plan), []).filter(
+        ({ name }) => name !== "hits" || !mayPeekAlone(plan),
+      ),
     gauges: () => ask(gauges, []),
     leftovers: () => ask(leftovers, []),
     leave: () => ask<Promise<void> | null>(end, null),

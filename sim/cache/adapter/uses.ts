@@ -1,5 +1,6 @@
 /** What a plan uses of the cache and its policy. */
 import type { Policy } from "../../../src/index.ts";
+import { fewestMembers } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { promisedUntil } from "../../engine/contract/conditional-promises.ts";
 import { parseSubject, promisesOf } from "../../engine/contract/subject-text.ts";
@@ -23,6 +24,13 @@ export function hasApiOperations(plan: Plan): boolean {
 /** Whether the cache counts more operations than clients ask for. */
 export function countsOthers(plan: Plan): boolean {
   return (plan.protocol !== undefined && plan.protocol !== "redis") || hasApiOperations(plan);
+}
+
+/** A node that is alone answers a `peek` by itself, which its journal does not record. The server and API operations peek. */
+export function mayPeekAlone(plan: Plan): boolean {
+  const { discovery = false, replication } = plan.cluster;
+  const mayBeAlone = discovery ? replication === 1 : fewestMembers(plan) === 1;
+  return mayBeAlone && (plan.protocol === "redis" || countsOthers(plan));
 }
 
 export function usesNearCopies(plan: Plan, { acknowledgedBy }: Policy): boolean {
