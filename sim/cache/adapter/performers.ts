@@ -47,7 +47,8 @@ export function createPerformers(
   const hasNear = usesNearCopies(plan, policy);
   const isSure = findsAll(plan, policy);
   const isNearSure = promisesNearCopies(plan, policy);
-  const isUndisturbed = firstFaultUs(plan) === Infinity && plan.changes === undefined;
+  const hasRoom = plan.thresholds?.["recordsMax"] === undefined;
+  const isUndisturbed = firstFaultUs(plan) === Infinity && plan.changes === undefined && hasRoom;
   const setBackMs = plan.faults.reduce(
     (sum, fault) =>
       sum + (fault.kind === "clock-jump" && !fault.isCorrected ? Math.max(0, -fault.jumpMs) : 0),
