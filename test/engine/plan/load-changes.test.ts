@@ -149,11 +149,14 @@ describe("changes of members", () => {
       );
       return loaded.ok ? [] : loaded.problems.map(({ message }) => message);
     };
-    expect(problemsOf("[{ add: [s1, s2], remove: [n1], drain: [n2] }]")).toEqual([]);
+    expect(problemsOf("[{ add: [s1, s2] }, { remove: [n1], drain: [n2] }]")).toEqual([]);
+    expect(problemsOf("[{ add: [s1, s2], drain: [n1, n2] }]")).toEqual([
+      expect.stringContaining("before new ones have joined"),
+    ]);
     expect(problemsOf("[{ add: [s1, s2], remove: [n1, n2] }]")).toEqual([
       expect.stringContaining("remove at most 1"),
     ]);
-    expect(problemsOf("[{ add: [s1, s2, s3], drain: [n1, n2, n3] }]")).toEqual([
+    expect(problemsOf("[{ add: [s1, s2, s3] }, { drain: [n1, n2, n3] }]")).toEqual([
       expect.stringContaining("let one of them stay"),
     ]);
   });

@@ -48,7 +48,7 @@ export function checkScenarioChanges(
 }
 
 /** With discovery, a machine that is removed is lost at once with its disk, and new ones know the addresses of the first members. */
-function checkLostMachines(cluster: Plan["cluster"], changes: readonly Moves[]): ContentProblem[] {
+function checkLostMachines(cluster: Plan["cluster"], changes: Scenario["changes"]): ContentProblem[] {
   if (cluster.discovery !== true) return [];
   const most = minorityOf(cluster.replication);
   const found = changes.flatMap(({ remove = [] }, index) => {
@@ -57,6 +57,16 @@ function checkLostMachines(cluster: Plan["cluster"], changes: readonly Moves[]):
       `remove at most ${most}, or drain them`;
     return remove.length > most ? [problem(["changes", index, "remove"], message)] : [];
   });
+  let [count, joining] = [membersAtFirst({ cluster }).length, 0];
+  for (const [index, change] of changes.entries()) {
+    const { add, drain, remove } = changeOf(change);
+    if (change.meanwhile === undefined) [count, joining] = [count + joining, 0];
+    count -= drain.length + remove.length;
+    joining += add.length;
+    if (count >= leastMembers(cluster) || found.length > 0) continue;
+    const message = `with discovery, this may leave ${count} members before new ones have joined: add them in an earlier change`;
+    found.push(problem(["changes", index], message));
+  }
   const gone = new Set(changes.map(changeOf).flatMap(({ drain, remove }) => [...drain, ...remove]));
   if (!membersAtFirst({ cluster }).every((machine) => gone.has(machine))) return found;
   const message =
