@@ -6,6 +6,7 @@ import {
   type QuorumCallOptions,
 } from "../replication/quorum/quorum-call.ts";
 import { StartTimes } from "../base/start-times.ts";
+import { after } from "../base/timers.ts";
 import type { Hooks } from "../base/hooks.ts";
 import { Backoff, type BackoffOptions } from "../base/backoff.ts";
 import {
@@ -143,8 +144,28 @@ export function createOperations(options: OperationsOptions): Operations {
     look();
   }
 
-  function runNow<A>(operation: PendingOperation, work: (operation: Operation) => Promise<A>): Promise<A> {
-    const { batch, deadlineMs } = operation;
+  /** The wait counts against the deadline. */
+  async function runAfter<A>(
+    hold: Promise<void>,
+    operation: PendingOperation,
+    work: (operation: Operation) => Promise<A>,
+  ): Promise<A> {
+    await new Promise<void>((resolve) => {
+      const timer = after(clock, operation.deadlineMs, resolve);
+      void hold.then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+    return runNow(operation, work, Math.max(1, Math.floor(operation.untilMonoMs - clock.now().monoMs)));
+  }
+
+  function runNow<A>(
+    operation: PendingOperation,
+    work: (operation: Operation) => Promise<A>,
+    deadlineMs = operation.deadlineMs,
+  ): Promise<A> {
+    const { batch } = operation;
     return runEffect(
       (context) => {
         context.set("operation", operation.id);
@@ -185,7 +206,8 @@ export function createOperations(options: OperationsOptions): Operations {
       };
     },
     run(operation, work) {
-      const turn = held ?? giveWay();
+      if (held !== null) return runAfter(held, operation, work);
+      const turn = giveWay();
       return turn === null ? runNow(operation, work) : turn.then(() => runNow(operation, work));
     },
     giveWay,
