@@ -24,7 +24,8 @@ export function createClusterTransport(
   const resetCallbacks: ((peer: string) => void)[] = [];
   const peersCallbacks: ((peers: readonly string[]) => void)[] = [];
   const gone = new Set<string>();
-  let peers = first;
+  /** Null until the first look, which is always told: a journal may remember nodes that have left since. */
+  let peers: readonly string[] | null = null;
 
   function notifyReset(peer: string): void {
     for (const callback of resetCallbacks) callback(peer);
@@ -53,7 +54,7 @@ export function createClusterTransport(
       }
     },
     know(present) {
-      if (present.length === peers.length && present.every((peer, place) => peer === peers[place])) return;
+      if (present.length === peers?.length && present.every((peer, place) => peer === peers?.[place])) return;
       peers = present;
       for (const callback of peersCallbacks) callback(present);
     },
