@@ -40,6 +40,7 @@ thresholds:
     recordsPerEvent: 500,
     bytesPerEvent: 16000,
     recordsPerStep: 32,
+    journalBytesPerRead: 2000,
     keysPerFetch: 32,
     rangesPerComparison: 8,
   }

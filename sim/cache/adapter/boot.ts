@@ -53,7 +53,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const ending = createEnding(machine, plan.cluster.transport === "connections");
   const files = sharedFiles(plan, machine);
   const given = optionsOf(incarnation, watches, ending, files);
-  const { options, contents, metered } = withLargeStore(
+  const { options, contents, metered, unmetered } = withLargeStore(
     incarnation,
     given,
     contentsOf(incarnation, watches, ending, given),
@@ -91,7 +91,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     const requireAll = requireKept(machine, plan, incarnation.graceMs);
     const performerAfter = (cache: Cache) => {
       // The node goes on, and the run breaks `no-unhandled-rejection`.
-      void requireAll(cache, incarnation.nowMs());
+      void unmetered((nowMs: number) => requireAll(cache, nowMs))(incarnation.nowMs());
       void journal.folder?.requireOwn();
       return performerOf(cache);
     };

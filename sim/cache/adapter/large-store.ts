@@ -12,15 +12,23 @@ import type { Incarnation } from "./incarnation.ts";
 const EXPIRING_EVERY = 3;
 const YEAR_MS = 31_536_000_000;
 
+interface LargeStore {
+  readonly options: CacheOptions;
+  readonly contents: Contents;
+  readonly metered: (disk: Disk) => Disk;
+  /** For what the simulator does with the records. */
+  readonly unmetered: <Given, Result>(look: (given: Given) => Result) => (given: Given) => Result;
+}
+
 /** Changes nothing unless the plan has the threshold `keysAtStart`, `recordsPerEvent` or `bytesPerEvent`. */
 export function withLargeStore(
   { machine, plan }: Incarnation,
   options: CacheOptions,
   contents: Contents,
-): { readonly options: CacheOptions; readonly contents: Contents; readonly metered: (disk: Disk) => Disk } {
+): LargeStore {
   const { keysAtStart = 0, recordsPerEvent = Infinity, bytesPerEvent = Infinity } = plan.thresholds ?? {};
   if (keysAtStart === 0 && recordsPerEvent === Infinity && bytesPerEvent === Infinity)
-    return { options, contents, metered: (disk) => disk };
+    return { options, contents, metered: (disk) => disk, unmetered: (look) => look };
   const work = { atUs: 0, records: 0, peak: 0, bytes: 0, peakBytes: 0, isPaused: false };
 
   function onWork(records: number, bytes = 0): void {
@@ -33,7 +41,6 @@ export function withLargeStore(
     work.peak = Math.max(work.peak, work.records);
   }
 
-  /** For what the simulator does with the records. */
   function unmetered<Given, Result>(look: (given: Given) => Result): (given: Given) => Result {
     return (given) => {
       work.isPaused = true;
@@ -67,6 +74,7 @@ export function withLargeStore(
       ...(isFilled && { start: "new", policy: { ...policy, create } }),
     },
     metered: (disk) => partByPart(disk, beginEvent),
+    unmetered,
     contents: {
       ...contents,
       replicas: unmetered(contents.replicas),
@@ -92,11 +100,12 @@ function frameByFrame(transport: Transport, onFrame: () => void): Transport {
   };
 }
 
-/** A real disk waits between the parts of a rewritten journal. The simulated one may take them all at one instant. */
+/** A real disk waits between the parts of a journal that is read or rewritten. The simulated one may take them all at one instant. */
 function partByPart(disk: Disk, onPart: () => void): Disk {
   const compact = disk.compact?.bind(disk);
   return {
     ...disk,
+    read: (...range) => disk.read(...range).finally(onPart),
     replace: (parts) => disk.replace(announced(parts, onPart)),
     ...(compact && { compact: (parts) => compact(announced(parts, onPart)) }),
   };
