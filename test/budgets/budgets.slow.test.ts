@@ -6,9 +6,9 @@ import { cli, emptyFolder, execute, root } from "../support/cli.ts";
 
 /** By golden plan and monitors. */
 const PLANS = {
-  "partition-heal-abd basic": { events: 1700, allocatedKb: 15_000 },
+  "partition-heal-abd basic": { events: 1700, allocatedKb: 13_600 },
   "partition-heal-abd all": { events: 1700, allocatedKb: 24_500 },
-  "everything-quorum basic": { events: 2400, allocatedKb: 28_500 },
+  "everything-quorum basic": { events: 2400, allocatedKb: 26_300 },
   "first-start-paxos basic": { events: 5250, allocatedKb: 78_000 },
 };
 /** One plan, in this order in one process. The first run also loads the code, and waits for the system to start. */

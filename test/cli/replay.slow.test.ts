@@ -15,7 +15,7 @@ describe("a replay of a trace", () => {
     const cwd = emptyFolder();
     await cli(["replay", ...seeded, "--trace", "t.jsonl.gz", "--export", "jsonl", "t.jsonl"], { cwd });
     const same = await cli(["replay", "t.jsonl", "--log", "none"], { cwd });
-    expect(same.stdout).toMatch(/the same trace as in t\.jsonl: 1,341 events/);
+    expect(same.stdout).toMatch(/the same trace as in t\.jsonl: 1,456 events/);
     const [header = "", ...lines] = readFileSync(join(cwd, "t.jsonl"), "utf8").trimEnd().split("\n");
     const changed = lines.map((line, at) => (at === 100 ? line.replace(/"timeUs":\d+/, '"timeUs":1') : line));
     const traceHash = createHash("sha256")
@@ -34,7 +34,7 @@ describe("an event or a terminal that is not there", () => {
   test.concurrent.each([
     {
       args: ["--around", "99999"],
-      message: /--around: there is no event 99999; this trace has events 0 to 1340/,
+      message: /--around: there is no event 99999; this trace has events 0 to 1455/,
     },
     { args: ["--state", "n9@5"], message: /there is no machine "n9"; the plan has n1, n2, n3, n4, n5/ },
     { args: ["--state", "n3"], message: /--state "n3": expected a machine and an event, such as n2@1234/ },

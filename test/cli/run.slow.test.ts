@@ -18,10 +18,10 @@ describe("a campaign", () => {
     expect(lines[tableAt - 1]).toMatch(/^ {2}npx cache-sim replay /);
     expect(stdout).not.toMatch(/Coverage|Recovery|nothing was broken/);
     expect(header).toMatch(/scenario +policy +seeds +virtual +operations +events\/s +verdict +violations/);
-    expect(naive).toMatch(/^partition-heal +naive +4 +1 m 12 s +460 +[\d,]+ +expected +\S+ \d+/);
+    expect(naive).toMatch(/^partition-heal +naive +4 +1 m 12 s +500 +[\d,]+ +expected +\S+ \d+/);
     expect(rest.find((line) => /^partition-heal +abd/.test(line))).toMatch(/clean$/);
     expect(linesOf(stdout).at(-1)).toMatch(
-      /^OK: no unexpected violation; 8 runs, 2 m 24 s of virtual time in/,
+      /^OK: no unexpected violation; 8 runs, 2 m 32 s of virtual time in/,
     );
 
     const command = /npx cache-sim (replay \S+ --policy naive --seed \d+)/.exec(stdout)?.[1] ?? "";

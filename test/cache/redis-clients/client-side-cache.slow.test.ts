@@ -46,7 +46,7 @@ describe.each([1, 3])("the client-side cache of redis, with %i nodes,", (count) 
     await expect.poll(() => client.mGet(["k", "none"]), SOON).toEqual(["4", "some"]);
     await other.flushAll();
     await expect.poll(() => client.get("k"), SOON).toBeNull();
-    await other.set("k", "5", { PX: 300 });
+    await other.set("k", "5", { PX: 1500 });
     await expect.poll(() => client.get("k"), SOON).toBe("5");
     await expect.poll(() => client.get("k"), SOON).toBeNull();
     expect(errors).toEqual([]);

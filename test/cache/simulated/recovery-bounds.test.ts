@@ -47,7 +47,7 @@ const cut = cachePlan({
 test("a policy that can spare a replica makes progress without it, and one that only says so fails", async () => {
   const needsAll: Policy = {
     ...quorum,
-    parameters: quorum.parameters?.map((each) =>
+    parameters: (quorum.parameters ?? []).map((each) =>
       each.name === "write" ? { ...each, usualFor: (replication: number) => replication } : each,
     ),
     faultBudget: { ...quorum.faultBudget, ownersLost: () => 1 },

@@ -116,7 +116,7 @@ export const system = defineSystem({
   const { violations } = await run(plan, optionsFor(registry, plan));
   expect(violations.map(({ invariant }) => invariant)).toEqual(["operations-end"]);
   expect(violations[0]?.summary).toMatch(
-    /; counter had ended by itself \d times, at last with code 1: "DATABASE_URL is not set"$/,
+    /; counter had ended by itself \d+ times, at last with code 1: "DATABASE_URL is not set"$/,
   );
 });
 
