@@ -277,7 +277,8 @@ export function isQuiet({ operations, phases }: Pick<Plan, "operations" | "phase
 }
 
 /** The plan with phases that end at its own times, for runs that measure a system or go through its orders. */
-export function withFixedPhases({ progress: _, ...plan }: Plan): Plan {
+export function withFixedPhases(given: Plan): Plan {
+  const { progress: _, ...plan } = given;
   return plan;
 }
 

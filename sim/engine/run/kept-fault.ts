@@ -22,18 +22,39 @@ export function spareCountOf(
 ): number {
   const { needs, ownersLost } = guarantees?.faultBudget ?? {};
   const replicaCount = Math.min(plan.cluster.replication, memberCount);
-  switch (needs) {
-    case "all":
-      return 0;
-    case "one":
-      return memberCount - 1;
-    case "majority":
-      return minorityOf(memberCount);
-    case "primary":
-      return minorityOf(replicaCount);
-    default:
-      return replicaCount < plan.cluster.replication ? 0 : (ownersLost?.(replicaCount, parameters) ?? 0);
+  if (needs !== undefined) {
+    return {
+      all: 0,
+      one: memberCount - 1,
+      majority: minorityOf(memberCount),
+      primary: minorityOf(replicaCount),
+    }[needs];
   }
+  if (replicaCount < plan.cluster.replication) return 0;
+  return Math.min(replicaCount - 1, ownersLost?.(replicaCount, parameters) ?? 0);
+}
+
+/** These lose, damage or delay messages on the links that `from` and `to` name. */
+const ON_LINKS = ["slow-link", "loss", "corrupt", "congestion", "jitter", "duplicate", "reorder"] as const;
+/** These impair one machine for as long as they last. */
+const ON_MACHINE = [
+  "pause",
+  "slow",
+  "slow-cpu",
+  "slow-disk",
+  "full-disk",
+  "sync-failure",
+  "accept-only",
+  "slow-reader",
+] as const;
+/** These cannot last as they are, and become a partition. */
+const CUTTING = ["rolling-partition", "swizzle-clog", "clog"] as const;
+
+function isOf<Kind extends Fault["kind"]>(
+  kinds: readonly Kind[],
+  fault: Fault,
+): fault is Extract<Fault, { kind: Kind }> {
+  return kinds.some((kind) => kind === fault.kind);
 }
 
 /**
@@ -71,46 +92,25 @@ export function keptFaultOf(
     const named = kindOfFault(fault).machines(fault);
     const outsiders = outsidersOf(named);
     const machine = outsiders[0] as string;
-    switch (fault.kind) {
-      case "partition": {
-        const isLeftSmaller = fault.right.length === 0 || fault.left.length <= fault.right.length;
-        const side = isLeftSmaller ? fault.left : fault.right;
-        if (fault.shape !== "one-way") return cut(side);
-        // A plan cuts what one machine sends. One that sends and does not hear is the greater danger to a leader.
-        return cut(side, isLeftSmaller && createDraw(plan.seed).uniform("deaf") < 0.5 ? "out" : "in");
-      }
-      case "rolling-partition":
-      case "swizzle-clog":
-      case "clog":
-        return cut(outsiders);
-      case "slow-link":
-      case "loss":
-      case "corrupt":
-      case "congestion":
-      case "jitter":
-      case "duplicate":
-      case "reorder": {
-        const end = members.includes(fault.from ?? "") || !members.includes(fault.to ?? "") ? "from" : "to";
-        const [at = machine] = outsidersOf([fault[end]]);
-        return { fault: { ...fault, [end]: at }, outsiders: [at] };
-      }
-      case "pause":
-      case "slow":
-      case "slow-cpu":
-      case "slow-disk":
-      case "full-disk":
-      case "sync-failure":
-      case "accept-only":
-      case "slow-reader":
-        return { fault: { ...fault, machine }, outsiders };
-      default: {
-        if (outagesOf(kindOfFault(fault), fault, cluster).length === 0) return null;
-        const kind = fault.kind === "half-open" ? "half-open" : "crash";
-        const crash: Fault = { kind, startMs: 0, endMs: 0, machine, keepsDisk: true };
-        const forgets = kindOfFault(crash).forgets(crash, cluster).length > 0;
-        return forgets && !mayForget ? cut(outsiders) : { fault: crash, outsiders };
-      }
+    if (fault.kind === "partition") {
+      const isLeftSmaller = fault.right.length === 0 || fault.left.length <= fault.right.length;
+      const side = isLeftSmaller ? fault.left : fault.right;
+      if (fault.shape !== "one-way") return cut(side);
+      // A plan cuts what one machine sends. One that sends and does not hear is the greater danger to a leader.
+      return cut(side, isLeftSmaller && createDraw(plan.seed).uniform("deaf") < 0.5 ? "out" : "in");
     }
+    if (isOf(CUTTING, fault)) return cut(outsiders);
+    if (isOf(ON_MACHINE, fault)) return { fault: { ...fault, machine }, outsiders };
+    if (isOf(ON_LINKS, fault)) {
+      const end = members.includes(fault.from ?? "") || !members.includes(fault.to ?? "") ? "from" : "to";
+      const [at = machine] = outsidersOf([fault[end]]);
+      return { fault: { ...fault, [end]: at }, outsiders: [at] };
+    }
+    if (outagesOf(kindOfFault(fault), fault, cluster).length === 0) return null;
+    const kind = fault.kind === "half-open" ? "half-open" : "crash";
+    const crash: Fault = { kind, startMs: 0, endMs: 0, machine, keepsDisk: true };
+    const forgets = kindOfFault(crash).forgets(crash, cluster).length > 0;
+    return forgets && !mayForget ? cut(outsiders) : { fault: crash, outsiders };
   }
 
   for (const fault of plan.faults.toSorted((a, b) => b.endMs - a.endMs)) {

@@ -180,7 +180,7 @@ async function asWhole<Result>(call: Promise<Result>): Promise<Result> {
 }
 
 /** Writes, reads and loads several keys with one call each. Each key has a result of its own, which must be true. */
-export async function batch({ cache, clock, id, number, left }: ApiCall): Promise<void> {
+export async function batch({ cache, id, number, left }: ApiCall): Promise<void> {
   const part = cache.namespace(`${API_NAMESPACE} batched by ${id}`);
   const options = () => ({ concurrency: 1 + (number % 4), ...left() });
   const { deadlineMs } = left();
