@@ -69,7 +69,7 @@ export interface Kernel {
    * @param caller the function whose caller the error names
    */
   goOn(caller: (...args: never[]) => unknown): Promise<void>;
-  /** Runs code of the system outside any event, with the tripwire set. */
+  /** Runs code of the system with the tripwire set, also outside any event. */
   inspect<T>(code: () => T): T;
   /** A fingerprint of which events ran when and where until now. Equal runs have equal ones. */
   digest(): string;
@@ -124,6 +124,7 @@ class EventLoop extends EventQueue implements Kernel {
   private digestB = 0x85ebca6b | 0;
   /** How often the system's code has continued without a wait since the event began. */
   private stepCount = 0;
+  private isRunning = false;
   /** The number of the first event at this instant. */
   private instantBegan = 0;
   private runaway: RunawayError | null = null;
@@ -146,6 +147,8 @@ class EventLoop extends EventQueue implements Kernel {
   }
 
   inspect<T>(code: () => T): T {
+    // Releasing the tripwire now would leave the following events unguarded.
+    if (this.isRunning) return code();
     this.tripwire.engage();
     try {
       return code();
@@ -164,6 +167,7 @@ class EventLoop extends EventQueue implements Kernel {
       let nextYield = this.eventCount + EVENTS_PER_YIELD;
 
       const end = (settle: () => void) => {
+        this.isRunning = false;
         this.tripwire.release();
         settle();
       };
@@ -198,6 +202,7 @@ class EventLoop extends EventQueue implements Kernel {
 
       const resume = () => {
         if (this.options.isAborted?.(this.nowUs) === true) {
+          this.isRunning = false;
           reject(new AbortedError("the run was stopped"));
           return;
         }
@@ -205,6 +210,7 @@ class EventLoop extends EventQueue implements Kernel {
         step();
       };
 
+      this.isRunning = true;
       this.tripwire.engage();
       // Work before the run may also have left promise jobs behind.
       this.quiescence.whenSettled(step);

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { backgroundCause, operationCause } from "../../../sim/engine/kernel/cause.ts";
 import { createSeededChooser } from "../../../sim/engine/kernel/choices.ts";
 import { AbortedError, createKernel, type Kernel, RunawayError } from "../../../sim/engine/kernel/kernel.ts";
@@ -28,6 +28,22 @@ describe("the kernel", () => {
     await kernel.run(100);
     expect(order).toEqual(["first tie@10", "second tie@10", "second tie, later@10", "late@20"]);
     expect(kernel.nowUs).toBe(100);
+  });
+
+  test("keeps the tripwire set when an event inspects the system", async () => {
+    const tripwire = createTripwire(() => null);
+    const release = vi.spyOn(tripwire, "release");
+    const kernel = createKernel({ chooser: createSeededChooser(1), tripwire, eventsMax: 10 });
+    const seen: number[] = [];
+    kernel.schedule(1, 0, 1, cause, () =>
+      seen.push(
+        kernel.inspect(() => 7),
+        release.mock.calls.length,
+      ),
+    );
+    await kernel.run(2);
+    expect(seen).toEqual([7, 0]);
+    expect(release).toHaveBeenCalledOnce();
   });
 
   test("leaves what is due after the end, and goes on from there", async () => {
