@@ -11,13 +11,13 @@ function machine(name: string, level?: number): MachineEnd {
 const late = ({ machine, leftovers }: MachineEnd) => ({ machine, replicas: null, leftovers });
 
 function check(operations: readonly string[], ...machines: readonly MachineEnd[]) {
-  return noLeftovers.check(record(history(...operations), { machines, settleMs: 10, endMs: 20 }));
+  return noLeftovers.check(record(history(...operations), { machines, settleMs: 10, endMs: 20_000 }));
 }
 
 test("what is left of work that is over must stay within what background work needs", () => {
   expect(check(["c1 set a 0..1"], machine("n1", 3), machine("n2", 0), machine("n3"))).toEqual([]);
   expect(check(["c1 set a 0..1"], machine("n1", 3), machine("n2", 4)).map(({ summary }) => summary)).toEqual([
-    "n2 had 4 open requests at 20.000 ms, 3 at most were expected",
+    "n2 had 4 open requests at 20000.000 ms, 3 at most were expected",
   ]);
 });
 
@@ -27,4 +27,11 @@ test("machines are looked at before the last reads begin, too", () => {
   expect(noLeftovers.check({ ...run, settled }).map(({ summary }) => summary)).toEqual([
     "n2 had 4 open requests at 9000.000 ms, 3 at most were expected",
   ]);
+});
+
+test("only in a plan with fixed times may one of the last operations have left something on its machine", () => {
+  const machines = [machine("n1", 4), machine("n2", 4)];
+  const run = record(history("c1 set a 9..11 on=n1"), { machines, settleMs: 10, endMs: 20 });
+  expect(noLeftovers.check(run).map(({ summary }) => summary.slice(0, 2))).toEqual(["n2"]);
+  expect(noLeftovers.check({ ...run, progress: { demanded: new Set() } })).toHaveLength(2);
 });

@@ -143,7 +143,7 @@ describe("leftovers", () => {
     (untilMs: number) =>
     ({ clock, id }: MachineEnv): Partial<SystemNode> => ({
       leftovers: () => [
-        { name: "timers", level: id === "n2" && clock.now().monoMs < untilMs ? 1 : 0, max: 0 },
+        { name: "timers", level: id === "n2" && clock.now().monoMs < untilMs ? 2 : 0, max: 0 },
       ],
     });
 
