@@ -234,4 +234,4 @@ describe("messages for one operation, N = 3", () => {
 });
 
 // Each way has some scenarios; all of them are among the long tests.
-testKeptPromises([101], (way, scenario) => (way + scenario) % 72 === 0);
+testKeptPromises([101], (way, scenario) => (way + scenario) % 64 === 0);

@@ -119,7 +119,9 @@ function* withFewerMachines(plan: Plan): Iterable<Plan> {
     const smaller = withoutMachine(plan, machine);
     if (smaller !== null) yield smaller;
   }
-  const { cluster } = plan;
+  const { cluster, progress } = plan;
+  // A quorum phase keeps the replicas.
+  if (progress?.keepMs !== undefined) yield { ...plan, progress: { limitMs: progress.limitMs } };
   if (cluster.replication > 1) {
     yield { ...plan, cluster: { ...cluster, replication: cluster.replication - 1 } };
   }

@@ -57,7 +57,7 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
   const policy = given.policy ?? usualSubject(system);
   const seed = seedGiven(given.seed ?? 1);
   const drawn = withReleasesGiven(scenarioOf(scenario, registry), releases);
-  const names = invariants?.map((invariant) => (typeof invariant === "string" ? invariant : invariant.name));
+  const names = invariants?.flatMap((each) => (typeof each === "string" ? each : usualNames([each])));
   const present = typeof system === "string" ? named(system) : systemGiven(system, registry.systems);
   const known = invariantsOf(registry, present).map(({ name }) => name);
   if (typeof system !== "string") {

@@ -12,14 +12,16 @@ export function withoutSecrets(replay: Replay): Replay {
     history: outcome.record.history,
     violations: outcome.violations,
     operations: outcome.plan.operations,
+    called: outcome.record.plan.operations,
   };
   // The first pass finds values that are named as secrets only after they have occurred.
   hideSecrets([parts.history, events]);
-  const { history, violations, operations, ...shown } = hideSecrets(parts);
+  const { history, violations, operations, called, ...shown } = hideSecrets(parts);
   const plan = { ...outcome.plan, operations };
+  const record = { ...outcome.record, plan: { ...outcome.record.plan, operations: called }, history };
   return {
     ...replay,
     ...shown,
-    outcome: { ...outcome, plan, violations, record: { ...outcome.record, plan, history } },
+    outcome: { ...outcome, plan, violations, record },
   };
 }

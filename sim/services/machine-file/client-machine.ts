@@ -32,7 +32,7 @@ export function areClientsPatient(plan: Plan, nowMs: number): boolean {
   if (plan.progress !== undefined && nowMs > endMs) return true;
   return nowMs < healMs
     ? hasRule(plan, "patient-clients")
-    : nowMs >= settleMs && hasRule(plan, "ends-after-audit");
+    : nowMs >= settleMs && hasRule(plan, "ends-after-audit") && plan.progress === undefined;
 }
 
 export function createClientMachine(
