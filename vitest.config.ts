@@ -48,7 +48,7 @@ const LONGER = "**/*.{slow,full}.test.ts";
 const PATCHING = ["test/fuzz/planted-bugs/*.full.test.ts"];
 const PATIENCE = { testTimeout: isFull ? 3_600_000 : 600_000 };
 
-/** Workspace packages resolve to their sources, so that these tests need no build. */
+/** Workspace packages resolve to their sources, and Vitest transforms all code itself. */
 const fromSources = (test: TestProjectInlineConfiguration["test"]) => ({
   extends: true as const,
   resolve: { conditions: ["source"] },
@@ -62,9 +62,6 @@ const fromBuild = (test: TestProjectInlineConfiguration["test"]) => ({
   plugins: [compiledCode()],
   test: { isolate: false, server: { deps: { external: [COMPILED_FILES] } }, ...test },
 });
-
-/** Whoever has just built sets `BUILT`. The compiler's output loads and runs faster than the sources. */
-const short = process.env["BUILT"] === "1" ? fromBuild : fromSources;
 
 /** The suffix of a file says when it runs: `.slow` in every run of CI, `.full` before a release. */
 const longer = (name: string) =>
@@ -93,6 +90,9 @@ export default defineConfig({
   },
   test: {
     pool: "threads",
+    globalSetup: ["test/support/build-first.ts"],
+    // Vitest does not see the imports of built code, so in watch mode a changed source reruns all selected tests.
+    forceRerunTriggers: [...configDefaults.forceRerunTriggers, "**/{src,sim,scenarios}/**/*.ts"],
     // Time limits are for tests that hang. No test may come near them, even on a slow and busy computer.
     testTimeout: 180_000,
     hookTimeout: 180_000,
@@ -103,14 +103,14 @@ export default defineConfig({
     }),
     // Projects start in the order of their names. So the short files come last, and keep all workers busy until the end.
     projects: [
-      short({
+      fromBuild({
         name: "together",
         setupFiles: ["test/support/as-if-alone.ts"],
         isolate: false,
         include: [`${ROOTS}/**/*.test.ts`],
         exclude: [...ELSEWHERE, ...APART, LONGER],
       }),
-      short({ name: "apart", isolate: true, include: APART, exclude: [...ELSEWHERE, LONGER] }),
+      fromBuild({ name: "apart", isolate: true, include: APART, exclude: [...ELSEWHERE, LONGER] }),
       longer("slow"),
       longer("full"),
       fromSources({ name: "full-patching", isolate: false, include: PATCHING, ...PATIENCE }),

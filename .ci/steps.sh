@@ -2,8 +2,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# Tests import what the compiler wrote, and fail if the browser is missing.
-export BUILT=1 CI=true
+# With this, tests fail if the browser is missing.
+export CI=true
 
 # The compiler and the linter are written in Go, and would spend much of their time on collecting garbage.
 export GOGC=400 GOMEMLIMIT=6GiB

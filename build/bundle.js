@@ -1,51 +1,61 @@
-// Puts what the compiler wrote together into few files. Reading several hundred small modules takes longer than most
+// Bundles the TypeScript sources into few files. Reading several hundred small modules takes longer than most
 // runs do, and a process and each of its threads would begin with half a second of it. No module is in two files, so
 // whoever loads it, by whatever name, has the same copy.
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { build } from "rolldown";
 import { esmExternalRequirePlugin } from "rolldown/plugins";
 import { noticesOf } from "./notices.js";
+import { TRANSFORM } from "./transpile.js";
+
+/** Runs Rolldown. The export condition `source` resolves the workspace's packages and `#fuzz` to their TypeScript files. */
+export const bundleSources = (options) =>
+  build({
+    resolve: { conditionNames: ["source", "node", "import", "default"] },
+    tsconfig: false,
+    transform: TRANSFORM,
+    ...options,
+  });
 
 /** Users load these by the exports of the package, threads by their names: see `sim/engine/files/package-files.ts`. */
 const modules = {
-  cli: "dist/sim/cli/main.js",
-  worker: "dist/sim/cli/worker.js",
-  replayer: "dist/sim/cli/commands/replay-thread.js",
-  hunter: "dist/sim/cache/bugs/hunter.js",
-  "module-hooks": "dist/sim/engine/registry/own-modules/module-hooks.js",
-  reaper: "dist/sim/experiments/real/reaper-process.js",
-  program: "dist/sim/experiments/real/program/program-process.js",
-  "cache-node": "dist/sim/cache/adapter/node-process.js",
-  "measured-node": "dist/sim/cache/calibration/node-process.js",
-  echo: "dist/sim/experiments/real/calibrate/echo-process.js",
-  "pg-dump": "dist/sim/services/record/stores/pg-dump-thread.js",
-  systems: "dist/sim/cache/index.js",
-  bugs: "dist/scenarios/bugs/index.js",
-  fuzz: "dist/test/fuzz/index.js",
-  "project-state": "dist/sim/cli/project-state.js",
-  index: "dist/src/index.js",
-  sim: "dist/sim/cli/entries/index.js",
-  system: "dist/sim/cli/entries/system.js",
-  node: "dist/sim/cli/entries/node.js",
-  "s3-server": "dist/sim/services/backends/s3/s3-server.js",
-  "smtp-server": "dist/sim/services/backends/smtp/smtp-server.js",
-  "http-server": "dist/sim/services/backends/http/http-server.js",
-  "postgres-server": "dist/sim/services/backends/postgres/postgres-server.js",
-  server: "dist/src/server/index.js",
-  "phyxius-cache": "dist/src/command/main.js",
-  vitest: "dist/sim/cli/entries/vitest.js",
-  "node-test": "dist/sim/cli/entries/node-test.js",
-  "jest-process": "dist/sim/cli/library/jest-process.js",
-  "fast-check": "dist/sim/cli/entries/fast-check.js",
-  clock: "packages/clock/dist/index.js",
-  "clock/argument-checks": "packages/clock/dist/argument-checks.js",
-  "clock/listener-list": "packages/clock/dist/listener-list.js",
-  "clock/one-shot-timer": "packages/clock/dist/one-shot-timer.js",
-  "clock/timer-queue": "packages/clock/dist/timer-queue.js",
-  atom: "packages/atom/dist/index.js",
-  journal: "packages/journal/dist/index.js",
-  effect: "packages/effect/dist/index.js",
-  process: "packages/process/dist/index.js",
+  cli: "sim/cli/main.ts",
+  worker: "sim/cli/worker.ts",
+  replayer: "sim/cli/commands/replay-thread.ts",
+  hunter: "sim/cache/bugs/hunter.ts",
+  "module-hooks": "sim/engine/registry/own-modules/module-hooks.ts",
+  reaper: "sim/experiments/real/reaper-process.ts",
+  program: "sim/experiments/real/program/program-process.ts",
+  "cache-node": "sim/cache/adapter/node-process.ts",
+  "measured-node": "sim/cache/calibration/node-process.ts",
+  echo: "sim/experiments/real/calibrate/echo-process.ts",
+  "pg-dump": "sim/services/record/stores/pg-dump-thread.ts",
+  systems: "sim/cache/index.ts",
+  bugs: "scenarios/bugs/index.ts",
+  fuzz: "test/fuzz/index.ts",
+  "project-state": "sim/cli/project-state.ts",
+  index: "src/index.ts",
+  sim: "sim/cli/entries/index.ts",
+  system: "sim/cli/entries/system.ts",
+  node: "sim/cli/entries/node.ts",
+  "s3-server": "sim/services/backends/s3/s3-server.ts",
+  "smtp-server": "sim/services/backends/smtp/smtp-server.ts",
+  "http-server": "sim/services/backends/http/http-server.ts",
+  "postgres-server": "sim/services/backends/postgres/postgres-server.ts",
+  server: "src/server/index.ts",
+  "phyxius-cache": "src/command/main.ts",
+  vitest: "sim/cli/entries/vitest.ts",
+  "node-test": "sim/cli/entries/node-test.ts",
+  "jest-process": "sim/cli/library/jest-process.ts",
+  "fast-check": "sim/cli/entries/fast-check.ts",
+  clock: "packages/clock/src/index.ts",
+  "clock/argument-checks": "packages/clock/src/argument-checks.ts",
+  "clock/listener-list": "packages/clock/src/listener-list.ts",
+  "clock/one-shot-timer": "packages/clock/src/one-shot-timer.ts",
+  "clock/timer-queue": "packages/clock/src/timer-queue.ts",
+  atom: "packages/atom/src/index.ts",
+  journal: "packages/journal/src/index.ts",
+  effect: "packages/effect/src/index.ts",
+  process: "packages/process/src/index.ts",
 };
 
 /** The only packages of others that are bundled. docs/decisions/0020-one-package.md has the reason for each. */
@@ -68,9 +78,9 @@ export const withoutInstalled = () => [
 
 /** Scripts that are put into a page, each whole. */
 const pages = {
-  run: "dist/sim/campaign/report/page/main.js",
-  study: "dist/sim/campaign/report/page/study.js",
-  campaign: "dist/sim/campaign/report/page/campaign.js",
+  run: "sim/campaign/report/page/main.ts",
+  study: "sim/campaign/report/page/study.ts",
+  campaign: "sim/campaign/report/page/campaign.ts",
 };
 
 /** How every bundle is written. */
@@ -85,12 +95,12 @@ export const form = {
   topLevelVar: true,
   // The tripwire tells its own frames in a stack by the folder that they are in.
   codeSplitting: {
-    groups: [{ name: "kernel/tripwire", test: /\/kernel\/(caller|guards?|tripwire)\.js$/ }],
+    groups: [{ name: "kernel/tripwire", test: /\/kernel\/(caller|guards?|tripwire)\.ts$/ }],
   },
 };
 
 export async function bundle() {
-  const { output } = await build({
+  const { output } = await bundleSources({
     input: modules,
     plugins: withoutInstalled(),
     platform: "node",
@@ -102,15 +112,15 @@ export async function bundle() {
   writeFileSync("dist/THIRD-PARTY-NOTICES.txt", noticesOf(output.flatMap((file) => file.moduleIds ?? [])));
 
   // Programs load this in production, so it shares no chunk with the others.
-  await build({
-    input: "dist/sim/cli/entries/assert.js",
+  await bundleSources({
+    input: "sim/cli/entries/assert.ts",
     platform: "node",
     output: { file: "dist/bundle/assert.js" },
   });
 
   // `record` preloads this into the user's own processes.
-  await build({
-    input: "dist/sim/services/record/preload/preload.js",
+  await bundleSources({
+    input: "sim/services/record/preload/preload.ts",
     platform: "node",
     output: { format: "cjs", file: "dist/bundle/preload.cjs" },
   });
@@ -120,10 +130,10 @@ export async function bundle() {
     ["esm", "dist/bundle/jest.js"],
     ["cjs", "dist/bundle/jest.cjs"],
   ]) {
-    await build({ input: "dist/sim/cli/entries/jest.js", platform: "node", output: { format, file } });
+    await bundleSources({ input: "sim/cli/entries/jest.ts", platform: "node", output: { format, file } });
   }
 
   for (const [name, input] of Object.entries(pages)) {
-    await build({ input, output: { file: `dist/bundle/page/${name}.js`, format: "iife" } });
+    await bundleSources({ input, output: { file: `dist/bundle/page/${name}.js`, format: "iife" } });
   }
 }

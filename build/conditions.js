@@ -5,7 +5,7 @@ import { CALLED, findConditions } from "../dist/test/mutants/conditions.js";
 import { OUTCOMES_MAX } from "../dist/test/mutants/outcomes.js";
 import { buildHunter } from "./hunter.js";
 
-const outcomes = JSON.stringify(join(process.cwd(), "dist/test/mutants/outcomes.js"));
+const outcomes = JSON.stringify(join(process.cwd(), "test/mutants/outcomes.ts"));
 const files = readdirSync("src", { recursive: true, encoding: "utf8" })
   .map((name) => `src/${name.split(sep).join("/")}`)
   // The command line and the server for Redis clients have tests of their own. A policy that promises nothing has no defects.

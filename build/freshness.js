@@ -3,18 +3,20 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Everything that the compiler and the bundler read, besides installed packages. */
-const INPUTS = [
-  "package.json",
-  "package-lock.json",
-  "tsconfig.json",
-  "build",
-  "packages",
+/** The TypeScript that Node.js runs from `dist/`: the product, and the tools that measure it. */
+export const SOURCES = [
   "src",
   "sim",
   "scenarios/bugs",
   "test/fuzz",
+  "test/bench",
+  "test/mutants",
+  "test/support",
+  "test/apps/visit.ts",
 ];
+
+/** Everything that a build reads, besides installed packages. */
+const INPUTS = ["package.json", "package-lock.json", "build", "packages", ...SOURCES];
 const NO_INPUT = /^(?:dist|node_modules)$|\.(?:md|tsbuildinfo|test\.ts)$/;
 const STAMP = "dist/built-from.txt";
 
@@ -31,16 +33,21 @@ export function isInstalled(root) {
   );
 }
 
+/** Yields the path and the `Stats` of each file at or below `path` that a build may read. */
+export function* inputFiles(root, path) {
+  const stats = statSync(join(root, path), { throwIfNoEntry: false });
+  if (stats === undefined) return;
+  if (!stats.isDirectory()) yield [path, stats];
+  else
+    for (const name of readdirSync(join(root, path)).sort())
+      if (!NO_INPUT.test(name)) yield* inputFiles(root, `${path}/${name}`);
+}
+
 function fingerprintOf(root) {
   const hash = createHash("sha256");
-  function add(path) {
-    const stats = statSync(join(root, path), { throwIfNoEntry: false });
-    if (stats?.isDirectory() !== true) hash.update(`${path} ${stats?.size} ${stats?.mtimeMs}\n`);
-    else
-      for (const name of readdirSync(join(root, path)).sort())
-        if (!NO_INPUT.test(name)) add(`${path}/${name}`);
-  }
-  INPUTS.forEach(add);
+  for (const input of INPUTS)
+    for (const [path, { size, mtimeMs }] of inputFiles(root, input))
+      hash.update(`${path} ${size} ${mtimeMs}\n`);
   return hash.digest("hex");
 }
 

@@ -1,13 +1,13 @@
-// `npm run build`: compiles, and makes everything that the published package has beside its own files.
-import { spawnSync } from "node:child_process";
+// `npm run build`: makes JavaScript from the sources, without checking types. `npm run check:types` checks them.
+// With `--declarations`, it also writes the declaration files that a packed copy needs.
 import process from "node:process";
 import { bundle } from "./bundle.js";
 import { stamped } from "./freshness.js";
-import { collectTypes } from "./types.js";
+import { transpile } from "./transpile.js";
+import { writeDeclarations } from "./types.js";
 
 await stamped(".", async () => {
-  const { status } = spawnSync("tsc -b sim scenarios/bugs test/fuzz", { shell: true, stdio: "inherit" });
-  if (status !== 0) process.exit(status ?? 1);
-  collectTypes();
+  transpile();
   await bundle();
 });
+if (process.argv.includes("--declarations")) writeDeclarations();

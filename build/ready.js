@@ -21,7 +21,7 @@ function npm(purpose, command) {
 
 const problem = nodeProblem("cache-sim");
 if (problem !== null) stop(problem, 2);
-// With NODE_ENV=production, npm would leave out the compiler.
-if (!isInstalled(root))
-  npm("Installing from the lock file, which takes about a minute", "npm ci --include=dev");
+// With NODE_ENV=production, npm would leave out the test runner. The script `prepare` would write declarations, which only
+// a packed copy needs.
+if (!isInstalled(root)) npm("Installing from the lock file", "npm ci --include=dev --ignore-scripts");
 if (!isBuilt(root)) npm("Building", "npm run -s build");

@@ -1,5 +1,6 @@
 // Collects the types that users see in `dist/types`. The compiler's output speaks of the primitives as packages of their
 // own, which only the workspace has; here they are files beside the others.
+import { execSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, posix, relative, sep } from "node:path";
 
@@ -8,8 +9,14 @@ const OUT = "dist/types";
 /** Everything in quotes that a declaration file imports, exports or names by `import("...")`. */
 const SPECIFIER = /(\b(?:from|import)\s*\(?\s*)"([^"]+)"/g;
 
+/** Has the compiler write declarations without checking types, and collects the public ones. */
+export function writeDeclarations() {
+  execSync("npx tsc -b sim --noCheck", { stdio: "inherit" });
+  collectTypes();
+}
+
 /** Copies what the exports of `package.json` lead to, and all that it needs, and nothing else. */
-export function collectTypes() {
+function collectTypes() {
   rmSync(OUT, { recursive: true, force: true });
   const { exports } = JSON.parse(readFileSync("package.json", "utf8"));
   const waiting = Object.values(exports).flatMap(({ types = [] }) => types);

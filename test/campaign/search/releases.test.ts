@@ -29,9 +29,7 @@ function packageOf(name: string, code: string): string {
   return `./${relative(process.cwd(), place)}`;
 }
 
-// Node.js itself loads a release if the tests run on the compiler's output.
-const entry = process.env["BUILT"] === "1" ? "dist/src/index.js" : "src/index.ts";
-const cache = JSON.stringify(pathToFileURL(join(root, entry)).href);
+const cache = JSON.stringify(pathToFileURL(join(root, "dist/src/index.js")).href);
 const SOUND = `export * from ${cache};\n`;
 /** Its nodes never find anything. */
 const BLIND = `${SOUND}import { createCache as create } from ${cache};
