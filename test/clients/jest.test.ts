@@ -30,7 +30,10 @@ test("simTest works in Jest, from CommonJS and from ES modules", async () => {
       simTest("holds", { name: "own", story: "Calm." }, { seeds: 1 });
       simTest("loses notes", "crash-restart", { system: "./node_modules/cache-sim/examples/openapi/notes.sim.ts", seeds: 3 });
       simTest("misspelt", "calm", { policy: "abdd" });
-      simTest("slow", "calm", { seeds: 1e6, timeoutMs: 100 });`,
+      simTest("slow", "calm", { seeds: 1e6, timeoutMs: 100 });
+      simTest("file", "calm", { seeds: 1, invariants: ["./claim.mjs"] });
+      simTest("object", "calm", { invariants: [{ name: "claim", check: () => [] }] });`,
+    "claim.mjs": `export default { summary: "A claim.", check: () => [{ summary: "The claim is false." }] };`,
     "module.test.mjs": `import { simTest } from "cache-sim/jest";
       simTest("holds", "calm", { seeds: 1 });
       simTest("breaks", "partition-heal", { policy: "naive", isStrict: true });`,
@@ -54,6 +57,8 @@ test("simTest works in Jest, from CommonJS and from ES modules", async () => {
     expect.stringMatching(/created-stays-readable.*replay failing-plans\/loses-notes\/.*common\.test\.js:4/s),
     expect.stringContaining('no policy is called "abdd"'),
     expect.stringContaining("100 ms"),
+    expect.stringContaining("The claim is false."),
+    expect.stringContaining("Export the invariant from a file"),
   ]);
   if (!isFull) return;
 

@@ -1,6 +1,7 @@
 import { TRIAL_SCENARIOS } from "../../engine/contract/trials.ts";
 import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import { isBroken } from "../../engine/check/untested.ts";
+import { isInvariantObject } from "../../engine/contract/invariant-file.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { isBlocked, mergeTested } from "../../engine/contract/tested.ts";
 import { LOSSY_NETWORK, steadyLoss } from "../../engine/run/loss-budget.ts";
@@ -67,7 +68,9 @@ export type IsExpected = (
 /** @param isStrict true to treat every violation as a failure */
 export function expectedViolations({ systems, invariants }: Registry, isStrict: boolean): IsExpected {
   const unconditional = new Set(
-    invariants.filter(({ isUnconditional }) => isUnconditional).map(({ name }) => name),
+    [...invariants, ...systems.flatMap((system) => system.invariants?.filter(isInvariantObject) ?? [])]
+      .filter(({ isUnconditional }) => isUnconditional)
+      .map(({ name }) => name),
   );
   return (subject, invariant, replication, hasPromiseEnded = false) => {
     if (hasPromiseEnded) return !isStrict;

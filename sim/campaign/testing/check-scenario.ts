@@ -27,15 +27,29 @@ import {
   planOf,
   systemOf,
 } from "../../engine/registry/registry.ts";
-import { withFilesOf, withSubjectFiles, withReleases } from "../../engine/registry/with-files.ts";
+import {
+  withFilesOf,
+  withInvariantFiles,
+  withSubjectFiles,
+  withReleases,
+} from "../../engine/registry/with-files.ts";
 import { type Job, PAIRS_PER_RUN, type SeedRange } from "../../engine/registry/job.ts";
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { htmlPage } from "../report/html/index.ts";
 import { renderWarning } from "../report/run/certificate.ts";
 import { plainPage } from "../report/text/page.ts";
+import { expectationsFor } from "../../engine/check/measures/expectations.ts";
+import {
+  type ExpectationTally,
+  mergeExpectations,
+  tallyExpectations,
+} from "../search/expectations/expectation-tally.ts";
+import { missedExpectations } from "../search/expectations/missed-expectations.ts";
 import { reasonOf } from "../search/findings.ts";
 import { keepPage, type PlanStore, testStore } from "../search/plan-store.ts";
 import { completeScenarioOf, scenarioFileOf, type ScenarioGiven } from "./scenario-of.ts";
+import type { GivenInvariant } from "../../engine/registry/given-invariants.ts";
+import { addInvariants, withInvariantNames, withoutInvariantObjects } from "./added-invariants.ts";
 import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
 import { existsSync } from "node:fs";
@@ -52,6 +66,8 @@ export interface CheckScenarioOptions {
   readonly variant?: string | undefined;
   /** The number of seeds, from seed 1 on, or a range. Default: 20. */
   readonly seeds?: number | SeedRange | undefined;
+  /** Invariants to check in addition to the scenario's: objects, built-in names, or paths of files. Jest takes no objects. */
+  readonly invariants?: readonly GivenInvariant[] | undefined;
   /** The folder of each other release that the scenario names, such as `{ old: "../old-release" }`. */
   readonly releases?: ReleasePaths | undefined;
   /** Whether any violation is a failure, even if the policy does not promise the invariant. Default: false. */
@@ -99,11 +115,17 @@ export async function checkScenario(
   }
   const { first, last } = seedsOf(options.seeds ?? SEEDS_USUAL);
   const subject = subjectOf(options);
-  const withSystem = await withSubjectFiles(among, [subject]);
+  const added = addInvariants(among, options.invariants);
+  const withSystem = await withSubjectFiles(added.registry, [subject]);
   const { shortfall } = findSubject(withSystem.systems, subject)?.system ?? {};
   if (shortfall !== undefined) return outputText(shortfall);
   const isNamed = typeof scenario === "string" && isTrialScenario(scenario);
   const trials = isNamed && !existsSync(scenarioFileOf(scenario)) ? scenario : undefined;
+  if (trials !== undefined && added.names.length > 0) {
+    throw new RangeError(
+      `invariants: ${trials} restores stored state between requests, so it cannot check them. Use a scenario such as crash-restart`,
+    );
+  }
   const job: Job | string =
     trials !== undefined
       ? await trialJobOf(withSystem, subject, trials)
@@ -115,12 +137,14 @@ export async function checkScenario(
           policy: subject,
         };
   if (typeof job === "string") return outputText(`${trials} tested nothing under ${subject}:\n  ${job}`);
-  const registry = await withFilesOf(withSystem, job);
+  const registry = await withInvariantFiles(await withFilesOf(withSystem, job), added.names);
 
   const untested: (Untested | null)[] = [];
   const store = failingPlans === "never" ? null : testStore(folder);
   const warn = createWarner(store && testStore(join(WARNINGS, basename(folder))));
   let tested: Tested | undefined;
+  const expectations = expectationsFor(job.scenario, job.policy);
+  let measured: readonly ExpectationTally[] = [];
 
   async function failureOf(plan: Plan, keep: () => string | null, keptFile?: string): Promise<string | null> {
     const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
@@ -132,6 +156,8 @@ export async function checkScenario(
       return errorText(plan, error, file === null ? null : replayLineOf(file));
     }
     warn(outcome);
+    if (keptFile === undefined)
+      measured = mergeExpectations(measured, tallyExpectations(plan.seed, outcome, expectations));
     untested.push(untestedIn(outcome.record));
     tested = mergeTested(tested, outcome.record.tested);
     const unexpected = unexpectedIn(outcome, registry, isStrict);
@@ -147,7 +173,8 @@ export async function checkScenario(
   }
 
   for (const file of store?.files() ?? []) {
-    const failure = await failureOf(valueOf(readPlan(file, namesOf(registry))), () => file, file);
+    const plan = withInvariantNames(valueOf(readPlan(file, namesOf(registry))), added.names);
+    const failure = await failureOf(plan, () => file, file);
     if (failure !== null) return failure;
     if (failingPlans === "until-passed") store?.remove(file);
   }
@@ -173,10 +200,14 @@ export async function checkScenario(
       ? Array.from({ length: last - first + 1 }, (_, at) => first + at)
       : suspects(job.trials, job.system);
   for await (const seed of seeds) {
-    const plan = planOf(registry, job, seed);
-    const failure = await failureOf(plan, () => store?.keep(`seed-${seed}.plan.json`, plan) ?? null);
+    const plan = withInvariantNames(planOf(registry, job, seed), added.names);
+    const keep = () => store?.keep(`seed-${seed}.plan.json`, withoutInvariantObjects(plan, registry)) ?? null;
+    const failure = await failureOf(plan, keep);
     if (failure !== null) return failure;
   }
+  const missed = missedExpectations(measured, "whole").map(({ example }) => `\n  ${example}`);
+  if (missed.length > 0)
+    return outputText(`${job.scenario.name} misses its expectations under ${job.policy}:${missed.join("")}`);
   const isTested = untested.some((each) => each === null || each.reason === "policy-unused");
   const blocked = untested.find((each) => each !== null && isBlocked(each.reason, tested));
   return isTested && blocked === undefined

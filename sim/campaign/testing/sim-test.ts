@@ -2,7 +2,10 @@ import { expect, test } from "vitest";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { type Loaded, shown } from "../../engine/plan/load/load-problem.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
+import type { AnyPlan } from "../../engine/contract/former-plan.ts";
+import { planGiven } from "../../engine/registry/given-plan.ts";
+import { noteSubject, registryOf } from "../../engine/registry/outcome-registry.ts";
+import { addInvariants, withInvariantNames, withoutInvariantObjects } from "./added-invariants.ts";
 import { run } from "../../engine/run/run.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { readyPlan } from "../../engine/registry/ready-plan.ts";
@@ -23,12 +26,15 @@ export interface SimTesting {
    */
   readonly simTest: (name: string, scenario: ScenarioGiven, options?: SimTestOptions) => void;
   /**
-   * Runs a plan, and checks the invariants that it names.
+   * Runs a plan, and checks the invariants that it names and those of the options.
    *
    * @param plan the plan, or the result of loading one
    * @throws RangeError for a plan that cannot be run, and for unknown names
    */
-  readonly runPlan: (plan: Plan | Loaded<Plan>) => Promise<Outcome>;
+  readonly runPlan: (
+    plan: AnyPlan | Loaded<AnyPlan>,
+    options?: Pick<SimTestOptions, "invariants">,
+  ) => Promise<Outcome>;
   /** The matcher behind `expect(outcome).toSatisfyInvariants()`. Pass it to `expect.extend`. */
   readonly toSatisfyInvariants: (outcome: Outcome, options?: SatisfyOptions) => MatcherResult;
 }
@@ -61,9 +67,15 @@ export function createSimTesting(registry: Registry): SimTesting {
       });
     },
 
-    async runPlan(given) {
-      const { plan, ...options } = await readyPlan(given, {}, registry);
-      return run(plan, options);
+    async runPlan(given, options) {
+      const { invariants } = optionsGiven("runPlan", options, { invariants: true });
+      const added = addInvariants(registry, invariants);
+      const { plan, ...subject } = await readyPlan(
+        withInvariantNames(planGiven(given), added.names),
+        {},
+        added.registry,
+      );
+      return noteSubject(await run(plan, subject), subject);
     },
 
     toSatisfyInvariants(outcome, options) {
@@ -76,8 +88,9 @@ export function createSimTesting(registry: Registry): SimTesting {
           `expected the outcome of a run, as await runPlan(plan) gives it, got ${shown(outcome)}`,
         );
       }
-      const { plan } = outcome;
-      const unexpected = unexpectedIn(outcome, registry, isStrict);
+      const ranWith = registryOf(outcome, registry);
+      const plan = withoutInvariantObjects(outcome.plan, ranWith);
+      const unexpected = unexpectedIn(outcome, ranWith, isStrict);
       const pass = unexpected.length === 0;
       const { testPath, currentTestName = "" } = expect.getState();
       const replayLine =

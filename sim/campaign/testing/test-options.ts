@@ -12,6 +12,7 @@ const KNOWN: Readonly<Record<keyof SimTestOptions, true>> = {
   system: true,
   variant: true,
   seeds: true,
+  invariants: true,
   releases: true,
   isStrict: true,
   failingPlans: true,

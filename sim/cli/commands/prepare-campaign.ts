@@ -160,6 +160,10 @@ export async function prepareCampaign(
     throw new UsageError(
       "--changed skips pairs of races and partial-failures: name one of them, or name no scenario and a service with --system",
     );
+  if (invariantFiles.length > 0 && jobs.length === 0 && searches.length > 0)
+    throw new UsageError(
+      `--invariant: ${searches[0]} restores stored state between requests, so it cannot check an invariant. Add a scenario such as crash-restart`,
+    );
   const trialJobs: FileJob[] = [];
   for (const subject of subjects) {
     const { system: tested } = findSubject(registry.systems, subject) ?? {};

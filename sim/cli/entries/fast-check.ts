@@ -1,9 +1,8 @@
 /** Generates whole plans as an arbitrary for fast-check (`cache-sim/fast-check`). */
 import type { Arbitrary } from "fast-check";
-import { registryGiven } from "../library/registry.ts";
+import { type Harness, registryGiven } from "../library/registry.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import type { Registry } from "../../engine/registry/registry.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import { arbitraryPlan } from "../../campaign/testing/plan-arbitrary.ts";
 import { type ScenarioGiven, scenarioOf } from "../../campaign/testing/scenario-of.ts";
@@ -15,7 +14,7 @@ export interface PlanArbitraryOptions {
   /** The seeds from which plans are drawn: a number, counted from seed 1, or a range. Default: any. */
   readonly seeds?: number | SeedRange | undefined;
   /** The systems and invariants to choose from. Default: the cache and its invariants. */
-  readonly harness?: Partial<Registry> | undefined;
+  readonly harness?: Harness | undefined;
 }
 
 /**

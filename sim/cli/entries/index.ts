@@ -54,7 +54,7 @@ export { recordTwice, replay, run, type RunChoice, runTwice } from "../library/r
 export { explain, readRegression, replayRegression, shrink } from "../library/search.ts";
 export type { History, Operation, OperationKind, ResultKind } from "../../engine/contract/history.ts";
 export type { Invariant, RunRecord, Violation } from "../../engine/contract/invariant.ts";
-export type { OwnInvariant, OwnViolation } from "../../engine/contract/invariant-file.ts";
+export type { NamedInvariant, OwnInvariant, OwnViolation } from "../../engine/contract/invariant-file.ts";
 export { createRecordingReader, type RecordingReader } from "../../engine/files/recordings.ts";
 export { RecordingError } from "../../engine/plan/recorded/recording.ts";
 export type { Outcome, RunStatistics } from "../../engine/run/outcome.ts";

@@ -32,6 +32,12 @@ export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOp
   const { test, expect } = load(JEST) as Jest;
   const errorOf = failureAtCallerOf(simTest);
   async function check(): Promise<void> {
+    if (Array.isArray(options.invariants) && options.invariants.some((each) => typeof each !== "string")) {
+      throw errorOf(
+        "invariants: under Jest the simulation runs in another process, which cannot receive functions. " +
+          'Export the invariant from a file and pass its path, as in invariants: ["./my-invariant.ts"]',
+      );
+    }
     const { failure } = await ask(
       { testFile: expect.getState().testPath, name, scenario, options },
       timeoutMs,

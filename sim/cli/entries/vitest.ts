@@ -3,8 +3,7 @@
  * `toSatisfyInvariants`.
  */
 import { expect } from "vitest";
-import { registry, registryGiven } from "../library/registry.ts";
-import type { Registry } from "../../engine/registry/registry.ts";
+import { registry, type Harness, registryGiven } from "../library/registry.ts";
 import {
   createSimTesting as testingOf,
   type SatisfyOptions,
@@ -19,7 +18,7 @@ export type { SimTesting } from "../../campaign/testing/sim-test.ts";
 export type { SimTestOptions } from "../../campaign/testing/test-options.ts";
 
 /** Creates the helpers for systems or invariants of your own. By default they use those of the cache. */
-export function createSimTesting(own?: Partial<Registry>): SimTesting {
+export function createSimTesting(own?: Harness): SimTesting {
   return testingOf(registryGiven(own));
 }
 

@@ -1,7 +1,8 @@
+import type { GivenInvariant } from "../../engine/registry/given-invariants.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { drawPlan as drawFrom } from "../../engine/plan/draw/draw-plan.ts";
-import { type Invariant, usualNames } from "../../engine/contract/invariant.ts";
+import { usualNames } from "../../engine/contract/invariant.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type AnyPlan as Plan, withFormerNames } from "../../engine/contract/former-plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
@@ -30,7 +31,7 @@ export interface DrawOptions {
   readonly hooks?: GivenSystem["hooks"];
   readonly workload?: GivenSystem["workload"];
   /** The invariants to check, unless the scenario names some. Default: all those of the system. */
-  readonly invariants?: readonly (Invariant | string)[] | undefined;
+  readonly invariants?: readonly GivenInvariant[] | undefined;
   /** The folder of each other release that the scenario names, such as `{ old: "../old-release" }`. */
   readonly releases?: ReleasePaths | undefined;
 }

@@ -9,7 +9,8 @@ import { reasonOf } from "../../campaign/search/findings.ts";
 import { outputPieces } from "../../engine/files/output.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
-import { registryOf } from "./registry.ts";
+import { registryOf } from "../../engine/registry/outcome-registry.ts";
+import { registry } from "./registry.ts";
 
 type Writer = PageOptions["writer"];
 
@@ -34,7 +35,7 @@ export function htmlPage(replay: Replay, options?: Partial<PageOptions>): string
   return pageOf(replay, {
     ...others,
     command: command ?? commandLine(["npx", "cache-sim", "replay", `${plan.scenario}.plan.json`]),
-    whyExpected: whyExpected ?? reasonOf(registryOf(replay.outcome), plan, false),
+    whyExpected: whyExpected ?? reasonOf(registryOf(replay.outcome, registry), plan, false),
     writer: writer ?? thisWriter(),
   });
 }
@@ -53,7 +54,7 @@ export function exportLines(kind: ExportKind, replay: Replay, writer?: Writer): 
     );
   }
   const { outcome } = replayGiven(replay);
-  const whyExpected = reasonOf(registryOf(outcome), outcome.plan, false);
+  const whyExpected = reasonOf(registryOf(outcome, registry), outcome.plan, false);
   return outputPieces(linesOf(kind, replay, writer ?? thisWriter(), whyExpected));
 }
 

@@ -12,7 +12,8 @@ import {
 } from "../../engine/trace/determinism.ts";
 import { type Replay, replay as replayPlan } from "../../engine/trace/replay.ts";
 import { type RunSubject, readyPlan } from "../../engine/registry/ready-plan.ts";
-import { noteSubject, registry } from "./registry.ts";
+import { noteSubject } from "../../engine/registry/outcome-registry.ts";
+import { registry } from "./registry.ts";
 
 /** `RunOptions`, all of them optional. By default the plan names its system and invariants. */
 export interface RunChoice
@@ -45,7 +46,8 @@ const OPTIONS: Readonly<Record<keyof RunChoice, true>> = {
  * @throws RunawayError if the system schedules work without end
  */
 export async function run(plan: Plan | Loaded<Plan>, options?: RunChoice): Promise<Outcome> {
-  return runPlan(...(await argumentsOf("run", plan, options)));
+  const [ready, subject] = await argumentsOf("run", plan, options);
+  return noteSubject(await runPlan(ready, subject), subject);
 }
 
 /** Runs a plan again and records everything. Throws as `run` does. */
@@ -61,7 +63,11 @@ export async function replay(
 
 /** Runs a plan twice and compares the runs. Throws as `run` does. */
 export async function runTwice(plan: Plan | Loaded<Plan>, options?: RunChoice): Promise<Twice> {
-  return runPlanTwice(...(await argumentsOf("runTwice", plan, options)));
+  const [ready, subject] = await argumentsOf("runTwice", plan, options);
+  const twice = await runPlanTwice(ready, subject);
+  for (const ending of [twice.first, twice.second])
+    if (ending.outcome !== null) noteSubject(ending.outcome, subject);
+  return twice;
 }
 
 /** Like {@link runTwice}, but records both runs and compares them event by event. */

@@ -14,13 +14,13 @@ import {
   replayRegression as replayRegressionOf,
 } from "../../engine/regressions/regressions.ts";
 import { shrink as shrinkPlan, type Shrinking, type ShrinkOptions } from "../../engine/shrink/shrink.ts";
-import { registryGiven } from "./registry.ts";
+import { type Harness, registryGiven } from "./registry.ts";
 import { fileGiven } from "./load.ts";
 import { readyPlan } from "../../engine/registry/ready-plan.ts";
 
 /** Options without the registry. By default it contains the cache and its invariants. */
 type Usual<Options extends { readonly registry: Registry }> = Omit<Options, "registry"> & {
-  readonly harness?: Partial<Registry> | undefined;
+  readonly harness?: Harness | undefined;
 };
 
 /**
@@ -66,7 +66,7 @@ export async function shrink(plan: Plan | Loaded<Plan>, options?: Usual<ShrinkOp
   return shrinkPlan(found.plan, { ...choice, registry: found.registry });
 }
 
-export function readRegression(file: string, harness?: Partial<Registry>): Loaded<RegressionPlan> {
+export function readRegression(file: string, harness?: Harness): Loaded<RegressionPlan> {
   return readRegressionOf(fileGiven(file), registryGiven(harness));
 }
 
@@ -78,7 +78,7 @@ export function readRegression(file: string, harness?: Partial<Registry>): Loade
  */
 export async function replayRegression(
   plan: RegressionPlan | Loaded<RegressionPlan>,
-  harness?: Partial<Registry>,
+  harness?: Harness,
   options?: Parameters<typeof replayRegressionOf>[2],
 ): Promise<RegressionResult> {
   const found = await readyPlan(plan, {}, registryGiven(harness));

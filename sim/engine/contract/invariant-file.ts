@@ -1,6 +1,6 @@
 /**
- * An invariant of the user: a module whose path is the name of the invariant. Like a policy file, it is
- * loaded before a run and by every worker, and a plan that names it can be replayed, shrunk and explained.
+ * Validates users' invariants and fills in their defaults, for every entry point. An invariant file is named by its path. It is
+ * loaded before a run and by every worker, so a plan that names it can be replayed, shrunk and explained.
  */
 import { z } from "zod";
 import { shortened } from "../text/shortened.ts";
@@ -32,6 +32,13 @@ export interface OwnInvariant {
   check(run: RunRecord): readonly OwnViolation[];
 }
 
+/** An invariant that is passed as an object, to `simTest`, `runPlan` or `run`. */
+export interface NamedInvariant extends Omit<OwnInvariant, "summary"> {
+  readonly name: string;
+  /** Default: the name. */
+  readonly summary?: string;
+}
+
 export interface OwnViolation {
   /** One sentence that says what is wrong, with names and times. */
   readonly summary: string;
@@ -50,6 +57,8 @@ const invariantSchema = z.looseObject({
   dependsOnClocks: z.boolean().optional(),
   check: aFunction,
 });
+
+const objectSchema = invariantSchema.extend({ name: oneLineText, summary: z.string().optional() });
 
 /** What a check finds beyond these limits is cut off. The run has failed all the same. */
 const VIOLATIONS_MAX = 1000;
@@ -86,33 +95,65 @@ export function invariantOf(
   const problem = shapeProblem(invariantSchema, "invariant", exported);
   if (problem !== null) throw new InvariantFileError(`${file}: ${problem}`);
   const own = exported as OwnInvariant;
-  const { summary, isUnconditional = true, isPrefixClosed = false, dependsOnClocks = false } = own;
-  return {
-    name: file,
-    summary,
-    isUnconditional,
-    isPrefixClosed,
-    dependsOnClocks,
-    check: (run) => violationsOf(file, own, run),
-  };
+  function check(run: RunRecord): readonly OwnViolation[] {
+    try {
+      return own.check({ ...run, plan: withFormerNames(run.plan) });
+    } catch (error) {
+      throw new InvariantFileError(`${file}: its check threw ${oneLine(describeError(error))}`);
+    }
+  }
+  return { ...settingsOf(file, own, true), check: (run) => violationsOf(file, check(run)) };
 }
 
-function violationsOf(file: string, invariant: OwnInvariant, run: RunRecord): Violation[] {
-  let found: readonly OwnViolation[];
-  try {
-    found = invariant.check({ ...run, plan: withFormerNames(run.plan) });
-  } catch (error) {
-    throw new InvariantFileError(`${file}: its check threw ${oneLine(describeError(error))}`);
-  }
+const objects = new WeakSet<Invariant>();
+
+/** Whether the invariant is a result of {@link normalizeInvariant}, and so exists only in the calling program. */
+export const isInvariantObject = (invariant: Invariant): boolean => objects.has(invariant);
+
+/**
+ * The counterpart of {@link invariantOf} for an object. It keeps the further fields of `Invariant` and `Violation`.
+ *
+ * @throws RangeError if the object is not an invariant
+ */
+export function normalizeInvariant(own: NamedInvariant, isUnconditionalByDefault: boolean): Invariant {
+  const problem = shapeProblem(objectSchema, "invariant", own);
+  if (problem !== null) throw new RangeError(`invariants: ${problem}`);
+  const invariant: Invariant = {
+    ...own,
+    ...settingsOf(own.name, own, isUnconditionalByDefault),
+    check(run) {
+      const found = own.check(run);
+      return violationsOf(own.name, found).map((violation, at) => ({ ...found[at], ...violation }));
+    },
+  };
+  objects.add(invariant);
+  return invariant;
+}
+
+function settingsOf(
+  name: string,
+  own: Omit<NamedInvariant, "name">,
+  isUnconditionalByDefault: boolean,
+): Omit<Invariant, "check"> {
+  const {
+    summary = name,
+    isUnconditional = isUnconditionalByDefault,
+    isPrefixClosed = false,
+    dependsOnClocks = false,
+  } = own;
+  return { name, summary, isUnconditional, isPrefixClosed, dependsOnClocks };
+}
+
+function violationsOf(name: string, found: readonly OwnViolation[]): Violation[] {
   const [issue] = violationsSchema.safeParse(found).error?.issues ?? [];
   if (issue !== undefined) {
     const where = issue.path.length === 0 ? "" : ` ${issue.path.map(String).join(".")}`;
     throw new InvariantFileError(
-      `${file}: its check must return a list of violations at once:${where} ${oneLine(issue.message)}`,
+      `${name}: its check must return a list of violations at once:${where} ${oneLine(issue.message)}`,
     );
   }
   return found.slice(0, VIOLATIONS_MAX).map(({ summary, key = null, operations = [], notes = [] }) => ({
-    invariant: file,
+    invariant: name,
     key,
     summary: shortened(summary, SENTENCE_LENGTH_MAX),
     operations: operations.slice(0, OPERATIONS_MAX),

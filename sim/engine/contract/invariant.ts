@@ -300,6 +300,6 @@ export interface Invariant {
 }
 
 /** The names of the invariants that a new plan has by default. */
-export function usualNames(invariants: readonly Invariant[]): string[] {
+export function usualNames(invariants: readonly Pick<Invariant, "name" | "replacedBy">[]): string[] {
   return invariants.flatMap(({ name, replacedBy }) => (replacedBy === undefined ? name : []));
 }

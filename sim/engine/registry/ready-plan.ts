@@ -1,7 +1,6 @@
-import { named } from "../plan/given.ts";
 import { isInvariantFile } from "../contract/invariant-file.ts";
 import type { Invariant } from "../contract/invariant.ts";
-import { type Loaded, shown } from "../plan/load/load-problem.ts";
+import type { Loaded } from "../plan/load/load-problem.ts";
 import type { AnyPlan } from "../contract/former-plan.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isSubjectFile, systemFileOf } from "../contract/subject-file.ts";
@@ -9,15 +8,21 @@ import { subjectBaseName } from "../contract/subject-text.ts";
 import type { System } from "../contract/system.ts";
 import { takeTurn } from "../run/turn.ts";
 import { type GivenSystem, systemGiven } from "./given-system.ts";
+import {
+  type GivenInvariant,
+  requireInvariantList,
+  resolveInvariant,
+  withNormalizedInvariants,
+} from "./given-invariants.ts";
 import { planGiven, requireKnownNames } from "./given-plan.ts";
-import { type Registry, invariantsOf, systemOf } from "./registry.ts";
+import { type Registry, invariantsOf, systemOf, withAlwaysChecked } from "./registry.ts";
 import { withInvariantFiles, withSubjectFiles, withReleases } from "./with-files.ts";
 import { withLoaded } from "./loaded-releases.ts";
 
 /** The system to run and the invariants to check. By default the plan names both. */
 export interface RunSubject {
   readonly system?: GivenSystem | string | undefined;
-  readonly invariants?: readonly (Invariant | string)[] | undefined;
+  readonly invariants?: readonly GivenInvariant[] | undefined;
 }
 
 /** A plan that can run, with everything that it needs. */
@@ -40,8 +45,7 @@ export async function readyPlan(
 ): Promise<Ready> {
   const plan = planGiven(given);
   const wanted = invariants ?? plan.invariants;
-  if (!Array.isArray(wanted))
-    throw new RangeError(`invariants: expected a list of them, got ${shown(wanted)}`);
+  requireInvariantList(wanted);
   const files = wanted.filter((each): each is string => typeof each === "string" && isInvariantFile(each));
   const isOwn = typeof system === "object" && !(among.systems as readonly GivenSystem[]).includes(system);
   const subjects = isOwn || !isSubjectFile(subjectBaseName(plan.policy)) ? [] : [plan.policy];
@@ -62,16 +66,19 @@ export async function readyPlan(
         )
       : among;
   const present = isOwn
-    ? systemGiven(system, among.systems)
+    ? withNormalizedInvariants(systemGiven(system, among.systems), among.invariants)
     : systemOf(registry, { system: nameOf(system) ?? plan.system });
   requireKnownNames(plan, present);
   const found = withLoaded(present, registry.releases, plan);
   const known = invariantsOf(registry, found);
+  const listed = wanted.map((each) =>
+    resolveInvariant(each, typeof each === "string" ? known : [...known, ...registry.invariants]),
+  );
   return {
     plan,
     system: found,
     registry,
-    invariants: wanted.map((each) => named("invariants", each, known, "check")),
+    invariants: withAlwaysChecked(registry, plan, listed),
   };
 }
 

@@ -31,6 +31,8 @@ import { pairPlan, trialSubjectOf } from "../plan/trial-plan.ts";
 export interface Registry {
   readonly systems: readonly System[];
   readonly invariants: readonly Invariant[];
+  /** The user's invariant objects among `invariants`. Every run except a trial checks them, whatever its plan lists. */
+  readonly alwaysChecked?: readonly Invariant[] | undefined;
   /** For systems whose files are not imported as modules. */
   readonly loaders?: readonly SystemLoader[] | undefined;
   /** Other releases of the systems, for plans that name them. */
@@ -110,7 +112,8 @@ export function planOf(
       (name) => !isInvariantFile(name),
     ),
   });
-  return { ...plan, invariants: [...new Set([...plan.invariants, ...invariantFiles])] };
+  const added = [...invariantFiles, ...usualNames(registry.alwaysChecked ?? [])];
+  return { ...plan, invariants: [...new Set([...plan.invariants, ...added])] };
 }
 
 /** Programs declare no steps, so they have those that the scenario names, unless the names are another system's. */
@@ -137,26 +140,44 @@ export function optionsFor(registry: Registry, plan: Plan): RunOptions {
   const invariants = invariantsOf(registry, system);
   return {
     system: withLoaded(system, registry.releases, plan),
-    invariants: plan.invariants.map((wanted) => {
-      const invariant = invariants.find(({ name }) => name === wanted);
-      if (invariant === undefined) {
-        const names = invariants.map(({ name }) => name);
-        throw new RangeError(
-          `no invariant of the system ${system.name} is called "${wanted}"${didYouMean(wanted, names)}; it has ${names.join(", ")}`,
-        );
-      }
-      return invariant;
-    }),
+    invariants: withAlwaysChecked(
+      registry,
+      plan,
+      plan.invariants.map((wanted) => {
+        const invariant = invariants.find(({ name }) => name === wanted);
+        if (invariant === undefined) {
+          const names = invariants.map(({ name }) => name);
+          throw new RangeError(
+            `no invariant of the system ${system.name} is called "${wanted}"${didYouMean(wanted, names)}; it has ${names.join(", ")}`,
+          );
+        }
+        return invariant;
+      }),
+    ),
   };
+}
+
+/** Trials restore stored state between requests, so a user's invariant cannot judge their history. */
+export function withAlwaysChecked(
+  { alwaysChecked }: Registry,
+  { trials }: Plan,
+  listed: readonly Invariant[],
+): readonly Invariant[] {
+  return alwaysChecked === undefined || trials !== undefined
+    ? listed
+    : [...new Set([...listed, ...alwaysChecked])];
 }
 
 /**
  * The invariants that can be checked for a system: its own, or else those of the registry, and all that come
- * from files.
+ * from the user.
  */
-export function invariantsOf({ invariants }: Registry, system: System): readonly Invariant[] {
+export function invariantsOf(
+  { invariants, alwaysChecked = [] }: Registry,
+  system: System,
+): readonly Invariant[] {
   if (system.invariants === undefined) return invariants;
-  return [...system.invariants, ...invariants.filter(({ name }) => isInvariantFile(name))];
+  return [...system.invariants, ...invariants.filter(({ name }) => isInvariantFile(name)), ...alwaysChecked];
 }
 
 /** The names that a user's scenario may use with a subject. Of the invariants, these are those of its system. */

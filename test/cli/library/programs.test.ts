@@ -133,8 +133,10 @@ test("a page knows what the program's own system and invariants promise", async 
   const policies = cacheSystem.policies.map((guarantees) => ({ ...guarantees, promises: [neverHolds.name] }));
   const system = { ...cacheSystem, policies };
   expect(await reasons(plan, { system, invariants: [neverHolds] })).toEqual([null]);
-  expect(await reasons(plan, { invariants: [{ ...neverHolds, isUnconditional: true }] })).toEqual([null]);
-  expect(await reasons(plan, { invariants: [neverHolds] })).toEqual(["the policy does not promise this"]);
+  expect(await reasons(plan, { invariants: [neverHolds] })).toEqual([null]);
+  expect(await reasons(plan, { invariants: [{ ...neverHolds, isUnconditional: false }] })).toEqual([
+    "the policy does not promise this",
+  ]);
 });
 
 test("a plan may be drawn for an invariant of the program's own", async () => {
