@@ -42,5 +42,5 @@ Base.prototype = Object.assign(Object.create(Object.getPrototypeOf(Map()) as obj
   },
 });
 
-/** A subclass implements `size`, `get`, `set`, `remove`, `delete` and `pairs`. */
-export const ImmutableMap = Base as unknown as new <Key, Value>() => Map<Key, Value>;
+/** A subclass implements `size`, `get`, `set`, `remove`, `delete` and `pairs`. The inherited methods have no types here: see `RecordMap`. */
+export const ImmutableMap = Base as unknown as new () => object;

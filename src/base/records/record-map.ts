@@ -53,9 +53,18 @@ const ITERATED_TOGETHER = 128;
 /** The lowest bit of a mark. The others are the slot. */
 const VOTED = 1;
 
-export class RecordMap extends ImmutableMap<string, CacheRecord> {
+/**
+ * An intersection, so that the type checker knows at once that this is a `Map` of Immutable.js. For a subclass of `Map`, it would
+ * compare a hundred generic methods, which takes seconds in each project.
+ */
+export type RecordMap = TrieMap & Map<string, CacheRecord>;
+
+/** Adds the type of the methods that `ImmutableMap` provides at run time. */
+const asRecordMap = (map: unknown): RecordMap => map as RecordMap;
+
+class TrieMap extends ImmutableMap {
   /** This and the other totals include hidden records. */
-  override size = 0;
+  size = 0;
   #valueCount = 0;
   #bytes = 0;
   #heapBytes = 0;
@@ -84,14 +93,14 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   }
 
   static of(records: Iterable<CacheRecord> = []): RecordMap {
-    let map = new RecordMap({ packer: null, onWork: undefined });
+    let map = asRecordMap(new TrieMap({ packer: null, onWork: undefined }));
     for (const record of records) map = map.put(record);
     return map;
   }
 
   /** O(1), unless it is another kind of map. */
   static from(records: Map<string, CacheRecord>): RecordMap {
-    return records instanceof RecordMap ? records : RecordMap.of(records.values());
+    return (records as unknown) instanceof TrieMap ? asRecordMap(records) : RecordMap.of(records.values());
   }
 
   get valueCount(): number {
@@ -137,16 +146,16 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   /** No records, with the same meter. */
   emptied(): RecordMap {
-    return new RecordMap({ packer: null, onWork: this.#lineage.onWork });
+    return asRecordMap(new TrieMap({ packer: null, onWork: this.#lineage.onWork }));
   }
 
   /** The same records for an observer, whose reads are not metered. */
-  observed(): RecordMap {
+  observed(): this {
     const { packer, onWork } = this.#lineage;
     return onWork === undefined ? this : this.#with(this.#trie, { packer, onWork: undefined });
   }
 
-  override get<Missing = undefined>(key: string, missing?: Missing): CacheRecord | Missing {
+  get<Missing = undefined>(key: string, missing?: Missing): CacheRecord | Missing {
     const record = typeof key === "string" ? this.#find(key) : undefined;
     return record === undefined || this.#isHidden(key, this.#hash) ? (missing as Missing) : record;
   }
@@ -192,13 +201,15 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     return next;
   }
 
-  override set(key: string, record: CacheRecord): this {
+  set(key: string, record: CacheRecord): this {
     // A program may put anything into its snapshot.
     if (record?.key === key && record.version !== undefined) return this.put(record);
-    return this.withMutations((draft) => draft.set(key, record));
+    return (asRecordMap(this) as Map<string, CacheRecord>).withMutations((draft) =>
+      draft.set(key, record),
+    ) as never;
   }
 
-  override remove(key: string): this {
+  remove(key: string): this {
     const before = this.#find(key);
     if (before === undefined) return this;
     const next = this.#with(this.#changed(key, null, 0));
@@ -206,7 +217,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     return next;
   }
 
-  override delete(key: string): this {
+  delete(key: string): this {
     return this.remove(key);
   }
 
@@ -215,7 +226,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     return this.#page(selection, countMax, false);
   }
 
-  override *values(selection: Partial<Selection> = {}): IterableIterator<CacheRecord> {
+  *values(selection: Partial<Selection> = {}): IterableIterator<CacheRecord> {
     const { to = HASH_MAX, valueEndMs = Infinity, tombstoneEndMs = Infinity } = selection;
     for (let from: number | null = selection.from ?? 0; from !== null;) {
       const page: RecordPage = this.page({ from, to, valueEndMs, tombstoneEndMs }, ITERATED_TOGETHER);
@@ -237,7 +248,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   /** `keepOnly` and the whole sweep. @param giveWay awaited between its steps */
   async only(isKept: (key: string) => boolean, giveWay?: () => Promise<void> | null): Promise<RecordMap> {
-    for (let map: RecordMap = this.keepOnly(isKept); ; await giveWay?.()) {
+    for (let map = asRecordMap(this.keepOnly(isKept)); ; await giveWay?.()) {
       map = map.sweep(SWEPT_TOGETHER).swept;
       if (!map.hasHidden) return map;
     }
@@ -245,12 +256,12 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
 
   /** Frees the hidden ones among the next `countMax` records. */
   sweep(countMax: number): { readonly swept: RecordMap; readonly dropped: readonly CacheRecord[] } {
-    if (this.#hidden === null) return { swept: this, dropped: [] };
+    if (this.#hidden === null) return { swept: asRecordMap(this), dropped: [] };
     const { rules, from } = this.#hidden;
     const { records: dropped, next } = this.#page({ from }, countMax, true);
     const swept = dropped.reduce((map, { key }) => map.remove(key), this.#with(this.#trie));
     swept.#hidden = next === null ? null : { rules, from: next };
-    return { swept, dropped };
+    return { swept: asRecordMap(swept), dropped };
   }
 
   /** Whether this version is held, with a vote. The vote ends when the record is replaced or removed. */
@@ -366,7 +377,7 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
   }
 
   #with(trie: TrieVersion, lineage = this.#lineage): this {
-    const next = new RecordMap(lineage);
+    const next = new TrieMap(lineage);
     next.size = this.size;
     next.#valueCount = this.#valueCount;
     next.#bytes = this.#bytes;
@@ -378,3 +389,5 @@ export class RecordMap extends ImmutableMap<string, CacheRecord> {
     return next as this;
   }
 }
+
+export const RecordMap = TrieMap;
