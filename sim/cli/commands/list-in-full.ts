@@ -1,37 +1,23 @@
-import {
-  firstSentence,
-  type ListedScenario,
-  type Overview,
-  renderListing,
-  renderOverview,
-} from "../../campaign/report/listing.ts";
+import { firstSentence, type ListedScenario, renderListing } from "../../campaign/report/listing.ts";
 import { readScenarioFile } from "../../engine/files/scenario-file.ts";
 import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
 import { presentSubjects } from "../../engine/contract/subject-text.ts";
-import { TRIAL_SCENARIOS } from "../../engine/contract/trials.ts";
 import { faultKinds } from "../../engine/world/faults/index.ts";
-import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
-import { EXIT, type ExitCode } from "../exit-code.ts";
+import { type CliContext, pageFor, printLines } from "../context.ts";
 import { knownNames } from "../known.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
 import type { ListFlags } from "../routes/list.ts";
 import { namedFiles } from "../scenario-files.ts";
-import { SET_FACTS, TIMED_FLAGS } from "../scenario-sets.ts";
 import { problemLines } from "../usage-error.ts";
 import { registryFor, subjectPath } from "../user-subjects.ts";
 
-/** Lists scenarios, policies, faults and invariants. Reports unreadable scenarios and lists the others. */
-async function list({ process }: CliContext, flags: ListFlags): Promise<ExitCode> {
+/** Lists scenarios, policies, faults and invariants. Returns the problems of unreadable scenarios. */
+export async function listInFull({ process }: CliContext, flags: ListFlags): Promise<string[]> {
   const registry = await registryFor(
     (flags.policy ?? []).map((policy) => subjectPath(policy, process.cwd())),
     { invariants: requireInvariantFiles(flags.invariant ?? [], process.cwd()) },
   );
-  const problems: string[] = [];
-  const read = namedFiles(process.cwd()).flatMap((file): Scenario[] => {
-    const loaded = readScenarioFile(file, knownNames);
-    problems.push(...problemLines(loaded));
-    return loaded.ok ? [loaded.value] : [];
-  });
+  const { scenarios: read, problems } = readScenarios(namedFiles(process.cwd()));
   const scenarios = read
     .toSorted((one, other) => rankOf(one) - rankOf(other))
     .map(({ name, story, tags }): ListedScenario => {
@@ -47,29 +33,15 @@ async function list({ process }: CliContext, flags: ListFlags): Promise<ExitCode
     messages: registry.systems.flatMap((system) => system.messages ?? []),
     states: registry.systems.flatMap((system) => system.states ?? []),
   };
-  const page = pageFor(process.stdout, process.env);
-  const isFull = flags.full || (flags.policy ?? []).length + (flags.invariant ?? []).length > 0;
-  const policies = listing.policies.map(({ name }) => name);
-  printLines(
-    process.stdout,
-    isFull ? renderListing(listing, page) : renderOverview(overviewOf(read, policies), page),
-  );
-  printLines(process.stderr, problems);
-  return problems.length > 0 ? EXIT.usage : EXIT.ok;
+  printLines(process.stdout, renderListing(listing, pageFor(process.stdout, process.env)));
+  return problems;
 }
 
-function overviewOf(scenarios: readonly Scenario[], policies: readonly string[]): Overview {
-  const shipped = scenarios.filter(({ isShipped }) => isShipped === true);
+export function readScenarios(files: readonly string[]): { scenarios: Scenario[]; problems: string[] } {
+  const loaded = files.map((file) => readScenarioFile(file, knownNames));
   return {
-    sets: Object.entries(SET_FACTS).map(([name, facts]) => {
-      return { name, ...facts, scenarioCount: shipped.filter(({ tags }) => tags.includes(name)).length };
-    }),
-    timedFlags: TIMED_FLAGS,
-    trials: Object.entries(TRIAL_SCENARIOS).map(([name, { story }]) => ({ name, summary: story })),
-    own: scenarios
-      .filter(({ isShipped }) => isShipped !== true)
-      .map(({ name, story }) => ({ name, summary: firstSentence(story) })),
-    policies,
+    scenarios: loaded.flatMap((each) => (each.ok ? [each.value] : [])),
+    problems: loaded.flatMap((each) => problemLines(each)),
   };
 }
 
@@ -83,5 +55,3 @@ function rankOf({ tags, isShipped }: Scenario): number {
     ? 2
     : 3;
 }
-
-export default toAction(list);

@@ -1,4 +1,4 @@
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { packageFile } from "./package-files.ts";
@@ -28,6 +28,11 @@ export function shippedFile(path: string, cwd: string): string | undefined {
 export function isShippedScenario(file: string): boolean {
   const folder = fileURLToPath(packageFile("scenarios"));
   return existsSync(file) && existsSync(folder) && realpathSync(dirname(file)) === realpathSync(folder);
+}
+
+/** The package's scenarios write `tags: [a, b]` on one line, so their tags can be read without the cost of parsing the file. */
+export function tagsOfShippedScenario(file: string): string[] {
+  return /^tags: \[(.*)\]/m.exec(readFileSync(file, "utf8"))?.[1]?.match(/[^,\s]+/g) ?? [];
 }
 
 function shortest(path: string, cwd: string): string {
