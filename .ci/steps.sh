@@ -85,7 +85,7 @@ costly_files() {
 
 # Installing builds as well.
 step_build() {
-  if [ -d node_modules ]; then npm run -s build; else npm ci; fi
+  if [ -d node_modules ]; then npm run -s prepare; else npm ci; fi
 }
 
 # Installs the packages of a folder, unless they are those of its lock file.

@@ -5,6 +5,9 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { apiPages } from "./api-reference.js";
 import { cliPage } from "./cli-reference.js";
+import { writeDeclarations } from "./types.js";
+
+writeDeclarations();
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const folder = join(root, "docs/reference");

@@ -1,11 +1,16 @@
-// `npm start`: a first look at the simulator.
-import "./ready.js";
+// `npm start`: a demonstration, or with arguments `cache-sim run`. `ready.js` runs before it in a process of its own, so that
+// installing and building count towards neither the reported time nor a time budget.
 import process from "node:process";
 import { firstLook } from "./first-look.js";
 
 const given = process.argv.slice(2);
-const flags = given.length === 0 ? {} : (await import("../dist/sim/cli/routes/run.js")).run.flags;
-process.argv.splice(2, given.length, ...firstLook(given, flags));
-// Loading takes a moment, and this is the command to vary.
-process.stderr.write(`npx cache-sim ${process.argv.slice(2).join(" ")}\n\n`);
-await import("../bin/cache-sim.js");
+if (given.length === 0) {
+  const { demonstrate } = await import("./demonstration.js");
+  process.exitCode = await demonstrate(console.log);
+} else {
+  const { run } = await import("../dist/sim/cli/routes/run.js");
+  process.argv.splice(2, given.length, ...firstLook(given, run.flags));
+  // Loading takes a moment, and this is the command to vary.
+  process.stderr.write(`npx cache-sim ${process.argv.slice(2).join(" ")}\n\n`);
+  await import("../bin/cache-sim.js");
+}

@@ -1,7 +1,7 @@
 // Collects the types that users see in `dist/types`. The compiler's output speaks of the primitives as packages of their
 // own, which only the workspace has; here they are files beside the others.
 import { execSync } from "node:child_process";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, posix, relative, sep } from "node:path";
 
 const OUT = "dist/types";
@@ -12,12 +12,19 @@ const SPECIFIER = /(\b(?:from|import)\s*\(?\s*)"([^"]+)"/g;
 /** Has the compiler write declarations without checking types, and collects the public ones. */
 export function writeDeclarations() {
   execSync("npx tsc -b sim --noCheck", { stdio: "inherit" });
-  collectTypes();
+  const files = [...collectTypes()];
+  // Current files stay in place, because CI packs them while it checks the API reference.
+  if (files.every(([file, text]) => existsSync(file) && readFileSync(file, "utf8") === text)) return;
+  rmSync(OUT, { recursive: true, force: true });
+  for (const [file, text] of files) {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+  }
 }
 
-/** Copies what the exports of `package.json` lead to, and all that it needs, and nothing else. */
+/** Returns the text of each declaration file that the exports of `package.json` need, by its path in `dist/types`. */
 function collectTypes() {
-  rmSync(OUT, { recursive: true, force: true });
+  const texts = new Map();
   const { exports } = JSON.parse(readFileSync("package.json", "utf8"));
   const waiting = Object.values(exports).flatMap(({ types = [] }) => types);
   const copied = new Set(waiting);
@@ -29,18 +36,15 @@ function collectTypes() {
       copied.add(wanted);
       return `${before}"${relativeTo(target, wanted)}"`;
     });
-    mkdirSync(dirname(target), { recursive: true });
-    writeFileSync(target, rewritten);
+    texts.set(target, rewritten);
   }
   // CommonJS may import the types of an ES module only if it says so.
-  const forJest = readFileSync(exports["./jest"].types, "utf8").replaceAll(
-    "import { type ",
-    "import type { ",
-  );
-  writeFileSync(
+  const forJest = texts.get(exports["./jest"].types).replaceAll("import { type ", "import type { ");
+  texts.set(
     exports["./jest"].require.types,
     forJest.replace(SPECIFIER, '$& with { "resolution-mode": "import" }'),
   );
+  return texts;
 }
 
 /** Where the compiler put what becomes `dist/types/sim/cli/entries/index.d.ts` or `dist/types/packages/clock/index.d.ts`. */

@@ -10,7 +10,6 @@ import { writeProject } from "../support/project.ts";
 const { firstLook } = await import(pathToFileURL(join(root, "build/first-look.js")).href);
 
 test.each([
-  ["", "--tag core --seeds 1..2"],
   ["--policy paxos --fail-fast", "--tag core --seeds 1..2"],
   ["--json calm", "--seeds 1..2"],
   ["--fail-fast calm --seed=3", ""],

@@ -1,0 +1,19 @@
+import { DefaultReporter, type TestModule, type TestSpecification } from "vitest/node";
+
+/** Prints failures and the summary, but no line for a file that passes. A terminal shows Vitest's live progress, and a log gets ten lines of it. */
+export class ProgressReporter extends DefaultReporter {
+  #fileCount = 0;
+  #doneCount = 0;
+
+  override onTestRunStart(files: readonly TestSpecification[]): void {
+    super.onTestRunStart(files);
+    this.#fileCount = files.length;
+    this.#doneCount = 0;
+  }
+
+  protected override printTestModule(file: TestModule): void {
+    if (file.state() === "failed" || this.#fileCount === 1) super.printTestModule(file);
+    if (++this.#doneCount % Math.ceil(this.#fileCount / 10) === 0 && !this.isTTY)
+      this.log(`${this.#doneCount} of ${this.#fileCount} test files`);
+  }
+}
