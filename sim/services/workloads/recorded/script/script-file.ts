@@ -15,8 +15,9 @@ const HEADING = ` The requests of recorded(), in an order in which they work. Ea
  {{post-notes.body.id}} is a value from an earlier response, {{text}} and {{sample.700}} are made up, and {{env.NAME}} is a variable.
  See docs/simulator/recorded.md in the package cache-sim.`;
 
+/** The question mark of `{{find.note.1=?}}` does not start the query. */
 const REQUEST = new RegExp(
-  String.raw`^(GET|HEAD|POST|PUT|PATCH|DELETE|${SOCKET_METHODS.join("|")}) (/[^\s?]*)(?:\?(\S*))?$`,
+  String.raw`^(GET|HEAD|POST|PUT|PATCH|DELETE|${SOCKET_METHODS.join("|")}) (/(?:[^\s?]|(?<==)\?(?=\}\}|\|))*)(?:\?(\S*))?$`,
 );
 
 export const NOT_RECORDED = "notRecorded";
