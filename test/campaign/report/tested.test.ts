@@ -4,9 +4,9 @@ import { testedLines } from "../../../sim/campaign/report/campaign/tested.ts";
 import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
 import { TESTED_LISTS } from "../../../sim/engine/contract/tested.ts";
 
-const operations = ["GET /a", "POST /b", "PUT /c"];
+const OPERATIONS = ["GET /a", "POST /b", "PUT /c"];
 
-function rowOf(worked: string[], refused: string[]): CampaignRow {
+function rowOf(worked: string[], refused: string[], operations = OPERATIONS): CampaignRow {
   const empty = Object.fromEntries(Object.keys(TESTED_LISTS).map((list) => [list, []]));
   const routes = operations.map((request) => ({
     request,
@@ -30,6 +30,13 @@ test("operations that never worked are named apart from those that were never se
     "Operations that worked: 3 of 3; no write was seen",
     "Looked for: nothing",
   ]);
+});
+
+test("every write that was never sent is named, however many there are", () => {
+  const writes = Array.from({ length: 10 }, (_, at) => `POST /${at}`);
+  expect(testedLines([rowOf([], [], ["GET /a", ...writes])])).toContain(
+    `Never sent: ${writes.join(", ")} and 1 more`,
+  );
 });
 
 test("a search that was cut off in its first run says how far it has come", () => {

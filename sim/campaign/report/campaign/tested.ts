@@ -131,7 +131,7 @@ const PARTS: readonly Part[] = [
     `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
     (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),
   ({ neverWorked }) => (neverWorked === undefined ? null : `Never worked: ${some(neverWorked)}`),
-  ({ neverSent }) => (neverSent === undefined ? null : `Never sent: ${some(neverSent)}`),
+  ({ neverSent }) => (neverSent === undefined ? null : `Never sent: ${withAllWrites(neverSent)}`),
   ...TRIAL_PARTS,
   ({ races }) => untestedPairsLine(races?.table ?? []),
   ({ scaleOut }) => {
@@ -159,7 +159,14 @@ export function untestedPairsLine(table: readonly RaceCount[]): string | null {
     : `Not tried: pairs with ${some(requests)} that never overlapped, or whose sequential orders fail or do not repeat their answers`;
 }
 
-function some(names: readonly string[]): string {
-  const rest = names.length - NAMES_MAX;
-  return names.slice(0, NAMES_MAX).join(", ") + (rest > 0 ? ` and ${count(rest)} more` : "");
+/** Only reads are cut off, since any write may be the one that a pull request has added. */
+function withAllWrites(requests: readonly string[]): string {
+  if (requests.length <= NAMES_MAX) return some(requests);
+  const writes = requests.filter((request) => !/^(?:GET|HEAD) /.test(request));
+  return some([...new Set([...writes, ...requests])], Math.max(NAMES_MAX, writes.length));
+}
+
+function some(names: readonly string[], countMax = NAMES_MAX): string {
+  const rest = names.length - countMax;
+  return names.slice(0, countMax).join(", ") + (rest > 0 ? ` and ${count(rest)} more` : "");
 }
