@@ -178,6 +178,45 @@ test.runIf(isFull)(
   },
 );
 
+test.runIf(isFull)(
+  "record writes a learned link, --send uses it, and the verdict names a route that was added since",
+  async () => {
+    const [cwd, env] = [shop(ACCOUNT), await environment()];
+    const requests = join(cwd, "shop.requests.yaml");
+    await record(cwd, env, firstVisit);
+    const linked = readFileSync(requests, "utf8");
+    expect(linked).toContain("{{post-orders.body.id}}");
+    writeFileSync(requests, linked.replace("{{post-orders.body.id}}", "{{find.orders}}"));
+    await spawnCli(["record"], { cwd });
+    expect(readFileSync(requests, "utf8")).toBe(linked);
+
+    writeFileSync(join(cwd, "server.mjs"), `${SERVER}app.post("/payouts", (_, r) => r.sendStatus(201));`);
+    const sent = await spawnCli(["record", "--yes", "--send", "--", process.execPath, "server.mjs"], {
+      cwd,
+      env,
+    });
+    expect(sent).toMatchObject({ code: 0, stdout: expect.stringContaining("POST /payouts") });
+    expect(sent.stderr).not.toMatch(/skipped|refused/);
+    const { stdout } = await spawnCli(
+      [
+        "run",
+        "calm",
+        "--system",
+        "./shop.sim.ts",
+        "--seed",
+        "1",
+        "--workers",
+        "1",
+        "--output",
+        "markdown=summary.md",
+      ],
+      { cwd },
+    );
+    for (const text of [stdout, readFileSync(join(cwd, "summary.md"), "utf8")])
+      expect(text).toMatch(/Never sent: .*POST \/payouts/);
+  },
+);
+
 test("without a terminal, nothing is started unless the user has said yes", async () => {
   const cwd = projectOf({});
   const { code, stderr } = await spawnCli(["record", "--", "touch", "started"], { cwd });
@@ -188,7 +227,8 @@ test("without a terminal, nothing is started unless the user has said yes", asyn
 test("a service keeps its behaviour and its exit code if the recorder cannot write", async () => {
   const server = `const fs = require("node:fs");
 for (const name of fs.readdirSync(".cache-sim")) if (name !== ".gitignore") fs.rmSync(".cache-sim/" + name, { recursive: true });
-const server = require("node:http").createServer((_, response) => response.end(structuredClone(process.env).WORD));
+Object.create(process.env).WORD = "for a child";
+const server = require("node:http").createServer((_, response) => response.end(structuredClone({ env: process.env }).env.WORD));
 server.listen(0, "127.0.0.1", async () => { console.log(await (await fetch("http://127.0.0.1:" + server.address().port)).text()); process.exit(7); });`;
   const cwd = projectOf({ "server.cjs": server });
   const { code, stdout, stderr } = await spawnCli(

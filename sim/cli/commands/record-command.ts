@@ -8,13 +8,14 @@ import { rewrite } from "../../services/init/existing/rewrite.ts";
 import { withWorkingWrites } from "../../services/init/existing/working-writes.ts";
 import { libraryWrites } from "../../services/init/observe/library-routes.ts";
 import { writingRoutes } from "../../services/init/observe/registered.ts";
+import { prove } from "../../services/init/prove.ts";
 import { writesOf } from "../../services/machine-file/tested/writes.ts";
 import { basename, dirname, hostPath, join, relative, resolve } from "../../services/nodejs/host/paths.ts";
 import { isOfTests, isRecorded, replaceEntry } from "../../services/record/existing-file.ts";
 import { proveWithLateProviders } from "../../services/record/late-providers.ts";
 import { routesOf } from "../../services/record/never-called.ts";
 import { folderOf, readRecording, TESTS } from "../../services/record/recording.ts";
-import { noteRoutes, writeFiles, type Written } from "../../services/record/write-files.ts";
+import { noteLinks, noteRoutes, writeFiles, type Written } from "../../services/record/write-files.ts";
 import { WorkloadError } from "../../services/workloads/generated-workload.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -117,16 +118,28 @@ async function writeAndReplay(
     ...(notes.length === 0 ? [] : ["", "To check:", ...items(notes)]),
     "",
   ]);
-  // The search that follows replays them, and fails if fewer writes work than before.
-  if (sent !== undefined) return EXIT.ok;
-
   const status = createStatusLine(stderr);
   status.show("Replaying the requests in the simulator");
-  const proof = await proveWithLateProviders(root, file, path, recording);
+  const proof = await (sent === undefined
+    ? proveWithLateProviders(root, file, path, recording)
+    : prove(path));
   const routes = proof.context === undefined ? [] : await routesOf(proof.context);
   status.clear();
   const tried = proof.outcomes.filter(({ hasNoRequest }) => hasNoRequest !== true);
   const uncalled = routes.length === 0 ? [] : noteRoutes(root, file, writingRoutes(routes));
+  if (sent !== undefined) {
+    if (routes.length === 0)
+      print(["The service's routes could not be listed, so new ones are not reported.", ""]);
+    if (uncalled.length > 0)
+      print([
+        `These writing routes are not tested, since ${files[1]} has no request for them:`,
+        ...items(uncalled),
+        "",
+      ]);
+    // The search that follows fails if fewer writes work than before.
+    return EXIT.ok;
+  }
+  noteLinks(root, file, recording, proof.learnedLinks?.() ?? []);
   const writes = writesOf(tried);
   const ofLibraries = libraryWrites(routes);
   const isBlocked = proof.share === 0 || writes.workedCount === 0;

@@ -9,7 +9,7 @@ import { namesOf } from "../../services/init/project/starts.ts";
 import { hostPath, join, resolve } from "../../services/nodejs/host/paths.ts";
 import { SESSION } from "../../services/record/events.ts";
 import { entryIn, isOfTests, isRecorded, recordedIn } from "../../services/record/existing-file.ts";
-import { choosePrograms, type Starts } from "../../services/record/programs.ts";
+import { choosePrograms, type Project, type Starts, variablesOf } from "../../services/record/programs.ts";
 import {
   readRecording,
   type Recording,
@@ -21,6 +21,7 @@ import { sendRequests, variablesIn } from "../../services/record/send.ts";
 import { Session } from "../../services/record/session.ts";
 import { isStore, storeKey } from "../../services/record/stores/peer.ts";
 import { STARTUP_MS } from "../../services/workloads/listening.ts";
+import { matching } from "../../services/workloads/recorded/load-recorded.ts";
 import { readScript } from "../../services/workloads/recorded/read-script.ts";
 import { readSources, type Sources } from "../../services/workloads/recorded/script/project-sources.ts";
 import { type CliContext, printLines } from "../context.ts";
@@ -59,17 +60,23 @@ const OTHER_PORT_MS = 10_000;
 
 /** Reads the file of requests before anything is started. @returns what sends it, and gives the variables that it has used */
 async function senderOf(
-  { root, fileFor }: Task,
-  shell: NodeJS.ProcessEnv,
+  { fileFor }: Task,
+  project: Project,
 ): Promise<(watched: Watched) => Promise<Variables>> {
+  const { root, shell } = project;
   const file = fileFor(false);
-  const { source, port: wanted } =
-    file !== undefined && isRecorded(root, file) && !isOfTests(root, file) ? recordedIn(root, file) : {};
+  const {
+    source,
+    port: wanted,
+    exclude = [],
+  } = file !== undefined && isRecorded(root, file) && !isOfTests(root, file) ? recordedIn(root, file) : {};
   if (file === undefined || source === undefined)
     throw new UsageError(
       "--send: there is no recorded machine file with a file of requests here: record once without --send",
     );
-  const script = await readScript(hostPath(join(root, source)), { name: source });
+  const whole = await readScript(hostPath(join(root, source)), { name: source });
+  const excluded = new Set(exclude.flatMap((pattern) => matching(whole.steps, pattern)));
+  const script = { ...whole, steps: whole.steps.filter((step) => !excluded.has(step)) };
   return async ({ session, command, stop: { signal } }) => {
     const { all } = session.processes;
     const ports = (): number[] => all.flatMap((each) => (each.endMs === undefined ? [...each.ports] : []));
@@ -84,8 +91,9 @@ async function senderOf(
       throw new UsageError(
         `--send: no Node.js process of the command has listened within ${STARTUP_MS / 1000} s`,
       );
-    const own = Object.fromEntries(
-      all.flatMap(({ ports: its, variables }) => (its.has(port) ? [...variables] : [])),
+    const own = variablesOf(
+      all.filter((each) => each.ports.has(port)),
+      project,
     );
     const known: NodeJS.ProcessEnv = { ...keptSecrets(root, file), ...own };
     const valueOf = (name: string): string => shell[name] || known[name] || "";
@@ -98,10 +106,12 @@ async function senderOf(
       variablesIn(script).flatMap((name) => (name in own ? [] : [[name, valueOf(name)]])),
     );
     for (const value of Object.values(given)) givenSecrets.add(value);
-    const refused = await sendRequests(script, port, { ...own, ...given }, signal);
+    const { rejected, skipped } = await sendRequests(script, port, { ...own, ...given }, signal);
     command.say([
-      `cache-sim: sent ${source}${refused.length === 0 ? "" : `. The service has refused ${counted(refused.length, "request")}:`}`,
-      ...refused.map((line) => visible(`  ${line}`)),
+      `cache-sim: sent ${source}${rejected.length === 0 ? "" : `. The service has refused ${counted(rejected.length, "request")}:`}`,
+      ...rejected.map((line) => visible(`  ${line}`)),
+      ...(skipped.length === 0 ? [] : [`cache-sim: skipped ${counted(skipped.length, "request")}:`]),
+      ...skipped.map((line) => visible(`  ${line}`)),
     ]);
     return given;
   };
@@ -168,7 +178,10 @@ export async function recordSession({ process }: CliContext, task: Task): Promis
     );
   for (const file of flags.send ? [] : [false, true].flatMap((each) => task.fileFor(each) ?? []))
     readRecording(root, file);
-  const send = flags.send ? await senderOf(task, shell) : undefined;
+  let sources: Sources | undefined;
+  const mentions = (name: string): boolean => (sources ??= readSources({ folders: [root] })).has(name);
+  const project = { root, shell, mentions };
+  const send = flags.send ? await senderOf(task, project) : undefined;
   const stop = new AbortController();
   let hasGotSignal = false;
   const session = new Session(
@@ -211,11 +224,8 @@ export async function recordSession({ process }: CliContext, task: Task): Promis
     const sent = await sending;
     const chosen = session.runsTests ? [] : choosePrograms(session.processes.all);
     requireWhole(session, chosen);
-    let sources: Sources | undefined;
-    const mentions = (name: string): boolean => (sources ??= readSources({ folders: [root] })).has(name);
-    if (session.runsTests)
-      return keepTests(session, task, testRecordingOf(session, words, { root, shell, mentions }));
-    const now = recordingOf(session, chosen, words, { root, shell, mentions });
+    if (session.runsTests) return keepTests(session, task, testRecordingOf(session, words, project));
+    const now = recordingOf(session, chosen, words, project);
     const file = task.fileFor(false) ?? newFileOf(root, now);
     if (isOfTests(root, file))
       throw new UsageError(`${file} is a recording of tests: name another file with --system`);

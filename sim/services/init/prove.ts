@@ -20,6 +20,7 @@ export interface Proof {
   readonly isGenerated: boolean;
   /** Boots the system again. Only with generated operations. */
   readonly context?: WorkloadContext | undefined;
+  readonly learnedLinks?: GeneratedWorkload["learnedLinks"];
   /** Why the file cannot be run. */
   readonly problem?: string;
 }
@@ -55,6 +56,7 @@ export async function prove(
     let outcomes = generated && (generated.outcomes ?? []);
     const about = {
       context,
+      learnedLinks: generated?.learnedLinks,
       privateFiles: generated?.privateFiles ?? [],
       isGenerated: generated?.outcomes !== undefined,
     };

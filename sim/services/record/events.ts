@@ -85,8 +85,8 @@ export type Event =
   | { readonly type: "start"; readonly ppid: number; readonly atMs: number }
   | { readonly type: "launch"; readonly launch: Launch }
   | { readonly type: "exit"; readonly atMs: number }
-  /** `isCopied` if it was read only along with all others. It then has no value if the user's shell has the same. */
-  | { readonly type: "variable"; readonly name: string; readonly value?: string; readonly isCopied?: true }
+  /** Has no value if the user's shell has the same one, so that unrelated secrets never reach the disk. */
+  | { readonly type: "variable"; readonly name: string; readonly value?: string }
   | { readonly type: "listen"; readonly port: number }
   | { readonly type: "peer"; readonly peer: Peer }
   | { readonly type: "served"; readonly port: number; readonly exchange: RecordedCall }

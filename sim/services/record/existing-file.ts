@@ -41,13 +41,20 @@ export function replaceEntry(root: string, file: string, entry: string): void {
 }
 
 /** What the machine file gives to `recorded()`, as far as it is written there. */
-export function recordedIn(root: string, file: string): { source?: string; port?: number } {
+export function recordedIn(
+  root: string,
+  file: string,
+): { source?: string; port?: number; exclude?: string[] } {
   const code = new Source(file, textAt(join(root, file)) ?? "");
   const call = code.field("operations");
   const [source, options] =
     call?.type === "CallExpression" ? call.arguments.map((each) => code.resolve(each)) : [];
   const port = options?.type === "ObjectExpression" ? code.property(options, "port")?.value : undefined;
+  const exclude = options?.type === "ObjectExpression" ? code.property(options, "exclude")?.value : undefined;
   return {
+    ...(exclude?.type === "ArrayExpression" && {
+      exclude: exclude.elements.flatMap((each) => (each?.type === "Literal" ? String(each.value) : [])),
+    }),
     ...(source?.type === "Literal" && { source: String(source.value).replace(/^\.\//, "") }),
     ...(port?.type === "Literal" && { port: Number(port.value) }),
   };

@@ -27,9 +27,8 @@ export interface SeenProcess {
   launch?: Launch;
   readonly startMs: number;
   endMs?: number;
-  readonly variables: Map<string, string>;
-  /** Those that it has read only along with all others. Undefined stands for the value in the user's shell. */
-  readonly copied: Map<string, string | undefined>;
+  /** Its environment. Undefined stands for the value in the user's shell. */
+  readonly variables: Map<string, string | undefined>;
   readonly ports: Set<number>;
   readonly peers: Peer[];
   readonly served: Served[];
@@ -112,10 +111,8 @@ export class Processes {
     else if (event.type === "code") seen.code.add(event.path);
     else if (event.type === "file") seen.files.push(event);
     else if (event.type === "command") seen.commands.set(event.line, event.output);
-    else if (event.type === "variable") {
-      if (event.isCopied) seen.copied.set(event.name, event.value);
-      else seen.variables.set(event.name, event.value ?? "");
-    } else if (event.type === "call") {
+    else if (event.type === "variable") seen.variables.set(event.name, event.value);
+    else if (event.type === "call") {
       const { method, url } = event.call;
       if (this.isRare(`${method} ${url.replace(/\?.*/, "")}`)) seen.calls.push(event.call);
     } else if (event.type === "socket") this.serve(seen, this.sockets.ofEvent(event));
@@ -137,7 +134,6 @@ const newProcess = (pid: number, parent: SeenProcess | undefined, startMs: numbe
   parent,
   startMs,
   variables: new Map(),
-  copied: new Map(),
   ports: new Set(),
   peers: [],
   served: [],

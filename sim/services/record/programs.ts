@@ -8,6 +8,7 @@ import { isAbsolute, isInside, resolve, simulatedPath } from "../nodejs/host/pat
 import { isLoopback } from "../nodejs/net/addressing.ts";
 import { parseNodeOptions } from "../nodejs/program/node-options.ts";
 import { type Launch, SESSION } from "./events.ts";
+import { variablesNamedBy } from "./named-variables.ts";
 import type { SeenProcess, Served } from "./processes.ts";
 import { distinctPeers, isStore, type Peer, serverKey } from "./stores/peer.ts";
 
@@ -38,6 +39,9 @@ export interface Project {
 /** They describe this computer, its terminal, or how the process is tied to its parent. A simulated machine has its own. */
 const OF_THIS_COMPUTER =
   /^(?:PATH|PWD|OLDPWD|_|HOSTNAME|TE?MP|TMPDIR|(?:COLOR)?TERM|FORCE_COLOR|(?:https?|all|no)_proxy|NODE_(?:OPTIONS|CHANNEL_\w+|UNIQUE_ID|EXTRA_CA_CERTS|COMPILE_CACHE|V8_COVERAGE)|WATCH_REPORT_DEPENDENCIES)$/i;
+/** Shells and package managers set these for every script. */
+const OF_THE_LAUNCHER = /^(?:SHLVL|INIT_CWD|COLOR|EDITOR|NODE)$/;
+const READ_BY_NODE = /^NODE_(?:PATH|TLS_REJECT_UNAUTHORIZED)$/;
 /** The simulator loads TypeScript itself, with the paths of `tsconfig.json`. */
 const TYPESCRIPT_LOADER =
   /(?:^|\/node_modules\/)(?:tsx|ts-node(?:-dev|-maintained)?|tsconfig-paths|jiti|tsm|esbuild-register|@swc-node\/register|@swc\/register|@esbuild-kit\/[\w-]+|@poppinss\/ts-exec|hot-hook)(?:\/|$)/;
@@ -68,7 +72,7 @@ export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
     const primary = primaryOf(seen);
     const { argv, cwd } = primary.launch as Launch;
     const [port] = started.flatMap((each) => (primaryOf(each) === primary ? [...each.ports] : []));
-    return JSON.stringify([argv, cwd, port ?? [...primary.variables, ...primary.copied].map(String).sort()]);
+    return JSON.stringify([argv, cwd, port ?? [...primary.variables].map(String).sort()]);
   }
   const groups = [...groupBy(started, keyOf).values()] as unknown as Starts[];
   // The server of a front end passes requests on, and stores nothing.
@@ -128,17 +132,21 @@ function nodeOptionsOf({ nodeOptions, execArgv, cwd }: Launch): string {
   return [...new Set(words)].join(" ");
 }
 
-function variablesOf(starts: Starts, { shell, mentions }: Project): Variables {
-  // Whoever validates all variables at once copies them first. Of the shell's, the service can mean only those that it names.
-  const copied = starts
-    .flatMap((each) => [...each.copied])
-    .filter(([name, value]) => value !== undefined || mentions(name))
-    .map(([name, value]) => [name, value ?? shell[name] ?? ""] as const);
-  const all = [...copied, ...starts.flatMap(({ variables }) => [...variables])];
-  // Packages read the settings of npm, with its tokens, to download their addons.
-  const isOwn = (name: string): boolean =>
-    !OF_THIS_COMPUTER.test(name) && (!/^npm_/i.test(name) || mentions(name));
-  return Object.fromEntries(all.filter(([name]) => /^[\w.-]+$/.test(name) && isOwn(name)));
+/** The variables that the command has set, and those of the user's shell that the program names. */
+export function variablesOf(starts: readonly SeenProcess[], { shell, mentions }: Project): Variables {
+  const isNamed = variablesNamedBy(starts);
+  function isRelevant(name: string, isSetByCommand: boolean): boolean {
+    if (!/^[\w.-]+$/.test(name) || OF_THIS_COMPUTER.test(name)) return false;
+    // Packages read the settings of npm, with its tokens, to download their addons.
+    if (/^npm_/i.test(name) || OF_THE_LAUNCHER.test(name)) return mentions(name);
+    return isSetByCommand || READ_BY_NODE.test(name) || isNamed(name) || mentions(name);
+  }
+  return Object.fromEntries(
+    starts
+      .flatMap(({ variables }) => [...variables])
+      .filter(([name, value]) => isRelevant(name, value !== undefined))
+      .map(([name, value]) => [name, value ?? shell[name] ?? ""]),
+  );
 }
 
 export function programOf(starts: Starts, project: Project): RecordedProgram {

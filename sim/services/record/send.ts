@@ -1,19 +1,32 @@
-/** `record --send`: sends a file of requests once to the real service, in place of a person. */
+/** `record --send`: sends each step of a request file at most once to the real service. Retries and experiments belong in the simulator. */
 import { createRequire } from "node:module";
 import net from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Variables } from "../init/draft.ts";
 import type { Client } from "../workloads/generated-workload.ts";
-import { labelOf } from "../workloads/recorded/http-request.ts";
 import { originsOf } from "../workloads/recorded/load-recorded.ts";
-import { LinkFinder } from "../workloads/recorded/replay/find-links.ts";
-import { learnLinks } from "../workloads/recorded/replay/learn-links.ts";
-import { Player } from "../workloads/recorded/replay/player.ts";
-import { User } from "../workloads/recorded/replay/user.ts";
-import { isMeantToFail, placeholdersIn } from "../workloads/recorded/script/script.ts";
+import { inputOf } from "../workloads/recorded/replay/inputs.ts";
+import { recordedContent } from "../workloads/recorded/replay/recorded-values.ts";
+import {
+  type Content,
+  isToken,
+  type Slot,
+  type Template,
+  templateOf,
+} from "../workloads/recorded/replay/template.ts";
+import { type Sent, User } from "../workloads/recorded/replay/user.ts";
+import {
+  isMeantToFail,
+  placeholdersIn,
+  RECORDED_ID,
+  sourcesOf,
+  type Step,
+  withPlaceholders,
+} from "../workloads/recorded/script/script.ts";
 import type { Script } from "../workloads/recorded/script/to-script.ts";
 import { onOpenConnections } from "../workloads/recorded/replay/subscriptions.ts";
 import { SocketClient, withSockets } from "../workloads/sockets/socket-client.ts";
+import { SendGuard } from "./send-guard.ts";
 
 /** The first request waits for the copies. */
 const TIMEOUT_MS = 120_000;
@@ -25,13 +38,63 @@ export const variablesIn = ({ steps }: Script): string[] => [
   ...new Set(steps.flatMap(placeholdersIn).flatMap((text) => /^env\.(\w+)/.exec(text)?.[1] ?? [])),
 ];
 
-/** @param port one on which a process of the recorded command listens @returns a line for each request that was refused */
+/** One line for each request, with the reason. */
+export interface SendReport {
+  readonly rejected: string[];
+  readonly skipped: string[];
+}
+
+/** Fixes the values for which the simulator tries several. A `find` stays open if neither the file nor the recording has its value. */
+function fixedTemplateOf(step: Step, origin: string | undefined): Template {
+  // Without the recorded value, `templateOf` would guess 1 for `=?`.
+  const template = templateOf(
+    withPlaceholders(step, (text) => (text.startsWith("find.") ? text.replace(`=${RECORDED_ID}`, "") : text)),
+  );
+  function fixed(slot: Slot): Slot {
+    const { content } = slot;
+    const constant = (value: string): Content => ({ kind: "literal", value, as: content.as, isGuess: true });
+    if (content.kind === "origin" && origin !== undefined) return { ...slot, content: constant(origin) };
+    if (content.kind !== "find") return slot;
+    if (isToken(slot, undefined)) return { ...slot, content: constant("") };
+    const [known = content] =
+      content.fallback === undefined ? recordedContent(slot) : [constant(content.fallback)];
+    return { ...slot, content: known, replaced: content };
+  }
+  return { ...template, slots: template.slots.map(fixed) };
+}
+
+async function sendEachOnce(user: User, signal: AbortSignal): Promise<SendReport> {
+  const caller = { id: "send", machine: HOST, signal: () => user.client.timeout(TIMEOUT_MS) };
+  const guard = new SendGuard();
+  const report: SendReport = { rejected: [], skipped: [] };
+  function send(template: Template): Promise<Sent> {
+    if (template.step.isSignIn) return user.sendToSignIn(template, caller);
+    // The copy of the database may have the rows of an earlier send, so the seed differs from those of the simulator.
+    const seed = `send ${template.step.name}`;
+    return user.send(
+      template,
+      inputOf(template, { seed, stepOf: user.stepOf, linked: guard.valueOf }),
+      caller,
+    );
+  }
+  for (const template of user.service.templates.values()) {
+    const reason = guard.reasonToSkip(template);
+    const sent = reason === undefined ? await send(template) : undefined;
+    signal.throwIfAborted();
+    guard.note(template, sent);
+    if (reason !== undefined) report.skipped.push(`${template.label} (${reason})`);
+    if (sent?.refusal !== undefined) report.rejected.push(`${template.label} (${sent.refusal})`);
+  }
+  return report;
+}
+
+/** @param port one on which a process of the recorded command listens */
 export async function sendRequests(
   script: Script,
   port: number,
   variables: Readonly<Variables>,
   signal: AbortSignal,
-): Promise<string[]> {
+): Promise<SendReport> {
   const sockets = new SocketClient({
     global: globalThis,
     require: createRequire(import.meta.url),
@@ -48,16 +111,15 @@ export async function sendRequests(
     mails: () => [],
     startCount: () => 0,
   };
-  const templates = new Map();
-  const user = new User({ machines: [HOST], port, variable: (name) => variables[name], templates }, client);
+  // The first step of a two-factor login may have an error status.
+  const neededToSignIn = new Set(script.steps.filter(({ isSignIn }) => isSignIn).flatMap(sourcesOf));
   const steps = script.steps
-    .filter((step) => step.isSignOut !== true && !isMeantToFail(step))
+    .filter((step) => step.isSignOut !== true && (!isMeantToFail(step) || neededToSignIn.has(step.name)))
     .map((step) => ({ ...step, recorded: script.recorded.get(step.name) }));
-  const refused = await learnLinks(onOpenConnections(steps), {
-    player: new Player(user),
-    finder: new LinkFinder(originsOf(variables, HOST, port)),
-    templates,
-    caller: { id: "send", machine: HOST, signal: () => client.timeout(TIMEOUT_MS) },
-  }).finally(() => sockets.close());
-  return [...refused].map(([step, { refusal }]) => `${labelOf(step)} (${refusal})`);
+  const [origin] = originsOf(variables, HOST, port).configured;
+  const templates = new Map(
+    onOpenConnections(steps).map((step) => [step.name, fixedTemplateOf(step, origin)]),
+  );
+  const user = new User({ machines: [HOST], port, variable: (name) => variables[name], templates }, client);
+  return sendEachOnce(user, signal).finally(() => sockets.close());
 }

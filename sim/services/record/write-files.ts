@@ -7,9 +7,10 @@ import { rewrite } from "../init/existing/rewrite.ts";
 import { envFileText, keepRecordedValues, keepSecrets, keptSecrets } from "../init/private-files.ts";
 import { readManifest } from "../init/project/manifest.ts";
 import { hostPath, join, resolve } from "../nodejs/host/paths.ts";
-import { noteOf, WorkloadError } from "../workloads/generated-workload.ts";
+import { type LearnedLink, noteOf, WorkloadError } from "../workloads/generated-workload.ts";
 import { requestsFileOf } from "../workloads/recorded/read-script.ts";
 import { uncalledAmong, withNotRecorded } from "../workloads/recorded/script/inventory.ts";
+import { OWN_ID } from "../workloads/recorded/script/offers.ts";
 import { readSources } from "../workloads/recorded/script/project-sources.ts";
 import { parseScript } from "../workloads/recorded/script/script-file.ts";
 import { readValues, valuesText } from "../workloads/recorded/script/values-file.ts";
@@ -18,6 +19,7 @@ import { isRecorded, recordedIn, textAt } from "./existing-file.ts";
 import { machineTextOf } from "./machine-text.ts";
 import { providerFileOf } from "./providers/provider-file.ts";
 import { folderOf, type Recording } from "./recording.ts";
+import { withLinks } from "./write-links.ts";
 
 export interface Written {
   /** Those for git, from the root. */
@@ -157,6 +159,29 @@ export async function writeFiles(
       ),
     ],
   };
+}
+
+/** Writes the links that the simulator has learned into the request file. */
+export function noteLinks(
+  root: string,
+  file: string,
+  { code }: Recording,
+  learned: readonly LearnedLink[],
+): void {
+  const name = requestsNameOf(root, file);
+  const [path, lastPath] = [join(root, name), lastOf(root, file, name)];
+  const own = textAt(path);
+  if (learned.length === 0 || own === undefined) return;
+  // A key in a response may be personal data, and the file is for git.
+  const sources = readSources({ folders: [root], loaded: code.map((each) => resolve(root, each)) });
+  const isPublic = (key: string): boolean =>
+    /^[\w-]+$/.test(key) && (OWN_ID.test(key) || sources.packagesHaveName?.(key) === true);
+  const links = learned.filter((link) => link.path.slice(1).every(isPublic));
+  if (links.length === 0) return;
+  const { text, values } = withLinks({ text: own, values: readValues(path) }, links);
+  keepRecordedValues(path, valuesText(values));
+  rewrite(path, text);
+  if (textAt(lastPath) === own) rewrite(lastPath, text);
 }
 
 /** Lists the routes that have no request in the file of requests. @param writing all that the service has @returns those */

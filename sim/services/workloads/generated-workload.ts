@@ -117,7 +117,18 @@ export interface Outcome {
   readonly hasNoRequest?: boolean;
 }
 
+/** A slot of a recorded step works with the value at `path` in the response to the step `source`. */
+export interface LearnedLink {
+  readonly step: string;
+  readonly slot: string;
+  readonly source: string;
+  readonly path: readonly string[];
+  readonly as: string | undefined;
+}
+
 export interface GeneratedWorkload {
+  /** The links that the run without faults has found, and the request file lacks. */
+  readonly learnedLinks?: () => LearnedLink[];
   /** Of the first variant: all that the service can be asked, also what is not sent. The labels are those of `trials`. */
   readonly outcomes?: readonly Outcome[];
   /** Left out if all variants fare alike. */

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { Event } from "../../../sim/services/record/events.ts";
 import { Processes } from "../../../sim/services/record/processes.ts";
 import { choosePrograms, programOf, withoutCompiler } from "../../../sim/services/record/programs.ts";
+import { projectOf } from "../../support/user-project.ts";
 
 const DB = { protocol: "postgres", host: "localhost", port: 5432, isTls: false, database: "shop" } as const;
 const db: Event = { type: "peer", peer: DB };
@@ -138,35 +139,34 @@ test("a program keeps its own preloads, and none of the recorder, a watcher or T
   });
 });
 
-test("of variables that were only copied, a program keeps those that its sources name or its command has set", () => {
-  const copied = (name: string, value?: string): Event => ({
-    type: "variable",
-    name,
-    isCopied: true,
-    ...(value !== undefined && { value }),
+test("a program keeps the variables that its command has set, or that its code or configuration names", () => {
+  const root = projectOf({
+    "dist/main.js":
+      'const { LEDGER } = process.env; load("APP_"); ["billing"].map((name) => env[name.toUpperCase() + "_URL"]);',
+    "node_modules/pg/index.js":
+      "process.env['PG' + key]; env.https_proxy; env.npm_config__auth; // Unlike AWS_SECRET here",
+    "config.yaml": "mail: MAIL_HOST",
   });
-  const read = (name: string): Event => ({ type: "variable", name, value: "read" });
-  const events = [
-    copied("SHOP_KEY"),
-    copied("AWS_SECRET"),
-    copied("db__host", "db"),
-    copied("npm_config_token", "t"),
+  const named = ["SHOP_KEY", "LEDGER", "APP_MODE", "BILLING_URL", "PGUSER", "MAIL_HOST"];
+  const inShell = [...named, "AWS_SECRET", "OTHER_URL", "https_proxy", "npm_config__auth"];
+  const valuesOf = (names: string[]) => Object.fromEntries(names.map((name) => [name, "shell"]));
+  const events: Event[] = [
+    launch("api.js"),
+    ...inShell.map((name): Event => ({ type: "variable", name })),
+    ...["db__host", "PATH", "INIT_CWD", "npm_config_token"].map((name): Event => ({
+      type: "variable",
+      name,
+      value: "set",
+    })),
+    { type: "code", path: `${root}/dist/main.js` },
+    { type: "code", path: `${root}/node_modules/pg/index.js` },
+    { type: "file", path: `${root}/config.yaml`, use: "read", isLate: false },
+    served(80, "GET", "/"),
   ];
-  const [program] = programsOf(
-    [
-      [
-        launch("api.js"),
-        ...events,
-        read("PGUSER"),
-        read("PATH"),
-        read("npm_config__auth"),
-        read("https_proxy"),
-        served(80, "GET", "/"),
-      ],
-    ],
-    { SHOP_KEY: "k", AWS_SECRET: "s" },
-  );
-  expect(program?.variables).toEqual({ SHOP_KEY: "k", db__host: "db", PGUSER: "read" });
+  expect(programsOf([events], valuesOf(inShell))[0]?.variables).toEqual({
+    ...valuesOf(named),
+    db__host: "set",
+  });
 });
 
 test("next dev becomes next start", () => {

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
@@ -16,24 +16,104 @@ requests:
   - { request: POST /closed, ${SESSION} }
 `;
 
-test("the token of an invitation does not take the place of the session's, and what is refused is named", async () => {
-  const [session, invitation] = ["session-0123456789abcdef", "invitation-0123456789abcdef"];
+/** @param respond returns a status, or the body of a 200 */
+async function send(
+  file: string,
+  respond: (line: string, body: string, request: IncomingMessage) => number | object,
+) {
+  const received: string[] = [];
   const server = createServer(async (request, response) => {
-    const [body, isSignedIn] = [await text(request), request.headers.authorization === `Bearer ${session}`];
-    const answer = {
-      "/login": body.includes("open-sesame") && { token: session },
-      "/invite": isSignedIn && { token: invitation },
-      "/join": body.includes(invitation) && {},
-      "/notes": isSignedIn && {},
-    }[request.url as string];
-    response
-      .writeHead(answer ? 200 : 403, { "content-type": "application/json" })
-      .end(JSON.stringify(answer || {}));
+    const line = `${request.method} ${request.url}`;
+    received.push(line);
+    const result = respond(line, await text(request), request);
+    const [status, body] = typeof result === "number" ? [result, {}] : [200, result];
+    response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
   });
   await once(server.listen(0, "localhost"), "listening");
   onTestFinished(() => void server.close());
-  const script = { steps: parseScript(REQUESTS), variables: new Map(), recorded: new Map(), notes: [] };
+  const script = { steps: parseScript(file), variables: new Map(), recorded: new Map(), notes: [] };
   const { port } = server.address() as AddressInfo;
-  const refused = await sendRequests(script, port, { PASSWORD: "open-sesame" }, new AbortController().signal);
-  expect(refused).toEqual(["POST /closed (HTTP 403 {})"]);
+  const report = await sendRequests(script, port, { PASSWORD: "open-sesame" }, new AbortController().signal);
+  return { ...report, received };
+}
+
+test("the token of an invitation does not replace the session's, and a rejected request is named", async () => {
+  const [session, invitation] = ["session-0123456789abcdef", "invitation-0123456789abcdef"];
+  const report = await send(REQUESTS, (line, body, { headers }) => {
+    const isSignedIn = headers.authorization === `Bearer ${session}`;
+    const responses = {
+      "POST /login": body.includes("open-sesame") && { token: session },
+      "POST /invite": isSignedIn && { token: invitation },
+      "POST /join": body.includes(invitation) && {},
+      "POST /notes": isSignedIn && {},
+    };
+    return responses[line as keyof typeof responses] || 403;
+  });
+  expect(report).toMatchObject({ rejected: ["POST /closed (HTTP 403 {})"], skipped: [] });
+});
+
+test.each([401, 402, 429, 500, 503])(
+  "a payment that gets %i is sent once, and its dependents are skipped",
+  async (status) => {
+    const file = `requests:
+  - request: GET /payments
+  - { name: pay, request: POST /payments, headers: { origin: "{{origin}}" }, json: { code: a, note: "{{text}}" } }
+  - { name: refund, request: "POST /payments/{{pay.body.id}}/refunds" }
+  - request: DELETE /refunds/{{refund.body.id}}
+  - request: POST /notes`;
+    expect(await send(file, (line) => (line === "POST /payments" ? status : [{ id: 7 }]))).toEqual({
+      received: ["GET /payments", "POST /payments", "POST /notes"],
+      rejected: [`POST /payments (HTTP ${status} {})`],
+      skipped: [
+        "POST /payments/{id}/refunds (depends on pay, which did not succeed)",
+        "DELETE /refunds/{id} (depends on refund, which did not succeed)",
+      ],
+    });
+  },
+);
+
+test.each([
+  ["POST /signup", ["POST /signup", "POST /login", "POST /notes"]],
+  ["POST /login", ["POST /signup", "POST /login"]],
+])("an account's requests need its last sign-in: %s is rejected", async (rejected, expected) => {
+  const file = `signIn:
+  - { request: POST /signup, json: { password: "{{user.password}}" } }
+  - { request: POST /login, json: { password: "{{user.password}}" } }
+requests:
+  - request: POST /notes`;
+  expect((await send(file, (line) => (line === rejected ? 403 : {}))).received).toEqual(expected);
+});
+
+test.each([
+  ["DELETE /projects/{{list.body.1.id}}", ["DELETE /projects/2"]],
+  ["DELETE /projects/{{list.body.0.id}}", []],
+  ["DELETE /projects/{{list.body.2.id}}", []],
+  ["DELETE /projects/{{create.body.0.id}}", []],
+  ["DELETE /projects/{{create.body.id}}", []],
+  ["DELETE /projects/{{find.projects}}", []],
+  ["DELETE /projects/{{find.projects.1=1}}", []],
+  ["POST /projects/{{list.body.0.id}}/archive", []],
+  ["GET /projects/{{list.body.0.id}}", ["GET /projects/1"]],
+  ["POST /accounts/{{find.accounts.1=4}}/deposits", ["POST /accounts/4/deposits"]],
+  ["POST /accounts/{{find.accounts}}/deposits", []],
+])("with a colleague's project first in the list, %s sends %j", async (request, expected) => {
+  const file = `requests:
+  - { name: create, request: POST /projects, json: { title: "{{text}}" } }
+  - { name: list, request: GET /projects }
+  - request: ${request}`;
+  const projects = [{ id: 1, title: "Precious" }];
+  const { received, skipped } = await send(file, (line, body) => {
+    if (line === "POST /projects") projects.push({ ...JSON.parse(body), id: 2 });
+    return projects;
+  });
+  expect(received.slice(2)).toEqual(expected);
+  expect(skipped).toHaveLength(1 - expected.length);
+});
+
+test("a private id whose recorded value is missing is not guessed", async () => {
+  const file = 'requests: [{ request: POST /orders, json: { productId: "{{find.productId.1=?|number}}" } }]';
+  expect(await send(file, () => ({}))).toMatchObject({
+    received: [],
+    skipped: [expect.stringContaining("has no link")],
+  });
 });

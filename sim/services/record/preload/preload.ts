@@ -19,11 +19,13 @@ import { watchSockets } from "./watch-sockets.ts";
 export function start(settings: SessionSettings): void {
   const log = createEventLog(settings);
   const hooks = createHooks(log);
+  const noteTlsUrls = watchVariables(log, settings.shell);
   let tests: ReturnType<typeof watchTests> | undefined;
   const lookForTests = whenTesting(settings, () => void (tests = watchTests(log, hooks, settings)));
 
   function notePeer(peer: Peer): void {
     if (isStore(peer)) log.open();
+    noteTlsUrls();
     log.note({ type: "peer", peer });
     // A client that connects only when it is needed.
     if (isStore(peer) && tests === undefined && log.hasBegun()) log.waitForCopies();
@@ -31,7 +33,7 @@ export function start(settings: SessionSettings): void {
 
   watchConnections(notePeer, (...traffic) => tests?.states.seeTraffic(...traffic));
   watchCalls((call) => log.note({ type: "call", call }));
-  watchRequests(log, hooks, () => (lookForTests(), tests?.begin));
+  watchRequests(log, hooks, () => (noteTlsUrls(), lookForTests(), tests?.begin));
   watchSockets(log, hooks, () => (lookForTests(), tests === undefined));
   watchCommands(log, hooks);
   watchAddons(
@@ -51,5 +53,4 @@ export function start(settings: SessionSettings): void {
   );
   hooks.before(cluster, "fork", log.open);
   syncBuiltinESMExports();
-  watchVariables(log, hooks, settings.shell);
 }

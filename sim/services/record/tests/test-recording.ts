@@ -33,8 +33,9 @@ function importedProgram(
   all: readonly SeenProcess[],
   project: Project,
 ): RecordedProgram {
-  const copied = new Map(Object.entries(variables).map(([name, value]) => [name, value ?? undefined]));
-  const seen = programOf([{ ...process, variables: new Map(), copied }], project);
+  const env = new Map(Object.entries(variables).map(([name, value]) => [name, value ?? undefined]));
+  // Much of the loaded code belongs to the test runner, whose variables the service does not need.
+  const seen = programOf([{ ...process, variables: env, code: new Set(), files: [] }], project);
   const { PORT, ...others } = seen.variables;
   const peers = all.flatMap((each) =>
     each.peers.filter((peer) => peer.protocol === "smtp" || (each === process && isStore(peer))),

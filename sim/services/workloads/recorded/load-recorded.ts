@@ -34,6 +34,7 @@ import { readScript, readSource, type Source } from "./read-script.ts";
 import { type Baseline, measureBaseline } from "./replay/baseline.ts";
 import { finalCheck } from "./replay/final-check.ts";
 import type { Origins } from "./replay/find-links.ts";
+import { learnedLinksOf } from "./replay/learned-links.ts";
 import { type Log, Player } from "./replay/player.ts";
 import { isDeletion, linksTo } from "./replay/sources.ts";
 import type { Template } from "./replay/template.ts";
@@ -195,6 +196,7 @@ export async function loadRecorded(
     },
     outcomes: outcomesOf(variants[0]),
     outcomesOf,
+    learnedLinks: () => learnedLinksOf(chosen, first.service.templates),
     privateFiles:
       recording === undefined || script.privateValues !== undefined ? [] : [valuesFileOf(recording)],
     invariants: RECORDED_CHECKS.filter((name) => !skip.includes(name)).map(invariantOf),
@@ -261,7 +263,8 @@ export async function loadRecorded(
   };
 }
 
-function matching(steps: readonly Step[], pattern: string): Step[] {
+/** The steps that a pattern of `exclude` selects. @throws WorkloadError if there are none */
+export function matching(steps: readonly Step[], pattern: string): Step[] {
   const namesOf = (step: Step): string[] => [labelOf(step), step.name];
   const test = wildcardOf(pattern.replaceAll(/\/:\w+|\/\{\w+\}/g, "/{id}"));
   const found = steps.filter((step) => namesOf(step).some((name) => test.test(name)));

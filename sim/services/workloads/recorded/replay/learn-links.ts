@@ -1,4 +1,4 @@
-/** Replays a script once, in its order, and repairs the links that do not work against a new database. */
+/** Replays a script once, in its order, and repairs the links that do not work against a new database. It works by trial and error, so it is only for the simulator. */
 import { isDeepStrictEqual } from "node:util";
 import { waitUntilListening } from "../../listening.ts";
 import { CSRF } from "../../login-visit.ts";
@@ -29,8 +29,7 @@ const PAUSES_MAX = 4;
 export interface Learning {
   readonly player: Player;
   readonly finder: LinkFinder;
-  /** Left out for a real service, on which nothing is to be tried out. */
-  readonly numbers?: NumberLinker;
+  readonly numbers: NumberLinker;
   /** The service's own: it is filled here. */
   readonly templates: Map<string, Template>;
   readonly caller: Caller;
@@ -106,7 +105,7 @@ export async function learnLinks(
       yield { template, recorded };
     // No response may have what the recording has named, such as a row of the seed data.
     for (const template of withUnlinkedValues(best, recorded)) yield { template, recorded };
-    const linked = wasRejected || numbers === undefined ? best : await numbers.withLinks(best);
+    const linked = wasRejected ? best : await numbers.withLinks(best);
     if (linked !== best) yield { template: linked, recorded, isAnew: true };
   }
 

@@ -1,0 +1,30 @@
+/** The links that a replay has found and the request file lacks. */
+import type { LearnedLink } from "../../generated-workload.ts";
+import { linkText, type Step } from "../script/script.ts";
+import { linksOf, type Template, templateOf } from "./template.ts";
+
+/** @param steps as the file has them @param templates as the replay has left them, by step name */
+export function learnedLinksOf(
+  steps: readonly Step[],
+  templates: ReadonlyMap<string, Template>,
+): LearnedLink[] {
+  const working = (name: string): Template | undefined =>
+    templates.get(name)?.isRefused === true ? undefined : templates.get(name);
+  return steps.flatMap((step, at) => {
+    const learned = working(step.name);
+    const { slots } = templateOf(step);
+    return (learned === undefined ? [] : linksOf(learned)).flatMap(({ key, content }) => {
+      const written = slots.find((slot) => slot.key === key)?.content;
+      if (written === undefined || !steps.slice(0, at).some(({ name }) => name === content.step)) return [];
+      // If a creation fails in the simulator, the replay takes any other row. That is a substitute, and no correction.
+      const isCorrection =
+        written.kind !== "link" ||
+        (linkText(written) !== linkText(content) &&
+          working(written.step) !== undefined &&
+          working(content.step)?.isRead === false);
+      return isCorrection
+        ? { step: step.name, slot: key, source: content.step, path: content.path, as: content.as }
+        : [];
+    });
+  });
+}

@@ -1,0 +1,41 @@
+import { expect, test } from "vitest";
+import { withLinks } from "../../../sim/services/record/write-links.ts";
+import { learnedLinksOf } from "../../../sim/services/workloads/recorded/replay/learned-links.ts";
+import { templateOf } from "../../../sim/services/workloads/recorded/replay/template.ts";
+import { parseScript } from "../../../sim/services/workloads/recorded/script/script-file.ts";
+
+const fileWith = (id: string, parent = "3"): string => `requests:
+  - { name: list, request: GET /notes }
+  - { name: create, request: POST /notes }
+  # Ours
+  - name: move
+    request: PUT /notes/${id}
+    json: { parent: ${parent}, zip: 01234, title: "{{text}}" }
+`;
+
+/** @param learned the file that matches what the replay has sent */
+function linksBetween(written: string, learned: string, rejected?: string) {
+  const templates = parseScript(learned).map(
+    (step) => [step.name, { ...templateOf(step), isRefused: step.name === rejected }] as const,
+  );
+  return learnedLinksOf(parseScript(written), new Map(templates));
+}
+
+test("learned links replace a find and a constant, and comments and recorded values stay in place", () => {
+  const text = fileWith("{{find.notes.1=?}}");
+  const learned = fileWith("{{create.body.id}}", '"{{create.body.id|number}}"');
+  expect(withLinks({ text, values: new Map([["move", [77, "Rent"]]]) }, linksBetween(text, learned))).toEqual(
+    {
+      text: learned,
+      values: new Map([["move", [77, 3, "Rent"]]]),
+    },
+  );
+});
+
+test("a row that only substitutes for a rejected creation is not written", () => {
+  expect(linksBetween(fileWith("{{create.body.id}}"), fileWith("{{list.body.0.id}}"), "create")).toEqual([]);
+});
+
+test("the links of a rejected step are not written", () => {
+  expect(linksBetween(fileWith("{{find.notes}}"), fileWith("{{create.body.id}}"), "move")).toEqual([]);
+});
