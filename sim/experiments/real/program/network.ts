@@ -3,6 +3,7 @@
  * machine's own, whatever other machines listen on. This replaces what of `net`, `dns` and `os` leads out of the process, so
  * clients and frameworks notice nothing.
  */
+import { subscribe } from "node:diagnostics_channel";
 import dns from "node:dns";
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
@@ -73,11 +74,24 @@ function replaceConnect(
   ask: (question: Record<string, unknown>) => Promise<Answer>,
 ): void {
   const { connect } = net.Socket.prototype as unknown as { connect: (...args: unknown[]) => Socket };
+  // Child processes and worker threads listen on ports that are not known here.
+  let hasChildren = false;
+  for (const channel of ["child_process", "worker_threads"]) subscribe(channel, () => (hasChildren = true));
   function connectInside(this: Socket, ...args: unknown[]): Socket {
     const [options, called] = connectionOptions(args);
     const port = Number(options.port);
     const host = options.host ?? "localhost";
     if (isPath(options)) return connect.call(this, options, called);
+    if (isLoopback(host) && !ports.has(port) && !hasChildren) {
+      // The port may be that of the developer's own database.
+      const error = Object.assign(systemError("ECONNREFUSED", "connect", `${host}:${port}`), {
+        address: host,
+        port,
+      });
+      (this as { connecting: boolean }).connecting = true;
+      setImmediate(() => this.destroy(error));
+      return this;
+    }
     if (isLoopback(host)) {
       return connect.call(this, { ...options, host: LOOPBACK, port: ports.get(port) ?? port }, called);
     }
