@@ -76,12 +76,10 @@ export class SendGuard {
     const failed = this.creations.find(({ step }) => !this.accepted.has(step.name));
     if (failed !== undefined) return `may depend on ${failed.step.name}, which did not succeed`;
     // In the recording, the id may have been that of a row which an earlier step had created.
-    const nouns = template.step.path
-      .split("/")
-      .flatMap((segment) => nounsOf({ ...template.step, path: `/${segment}` }));
-    const followsCreation = this.creations.some(({ step }) =>
-      nounsOf(step).some((noun) => nouns.includes(noun)),
+    const nouns = new Set(
+      template.step.path.split("/").flatMap((segment) => nounsOf({ ...template.step, path: `/${segment}` })),
     );
+    const followsCreation = this.creations.some(({ step }) => nounsOf(step).some((noun) => nouns.has(noun)));
     if (!isDeletion(template) && !(followsCreation && isTarget(slot, template))) return undefined;
     const id = slot.content.kind === "link" ? `{{${linkText(slot.content)}}}` : "the recorded id";
     return `${id} may be a row that these requests did not create`;
@@ -103,12 +101,11 @@ export class SendGuard {
       const parent = linksOf(source).findLast((each) => each.place.part === "path");
       return parent === undefined || this.mayBeForeign(parent);
     }
-    const echoesForeignId = source.slots.some(
-      (each) =>
-        String(this.accepted.get(content.step)?.input[each.key]) === String(values.at(-1)) &&
-        isTarget(each, source) &&
-        this.mayBeForeign(each),
-    );
+    const echoesForeignId = source.slots.some((each) => {
+      const id = this.accepted.get(content.step)?.input[each.key];
+      const isSame = isId(id) && String(id) === String(this.valueOf(content));
+      return isSame && isTarget(each, source) && this.mayBeForeign(each);
+    });
     // A write may respond with the whole collection.
     const isInCollection =
       listAt >= 0 &&
