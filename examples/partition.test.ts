@@ -1,5 +1,6 @@
 /** Tests of a cache under injected faults, as they stand in a project that uses Vitest and fast-check. */
 import { planArbitrary } from "cache-sim/fast-check";
+import type { NamedInvariant } from "cache-sim/sim";
 import { runPlan, simTest } from "cache-sim/vitest";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -28,3 +29,13 @@ test("nobody is refused for longer than two seconds after a partition", async ()
   });
   await fc.assert(property, { numRuns: 5, seed: 1 });
 });
+
+const quick: NamedInvariant = {
+  name: "quick",
+  check: ({ history }) =>
+    history
+      .filter(({ callUs, returnUs }) => returnUs - callUs > 5_000_000)
+      .map((slow) => ({ summary: `${slow.id} took over 5 s`, operations: [slow] })),
+};
+
+simTest("no operation is slow without faults", "calm", { seeds: 1, invariants: [quick] });

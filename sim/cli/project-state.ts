@@ -4,7 +4,8 @@ import { forgetFileSecrets } from "../services/machine-file/given-secrets.ts";
 import { forgetInputs } from "../services/nodejs/files/inputs.ts";
 
 export const hasServices = (): boolean => knownSecrets.isUsed;
-export const hasSecrets = (): boolean => givenSecrets.values.size + knownSecrets.values.size > 0;
+export const hasSecrets = (): boolean =>
+  givenSecrets.values.size + knownSecrets.values.size + givenSecrets.pseudonymizers.size > 0;
 
 /** Their modules stay loaded, and would not be read again. So the thread is then fit only for other projects. */
 export async function forgetProjects(): Promise<void> {

@@ -4,6 +4,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { readCopies } from "../../sim/services/backends/copies.ts";
+import { createPseudonymizer } from "../../sim/services/backends/privacy/pseudonyms.ts";
 import type { Data } from "../../sim/engine/contract/history.ts";
 import { copyStore, measureStore } from "../../sim/services/record/stores/copy-store.ts";
 import type { Peer, StoreProtocol } from "../../sim/services/record/stores/peer.ts";
@@ -60,6 +62,16 @@ async function simulated(
     export const system = sim.defineSystem({ startsAt: ${Date.now()}, machines: { db: sim.${machine.call}(${settings}) }, operations: { f: { run } } });`,
   );
   return outputOf(file, { f: "f", input: jobs as unknown as Data, seconds: 30 });
+}
+
+/** The text as a report would show it, with `#` for each pseudonym. */
+async function reported(peer: Peer, text: string): Promise<string> {
+  const file = join(folder, `${++fileCount}${copyExtension(peer)}`);
+  await copyStore(peer, file, ALL);
+  return createPseudonymizer(
+    readCopies("./any.sim.ts", peer.protocol as StoreProtocol, file),
+    [],
+  )(text).replaceAll(/\[private-\w+\]/g, "#");
 }
 
 function serverOf(kind: StoreProtocol, fill: (store: RealStore) => Promise<void>): RealStore {
@@ -173,6 +185,10 @@ describe("PostgreSQL", () => {
     ]);
   });
 
+  test("copied text gets a pseudonym", async () => {
+    expect(await reported(peerOf(old), "users: of jobs")).toBe("users: #");
+  });
+
   test("partitions are measured as their table", async () => {
     const { tables, bytes } = await measureStore(peerOf());
     expect(tables.map(({ name }) => name).sort()).toEqual([
@@ -220,6 +236,7 @@ describe("MariaDB", () => {
       "create database jobs",
       "create table jobs.users (n int)",
       "insert into jobs.users values (3)",
+      "create table jobs.people as select 'Zoë O''Hara' as name",
     ];
     await prepare("mysql2", { host, port, ...login }, [
       ...other,
@@ -257,6 +274,10 @@ describe("MariaDB", () => {
       { path, database: "shop" },
       "sent",
     ]);
+  });
+
+  test("copied text gets a pseudonym", async () => {
+    expect(await reported(peerOf({ database: "jobs" }), "name: Zoë O'Hara")).toBe("name: #");
   });
 
   test("the machine answers as the server", async () => {
@@ -374,6 +395,10 @@ describe("MongoDB", () => {
     ]);
   });
 
+  test("copied text gets a pseudonym", async () => {
+    expect(await reported(peerOf(), "email: a@example.com")).toBe("email: #");
+  });
+
   test("the machine answers as the server, to each login", async () => {
     const statements = [
       { find: "emails" },
@@ -449,6 +474,10 @@ describe("Redis", () => {
       peerOf(),
       "sent",
     ]);
+  });
+
+  test("copied text gets a pseudonym", async () => {
+    expect(await reported(peerOf(), "GET: of-three")).toBe("GET: #");
   });
 
   test("the machine answers as the server, and keys still expire", async () => {

@@ -93,7 +93,7 @@ test("the page on test runners quotes the examples, which are run", () => {
   const quotes = stepsOf("docs/simulator/test-runners.md").flatMap((step) =>
     step.kind === "program" && step.text.includes('"cache-sim/vitest"') ? [step.text] : [],
   );
-  expect(quotes).toHaveLength(2);
+  expect(quotes).toHaveLength(3);
   for (const quote of quotes) expect(example).toContain(quote.replaceAll(/^import .*\n/gm, "").trim());
 });
 

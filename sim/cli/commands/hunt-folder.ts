@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { useReportFolder } from "../../engine/files/report-folders.ts";
 import type { CampaignDocument } from "../../campaign/search/document/document.ts";
 import { differenceOf, identify } from "../../campaign/search/document/identity.ts";
 import type { Job, Shard } from "../../engine/registry/job.ts";
@@ -65,6 +66,7 @@ export function usualPolicies(earlier: CampaignDocument | null): readonly string
 export function openHunt(options: HuntFolderOptions): HuntFolder {
   const { folder, shard, jobs, isStrict, earlier } = options;
   requireWritableFolder(folder);
+  useReportFolder(folder);
   const name = nameOf(shard);
   const file = reportFile(folder, shard);
   const page = join(folder, shard === null ? "index.html" : `${name}.html`);

@@ -1,3 +1,4 @@
+import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { casesOf, type OrderCase, TooManyRows } from "../../experiments/orders/cases.ts";
 import { createRow, type Found, type Row } from "../../experiments/orders/row.ts";
 import { MACHINES, OPERATIONS_MAX } from "../../experiments/orders/scope.ts";
@@ -129,7 +130,7 @@ function foundLines({ violation, plan, reason }: Found, folder: string): string[
   const name = planFileName({ ...plan, scenario: `orders-${violation.invariant}` });
   const title = `${violation.invariant}${reason === null ? " is BROKEN" : ` (expected: ${reason})`}`;
   try {
-    const file = reportStore(folder).keep(name, plan);
+    const file = reportStore(useReportFolder(folder)).keep(name, plan);
     return ["", title, visible(violation.summary), `  ${commandLine(["npx", "cache-sim", "replay", file])}`];
   } catch (error) {
     return ["", title, violation.summary, writeProblem(folder, error)];

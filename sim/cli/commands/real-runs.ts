@@ -1,5 +1,6 @@
 /** Runs plans with real processes, prints what happened, and writes pages of the runs. */
 import { join } from "node:path";
+import { useReportFolder } from "../../engine/files/report-folders.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { SubjectFileError } from "../../engine/contract/subject-file.ts";
 import { shippedFile } from "../../engine/files/shipped-files.ts";
@@ -103,7 +104,9 @@ export async function runReal(
       printLines(stdout, renderRealSummary(results, whyExpected, page));
       const outcomes = results.flatMap((result) => ("outcome" in result ? [result.outcome] : []));
       runs.push({ real, outcomes, shown: example?.replayed ?? null });
-      const file = html ?? (example?.isFailed === true ? join(flags.reports, realPageName(real)) : undefined);
+      const file =
+        html ??
+        (example?.isFailed === true ? join(useReportFolder(flags.reports), realPageName(real)) : undefined);
       if (example === null || file === undefined) continue;
       const content = htmlPage(example.replayed, {
         command,

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
@@ -95,7 +96,7 @@ function planned(
     plan,
     registry,
     command: replayCommand(file, { policy, system }, seed, realWords(programs)),
-    html: html ? join(reports, realPageName({ plan })) : undefined,
+    html: html ? join(useReportFolder(reports), realPageName({ plan })) : undefined,
   };
 }
 

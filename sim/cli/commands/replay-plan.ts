@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { renderTwice } from "../../campaign/report/run/divergence.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import type { Chooser } from "../../engine/kernel/choices.ts";
@@ -175,7 +176,7 @@ export async function replayPlan(
   }
 
   const command = replayLine(source, flags);
-  const html = flags.html ?? (flags.open ? join("reports", pageFileName(plan)) : undefined);
+  const html = flags.html ?? (flags.open ? join(useReportFolder("reports"), pageFileName(plan)) : undefined);
   const problems = await writeOutputs(replayed, {
     flags: { ...flags, ...(html !== undefined && { html }) },
     exportFile: other,

@@ -1,4 +1,5 @@
-import { basename, join } from "node:path";
+import { basename, join, resolve } from "node:path";
+import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { findingCommand } from "../../campaign/report/campaign/cases.ts";
 import { renderCampaign } from "../../campaign/report/campaign/terminal.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
@@ -46,6 +47,9 @@ export async function runScenarios(
   });
   const hasServices = registry.systems.some(({ machines }) => machines !== undefined);
   requireFolder("--reports", flags.reports);
+  // A corpus is meant to be committed.
+  if (flags.corpus === undefined || resolve(flags.corpus) !== resolve(flags.reports))
+    useReportFolder(flags.reports);
   if (flags.corpus !== undefined) requireFolder("--corpus", flags.corpus);
   const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
   const slice = flags.shard === undefined ? flags.seeds : seedsOfShard(flags.seeds, flags.shard);

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { useReportFolder } from "../../engine/files/report-folders.ts";
 import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { commandLine, replayLine } from "../../campaign/report/text/command-line.ts";
@@ -164,7 +165,7 @@ function targetFile({ save, out, force, story, expect }: ShrinkFlags, plan: Plan
     if (story !== undefined || expect !== undefined || force) {
       throw new UsageError("--story, --expect and --force are for a regression: add --save NAME");
     }
-    return out ?? join("reports", shrunkFileName(plan));
+    return out ?? join(useReportFolder("reports"), shrunkFileName(plan));
   }
   if (out !== undefined) throw new UsageError("--save says where the plan goes: leave out --out");
   return newRegressionFile(save, force);

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
+import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { isSameSubject } from "../../engine/contract/subject-text.ts";
 import { keptPlanCommand } from "../../campaign/report/campaign/kept-plans.ts";
 import { plainStory } from "../../campaign/report/run/shrink-report.ts";
@@ -178,7 +179,8 @@ async function written(
   const { invariant, summary } = verification.violation;
   const { source, steps, explanation, isCertain, rule } = story;
   const isSaved = planText(plan) === planText(saved);
-  const shownBy = (isSaved ? null : await write(join(reports, "verify", `${id}.plan.json`))) ?? file;
+  const shownBy =
+    (isSaved ? null : await write(join(useReportFolder(reports), "verify", `${id}.plan.json`))) ?? file;
   const { regression: was } = saved;
   // Only trials know their cause. Otherwise the shape changes with the position of a fault.
   const isSameCause = saved.trials === undefined || was?.shape.join() === verification.shape.join();

@@ -16,6 +16,7 @@ import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 import { outputPieces, outputText } from "./output.ts";
+import { ignoreIfReport } from "./report-folders.ts";
 
 /** A text, or the pieces of a long one. */
 export type Content = string | { readonly pieces: Iterable<string>; readonly isGzipped?: boolean };
@@ -28,6 +29,7 @@ export type Content = string | { readonly pieces: Iterable<string>; readonly isG
 export async function writeFileWhole(path: string, content: Content): Promise<void> {
   const draft = draftOf(path);
   try {
+    ignoreIfReport(path);
     await write(draft?.path ?? path, content);
     draft?.publish();
   } catch (error) {
@@ -47,6 +49,7 @@ function write(path: string, content: Content): Promise<void> {
 export function writeFileWholeSync(path: string, text: string): void {
   const draft = draftOf(path);
   try {
+    ignoreIfReport(path);
     writeFileSync(draft?.path ?? path, outputText(text));
     draft?.publish();
   } catch (error) {

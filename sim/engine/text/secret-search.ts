@@ -49,7 +49,7 @@ const kept = (escape: string): string => (escape === " " ? "" : unescaped(escape
 const plain = (text: string): string => text.replaceAll(ESCAPE, kept);
 
 /** Where each character of `plain(text)` begins and ends in the text. */
-function placesOf(text: string): { readonly starts: number[]; readonly ends: number[] } {
+function placesOf(text: string, decode = kept): { readonly starts: number[]; readonly ends: number[] } {
   const [starts, ends]: [number[], number[]] = [[], []];
   let at = 0;
   const copyUntil = (end: number): void => {
@@ -58,13 +58,36 @@ function placesOf(text: string): { readonly starts: number[]; readonly ends: num
   for (const { 0: escape, index } of text.matchAll(ESCAPE)) {
     copyUntil(index);
     at += escape.length;
-    for (let left = kept(escape).length; left > 0; left--) {
+    for (let left = decode(escape).length; left > 0; left--) {
       starts.push(index);
       ends.push(at);
     }
   }
   copyUntil(text.length);
   return { starts, ends };
+}
+
+/** Colours and lone backslashes vanish, and white space still separates words. */
+const spaced = (escape: string): string =>
+  escape === " "
+    ? escape
+    : escape.startsWith("\x1b") || escape.endsWith("\\")
+      ? ""
+      : unescaped(escape) || " ";
+
+/** The text with its escapes undone. `rangeOf` maps a range of it back to the original. */
+export function readableText(text: string): {
+  readonly text: string;
+  rangeOf(start: number, end: number): [number, number];
+} {
+  let places: ReturnType<typeof placesOf> | undefined;
+  return {
+    text: text.replaceAll(ESCAPE, spaced),
+    rangeOf(start, end) {
+      places ??= placesOf(text, spaced);
+      return [places.starts[start] ?? 0, places.ends[end - 1] ?? 0];
+    },
+  };
 }
 
 /** Not from Node's pool of buffers, which simulated programs share. */

@@ -14,6 +14,8 @@ export class Secrets {
   /** Its values are hidden too. */
   base: Secrets | undefined;
   readonly values = new Set<string>();
+  /** By machine file: replaces the rows of its copied databases. */
+  readonly pseudonymizers = new Map<string, (text: string) => string>();
   private readonly names = new Set<string>();
   private search = new SecretSearch();
   /** Most runs never search for their secrets, so the search learns of them late. */
@@ -71,7 +73,13 @@ export class Secrets {
   /** Hides only the values noted before. Names in the text do not count, so its syntax stays intact. */
   hideKnown(text: string): string {
     const shown = hidden(text, this.find(text));
-    return shown === text ? text : this.hideKnown(shown);
+    return shown === text ? this.withPseudonyms(text) : this.hideKnown(shown);
+  }
+
+  private withPseudonyms(text: string): string {
+    let shown = text;
+    for (const pseudonymize of this.pseudonymizers.values()) shown = pseudonymize(shown);
+    return this.base?.withPseudonyms(shown) ?? shown;
   }
 
   find(text: string): Occurrence[] {
@@ -90,6 +98,7 @@ export class Secrets {
   forgetAll(): void {
     this.forget();
     this.names.clear();
+    this.pseudonymizers.clear();
   }
 
   private isKept(value: string): boolean {
@@ -142,7 +151,7 @@ function partsOf(value: string): string[] {
 }
 
 // oxlint-disable-next-line no-control-regex
-const LAYOUT = /\n|\x1b\[[\d;]*m/g;
+export const LAYOUT = /\n|\x1b\[[\d;]*m/g;
 
 /** Line ends and colours stay, and so do the quotes and escapes around a span, and the ellipsis of one that was shortened. */
 function hidden(text: string, spans: readonly Span[]): string {

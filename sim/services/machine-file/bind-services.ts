@@ -7,7 +7,7 @@ import { WorkloadError } from "../workloads/generated-workload.ts";
 import { assemble } from "./assemble.ts";
 import type { BindListeners } from "./bind-generated.ts";
 import type { Deployment } from "./deployment.ts";
-import { noteFileSecrets, noteSystemSecrets } from "./given-secrets.ts";
+import { noteCopiedRows, noteFileSecrets, noteSystemSecrets } from "./given-secrets.ts";
 import { forwardsOf, loadBackends, loadPrograms } from "./load-machines.ts";
 import { readDefinition } from "./service-definition.ts";
 import { machinesOf } from "./service-machines.ts";
@@ -55,6 +55,7 @@ export async function bindServices(
   const services = servicesOf(file, module);
   const machines = machinesOf(file, services);
   noteSystemSecrets(file, services, machines);
+  await noteCopiedRows(file, services, machines);
   const opened =
     "$recorded" in services.operations
       ? await (

@@ -7,6 +7,8 @@ import { namedSecrets } from "../../engine/plan/secret-references.ts";
 import { isRandom, isSecret, isSetting } from "../../engine/text/secret-names.ts";
 import { findSecrets } from "../../engine/text/secret-patterns.ts";
 import { givenSecrets, mapLeaves } from "../../engine/text/secrets.ts";
+import { BackendError } from "../backends/backend-error.ts";
+import { type Copy, type Data, readCopies } from "../backends/copies.ts";
 import { noteRead, readFiles } from "../nodejs/files/inputs.ts";
 import type { ServiceMachine } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
@@ -95,6 +97,29 @@ export function noteSystemSecrets(
     unique.set(free, value);
   }
   namedSecrets.set(file, unique);
+}
+
+/** From now on, output has pseudonyms in place of the rows of the system's copied databases. */
+export async function noteCopiedRows(
+  file: string,
+  system: ServiceSystem,
+  machines: readonly ServiceMachine[],
+): Promise<void> {
+  if (givenSecrets.areShown) return;
+  const copies = Object.values(system.machines).flatMap((machine) => copiesOf(file, machine));
+  if (copies.length > 0) (await import("./private-rows.ts")).notePrivateRows(file, system, machines, copies);
+}
+
+function copiesOf(file: string, machine: object): Copy[] {
+  try {
+    return (["postgres", "mysql", "mongodb", "redis"] as const).flatMap((kind) =>
+      readCopies(file, kind, (Reflect.get(machine, kind) as { data?: Data } | undefined)?.data),
+    );
+  } catch (error) {
+    // The backend reports an unreadable copy, and loads no rows.
+    if (error instanceof BackendError) return [];
+    throw error;
+  }
 }
 
 const isNoted = ([, value]: Named): boolean => givenSecrets.add(value) === value && !givenSecrets.areShown;

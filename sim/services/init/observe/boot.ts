@@ -13,7 +13,7 @@ import { SystemFileError } from "../../../engine/registry/custom/own-system.ts";
 import { runWithoutFaults } from "../../machine-file/without-faults.ts";
 import { hostsForwardedTo } from "../../nodejs/net/addressing.ts";
 import { startMsOf } from "../../machine-file/bind-services.ts";
-import { noteSystemSecrets } from "../../machine-file/given-secrets.ts";
+import { noteCopiedRows, noteSystemSecrets } from "../../machine-file/given-secrets.ts";
 import { withOtherAddresses } from "../../machine-file/rate-limits.ts";
 import { lastWordsOf } from "../../machine-file/last-words.ts";
 import { isCache, machinesOf } from "../../machine-file/service-machines.ts";
@@ -219,6 +219,7 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
   const services = { machines: all, operations: {} };
   const machines = machinesOf(file, services);
   noteSystemSecrets(file, services, machines);
+  await noteCopiedRows(file, services, machines);
   const programs = await loadPrograms(file, machines);
   const seen = new Map<App, Seen>();
   for (const app of draft.apps) {
