@@ -38,7 +38,10 @@ const claimSource = (holds: boolean): string =>
   `{ name: "claim", summary: "A claim.", check: () => ${holds} ? [] : [{ summary: "${BROKEN}" }] }`;
 /** No message arrives within a microsecond. */
 const bound = (holds: boolean): string => `write-p99 ${holds ? ">" : "<"} 0.001ms`;
-const judge = (outcome: Outcome): void => void expect(outcome).toSatisfyInvariants({ isKept: false });
+
+function judge(outcome: Outcome): void {
+  expect(outcome).toSatisfyInvariants({ isKept: false });
+}
 
 describe("an invariant object", () => {
   test.each<[string, (own: NamedInvariant) => Promise<Outcome>]>([
