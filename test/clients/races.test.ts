@@ -75,11 +75,12 @@ test.runIf(isFull)(
     for (const finding of [
       "Two POST /login both got 200",
       "Two POST /login both got 401",
-      "POST /login and POST /logout both got 200",
       "Two POST /unpin both got 200",
       "Two POST /join both got 200. One after the other, the second gets 410.",
     ])
       expect(stdout).toContain(finding);
+    // A login beside a logout loses a session too, so its pair has the cause of the two logins.
+    expect(stdout).toMatch(/2 of 10 seeds, first \d+\n {2}Two POST \/login both got 200/);
     const fixed = await search("fixed");
     expect([fixed.code, /Warning|Never succeeded/.test(fixed.stdout)]).toEqual([0, false]);
   },

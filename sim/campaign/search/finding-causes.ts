@@ -1,6 +1,7 @@
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { subjectIdentity } from "../../engine/contract/subject-text.ts";
 import type { Finding } from "./findings.ts";
+import { isCoveredBy, splitCause } from "../../engine/contract/trial-cause.ts";
 import { isTrialCheck } from "../../engine/contract/trials.ts";
 
 /**
@@ -55,6 +56,25 @@ export function principalsAmong(findings: readonly Finding[]): Principal {
     if (kind !== "violation") return name;
     return (IMPLIED[name] ?? []).find((stronger) => broken.has(nameIn(policy, stronger))) ?? name;
   };
+}
+
+export function trialCauseOf({ name, shape }: Pick<Finding, "name" | "shape">): string | undefined {
+  return isTrialCheck(name) && shape?.length === 1 ? shape[0] : undefined;
+}
+
+/**
+ * The finding that has all the damage of this one under the same rule, and the most besides. A missing transaction loses fewer tables
+ * the later the fault comes, but is one cause.
+ */
+export function widestOf(finding: Finding, among: readonly Finding[]): Finding {
+  const cause = trialCauseOf(finding);
+  if (cause === undefined) return finding;
+  const [widest] = among
+    .filter(({ policy, name }) => nameIn(policy, name) === nameIn(finding.policy, finding.name))
+    .map((other) => ({ other, text: trialCauseOf(other) ?? "" }))
+    .filter(({ text }) => isCoveredBy([text], cause) && !isCoveredBy([cause], text))
+    .sort((a, b) => splitCause(b.text).length - splitCause(a.text).length || (a.text < b.text ? -1 : 1));
+  return widest === undefined ? finding : widestOf(widest.other, among);
 }
 
 /** Equal for findings with the same cause. */

@@ -2,10 +2,11 @@ import { createHash } from "node:crypto";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { subjectIdentity } from "../../engine/contract/subject-text.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
-import { causeOf, principalsAmong } from "./finding-causes.ts";
+import { causeOf, principalsAmong, trialCauseOf, widestOf } from "./finding-causes.ts";
 import type { Finding } from "./findings.ts";
 import { marksOf } from "./same-bug.ts";
-import { comparableShape } from "../../engine/shrink/signature.ts";
+import { comparableShape, formerShapeOf } from "../../engine/shrink/signature.ts";
+import { splitCause } from "../../engine/contract/trial-cause.ts";
 import { isTrialScenario } from "../../engine/contract/trials.ts";
 
 /** All findings with the same cause, in whatever scenarios and ways it shows. */
@@ -32,9 +33,11 @@ export function groupFindings(
   among: readonly Finding[] = findings,
 ): FindingGroup[] {
   const principalOf = principalsAmong(among);
-  const groups = groupBy(findings, (finding) => causeOf(finding, principalOf));
+  const groups = groupBy(findings, (finding) => causeOf(widestOf(finding, among), principalOf));
   const all = [...groups].map(([cause, group]) => {
-    const principals = group.filter((finding) => finding.name === principalOf(finding));
+    const principals = group.filter(
+      (finding) => finding.name === principalOf(finding) && widestOf(finding, group) === finding,
+    );
     const toLookAt = smallestProof(principals.length > 0 ? principals : group);
     return {
       id: shortHash(cause),
@@ -94,15 +97,26 @@ export function findingIdentity(finding: Fingerprinted): string {
   return fingerprintIdentity({ ...finding, shape: isOwn ? null : comparableShape(finding.shape) });
 }
 
-/** The identities of a finding: its own, and the one that it has in reports without fingerprints. */
-export function identitiesOf(finding: Finding): string[] {
-  return [findingIdentity(finding), findingIdentity({ ...finding, shape: null })];
+/** The finding of a trial has one identity for each place that it damages. Any other finding has one. */
+export function damageIdentities(finding: Fingerprinted): string[] {
+  const cause = trialCauseOf(finding);
+  if (cause === undefined) return [findingIdentity(finding)];
+  return splitCause(cause).map((part) => findingIdentity({ ...finding, shape: [part] }));
+}
+
+/** The identities of a finding in each kind of report: today's, those that identify trials by route, and those without fingerprints. */
+export function identitiesOf(finding: Finding): string[][] {
+  const shapes = new Set([finding.shape, finding.violation && formerShapeOf(finding.violation), null]);
+  return [...shapes].map((shape) => damageIdentities({ ...finding, shape }));
 }
 
 /** @param known the identities of the findings of an earlier report */
 export function isKnownIn(known: ReadonlySet<string>, finding: Finding): boolean {
   // No baseline makes a campaign pass that has tested nothing.
-  return finding.kind !== "untested" && identitiesOf(finding).some((identity) => known.has(identity));
+  return (
+    finding.kind !== "untested" &&
+    identitiesOf(finding).some((all) => all.every((identity) => known.has(identity)))
+  );
 }
 
 /** The findings of a row, with the seeds of all fingerprints of an invariant added up. */

@@ -61,7 +61,7 @@ export function warningOf(
   const { warning: name, unconfirmed } = TRIAL_SCENARIOS[scenario];
   if (last === null) return { name, warning: NOT_CONFIRMED };
   if (last.isUnconfirmed === true) return { name: unconfirmed, warning: last.warning };
-  if (suspicion !== undefined && !last.isSuspect && last.hasHealed !== true)
+  if (suspicion !== undefined && !last.isSuspect && last.hasHealed !== true && last.isAccepted !== true)
     return { name: unconfirmed, warning: suspicion };
   return { name, warning: last.warning, cause: last.warningCause };
 }
@@ -127,7 +127,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     const { races = [], isUntested } = last;
     // The confirmation skips the trials that came before its suspect.
     const { orderCount: orders, faults = [] } =
-      last.isSuspect && last.orderCount < result.orderCount ? result : last;
+      (last.isSuspect || last.isAccepted === true) && last.orderCount < result.orderCount ? result : last;
     if (confirmed && last.isSuspect) confirmedCauses.add(result.cause ?? "");
     const { name, warning, cause } = warningOf(catalog, result, confirmed === undefined ? null : last);
     // A search describes the first warning of each cause.

@@ -15,12 +15,12 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { compareWith, groupCompared, knownIn } from "../../campaign/search/document/baseline.ts";
 import type { CampaignDocument } from "../../campaign/search/document/document.ts";
 import { OWED_BY_ALL } from "../../campaign/search/finding-causes.ts";
-import { type FindingGroup, findingIdentity } from "../../campaign/search/finding-groups.ts";
+import { damageIdentities, type FindingGroup, isKnownIn } from "../../campaign/search/finding-groups.ts";
 import { type Finding, untestedFindings } from "../../campaign/search/findings.ts";
 import { runKeptPlans } from "../../campaign/search/kept-runs.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
-import { isTrialScenario } from "../../engine/contract/trials.ts";
+import { isTrialCheck, isTrialScenario } from "../../engine/contract/trials.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
 import type { KeptRun } from "../../engine/regressions/run-kept.ts";
@@ -61,7 +61,7 @@ export async function inheritedFrom(
   const say = (group: FindingGroup, text: string): void =>
     printLines(process.stdout, [visible(`${groupTitle(group)}: ${text}`)]);
   function inherit(group: FindingGroup, why: string): void {
-    for (const finding of group.findings) inherited.add(findingIdentity(finding));
+    for (const identity of group.findings.flatMap(damageIdentities)) inherited.add(identity);
     say(group, `not new: ${why}`);
   }
 
@@ -133,13 +133,13 @@ async function replayIn(
   }
 }
 
-/** The same plan breaks the same invariant. An error or an assertion also has the same message. */
+/** The same plan breaks the same invariant. An error or an assertion also has the same message, and a trial the same cause. */
 function isShownBy({ broken }: KeptRun, { finding }: FindingGroup): boolean {
-  return broken.some(
-    ({ fingerprint: { invariant, shape } }) =>
-      invariant === finding.name &&
-      (!OWED_BY_ALL.has(invariant) || findingIdentity({ ...finding, shape }) === findingIdentity(finding)),
-  );
+  const same = broken
+    .map(({ fingerprint }) => fingerprint)
+    .filter(({ invariant }) => invariant === finding.name);
+  if (!OWED_BY_ALL.has(finding.name) && !isTrialCheck(finding.name)) return same.length > 0;
+  return isKnownIn(new Set(same.flatMap(({ shape }) => damageIdentities({ ...finding, shape }))), finding);
 }
 
 /** The arguments of `run` that look for a finding, beginning with its seed. */

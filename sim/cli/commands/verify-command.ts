@@ -18,6 +18,7 @@ import { readPlan } from "../../engine/plan/load/load-file.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
 import type { Verification } from "../../engine/regressions/verification.ts";
 import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
+import { formerShapeOf } from "../../engine/shrink/signature.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
@@ -183,7 +184,11 @@ async function written(
     (isSaved ? null : await write(join(useReportFolder(reports), "verify", `${id}.plan.json`))) ?? file;
   const { regression: was } = saved;
   // Only trials know their cause. Otherwise the shape changes with the position of a fault.
-  const isSameCause = saved.trials === undefined || was?.shape.join() === verification.shape.join();
+  const isSameCause =
+    saved.trials === undefined ||
+    [verification.shape, formerShapeOf(verification.violation)].some(
+      (shape) => shape !== null && shape.join() === was?.shape.join(),
+    );
   const isSame = was === undefined || (was.invariant === invariant && isSameCause);
   const replay = keptPlanCommand({ file: shownBy });
   return {

@@ -5,7 +5,7 @@ import type { Violation } from "../contract/invariant.ts";
 import type { Plan, PlanRegression } from "../contract/plan.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { Shrunk } from "../shrink/shrink.ts";
-import { isSameFingerprint } from "../shrink/signature.ts";
+import { formerShapeOf, isSameFingerprint } from "../shrink/signature.ts";
 import { type Registry, namesOf } from "../registry/registry.ts";
 import { untestedText } from "./gaps.ts";
 import { type KeptRun, runKept } from "./run-kept.ts";
@@ -67,7 +67,10 @@ export function judgeRegression(
   const { invariant, shape, expected } = plan.regression;
   const broken = all.filter(({ violation }) => violation.invariant === invariant);
   const wanted = { invariant, policy: plan.policy, shape };
-  const same = broken.find(({ fingerprint }) => isSameFingerprint(fingerprint, wanted));
+  const same = broken.find(
+    ({ fingerprint, violation }) =>
+      isSameFingerprint(fingerprint, wanted) || formerShapeOf(violation)?.join() === shape.join(),
+  );
   const violation = (same ?? broken[0])?.violation ?? null;
   // The only violation of a trial that has tested nothing says just that.
   if (gaps.isUntested && (violation === null || plan.trials !== undefined))

@@ -38,6 +38,12 @@ export function fingerprintOf(subject: string, violation: Violation, history: Hi
   };
 }
 
+/** The shape of a trial's violation in older baselines and plans, which identify it by its routes. Null for other violations. */
+export function formerShapeOf(violation: Violation): readonly string[] | null {
+  if (violation.rule === undefined) return null;
+  return fingerprintOf("", { ...violation, cause: violation.formerCause }, []).shape;
+}
+
 export function isSameFingerprint(a: Fingerprint, b: Fingerprint): boolean {
   return fingerprintIdentity(a) === fingerprintIdentity(b);
 }

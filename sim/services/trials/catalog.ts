@@ -1,4 +1,5 @@
 /** Starts a system, finds the requests that it accepts, and lists what each scenario of trials is to try. */
+import { isCauseText } from "../../engine/contract/trial-cause.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialScenario } from "../../engine/contract/trials.ts";
 import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
@@ -148,6 +149,8 @@ export async function findPairs(
     const { notes: uncompared, ...ignored } = leftOut[scenario];
     const names = listed.map((each) => trialName(each.pair, labelsOf(each)));
     const isKnown = (entry: string): boolean => names.some((name) => isSamePair(entry, name));
+    const isStart = (entry: string): boolean =>
+      ["start", "away"].includes(listed[names.indexOf(entry)]?.pair.fault?.kind ?? "");
     const used = new Set([...runner.setup, ...listed.flatMap(({ requests }) => requests)]);
     const labelsWhere = (test: (each: Surveyed) => boolean): string[] => [
       ...new Set(survey.operations.filter(test).map(({ request }) => labelOf(request.f))),
@@ -224,10 +227,17 @@ export async function findPairs(
         ...(scenario === SCALE_OUT ? [] : jobs.notes),
         ...uncompared,
         ...noteOf("ignored by the machine file", ignore),
-        ...noteOf("accepted by the machine file, so never reported", accept.filter(isKnown)),
+        ...noteOf(
+          "accepted by the machine file, so never reported",
+          accept.filter((entry) => isKnown(entry) || isCauseText(entry)),
+        ),
+        ...noteOf(
+          `too broad in ${field}.accept, since new bugs are hidden too (remove the entry, and accept the causes that its findings print)`,
+          scenario === SCALE_OUT ? [] : accept.filter((entry) => isKnown(entry) && !isStart(entry)),
+        ),
         ...noteOf(
           `in ${field}.accept, but nothing that is tried has this name`,
-          accept.filter((entry) => !isKnown(entry)),
+          accept.filter((entry) => !isKnown(entry) && !isCauseText(entry)),
         ),
         ...noteOf(
           "in partialFailures.webhooks, but no accepted operation has this name",

@@ -1,6 +1,7 @@
 /** How the trial of a pair ends, and the words that the findings of all searches share. */
 import type { SourceLine } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
+import { isCauseText, isCoveredBy } from "../../engine/contract/trial-cause.ts";
 import type {
   Evidence,
   FaultCount,
@@ -40,6 +41,27 @@ export type TryPair = (pair: TrialPair, confirms: boolean) => Promise<TriedPair>
 
 export const UNTESTED: TriedPair = { orderCount: 0, isUntested: true, suspect: null };
 
+/**
+ * Removes the findings whose causes the machine file accepts. Null if it accepts all of them.
+ *
+ * @param confirms false in a search. Its suspect is kept, since the confirmation may find further causes
+ */
+export function withoutAccepted(
+  tried: TriedPair,
+  accept: readonly string[],
+  confirms: boolean,
+): TriedPair | null {
+  const { suspect, others } = tried;
+  if (suspect === null || !accept.some(isCauseText) || (!confirms && suspect.warning === undefined))
+    return tried;
+  const [first, ...rest] = [suspect.describe(), ...(others?.() ?? [])].filter(
+    ({ cause }) => cause === undefined || !isCoveredBy(accept, cause),
+  );
+  return first === undefined
+    ? null
+    : { ...tried, suspect: { ...suspect, describe: () => first }, others: () => rest };
+}
+
 interface FindingParts extends Omit<TrialFinding, "source"> {
   readonly source: Pick<SourceLine, "file" | "line"> | null | undefined;
   readonly repairs: string;
@@ -55,7 +77,7 @@ export function trialFinding({ source, notes, repairs, accept, ...rest }: Findin
   };
 }
 
-/** Such as `races: { accept: ["POST /likes"] }`. */
+/** Such as `races: { accept: ["lost-update: posts.likes"] }`. */
 export const settingText = (field: string, name: string, list = "accept"): string =>
   `${field}: { ${list}: [${JSON.stringify(name)}] }`;
 

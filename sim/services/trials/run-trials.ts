@@ -12,8 +12,9 @@ import {
   type TrialPair,
   type Trials,
 } from "../../engine/contract/trials.ts";
+import { without } from "../../engine/kernel/collections.ts";
 import { excerptAt } from "../calls/source-secrets.ts";
-import type { TrialFinding, TriedPair } from "./results.ts";
+import { type TrialFinding, type TriedPair, withoutAccepted } from "./results.ts";
 import type { TrialContext, Wording } from "./trial-context.ts";
 import { type FaultSettings, searchFaults } from "./faults/try-faults.ts";
 import { START, watchFirstStart } from "./faults/replicas.ts";
@@ -94,9 +95,12 @@ export async function runTrials(
     const labels =
       pair.sequence?.kind === JOBS ? [JOBS] : pair.requests.map((id) => wording.labelOf(requestOf(id).f));
     const name = trialName(pair, labels);
-    const isAccepted = accept.some((each) => isSamePair(each, name));
-    const confirms = trials.isSearch !== true && !isAccepted;
-    const { suspect, others, ...result } = await tryOne(pair, confirms);
+    const isPairAccepted = accept.some((each) => isSamePair(each, name));
+    const confirms = trials.isSearch !== true && !isPairAccepted;
+    const tried = await tryOne(pair, confirms);
+    const unaccepted = isPairAccepted ? null : withoutAccepted(tried, accept, confirms);
+    const isAccepted = unaccepted === null;
+    const { suspect, others, ...result } = unaccepted ?? tried;
     const { warning } = suspect ?? {};
     const isReported = suspect !== null && !isAccepted;
     pairs.push({
@@ -124,7 +128,7 @@ export async function runTrials(
       const summary = `Nothing was tested: ${why}. If the API has changed, search again and save the new plan.`;
       found.push({ invariant: checks[0], summary, notes: [], operations: [] });
     }
-    if (suspect === null || !confirms) continue;
+    if (!isReported || !confirms) continue;
     const { evidence, ...finding } = suspect.describe();
     if (evidence !== undefined) pairs.push({ ...(pairs.pop() as PairResult), evidence });
     if (warning !== undefined) {
@@ -133,7 +137,7 @@ export async function runTrials(
       continue;
     }
     const advice = `To fail on this, add to the machine file: checks: { "${finding.invariant}": "fail" }.`;
-    for (const each of [finding, ...(others?.() ?? [])]) {
+    for (const each of [finding, ...(others?.() ?? []).map((other) => without(other, "evidence"))]) {
       const notes = plan.invariants.includes(each.invariant) ? each.notes : [...each.notes, advice];
       report({ ...each, notes, ...(pair.suspect && { suspect: pair.suspect }) });
     }

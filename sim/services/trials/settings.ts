@@ -10,7 +10,7 @@ import {
 import type { Effect } from "../effects/effect.ts";
 
 export interface RaceSettings {
-  /** Pairs of operations whose races are known, as a finding names them: `"POST /likes"`, or `"DELETE /posts/{id} + POST /likes"`. */
+  /** Known causes, as findings print them: `"lost-update: posts.likes"`. A pair such as `"POST /likes"` or `"DELETE /posts/{id} + POST /likes"` accepts all of its races. */
   readonly accept?: readonly string[];
   /** Tables, collections or patterns of keys whose content does not matter. */
   readonly ignore?: readonly string[];
@@ -23,7 +23,7 @@ export interface RaceSettings {
 }
 
 export interface PartialFailureSettings {
-  /** Operations whose findings are known, such as `"POST /imports"`. `"start"` is the start of replicas. */
+  /** Known causes, as findings print them. An operation such as `"POST /imports"` accepts all of its findings. `"start"` is the start of replicas. */
   readonly accept?: readonly string[];
   /** Tables, collections, patterns of keys or routes of providers whose content does not matter. */
   readonly ignore?: readonly string[];

@@ -1,9 +1,11 @@
 import { describe, expect, test } from "vitest";
 import type { Violation } from "../../../sim/engine/contract/invariant.ts";
 import {
+  damageIdentities,
   findingIdentity,
   groupFindings,
   groupFingerprints,
+  isKnownIn,
   seedsByName,
 } from "../../../sim/campaign/search/finding-groups.ts";
 import type { Finding } from "../../../sim/campaign/search/findings.ts";
@@ -167,5 +169,59 @@ describe("errors", () => {
     const [error] = tallyError(1, "Error", "x".repeat(5_000_000)).errors;
     expect(error?.example.length).toBeLessThan(11_000);
     expect(error?.shape?.[0]?.length).toBeLessThan(1000);
+  });
+});
+
+describe("findings of trials", () => {
+  const operations = [{ kind: "call", f: "POST /a", result: "ok" } as Violation["operations"][number]];
+  const race = (cause: string, formerCause?: string): Finding =>
+    finding({
+      scenario: "races",
+      name: "no-races",
+      shape: [cause],
+      violation: {
+        invariant: "no-races",
+        rule: "lost-update",
+        key: null,
+        summary: "",
+        notes: [],
+        operations,
+        cause,
+        formerCause,
+      },
+    });
+  const baseline = (...shapes: string[]) => new Set(shapes.flatMap((shape) => damageIdentities(race(shape))));
+
+  test.each([
+    [["lost-update: a.m, a.n"], true],
+    [["lost-update: a.m", "lost-update: a.n, b"], true],
+    [["lost-update: a.m"], false],
+    [["orphan: a.m, a.n"], false],
+    [["POST /a ok"], true],
+    [["POST /b ok"], false],
+  ])("a baseline with %j knows that POST /a loses a.m and a.n: %s", (shapes, expected) => {
+    expect(isKnownIn(baseline(...shapes), race("lost-update: a.m, a.n"))).toBe(expected);
+  });
+
+  test("an older baseline knows the second race of a pair only by its former cause", () => {
+    const second = race("lost-update: a.n", "POST /a: a n");
+    expect(isKnownIn(baseline("POST /a: a n"), second)).toBe(true);
+    expect(isKnownIn(baseline("POST /a ok"), second)).toBe(false);
+  });
+
+  test("a duplicate after a kill joins the same duplicate after a plain redelivery", () => {
+    const causes = [
+      "stored-twice after a kill: a",
+      "stored-twice after a redelivery: a",
+      "stored-twice after a kill: b",
+    ];
+    const groups = groupFindings(causes.map((cause) => race(cause)));
+    expect(groups.flatMap((group) => group.finding.shape)).toEqual(causes.slice(1));
+  });
+
+  test("a finding joins one that has all of its damage under the same rule", () => {
+    const causes = ["lost-update: a.n", "lost-update: a.m, a.n", "lost-update: b", "orphan: b"];
+    const groups = groupFindings(causes.map((cause) => race(cause)));
+    expect(groups.flatMap((group) => group.finding.shape)).toEqual(causes.slice(1));
   });
 });

@@ -47,7 +47,7 @@ test("a finding replays twice alike, and shows the lines that silence it", async
   expect(lines).toHaveLength(3);
   const accepted = await search(machineFile("accepted", VISITS, FAILS, `races: ${lines[1]}`));
   expect([accepted.code, accepted.stdout.includes(LOST)]).toEqual([0, false]);
-  expect(accepted.stderr).toContain("accepted by the machine file, so never reported: POST /visits");
+  expect(accepted.stderr).toContain("accepted by the machine file, so never reported: lost-update: ");
   const ignored = await search(machineFile("ignored", VISITS, FAILS, `races: ${lines[2]}`));
   expect([ignored.code, ignored.stdout.includes(LOST)]).toEqual([0, false]);
 });

@@ -2,12 +2,11 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { warningOf } from "../../../sim/campaign/search/run-pairs.ts";
-import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import { AWAY_RULE } from "../../../sim/services/trials/faults/away.ts";
 import { START_RULES } from "../../../sim/services/trials/faults/replicas.ts";
 import { FAILURES, type RuleName, WARNINGS } from "../../../sim/services/trials/faults/rules.ts";
-import { causeOf } from "../../../sim/services/trials/faults/summary.ts";
+import { causeOf } from "../../../sim/services/trials/faults/cause.ts";
 import { judge } from "../../../sim/services/trials/faults/verdict.ts";
 import { defined } from "../../support/defined.ts";
 import {
@@ -44,6 +43,7 @@ const refund = (body: Record<string, string>) => ({ calls: [charged, httpCall("/
 const OK = { status: 200 };
 const REPEAT = { ...OK, fault: null, identity: "event" } as const;
 const PROVIDER = { hitsProvider: true, fault: "lost-answer" } as const;
+const reverted = { whole: [inState("zag"), b], left: [inState("zog")] } as const;
 const halfDone = { whole: [a, b], left: [a], retry: [[a], 409] } as const;
 const ENDED = { crash: "api ended" };
 const onDisk = {
@@ -535,13 +535,13 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
     },
   ],
   [
-    "the stock is given back",
-    null,
+    "the stock is given back, but the retry is blocked",
+    "retry-refused",
     { whole: [inState("zag"), ...number(99)], left: [inState("zog")], retry: [[], 409], shown: ["c"] },
   ],
   [
-    "an entry reverses another",
-    null,
+    "an entry reverses another, but the retry is blocked",
+    "retry-refused",
     {
       whole: [added("l", { id: 1, n: 5 }), b],
       left: [added("l", { id: 1, n: 5 }), added("l", { id: 2, n: -5 })],
@@ -571,6 +571,24 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
   ],
 
   ["nothing is done, and the retry is refused", "retry-refused", { whole: [a], left: [], retry: [[], 409] }],
+  ["a recorded failure blocks the retry", "retry-refused", { ...reverted, retry: [reverted.left, 409] }],
+  ["a recorded failure fails every retry", "retry-refused", { ...reverted, retry: [reverted.left, 500] }],
+  [
+    "a recorded failure blocks its key",
+    "retry-refused",
+    { ...reverted, retry: [reverted.left, 409], identity: "key" },
+  ],
+  [
+    "a key repeats the response of a recorded failure",
+    null,
+    { ...reverted, retry: [reverted.left, 500], identity: "key" },
+  ],
+  ["a retry takes over from a recorded failure", null, { ...reverted, retry: [reverted.whole, 200] }],
+  [
+    "a 2xx reports a failed part, and its repeat is a conflict",
+    null,
+    { ...reverted, ...OK, isAcknowledged: false, retry: [reverted.left, 409] },
+  ],
   ["the retry needs a login", null, { whole: [a], left: [], retry: [[], 401] }],
   [
     "an old row is wrong until the retry",
@@ -675,8 +693,8 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
     { whole: [a, b], left: [a], retry: [[a, a2, b], 200], shown: ["a"] },
   ],
   [
-    "a number changes with the noted failure",
-    null,
+    "a number changes with the noted failure, and the retry is blocked",
+    "retry-refused",
     {
       whole: changed("c", { s: "zig", n: 1 }, { s: "zag" }),
       left: changed("c", { s: "zig", n: 1 }, { s: "zog", n: 0 }),
@@ -758,14 +776,22 @@ test("a failure is only a warning if a stand-in lacks a route", () => {
   expect(judge(attemptOf(crashed))).toMatchObject({ rule: "crash", isFailure: true });
 });
 
+function cause(story: Story): string {
+  const attempt = attemptOf(story);
+  return causeOf({ attempt, verdict: defined(judge(attempt)) }, "POST /a");
+}
+
+test.each<[string, Story]>([
+  ["rest-never-comes after a failed call: b", halfDone],
+  ["rest-never-comes after a failed call: b", { ...halfDone, fault: "lost-answer" }],
+  ["rest-never-comes after a kill: b", { ...halfDone, fault: "sigterm" }],
+  ["rest-never-comes after a failed call: b, c.n", { ...halfDone, whole: [a, ...number(99), b] }],
+  ["paid-twice after a redelivery: POST /p", { whole: [pay], left: [payTwice], ...REPEAT, critical }],
+])("a failure has the cause %s", (expected, story) => {
+  expect(cause(story)).toBe(expected);
+});
+
 test("warnings about one lost part have one cause", () => {
-  function cause(story: Story): string {
-    const attempt = attemptOf(story);
-    return causeOf(
-      { attempt, verdict: defined(judge(attempt)) },
-      { labelOf: (f) => f, secrets: new Secrets() },
-    );
-  }
   const unsent = cause({ whole: [a, mail], left: [a], ...OK });
   expect(cause({ ...halfDone, whole: [a, mail], fault: "kill" })).toBe(unsent);
   expect(cause({ whole: [a, b], left: [a], ...OK })).not.toBe(unsent);

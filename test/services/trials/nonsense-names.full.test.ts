@@ -14,15 +14,15 @@ const FIXTURES = {
   races: { file: "shop", also: ["product", "mails"], except: ["body", "email", "token", "login"] },
 };
 
-/** The fixture, the scenario, the variant, and the number of its bugs. */
+/** The fixture, the scenario, the variant, and the number of its findings. A missing transaction has one for a failed call, and one for a kill. */
 const CASES = [
   ["providers", "partial-failures", "buggy", 1],
   ["providers", "partial-failures", "fixed", 0],
-  ["twins", "partial-failures", "buggy", 1],
+  ["twins", "partial-failures", "buggy", 2],
   ["twins", "partial-failures", "fixed", 0],
   ["twins", "races", "buggy", 1],
   ["twins", "races", "fixed", 0],
-  ["partial-failures", "partial-failures", "buggy", 8],
+  ["partial-failures", "partial-failures", "buggy", 9],
   ["partial-failures", "partial-failures", "fixed", 0],
   ["races", "races", "racy", 12],
   ["races", "races", "fixed", 0],

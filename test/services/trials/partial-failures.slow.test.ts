@@ -50,6 +50,7 @@ test.runIf(isFull)(
         `^When the insert into drafts \\(${lineOf("into drafts")}\\) is slow, POST /drafts .* does not see its own write`,
         `^When the insert into likes \\(${lineOf("into likes")}\\) fails, POST /likes is never answered`,
         `^When the insert into note_changes \\(${lineOf("into note_changes")}\\) fails, POST /notes answers 200, but has no effect`,
+        `^When the process is killed after the insert into users \\(${lineOf("into users")}\\), POST /users leaves only a part`,
         "^When the webhook POST /paid to api-\\d is delivered twice, POST /top-ups takes effect twice",
       ].map((pattern): unknown => expect.stringMatching(pattern)),
     );

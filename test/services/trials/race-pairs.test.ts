@@ -96,9 +96,9 @@ const counts: Script["inTurn"] = (count) => stored(count, Math.sign(count));
 
 test("a race does not hide one that rests on another read", async () => {
   const found = findingsOf(await tried({ inTurn: counts, race: (nth) => stored(2 - nth, 2) }));
-  expect(found.map(({ rule, cause }) => [rule, cause])).toEqual([
-    ["repeated-effect", undefined],
-    ["lost-update", "POST /a: items n"],
+  expect(found.map(({ cause, formerCause }) => [cause, formerCause])).toEqual([
+    ["repeated-effect: zork", undefined],
+    ["lost-update: items.n, zork", "POST /a: items n"],
   ]);
 });
 

@@ -468,3 +468,19 @@ test.each([
   };
   expect(judge(outcomeOf(numbered(1, 1)), controls)).toMatchObject({ kind });
 });
+
+test.each([
+  { key: "stable", ids: ["ann", "ann"], writers: [], balance: 10, rule: "lost-update" },
+  { key: "stable", ids: ["ann", "ann"], writers: [], balance: 20, rule: null },
+  { key: "generated", ids: [7, 8], writers: ["A#1", "B#2"], balance: 10, rule: "lost-update" },
+  { key: "generated", ids: [7, 8], writers: ["A#1", "B#2"], balance: 20, rule: null },
+  { key: "generated", ids: [7, 8], writers: ["A#1"], balance: 10, rule: "other-state" },
+] as const)(
+  "a new row with a $key key, the writers $writers and $balance of 20 breaks $rule",
+  ({ ids, writers, balance, rule }) => {
+    const calls = [WRITE, ...writers.map((writer) => call(writer, "upsert", { writes: ["wallets"] }))];
+    const race = seen([201, 201], [added("wallets", { id: ids[0], balance })], { calls });
+    const orders = [seen([201, 201], [added("wallets", { id: ids[1], balance: 20 })])];
+    expect(ruleOf(race, { orders })).toBe(rule);
+  },
+);

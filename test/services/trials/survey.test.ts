@@ -235,6 +235,7 @@ describe("a catalog", () => {
         /^without an effect.*: POST \/d$/,
         /^not known as webhooks.*partialFailures.webhooks.*: POST \/a$/,
         /^accepted by.*: POST \/a$/,
+        /^too broad in partialFailures.accept.*: POST \/a$/,
         /has this name: POST \/z$/,
       ].map((pattern): unknown => expect.stringMatching(pattern)),
     );

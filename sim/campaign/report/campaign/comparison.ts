@@ -11,6 +11,9 @@ import { visible } from "../text/visible.ts";
 import { INDENT, paragraph } from "../text/wrap.ts";
 import { groupTitle } from "./group-text.ts";
 
+const BROAD_BASELINE =
+  "The baseline identifies findings by route, so it also hides new bugs on those routes. To narrow it to their causes, write it again with --output json=FILE.";
+
 /** What an earlier report has to do with this one; nothing where there was none. */
 export function renderComparison(comparison: BaselineComparison, page: Page): string[] {
   const { style } = page;
@@ -23,6 +26,7 @@ export function renderComparison(comparison: BaselineComparison, page: Page): st
   };
   return [
     ...listed(known, "still there", style.notable),
+    ...(comparison.isKnownByRoute === true ? paragraph(BROAD_BASELINE, page) : []),
     ...listed(vanished, "gone", style.good),
     ...renderSilenced(comparison.silenced, page),
     ...renderShifts(comparison.shifts, page),

@@ -1,9 +1,10 @@
 import { checkSummary } from "../../../engine/contract/built-in-checks.ts";
 import { subjectIdentity } from "../../../engine/contract/subject-text.ts";
-import { OWED_BY_ALL } from "../finding-causes.ts";
+import { isTrialCheck } from "../../../engine/contract/trials.ts";
+import { OWED_BY_ALL, trialCauseOf } from "../finding-causes.ts";
 import {
+  damageIdentities,
   type FindingGroup,
-  findingIdentity,
   groupFindings,
   identitiesOf,
   isKnownIn,
@@ -28,6 +29,8 @@ export interface BaselineComparison {
   readonly silenced: readonly Silenced[];
   /** What there is clearly more or less of than in these runs, the clearest first. */
   readonly shifts: readonly Shift[];
+  /** Whether the earlier report knows a finding only by its routes, so that it may hide a new cause. */
+  readonly isKnownByRoute?: boolean;
   /** The earlier report. */
   readonly baseline?: CampaignDocument;
   /** Whether anything was there to compare with. */
@@ -45,9 +48,17 @@ export function compareWith(
 ): BaselineComparison {
   const found = unexpected(document);
   const earlier = baseline === null ? [] : unexpected(baseline);
-  const identities = new Set(found.flatMap(identitiesOf));
+  const identities = new Set(found.flatMap(identitiesOf).flat());
   const knownIdentities = new Set([...knownIn(baseline), ...(inherited ?? [])]);
   const isKnown = (finding: Finding): boolean => isKnownIn(knownIdentities, finding);
+  const isKnownByRoute = found.some(
+    (finding) =>
+      trialCauseOf(finding) !== undefined &&
+      isKnown(finding) &&
+      !damageIdentities(finding).every((each) => knownIdentities.has(each)),
+  );
+  // A cause has one example, so nothing shows whether the other routes of such a report still fail.
+  const comparable = earlier.filter(({ name }) => !isKnownByRoute || !isTrialCheck(name));
   const wasRun = new Set(
     document.rows
       .filter(({ isComplete }) => isComplete)
@@ -56,12 +67,15 @@ export function compareWith(
   return {
     news: found.filter((finding) => !isKnown(finding)),
     known: found.filter(isKnown),
-    vanished: earlier.filter(
-      (finding) => !identities.has(lastingIdentity(finding, document)) && wasRun.has(jobName(finding)),
+    vanished: comparable.filter(
+      (finding) =>
+        !lastingIdentities(finding, document).some((each) => identities.has(each)) &&
+        wasRun.has(jobName(finding)),
     ),
     silenced: baseline === null ? [] : silencedIn(document, baseline),
     shifts: baseline === null ? [] : shiftsIn(document, baseline),
     ...(baseline !== null && { baseline }),
+    ...(isKnownByRoute && { isKnownByRoute }),
     isCompared: baseline !== null || inherited !== undefined,
   };
 }
@@ -73,7 +87,7 @@ function unexpected(document: CampaignDocument): Finding[] {
 /** The identities of the failures that a report has. */
 export function knownIn(baseline: CampaignDocument | null): ReadonlySet<string> {
   return new Set(
-    baseline === null ? [] : unexpected(baseline).map((each) => lastingIdentity(each, baseline)),
+    baseline === null ? [] : unexpected(baseline).flatMap((each) => lastingIdentities(each, baseline)),
   );
 }
 
@@ -81,12 +95,12 @@ export function knownIn(baseline: CampaignDocument | null): ReadonlySet<string> 
  * The requests in the certificate of a service change with the seed, so they do not tell its bugs apart. The message of an error
  * does, and so does the cause that a built-in check names.
  */
-function lastingIdentity(finding: Finding, { rows }: CampaignDocument): string {
+function lastingIdentities(finding: Finding, { rows }: CampaignDocument): string[] {
   const { name, policy, violation } = finding;
   const isOfServices = rows.some((row) => row.policy === policy && row.tally.tested !== undefined);
   const isIncidental =
     isOfServices && violation !== null && checkSummary(name) === undefined && !OWED_BY_ALL.has(name);
-  return findingIdentity(isIncidental ? { ...finding, shape: null } : finding);
+  return damageIdentities(isIncidental ? { ...finding, shape: null } : finding);
 }
 
 function jobName({ scenario, policy }: Pick<Finding, "scenario" | "policy">): string {

@@ -41,6 +41,9 @@ const violation = z.strictObject({
   operations: z.array(operation).describe("The few operations that cannot all be right."),
   steps: z.array(text).optional().describe("Of a trial: its calls in their order."),
   cause: text.optional().describe("What tells this bug from others."),
+  formerCause: text
+    .optional()
+    .describe("Of a trial: its cause in older reports, which identify findings by route."),
   source: z
     .strictObject({ file: text, line: count })
     .optional()

@@ -38,7 +38,8 @@ export function repairOf(kind: Kind, protocols: readonly CallProtocol[]): string
     unfinished:
       "let a job that runs again take over what it has begun, or give the work a lease, and let a sweep repeat or end it when that is over",
     twice: `store the id of the event, job or request ${once}, and send providers the same idempotency key with each attempt`,
-    stuck: "take keys and locks in the same transaction as the work, or let them expire",
+    stuck:
+      "take keys and locks in the same transaction as the work, let them expire, or let a retry take over from a failed attempt",
     "half-done": atomic,
     repaired: atomic,
     "wrong-order":

@@ -8,11 +8,12 @@ import { evidenceOf } from "../evidence.ts";
 import { answersOf } from "../observation.ts";
 import { stepLines } from "../steps.ts";
 import { PROVIDER_REPAIR, repairOf } from "./advice.ts";
+import { causeOf, routeCauseOf } from "./cause.ts";
 import { damageOf } from "./harm.ts";
 import type { Fault } from "./points.ts";
 import { firstAnswerOf } from "./attempt.ts";
 import { blamedLine, chosenCalls } from "./story.ts";
-import { causeOf, jobSummary, requestSummary } from "./summary.ts";
+import { jobSummary, requestSummary } from "./summary.ts";
 import { checkOf, kindOf, type Suspect, type Verdict } from "./verdict.ts";
 
 /** Stands beside the call that the fault has hit. */
@@ -51,7 +52,9 @@ const DAMAGES: Readonly<Record<Verdict["kind"], Damage>> = {
 /** @param name of the request or the job */
 function sharedParts(suspect: Suspect, name: string, calls: readonly Call[], wording: Wording) {
   const { verdict } = suspect;
+  const cause = causeOf(suspect, name);
   return {
+    cause,
     invariant: checkOf(verdict),
     rule: verdict.rule,
     damage: DAMAGES[verdict.kind],
@@ -60,7 +63,7 @@ function sharedParts(suspect: Suspect, name: string, calls: readonly Call[], wor
       kindOf(verdict),
       calls.map(({ protocol }) => protocol),
     ),
-    accept: settingText("partialFailures", name),
+    accept: settingText("partialFailures", cause),
   };
 }
 
@@ -97,7 +100,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
     ...sharedParts(suspect, name, calls, wording),
     evidence: evidenceOf(verdict.stage.seen, isDamaged, shown, markOf),
     summary: requestSummary(suspect, target, wording),
-    cause: causeOf(suspect, wording),
+    formerCause: routeCauseOf(suspect, name),
     source: blamedLine(shown, target, verdict),
     steps: stepLines(shown, markOf),
     ...(isOutside && { repairs: PROVIDER_REPAIR }),
@@ -121,7 +124,7 @@ export function jobFindingOf(suspect: Suspect, name: string, context: TrialConte
     ...sharedParts(suspect, name, calls, context),
     evidence: evidenceOf(seen, (table) => !context.isIgnored(table), shown, markOf),
     summary: jobSummary(suspect, target, name),
-    cause: `${name}: ${kindOf(verdict)}`,
+    formerCause: `${name}: ${kindOf(verdict)}`,
     source: target.source,
     steps: stepLines(shown, markOf),
     operations: [],

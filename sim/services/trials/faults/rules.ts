@@ -122,6 +122,18 @@ const halfDone = unrepaired("partial");
 const abandoned: Finder = (attempt) => attempt.retry && !isFinished(attempt.retry) && halfDone(attempt);
 const retryOf = ({ retry }: Attempt) => lastAnswerOf(retry as Stage);
 
+/**
+ * The service has rejected the request and recorded the failure, and the retry has not done the missing work. Repeating the stored
+ * response for an idempotency key blocks nothing, since the client can send a new key.
+ */
+const recordedAsFailed: Finder = (attempt) => {
+  const { first, retry, identity } = attempt;
+  if (retry === null || !unrepaired("recorded")(attempt)) return null;
+  const { isAccepted, status } = lastAnswerOf(first);
+  const isReplayed = identity === "key" && retryOf(attempt).status === status;
+  return !isAccepted && !isReplayed && retry.diff.missing.length > 0 && first;
+};
+
 // What makes them harmful.
 
 /** The service took a call for failed that the provider has carried out. */
@@ -237,7 +249,7 @@ export const FAILURES = {
   ),
   "retry-refused": rule(
     "stuck",
-    (attempt) => unrepaired("none")(attempt) && attempt.retry,
+    (attempt) => either(unrepaired("none"), recordedAsFailed)(attempt) && attempt.retry,
     (_, attempt) => !retryOf(attempt).isAccepted && !isTurnedAway(retryOf(attempt)),
   ),
   // Nothing obliges the client to retry. New rows, such as the tags of an article, take nothing away.

@@ -1,7 +1,6 @@
 /** Says in one sentence what a fault has led to. */
 import type { Call } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import { namelessText } from "../../../engine/shrink/signature.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { hasHung, statusText } from "../observation.ts";
@@ -30,7 +29,8 @@ const FAULT_TEXTS: Readonly<Record<Fault, (call: string) => string>> = {
   "webhook-late": (call) => `the webhook ${call} comes after the next one`,
 };
 
-const tablesOf = (rows: readonly Left[]): string => [...new Set(rows.map(({ table }) => table))].join(", ");
+export const tablesOf = (rows: readonly Left[]): string =>
+  [...new Set(rows.map(({ table }) => table))].join(", ");
 
 export function stuckText({ stuck }: EffectDiff): string {
   const { table, field, value = "" } = clearestOf(stuck) ?? {};
@@ -52,17 +52,6 @@ function callText({ from, to, request }: Pick<LiveCall, "from" | "to" | "request
   const [table] = [...(access?.writes ?? []), ...(access?.reads ?? [])];
   const link = { insert: "into", select: "from", delete: "from" }[verb] ?? "of";
   return table === undefined ? `the ${verb}` : `the ${verb === "with" ? "statement" : verb} ${link} ${table}`;
-}
-
-/** One crash may have many requests. Else it is the request and the kind of damage, at whichever call. */
-export function causeOf({ attempt, verdict }: Suspect, { labelOf }: Wording): string {
-  const { crash } = verdict.stage.seen;
-  if (crash !== null) return `crash: ${namelessText(crash.slice(-LENGTH_MAX.row)).slice(-LENGTH_MAX.value)}`;
-  const name = labelOf(firstAnswerOf(attempt).request.f);
-  // A part that can get lost does so in several ways, by the fault that meets it.
-  const isLoss = ["lost", "incomplete", "half-done", "repaired"].includes(verdict.kind);
-  if (!verdict.isFailure && isLoss) return `${name}: without ${tablesOf(verdict.stage.diff.missing)}`;
-  return `${name}: ${["lost", "unfinished"].includes(verdict.kind) ? "incomplete" : verdict.kind}`;
 }
 
 /** Without the call, so that it is the same for all places of a request. */
@@ -120,8 +109,10 @@ function summaryOf(
       return fault === null || isOfRetry
         ? `${when}${when === "" ? `A${repeat.slice(1)}` : repeat} of ${name} takes effect again, in ${tablesOf(doubled)}.`
         : `${when}${name} takes effect twice, in ${tablesOf(doubled)}.`;
-    case "stuck":
-      return `${when}${name} has no effect, but ${repeat} gets ${statusText(again ?? answer)} for good.`;
+    case "stuck": {
+      const how = attempt.first.diff.extent === "recorded" ? "records a failure" : "has no effect";
+      return `${when}${name} ${how}, but ${repeat} gets ${statusText(again ?? answer)} for good.`;
+    }
     case "half-done": {
       const end =
         again === null

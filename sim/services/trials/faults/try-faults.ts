@@ -5,6 +5,7 @@ import type { TrialContext } from "../trial-context.ts";
 import { hasHung, isTurnedAway, type Observation } from "../observation.ts";
 import type { PartialFailureSettings } from "../settings.ts";
 import { arm } from "./arm.ts";
+import { causeOf } from "./cause.ts";
 import { findingOf } from "./finding.ts";
 import type { OpenTrial } from "./open-trial.ts";
 import {
@@ -21,7 +22,7 @@ import { tryAway } from "./away.ts";
 import { Baseline, type IdleReads, type LongControls } from "./baseline.ts";
 import { isStuck, recoversLate } from "./late-recovery.ts";
 import { START, tryStart } from "./replicas.ts";
-import { causeOf, warningText } from "./summary.ts";
+import { warningText } from "./summary.ts";
 import { checkOf, judge, type Suspect, type Verdict } from "./verdict.ts";
 
 /** BullMQ finds a stalled job within this time. */
@@ -152,13 +153,13 @@ class FaultTrials {
       ...(isGone && { goneCall: at.name }),
     };
     if (suspect === null) return { ...counts, suspect, ...(orderCount === 0 && { isUntested: true }) };
-    const cause = causeOf(suspect, context);
+    const name = this.nameOf(suspect);
+    const cause = causeOf(suspect, name);
     const reported = (warning?: string): TriedPair => ({
       ...counts,
       cause,
       suspect: { warning, describe: () => findingOf(suspect, context) },
     });
-    const name = context.labelOf(firstAnswerOf(suspect.attempt).request.f);
     const suspicion = unconfirmedText(name, suspect.verdict.rule);
     if (isUnconfirmed) return { ...reported(suspicion), isUnconfirmed };
     if (!suspect.verdict.isFailure)
@@ -171,6 +172,10 @@ class FaultTrials {
     return { ...reported(), suspicion, suspectTrial };
   }
 
+  private nameOf({ attempt }: Suspect): string {
+    return this.context.labelOf(firstAnswerOf(attempt).request.f);
+  }
+
   private async nominated(tried: Tried, longMs: number): Promise<Judged | null> {
     const judged = await this.judged(tried, { longMs, isFresh: false });
     if (judged !== null) return judged;
@@ -181,7 +186,7 @@ class FaultTrials {
 
   /** The same warning with the lines of its calls, if it is to be described. */
   private async withSources(warning: Suspect, tried: Tried, longMs: number): Promise<Suspect> {
-    if (!this.context.isUndescribed(causeOf(warning, this.context))) return warning;
+    if (!this.context.isUndescribed(causeOf(warning, this.nameOf(warning)))) return warning;
     const again = await this.judged(tried, { longMs, isFresh: false, hasSources: true });
     const { verdict } = warning;
     const isSame = again?.verdict?.rule === verdict.rule && again.verdict.isFailure === verdict.isFailure;

@@ -1,4 +1,5 @@
 /** Overlaps a scheduled job with a request. It must end as it does with the request just before the job, or just after it. */
+import { causeText } from "../../../engine/contract/trial-cause.ts";
 import { type CallPoint, NO_RACES, type TrialJob, type TrialPair } from "../../../engine/contract/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { asSent } from "../aliases.ts";
@@ -7,7 +8,7 @@ import { readDifference } from "../faults/effect-diff.ts";
 import { nameOf } from "../faults/points.ts";
 import type { Answer, Observation } from "../observation.ts";
 import type { Outcome } from "../outcome.ts";
-import { type Difference, differencesOf } from "../races/differences.ts";
+import { columnName, type Difference, differencesOf } from "../races/differences.ts";
 import { RULES } from "../races/rules.ts";
 import type { Open } from "../requester.ts";
 import {
@@ -33,7 +34,7 @@ interface Seen extends Observation {
 
 interface Harm {
   readonly rule: "lost-update" | "other-state" | "crash";
-  readonly difference?: Difference;
+  readonly differences: readonly Difference[];
 }
 
 /** Enough for a request that has to connect first. */
@@ -43,7 +44,7 @@ const answerOf = ({ answers }: Observation): Answer => answers[0] as Answer;
 
 /** A job is not atomic, so each field may be that of another order. And it may refuse a request while it works on its row. */
 function harmOf(race: Outcome, all: readonly Outcome[]): Harm | null {
-  if (race.observation.crash !== null) return { rule: "crash" };
+  if (race.observation.crash !== null) return { rule: "crash", differences: [] };
   if (!answerOf(race.observation).isAccepted) return null;
   const orders = all.filter(({ observation }) => answerOf(observation).isAccepted);
   const isShown = orders.every((order) => readDifference(race, order) !== null);
@@ -59,9 +60,9 @@ function harmOf(race: Outcome, all: readonly Outcome[]): Harm | null {
     return isShown || orders.every(changesIt);
   }
   const differences = differencesOf(race, orders);
-  const lost = differences.find(isLost);
-  if (lost !== undefined) return { rule: "lost-update", difference: lost };
-  return differences[0] === undefined ? null : { rule: "other-state", difference: differences[0] };
+  const lost = differences.filter(isLost);
+  if (lost.length > 0) return { rule: "lost-update", differences: lost };
+  return differences.length === 0 ? null : { rule: "other-state", differences };
 }
 
 /** Null if it has not come about in that order. */
@@ -151,7 +152,7 @@ export async function tryOverlap(context: TrialContext, pair: TrialPair, job: Tr
     if (RULES[harm.rule].level === "failure") break;
   }
   if (found === null) return orderCount === 0 ? UNTESTED : { orderCount, suspect: null };
-  return { ...reported(found, found.rule !== "other-state", found.cause), orderCount };
+  return { ...reported(found, found.rule !== "other-state", found.formerCause), orderCount };
 }
 
 function differenceText({ table, key, field, got, expected }: Difference): string {
@@ -167,12 +168,14 @@ function findingOf(
   context: TrialContext,
   job: TrialJob,
   race: Seen,
-  { rule, difference }: Harm,
+  { rule, differences }: Harm,
 ): TrialFinding {
   const { site } = context.runner;
   const { request, status, operation } = answerOf(race);
   const label = context.labelOf(request.f);
-  const cause = pairName([label, job.name]);
+  const name = pairName([label, job.name]);
+  const [difference] = differences;
+  const cause = causeText(rule, difference === undefined ? [name] : differences.map(columnName));
   const made = race.calls.filter(
     (call) => site.roleOf(call.from) === "program" && nameOf(site, call, race.calls) !== null,
   );
@@ -193,6 +196,7 @@ function findingOf(
     evidence: evidenceOf(race, (table) => !context.isIgnored(table), shown),
     summary: `${label} gets ${status || "no answer"} while the ${job.name} runs, and ${ends[rule]}`,
     cause,
+    formerCause: name,
     source,
     steps: withoutMiddle(stepLines(shown, ({ activity }) => (activity === operation ? "A" : "job"))),
     notes: difference === undefined ? [] : [asSent(differenceText(difference), race.aliases)],

@@ -1,7 +1,10 @@
 /** In what the rows of a race are unlike those of its sequential orders. */
+import { groupBy } from "../../../engine/kernel/collections.ts";
+import { answersOf } from "../observation.ts";
+import { patternOf } from "../orders.ts";
 import { changedTables, type Fields, MISSING, type Outcome, type RowChange } from "../outcome.ts";
 
-/** A field whose value no sequential order gives. Without `field`, the row is there or gone against all orders. New rows have no `key`. */
+/** A field whose value no sequential order gives. Without `field`, the row is there or gone against all orders. A generated `key` of a new row is empty. */
 export interface Difference {
   readonly table: string;
   readonly key: string;
@@ -14,6 +17,10 @@ export interface Difference {
 export const placeOf = ({ table, field }: Pick<Difference, "table" | "field">): string =>
   `${table} ${field ?? ""}`;
 
+/** Such as `accounts.balance`, or only the table if its number of rows differs. */
+export const columnName = ({ table, field }: Pick<Difference, "table" | "field">): string =>
+  field ? `${table}${table.endsWith("/") ? " " : "."}${field}` : table;
+
 /** The places that an order changes. */
 export function placesIn({ rows }: Outcome): string[] {
   return rows.flatMap(({ table, before, after }) =>
@@ -23,7 +30,7 @@ export function placesIn({ rows }: Outcome): string[] {
   );
 }
 
-/** The numbers of new rows, which have no key, and the fields of existing rows, in which the race is like none of the orders. */
+/** The numbers of new rows, and the fields of rows with a stable key, in which the race is like none of the orders. */
 export function differencesOf(race: Outcome, orders: readonly Outcome[]): Difference[] {
   const all = [race, ...orders].flatMap(({ rows }) => rows);
   const counts = [...new Set(all.filter(({ before }) => before === null).map(({ table }) => table))].map(
@@ -46,7 +53,54 @@ export function differencesOf(race: Outcome, orders: readonly Outcome[]): Differ
       return [{ table, key, field: null, got: stateText(got), expected: finals.map(stateText) }];
     return fieldDifferences(got, kept).map((difference) => ({ table, key, ...difference }));
   });
-  return [...counts, ...fields].filter(({ got, expected }) => !expected.includes(got));
+  return [...counts, ...fields, ...differencesByNewKey(race, orders)].filter(
+    ({ got, expected }) => !expected.includes(got),
+  );
+}
+
+/** How an outcome shows a generated value. A new id has the table and a hash of its row. */
+const GENERATED = /^new$|\bnew \S+ \d+/g;
+
+/**
+ * Compares each new row that the race and all orders have under the same key, such as a wallet that the first deposit creates. A row with
+ * a generated key counts too if it is the only new row of a table that both requests write, as after two upserts on a unique column.
+ */
+function differencesByNewKey(race: Outcome, orders: readonly Outcome[]): Difference[] {
+  const inOrders = orders.map(newRowsByKey);
+  return [...newRowsByKey(race)].flatMap(([identity, { table, key, fields }]) => {
+    const expected = inOrders.flatMap((rows) => rows.get(identity)?.fields ?? []);
+    if (expected.length < orders.length || (key === "" && !isWrittenByBoth(race, table))) return [];
+    return fieldDifferences(fields, expected).map((difference) => ({ table, key, ...difference }));
+  });
+}
+
+/** Omits rows that their keys do not tell apart. */
+function newRowsByKey({
+  rows,
+  observation,
+}: Outcome): Map<string, { table: string; key: string; fields: Fields }> {
+  const keyed = rows.flatMap(({ table, before, after }) => {
+    if (before !== null || after === null) return [];
+    const { keyFields = [] } = observation.effects.find((effect) => effect.table === table) ?? {};
+    const parts = [...after].flatMap(([path, value]) =>
+      keyFields.includes(path.replace(/\..*/, "")) ? value : [],
+    );
+    const key = parts.some((part) => part.match(GENERATED)) ? "" : parts.join();
+    // The hash in a new id would spread a difference to all rows that refer to it.
+    const fields = new Map([...after].map(([path, value]) => [path, value.replaceAll(GENERATED, "new")]));
+    return { table, key, fields };
+  });
+  const groups = [...groupBy(keyed, ({ table, key }) => `${table} ${key}`)];
+  return new Map(groups.filter(([, same]) => same.length === 1).map(([identity, [row]]) => [identity, row]));
+}
+
+function isWrittenByBoth({ observation }: Outcome, table: string): boolean {
+  // The table of an effect may have its schema or database before it.
+  const isTable = (name: string): boolean =>
+    patternOf(name) === patternOf(table) || table.endsWith(`.${name}`);
+  const writes = observation.calls.filter(({ request }) => request.access?.writes.some(isTable));
+  const writers = new Set(writes.map(({ activity }) => activity));
+  return answersOf(observation).filter(({ operation }) => writers.has(operation)).length === 2;
 }
 
 /** The fields in which the new rows of a table, taken together, are like those of no order. */

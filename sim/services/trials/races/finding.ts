@@ -16,6 +16,7 @@ import {
   statusText,
 } from "../observation.ts";
 import { settingText, type TrialFinding, trialFinding } from "../results.ts";
+import { causeOf } from "./cause.ts";
 import { differencesIn, harmOf } from "./harm.ts";
 import { repairsOf } from "./repairs.ts";
 import { RULES } from "./rules.ts";
@@ -24,16 +25,12 @@ import { LONG_SETTLE_MS, type Suspect } from "./verdict.ts";
 import { counted } from "../../../engine/check/wording.ts";
 import type { TrialContext, Wording } from "../trial-context.ts";
 import { evidenceOf } from "../evidence.ts";
-import { pairName } from "../settings.ts";
 import { stepLines, VALUE_LENGTH_MAX, withoutMiddle } from "../steps.ts";
 
 /** One sentence without ids, so that it is the same for all pairs of these operations. */
 export function warningText(suspect: Suspect, { labelOf }: Wording): string {
   return summaryOf(suspect, ({ request }) => labelOf(request.f));
 }
-
-export const pairNameOf = ({ race }: Suspect, { labelOf }: Wording): string =>
-  pairName(answersOf(race.observation).map(({ request }) => labelOf(request.f)));
 
 /** One conflict in a store shows in every pair that meets it. */
 export function warningCauseOf(suspect: Suspect, wording: Wording): string {
@@ -70,9 +67,11 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
   const shown = chosenCalls(observation, calls);
   const fields = differencesIn(suspect).flatMap(({ field }) => field || []);
   const waiting = verdict.kind === "hang" ? waitingLinesIn(observation) : [];
+  const cause = causeOf(suspect, wording);
   return trialFinding({
     invariant: NO_RACES,
     rule: verdict.kind,
+    cause,
     damage: RULES[verdict.kind].damage,
     evidence: evidenceOf(observation, (table) => !wording.isIgnored(table), shown),
     summary: summaryOf(suspect, nameOf),
@@ -85,7 +84,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
     ),
     notes: [...(verdict.kind === "hang" ? openTransactionsIn(observation) : []), ...harmOf(suspect, wording)],
     repairs: repairsOf(suspect),
-    accept: settingText("races", pairNameOf(suspect, wording)) + ignore,
+    accept: settingText("races", cause) + ignore,
     operations: (observation.order.kind === "burst" ? answers.filter(hasFailed).slice(0, 1) : answers).map(
       ({ operation }) => operation,
     ),

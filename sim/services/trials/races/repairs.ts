@@ -83,7 +83,7 @@ function repairsWith({
     "type-error": `expect that a row is gone by the next call; and ${shared}`,
     "both-accepted": `${unique}, ${condition}, or ${lock}${caveat === undefined ? "" : `. ${caveat}`}`,
     "double-grant": `use it up first, and answer only if that has changed something: ${condition}`,
-    "duplicate-value": `${counter}, or ${unique} with a retry`,
+    "duplicate-value": `${lock}; or, for a value that must be unique, ${counter} or ${unique} with a retry`,
     "stale-read": cached,
     "wrong-read": `delete a cached value instead of changing it, ${cached}`,
     "write-after-revocation": `check the right in the write itself: ${condition}`,

@@ -187,7 +187,7 @@ function lostUpdate(race: Outcome, controls: Controls): InRows {
         (each) => !isCount(each) || each.expected.every((count) => Number(each.got) < Number(count)),
       ),
     );
-  // New rows differ in many harmless ways. But a value that every order sets, such as the id of the parent, must be there.
+  // New rows without a stable key differ in many harmless ways. But a value that every order sets, such as the id of the parent, must be there.
   const nullsIn = (text: string): number => text.split(", ").filter((value) => value === "null").length;
   const isUnset = ({ got, expected }: Difference): boolean =>
     expected.every((each) => nullsIn(got) > nullsIn(each));

@@ -4,8 +4,9 @@ import { type TrialFinding, type TriedPair, unconfirmedText } from "../results.t
 import type { TrialContext } from "../trial-context.ts";
 import type { Observation } from "../observation.ts";
 import { ordersOf, profileOf } from "../orders.ts";
+import { causeOf, pairNameOf } from "./cause.ts";
 import { confirm, NOT_REPEATED, runFromBoot } from "./confirm.ts";
-import { findingOf, pairNameOf, warningCauseOf, warningText } from "./finding.ts";
+import { findingOf, warningCauseOf, warningText } from "./finding.ts";
 import { damagedBy, PairJudge, UNRELIABLE } from "./pair-judge.ts";
 import { PairRuns, type SharedControls } from "./pair-runs.ts";
 import { isWarning, type Suspect } from "./verdict.ts";
@@ -36,10 +37,11 @@ export async function tryPair(
   const { suspects, ...counts } = await tryOrders(context, shared, pair, confirms);
   const [first, ...others] = suspects;
   if (first === undefined) return { ...counts, suspect: null };
-  const cause = [...new Set(pair.requests.map((id) => context.requestOf(id).f))].sort().join();
+  const routes = [...new Set(pair.requests.map((id) => context.requestOf(id).f))].sort().join();
   const reported = (warning?: string): TriedPair => ({
     ...counts,
-    cause,
+    // Other routes with this cause are confirmed too, since only a confirmation looks for further races.
+    cause: `${routes} ${causeOf(first, context)}`,
     suspect: { warning, describe: () => findingOf(first, context) },
   });
   const suspicion = unconfirmedText(pairNameOf(first, context), first.verdict.kind);
@@ -47,10 +49,10 @@ export async function tryPair(
   if (isWarning(first.verdict))
     return { ...reported(warningText(first, context)), warningCause: warningCauseOf(first, context) };
   if (!confirms) return { ...reported(), suspicion };
-  const describe = (other: Suspect): TrialFinding => {
-    const { evidence: _evidence, ...finding } = findingOf(other, context);
-    return { ...finding, cause: `${cause}: ${damagedBy(other)?.trim()}` };
-  };
+  const describe = (other: Suspect): TrialFinding => ({
+    ...findingOf(other, context),
+    formerCause: `${routes}: ${damagedBy(other)?.trim()}`,
+  });
   return { ...reported(), others: () => others.map(describe) };
 }
 

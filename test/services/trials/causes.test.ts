@@ -1,0 +1,58 @@
+/** The causes that searches give their findings, and how `accept` matches them. */
+import { expect, test } from "vitest";
+import { warningOf } from "../../../sim/campaign/search/run-pairs.ts";
+import { listing, type Routes, search, SETUP } from "./scripted-site.ts";
+
+/** Reads a row, and writes it back with larger values in these columns. */
+const increment =
+  (...columns: string[]): Routes[string] =>
+  async ({ read, write }) => {
+    const [row] = await read("a");
+    await write({
+      a: { ...row, ...Object.fromEntries(columns.map((name) => [name, Number(row?.[name]) + 2])) },
+    });
+  };
+
+async function causesOf(routes: Routes, accept: string[] = []) {
+  const service: Routes = { "GET /a": listing("a"), ...routes };
+  const { findings } = await search("races", service, { settings: { races: { accept } } });
+  return [...new Set(findings.map(({ cause }) => cause))];
+}
+
+const seeded: Routes = { [SETUP]: ({ write }) => write({ a: { id: 1, m: 5, n: 5 } }) };
+
+test("routes that lose the same column have one cause", async () => {
+  expect(await causesOf({ ...seeded, "POST /a": increment("n"), "POST /b": increment("n") })).toEqual([
+    "lost-update: a.n",
+  ]);
+});
+
+test.each([
+  [["lost-update: a.m"], ["lost-update: a.m, a.n"]],
+  [["orphan: a.m, a.n"], ["lost-update: a.m, a.n"]],
+  [["lost-update: a.n,a.m"], []],
+  [["lost-update: a.m", "lost-update: a.n"], []],
+  [["POST /a"], []],
+])("accepting %j of a race that loses two columns leaves %j", async (accept, expected) => {
+  expect(await causesOf({ ...seeded, "POST /a": increment("m", "n") }, accept)).toEqual(expected);
+});
+
+test("accepting the damage of a kill does not accept that of a failed call", async () => {
+  const routes: Routes = {
+    "GET /a": listing("a", "b"),
+    "POST /a": ({ write, body }) => write({ a: body }).then(() => write({ b: body })),
+  };
+  const settings = { partialFailures: { accept: ["part-visible after a kill: b"] } };
+  const { findings, pairs } = await search("partial-failures", routes, { settings });
+  expect(new Set(findings.map(({ cause }) => cause))).toEqual(
+    new Set(["part-visible after a failed call: b"]),
+  );
+  expect(findings[0]).toMatchObject({ formerCause: "POST /a: half-done" });
+  expect(pairs.filter(({ isAccepted }) => isAccepted)).toHaveLength(1);
+});
+
+test("a suspect with an accepted cause is not listed as unconfirmed", () => {
+  const suspected = { orderCount: 1, isSuspect: true, suspicion: "Suspected." };
+  const accepted = { orderCount: 1, isSuspect: false, isAccepted: true };
+  expect(warningOf({ scenario: "races" }, suspected, accepted)).toEqual({ name: "race-warning" });
+});
