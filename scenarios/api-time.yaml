@@ -22,6 +22,7 @@ workload:
     mix: { others: 3, several: 1 },
     begins: 500ms,
     gap: 300ms,
+    bursts: 30%,
     deadline: 3s,
   }
 
@@ -32,9 +33,9 @@ phases: { safety: 4s, settle: 2s, audit: 3200ms }
 expect:
   - availability = 100% for paxos
   - availability = 100% for multi-paxos
-  - write-p99.9 <= 1500ms for abd
-  - write-p99.9 <= 1500ms for quorum
-  - write-p99.9 <= 1500ms for async-primary
-  - write-p99.9 <= 1500ms for paxos
-  - write-p99.9 <= 1500ms for multi-paxos
-  - write-p99.9 <= 1500ms for chain
+  - write-ok-p99.9 <= 1500ms for abd
+  - write-ok-p99.9 <= 1500ms for quorum
+  - write-ok-p99.9 <= 1500ms for async-primary
+  - write-ok-p99.9 <= 1500ms for paxos
+  - write-ok-p99.9 <= 1500ms for multi-paxos
+  - write-ok-p99.9 <= 1500ms for chain

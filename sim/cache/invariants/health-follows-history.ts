@@ -33,6 +33,7 @@ const AT_FIRST: Opinion = { status: "healthy", errors: 0, answers: 0, meanMs: nu
  */
 export const healthFollowsHistory = defineInvariant({
   name: "health-follows-history",
+  holdsAfterDataLoss: true,
   looksInside: true,
   summary: "A machine's view of a peer's health follows from the health checks that it recorded.",
   isUnconditional: true,

@@ -3,6 +3,7 @@ import { defineInvariant } from "../../engine/check/counterexample.ts";
 /** One violation for each thing that cannot be. */
 export const noContradiction = defineInvariant({
   name: "no-contradiction",
+  holdsAfterDataLoss: true,
   isUnconditional: true,
   isPrefixClosed: true,
   looksInside: true,

@@ -22,6 +22,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
  */
 export const singleFlight = defineInvariant({
   name: "single-flight",
+  holdsAfterDataLoss: true,
   looksInside: true,
   isPrefixClosed: true,
   // A node treats a key as absent when the grace period is over by its own clock. The key then changes

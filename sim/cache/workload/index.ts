@@ -55,6 +55,13 @@ export const cacheWorkload: Workload = {
   audit: "get",
   standalone: ["edge"],
   draw: drawOperation,
+  durabilityProbe: {
+    write(operation) {
+      const value = Object.hasOwn(INPUTS, operation.f) ? inputOf(operation).value : undefined;
+      return value === undefined ? null : { f: "set", input: { value } };
+    },
+    capacityLimits: ["recordsMax", "bytesMax", "stubsMax"],
+  },
   problems: problemsOf,
   clients: createClientSide,
 };

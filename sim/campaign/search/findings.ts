@@ -4,6 +4,7 @@ import { isBroken } from "../../engine/check/untested.ts";
 import { isInvariantObject } from "../../engine/contract/invariant-file.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { isBlocked, mergeTested } from "../../engine/contract/tested.ts";
+import { OVER_BUDGET } from "../../engine/run/over-budget.ts";
 import { LOSSY_NETWORK, steadyLoss } from "../../engine/run/loss-budget.ts";
 import { REAL_TIME } from "../../engine/run/real-time.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -95,6 +96,7 @@ export function reasonOf(
     if (isExpected(plan.policy, invariant, plan.cluster.replication, endedBy !== undefined)) {
       if (endedBy === undefined) return "the policy does not promise this";
       if (endedBy === REAL_TIME) return "in real time it also depends on what else this computer does";
+      if (endedBy === OVER_BUDGET) return "the faults exceed the budget on which this guarantee relies";
       return endedBy === LOSSY_NETWORK
         ? lossText(registry, plan)
         : `the policy promises this until "${endedBy}", and that happened`;

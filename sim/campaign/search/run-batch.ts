@@ -1,3 +1,4 @@
+import { withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
 import { performance } from "node:perf_hooks";
 import { type Expectation, expectationsFor } from "../../engine/check/measures/expectations.ts";
 import { holdGuards } from "../../engine/kernel/guards.ts";
@@ -110,10 +111,10 @@ async function runSeed(context: BatchContext, seed: number): Promise<Done | "sto
   try {
     const plan = planOf(registry, job, seed);
     const early = await passedEarly(context, plan);
-    if (early !== null) return { tally: tallyRun(context, seed, early), busyMs: busyMs() };
+    if (early !== null) return { tally: await tallyRun(context, seed, early), busyMs: busyMs() };
     const options = watched(context, plan, 1);
     const outcome = await run(plan, options);
-    const done = { tally: tallyRun(context, seed, outcome), busyMs: busyMs() };
+    const done = { tally: await tallyRun(context, seed, outcome), busyMs: busyMs() };
     if (!options.warns && mayQuoteSecret(outcome) && done.busyMs < SECOND_RUN_MS_MAX)
       await run(plan, { ...options, warns: true });
     return done;
@@ -144,7 +145,7 @@ async function runSeedTwice(context: BatchContext, seed: number): Promise<Done |
     const plan = planOf(registry, job, seed);
     const { first, second, mismatch } = await runTwice(plan, watched(context, plan, 2));
     const tally =
-      first.outcome === null ? tallyFailure(seed, first.error) : tallyRun(context, seed, first.outcome);
+      first.outcome === null ? tallyFailure(seed, first.error) : await tallyRun(context, seed, first.outcome);
     return { tally: mergeTallies(tally, tallyRerun(seed, mismatch)), busyMs: second.elapsedMs };
   } catch (error) {
     if (error instanceof AbortedError) return "stopped";
@@ -175,8 +176,13 @@ function watched(
   };
 }
 
-function tallyRun({ job, isFailure }: BatchContext, seed: number, outcome: Outcome): JobTally {
+async function tallyRun(context: BatchContext, seed: number, ran: Outcome): Promise<JobTally> {
+  const { job, isFailure } = context;
+  const expectations = expectationsOf(job);
+  const measures = expectations.map(({ measure }) => measure);
+  const outcome =
+    measures.length === 0 ? ran : await withCompanionRuns(ran, measures, watched(context, ran.plan, 1));
   const seen = job.scenario.strategy === GUIDED ? withProgramNovelty(outcome) : outcome;
-  const tally = tallyOutcome(seed, seen, isFailure, expectationsOf(job));
+  const tally = tallyOutcome(seed, seen, isFailure, expectations);
   return job.reportsCode === true ? { ...tally, code: outcome.coverage?.code } : tally;
 }

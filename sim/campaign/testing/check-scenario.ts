@@ -38,6 +38,7 @@ import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { htmlPage } from "../report/html/index.ts";
 import { renderWarning } from "../report/run/certificate.ts";
 import { plainPage } from "../report/text/page.ts";
+import { withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
 import {
   type ExpectationTally,
@@ -151,6 +152,12 @@ export async function checkScenario(
     let outcome: Outcome;
     try {
       outcome = await run(plan, { ...runOptions, warns: true });
+      if (keptFile === undefined)
+        outcome = await withCompanionRuns(
+          outcome,
+          expectations.map(({ measure }) => measure),
+          runOptions,
+        );
     } catch (error) {
       const file = keep();
       return errorText(plan, error, file === null ? null : replayLineOf(file));

@@ -71,6 +71,14 @@ export interface Operation extends RegisterView {
   readonly returnUs: number;
   /** When the system must have answered: the call plus the plan's deadline. */
   readonly deadlineUs: number;
+  /** In a measurement, set if the client's own machine was down. The times above are then those at `machine`. */
+  readonly remote?: {
+    /** The client's own machine, which gives its location. */
+    readonly home: string;
+    readonly dueUs: number;
+    /** When the response reached the client, or the client gave up. */
+    readonly receivedUs: number;
+  };
   readonly result: ResultKind;
   /**
    * Why the operation did not end `ok`: a short stable code such as "unavailable", "deadline", "crashed",

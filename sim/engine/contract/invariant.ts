@@ -267,7 +267,7 @@ export interface Violation {
   readonly notes: readonly string[];
   /**
    * What ended the subject's promise in this run: a probe that fired (see `endedPromises`), or
-   * `LOSSY_NETWORK` or `REAL_TIME`.
+   * `LOSSY_NETWORK`, `OVER_BUDGET` or `REAL_TIME`.
    */
   readonly endedBy?: string;
 }
@@ -280,6 +280,8 @@ export interface Invariant {
   readonly isUnconditional?: boolean;
   /** True if a subject can promise it only while clocks are as accurate as the plan says. */
   readonly dependsOnClocks?: boolean;
+  /** True if it must hold even after more replicas have lost their data than the fault budget allows. */
+  readonly holdsAfterDataLoss?: boolean;
   /** True if a subject can promise it only while the network delivers enough of the repeated messages. */
   readonly dependsOnDelivery?: boolean;
   /**

@@ -199,7 +199,16 @@ export const planSchema = z.strictObject({
    * The detours in the system's code that are switched on until all faults end, and how often each is taken.
    */
   detours: z.record(z.string().min(1).max(128), probability).optional(),
-  /** Latency, throughput and availability leave out operations that are called earlier. */
+  /**
+   * Set if the run is a measurement. Clients then pay for the network when they use another machine than their own. In an open
+   * loop, they send each operation when it is due, even if earlier ones have not ended.
+   */
+  measurement: z.enum(["open-loop", "closed-loop"]).optional(),
+  /** When the faults first exceed the budget for lost data, and that for clock errors. Guarantees that rely on it end there. */
+  overBudget: z
+    .strictObject({ forgettingFromMs: millis.optional(), clocksFromMs: millis.optional() })
+    .optional(),
+  /** The start of the measurement window. */
   measuredFromMs: millis.optional(),
   /** The system needed so long to start, and all times have been moved for that. For information only. */
   startupMs: millis.optional(),

@@ -38,7 +38,7 @@ export interface Turn {
   readonly atMs: number;
   /** The source of everything random in the operation. */
   readonly draw: Draw;
-  /** All rounds of the run, in order. This turn belongs to `rounds[number - 1]`. */
+  /** All rounds of the run, in order. This turn belongs to `rounds[number - 1]`. Empty if arrivals have a rate. */
   readonly rounds: readonly Round[];
   /** The name of the operation in the recorded trace, if there is one. */
   readonly recorded: string | undefined;
@@ -79,6 +79,13 @@ export interface Workload {
    * @param id the name of the attempt, unique in the run
    */
   progress?(plan: Plan, id: string, draw: Draw): readonly Asked[];
+  /** How to probe for lost writes. Without this, only the last write of each key can be checked. */
+  readonly durabilityProbe?: {
+    /** A write of the same value that is unconditional and never expires. Null if the operation stores no value. */
+    write(operation: PlanOperation): Asked | null;
+    /** The thresholds that limit capacity. Probes need more keys than the workload, so they run without these. */
+    readonly capacityLimits: readonly string[];
+  };
   /** The same workload, in which rare operations are as frequent as the others. */
   evened?(): Workload;
   /** Changes a plan that has just been drawn, for example to add a last operation. Pure. */

@@ -35,6 +35,12 @@ export function afterStartup(plan: Plan, startupMs: number): Plan {
     })),
     faults: [...early, ...plan.faults.map((fault) => delayed(fault, delayMs))],
     ...(plan.measuredFromMs !== undefined && { measuredFromMs: plan.measuredFromMs + delayMs }),
+    ...(plan.overBudget !== undefined &&
+      early.length === 0 && {
+        overBudget: Object.fromEntries(
+          Object.entries(plan.overBudget).map(([name, ms = 0]) => [name, ms + delayMs]),
+        ),
+      }),
     phases: { healMs: wholeMicros(healMs + delayMs), settleMs: settled(settleMs), endMs: settled(endMs) },
     rules: plan.rules?.filter((rule) => rule !== "await-startup"),
   };

@@ -35,6 +35,8 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
     ...scenario,
     cluster: { ...staticCluster, spares: [] },
     changes: [],
+    // The bounds of shipped scenarios are for the built-in policies.
+    measure: false,
     workload: { ...workload, clients: Math.min(workload.clients, clientsMax) },
     timing: undefined,
     thresholds: undefined,

@@ -1,3 +1,4 @@
+import type { DroppedFault } from "../plan/draw/draw-plan-faults.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
 import type { TrialCatalog } from "../contract/trial-catalog.ts";
 
@@ -17,6 +18,8 @@ export interface Job {
   readonly trials?: TrialCatalog | undefined;
   /** Its own seeds. Default: those of the campaign, or of its shard. */
   readonly seeds?: SeedRange | undefined;
+  /** Called for each fault that is left out when a plan is drawn. A job with it cannot be sent to a worker. */
+  readonly onDropped?: ((dropped: DroppedFault) => void) | undefined;
   /** The paths of further invariants to check. */
   readonly invariantFiles?: readonly string[] | undefined;
 }

@@ -90,7 +90,7 @@ function promisesAlways(systems: readonly System[], subject: string, replication
 /** Draws the plan of one seed of a job. @param suspect for the plan of a pair */
 export function planOf(
   registry: Registry,
-  { scenario, policy, trials, invariantFiles = [] }: Job,
+  { scenario, policy, trials, invariantFiles = [], onDropped }: Job,
   seed: number,
   suspect?: SuspectTrial,
 ): Plan {
@@ -107,6 +107,7 @@ export function planOf(
   const plan = drawPlan(placedScenario(adapted, found.system), {
     seed,
     policy,
+    onDropped,
     system: withNamedSteps(found.system, scenario, registry),
     invariants: checkedIn(null, usualNames(invariantsOf(registry, found.system))).filter(
       (name) => !isInvariantFile(name),

@@ -35,6 +35,7 @@ export interface Servers {
 
 interface OpenOperation {
   readonly planned: PlanOperation;
+  readonly session: string;
   readonly machine: string;
   readonly callUs: number;
   /**
@@ -46,7 +47,7 @@ interface OpenOperation {
   settle(answer: OperationAnswer): void;
 }
 
-type Recorded = { -readonly [K in keyof Operation]: Operation[K] };
+export type Recorded = { -readonly [K in keyof Operation]: Operation[K] };
 
 /** What became of the calls. */
 export interface CallRecords {
@@ -64,16 +65,18 @@ export interface CallRecords {
   loads(): readonly Load[];
 }
 
-interface Calls {
+export interface Calls {
   /**
    * @param client its place in the plan, or null for a call besides those of the plan's clients
-   * @param machine default: `chooseMachine`
+   * @param machine default: `chooseMachine`. With null, the call is rejected
+   * @param session the client that the history names. Default: that of the plan
    */
   readonly call: (
     client: number | null,
     planned: PlanOperation,
-    done: (answer: OperationAnswer) => void,
-    machine?: string,
+    done: (answer: OperationAnswer, recorded: Recorded) => void,
+    machine?: string | null,
+    session?: string,
   ) => void;
   /** The client's own machine, or, while that is down, the next one that is up. */
   readonly chooseMachine: (client: string) => string | null;
@@ -107,9 +110,9 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
     callUs: number,
     returnUs: number,
     answer: OperationAnswer,
-    { takenUs, request }: Partial<Pick<OpenOperation, "takenUs" | "request">> = {},
+    { takenUs, request, session: client = planned.client }: Partial<OpenOperation>,
   ): Recorded {
-    const { id, client, f, key, input = null } = planned;
+    const { id, f, key, input = null } = planned;
     const view = side.recorded(planned, answer, request ?? null);
     const recorded = Object.assign({ id, client, machine, f, key, input }, view) as Recorded;
     recorded.callUs = callUs;
@@ -125,8 +128,9 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
   function call(
     place: number | null,
     planned: PlanOperation,
-    done: (answer: OperationAnswer) => void,
+    done: (answer: OperationAnswer, recorded: Recorded) => void,
     machine = chooseMachine(planned.client),
+    session = planned.client,
   ): void {
     const client = place ?? open.length;
     const callUs = kernel.nowUs;
@@ -135,13 +139,12 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
     if (kernel.isTracing) {
       kernel.trace("client.call", machine, {
         id: planned.id,
-        client: planned.client,
+        client: session,
         ...side.traceCall(planned),
       });
     }
     if (machine === null || node === null) {
-      record(planned, "none", callUs, callUs, REFUSAL);
-      done(REFUSAL);
+      done(REFUSAL, record(planned, "none", callUs, callUs, REFUSAL, { session }));
       return;
     }
 
@@ -158,6 +161,7 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
     const request = side.request(planned, plain, machine, notedLate);
     const operation: OpenOperation = {
       planned,
+      session,
       machine,
       callUs,
       takenUs: undefined,
@@ -175,7 +179,7 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
         }
         side.answered(planned, answer);
         recorded = record(planned, machine, callUs, kernel.nowUs, answer, operation);
-        done(answer);
+        done(answer, recorded);
       },
     };
     open[client] = operation;

@@ -5,6 +5,7 @@ import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
 import type { OperationAnswer, Workload } from "../contract/workload.ts";
 import type { Driver, Sent } from "../contract/host.ts";
 import { type CallRecords, createCalls, type Servers } from "./calls.ts";
+import { createMeasuredCalls, type Measuring } from "./measured-calls.ts";
 
 /** How often a waiting client looks for a machine that is up. */
 const RETRY_US = 100_000;
@@ -43,18 +44,28 @@ export interface Clients extends CallRecords {
 
 /**
  * Creates the clients. Each sends one operation at a time, at its planned time or when the one before has
- * ended. It calls its own machine, or, while that is down, the next one that is up.
+ * ended. It calls its own machine, or, while that is down, the next one that is up. In an open loop, it does not wait for
+ * the operation before.
  *
  * With `waiting-clients`, a client waits while all machines are down, until the faults end. Its later operations keep their
  * relative distances, in the time that is left until then.
  */
-export function createClients(kernel: Kernel, plan: Plan, workload: Workload, servers: Servers): Clients {
-  const { call, chooseMachine, grantedUs, records } = createCalls(kernel, plan, workload, servers);
+export function createClients(
+  kernel: Kernel,
+  plan: Plan,
+  workload: Workload,
+  servers: Servers,
+  measuring?: Measuring,
+): Clients {
+  const calls = createCalls(kernel, plan, workload, servers);
+  const { call, chooseMachine, grantedUs, records } = calls;
+  const callMeasured = measuring && createMeasuredCalls(kernel, plan, calls, measuring);
   /** By client: the start of its next operation. */
   const upcoming: Scheduled[] = [];
   const home = new Map(plan.clients.map((client) => [client.id, client.machine]));
 
-  const waitsUntilUs = hasRule(plan, "waiting-clients") ? Math.round(plan.phases.healMs * 1000) : 0;
+  const waitsUntilUs =
+    measuring === undefined && hasRule(plan, "waiting-clients") ? Math.round(plan.phases.healMs * 1000) : 0;
   /** An attempt may succeed only because it overlaps the one before, which still holds the dead connection of a pool. */
   const confirmsRecovery = hasRule(plan, "confirmed-recovery");
 
@@ -101,8 +112,14 @@ export function createClients(kernel: Kernel, plan: Plan, workload: Workload, se
     return kernel.schedule(atUs, cause.hash, WORLD_LANE, cause, work);
   }
 
-  /** Calls an operation of the plan. */
+  /** Calls an operation of the plan, and then `done` when its client may go on. */
   function perform(client: number, planned: PlanOperation, done: () => void): void {
+    if (callMeasured !== undefined && planned.atMs < plan.phases.settleMs) {
+      if (plan.measurement === "closed-loop") return callMeasured(planned, done);
+      busyCount++;
+      callMeasured(planned, () => busyCount--);
+      return done();
+    }
     if (plan.progress === undefined) return call(client, planned, done);
     const { endUs } = released;
     if (planned.atMs < plan.phases.settleMs) return call(client, planned, done);

@@ -134,7 +134,10 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
   };
 }
 
-export function collectStatistics({ plan, kernel, world }: Simulation, record: RunRecord): RunStatistics {
+export function collectStatistics(
+  { plan, kernel, world, windowMeter }: Simulation,
+  record: RunRecord,
+): RunStatistics {
   return {
     eventCount: kernel.eventCount,
     virtualMs: kernel.nowUs / 1000,
@@ -144,6 +147,7 @@ export function collectStatistics({ plan, kernel, world }: Simulation, record: R
     ...(plan.cpu !== undefined && {
       cpuUs: Object.fromEntries(world.machines.map((id) => [id, world.machine(id).processor.usedUs])),
     }),
+    ...(windowMeter !== undefined && { window: windowMeter.work() }),
     recoveryUs: recoveryUs(record.history, record.plan),
     probes: [...world.hooks.reached.keys()].sort(),
     disk: { ...world.diskStatistics },

@@ -32,7 +32,7 @@ export function createFaultGate(
   nodeOf: (machine: string) => SystemNode | undefined,
   nowMs: () => number,
 ): FaultGate {
-  if (tellsRecovery !== true) return ALWAYS;
+  if (tellsRecovery !== true || plan.overBudget?.forgettingFromMs !== undefined) return ALWAYS;
   const crashes = createCrashGate(plan, world, nodeOf, nowMs);
   if (!movesMachines(plan)) return { ...ALWAYS, ...crashes };
   const losses = createLostMachines(plan, nodeOf, nowMs);

@@ -3,6 +3,7 @@ import { endedPromises, promiseEndUs } from "../contract/conditional-promises.ts
 import type { History, Operation } from "../contract/history.ts";
 import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
+import { OVER_BUDGET, waivedFromUs } from "./over-budget.ts";
 import { isBeyondLossBudget, LOSSY_NETWORK } from "./loss-budget.ts";
 
 export function judge(
@@ -16,10 +17,14 @@ export function judge(
   return invariants.flatMap((invariant): readonly Violation[] => {
     const violations = asRecorded(invariant.check(record), history);
     const isUndelivered = isLossy && invariant.dependsOnDelivery === true;
-    const endedBy = isUndelivered ? LOSSY_NETWORK : endedByOf(invariant.name);
+    const waivedUs = waivedFromUs(plan, invariant);
+    const endedBy = isUndelivered
+      ? LOSSY_NETWORK
+      : (endedByOf(invariant.name) ?? (waivedUs < Infinity ? OVER_BUDGET : undefined));
     if (endedBy === undefined || violations.length === 0) return violations;
     if (guarantees !== undefined && !isUndelivered && invariant.isPrefixClosed === true) {
-      const before = recordUntil(record, promiseEndUs(guarantees, excuses, invariant.name));
+      const endUs = endedBy === OVER_BUDGET ? Infinity : promiseEndUs(guarantees, excuses, invariant.name);
+      const before = recordUntil(record, Math.min(waivedUs, endUs));
       const broken = asRecorded(invariant.check(before), history);
       if (broken.length > 0) return broken;
     }

@@ -4,6 +4,7 @@ import type { NetworkStatistics } from "../world/network/network.ts";
 import type { Behaviour } from "./behaviour/behaviour.ts";
 import type { RunRecord, Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
+import type { Work } from "./window-meter.ts";
 import type { RunCoverage } from "../contract/code-coverage.ts";
 
 export interface RunStatistics {
@@ -19,6 +20,8 @@ export interface RunStatistics {
     readonly unasked?: number;
   };
   readonly network: Readonly<NetworkStatistics>;
+  /** The work in the measurement window. Only if the plan is a measurement. */
+  readonly window?: Work;
   /** How many messages each machine received. */
   readonly arrivals: Readonly<Record<string, number>>;
   /** The CPU time of each machine. Only if the plan has CPU costs. */
@@ -44,6 +47,10 @@ export interface Outcome {
   readonly record: RunRecord;
   readonly violations: readonly Violation[];
   readonly statistics: RunStatistics;
+  /** From a companion run in which no write is overwritten or expires. Only if `lost-writes` is measured. */
+  readonly probedWrites?: { readonly acknowledged: number; readonly lost: number };
+  /** From a companion run without clients and faults. Only if an idle cost is measured. */
+  readonly idle?: Work | undefined;
   /** Which faults, messages and states occurred in the run. */
   readonly behaviour: Behaviour;
   /** Only of programs, and only if it was asked for. */

@@ -30,6 +30,8 @@ import { createMover, unusedAtFirst } from "./moves.ts";
 import { movesMachines } from "../contract/members.ts";
 import { createOperator, type Operator } from "./operator.ts";
 import type { RunOptions } from "./run-options.ts";
+import type { Servers } from "./calls.ts";
+import { createWindowMeter, type WindowMeter } from "./window-meter.ts";
 import { ReportCollector } from "./report-collector.ts";
 
 /** What is observed of the machines while a run goes on. */
@@ -71,6 +73,8 @@ export interface Simulation extends PlanKernel {
   readonly clients: Clients;
   /** Only where TTLs are relative. */
   readonly meter: ExpiryMeter | null;
+  /** Only in a measurement. */
+  readonly windowMeter: WindowMeter | undefined;
   readonly observed: Observations;
 }
 
@@ -181,7 +185,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
         },
   );
   options.states?.((machine) => nodes.get(machine)?.snapshot?.() ?? null);
-  const clients = createClients(kernel, plan, system.workload, {
+  const servers: Servers = {
     node: (machine) => (host === undefined ? (nodes.get(machine) ?? null) : host.through(machine)),
     areOutside: host?.clientMachine === null,
     enter(machine, work, { f, input }) {
@@ -196,7 +200,10 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
       if (error instanceof MachineStopped) return;
       rejections.push({ machine, message: `an operation threw ${describeError(error)}` });
     },
-  });
+  };
+  const windowMeter = plan.measurement && createWindowMeter(kernel, plan, world);
+  const measuring = windowMeter && { world, meter: windowMeter, areClientsEmbedded: host === undefined };
+  const clients = createClients(kernel, plan, system.workload, servers, measuring);
   return {
     plan,
     system,
@@ -211,6 +218,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
     gate,
     clients,
     meter,
+    windowMeter,
     observed,
   };
 

@@ -60,7 +60,7 @@ function worstText({ bound, worst }: ExpectationTally, unit: Unit): string {
   return worst === null ? "-" : `${figureText(worst.value, unit, bound)} (seed ${worst.seed})`;
 }
 
-const WORDS = { met: "met", crossed: "CROSSED", unmeasured: "not measured", open: "open" } as const;
+const WORDS = { met: "met", crossed: "CROSSED", unmeasured: "NO EVIDENCE", open: "open" } as const;
 
 export function verdictWord({ verdict }: ExpectationRow): string {
   return WORDS[verdict];
@@ -73,7 +73,7 @@ export function renderExpectations(rows: readonly CampaignRow[], isWhole: boolea
   if (expectations.length === 0) return [];
   const subject = subjectTitle(rows.map(({ policy }) => policy));
   const titles = ["scenario", subject, "bound", "", "measured", "worst run"];
-  const colours = { met: style.good, crossed: style.bad, unmeasured: style.notable, open: style.notable };
+  const colours = { met: style.good, crossed: style.bad, unmeasured: style.bad, open: style.notable };
   const lines = expectations.map((expectation) => [
     ...[expectation.scenario, subjectName(expectation.policy), expectation.bound].map(visible),
     { text: verdictWord(expectation), set: colours[expectation.verdict] },

@@ -77,7 +77,7 @@ export function gatesSection({ rows, campaign }: CampaignDocument): string {
   const expectations = expectationRows(rows, campaign.shard === null);
   if (expectations.length === 0) return "";
   const title = "What the scenarios expect";
-  const meaning = { met: "ok", crossed: "bad", unmeasured: "notable", open: "notable" } as const;
+  const meaning = { met: "ok", crossed: "bad", unmeasured: "bad", open: "notable" } as const;
   const table = htmlTable({
     label: title,
     columns: [

@@ -22,7 +22,7 @@ export interface ExpectationTally {
   readonly valueCount: number;
   readonly lessCount: number;
   readonly atMostCount: number;
-  /** The histogram of the values. Times are in microseconds. */
+  /** The histogram of the values, without failures. Times are in microseconds. */
   readonly bars: Bars;
   /**
    * The run that misses the bound by the most, or comes closest to it. Of several, the one with the lowest
@@ -33,7 +33,7 @@ export interface ExpectationTally {
 
 export interface WorstRun {
   readonly seed: number;
-  /** In the unit of the measure. `never` if the measured state did not end. */
+  /** In the unit of the measure. `never` if the measured state did not end, or the quantile is a failed operation. */
   readonly value: number | "never";
 }
 
@@ -51,7 +51,8 @@ export function tallyExpectations(
 function tallyExpectation(seed: number, outcome: Outcome, { bound, measure }: Expectation): ExpectationTally {
   const figure = measure.figure(outcome);
   const isEndless = measure.isEndless?.(outcome) ?? false;
-  const value = isEndless ? "never" : estimate(measure, [figure]);
+  const estimated = estimate(measure, [figure]);
+  const value = isEndless || estimated === Infinity ? "never" : estimated;
   const values = figure.kind === "samples" ? figure.values : [];
   return {
     bound: bound.text,
@@ -63,7 +64,7 @@ function tallyExpectation(seed: number, outcome: Outcome, { bound, measure }: Ex
     lessCount: values.filter((each) => each < bound.limit).length,
     atMostCount: values.filter((each) => each <= bound.limit).length,
     bars: barsOf(
-      values.map((each) => Math.round(each * (measure.unit === "ms" ? 1000 : 1))),
+      values.filter(Number.isFinite).map((each) => Math.round(each * (measure.unit === "ms" ? 1000 : 1))),
       BARS_PER_OCTAVE,
     ),
     worst: value === null ? null : { seed, value },

@@ -6,10 +6,10 @@ import { BARS_PER_OCTAVE, type ExpectationTally } from "./expectation-tally.ts";
 /** Whether runs meet an expectation, and the measured value. */
 export interface JudgedExpectation {
   readonly expectation: Expectation;
-  /** `unmeasured`: no run has a value for the measure. This is neither good nor bad. */
+  /** `unmeasured`: no run has a value for the measure. Without evidence, the bound is not met. */
   readonly verdict: "met" | "crossed" | "unmeasured";
   /**
-   * Over all runs, in the unit of the measure. Quantiles are accurate to 2%. Null if each run has a value of
+   * Over all runs, in the unit of the measure. Quantiles are accurate to 2%, and `Infinity` among failures. Null if each run has a value of
    * its own.
    */
   readonly value: number | null;
@@ -26,15 +26,16 @@ export function judgeExpectation(tally: ExpectationTally): JudgedExpectation {
     const verdict = tally.beyondCount > 0 ? "crossed" : tally.measuredCount > 0 ? "met" : "unmeasured";
     return { expectation, verdict, value: null };
   }
-  if (tally.measuredCount === 0) {
-    const isFine = measure.isBestUnmeasured === true;
-    return { expectation, verdict: isFine ? "unmeasured" : "crossed", value: null };
-  }
+  if (tally.measuredCount === 0) return { expectation, verdict: "unmeasured", value: null };
   if (tally.valueCount > 0) {
+    if (barAtRank(tally.bars, rankOf(measure.quantile ?? 0.5, tally.valueCount)) === null)
+      return { expectation, verdict: "crossed", value: Infinity };
     const isMet = meetsByRank(bound, tally, rankOf(measure.quantile ?? 0.5, tally.valueCount));
     return { expectation, verdict: isMet ? "met" : "crossed", value: quantileOf(expectation, tally, isMet) };
   }
-  const value = (tally.part / tally.whole) * (measure.unit === "per thousand" ? 1000 : 1);
+  // A quantile with evidence but without samples is 0, as the age of stale hits is when all hits were fresh.
+  const value =
+    (tally.whole === 0 ? 0 : tally.part / tally.whole) * (measure.unit === "per thousand" ? 1000 : 1);
   return { expectation, verdict: meets(bound, value) ? "met" : "crossed", value };
 }
 

@@ -1,3 +1,4 @@
+import { expectationOf } from "../../../engine/check/measures/expectations.ts";
 import type { Unit } from "../../../engine/check/measures/measure.ts";
 import type { ProblemKind } from "../tally.ts";
 import type { ExpectationTally, WorstRun } from "./expectation-tally.ts";
@@ -21,8 +22,9 @@ export function missedExpectations(
 ): ProblemKind<string>[] {
   return expectations.flatMap((tally) => {
     const judged = judgeExpectation(tally);
-    if (judged.verdict !== "crossed") return [];
-    if (scope === "runs" && judged.expectation.measure.isOfRun !== true) return [];
+    if (judged.verdict === "met") return [];
+    if (scope === "runs" && (judged.verdict === "unmeasured" || judged.expectation.measure.isOfRun !== true))
+      return [];
     const { bound, worst, beyondCount } = tally;
     return [
       {
@@ -49,12 +51,13 @@ function sentence(
 }
 
 /**
- * Formats a measured value: "12.3 ms", "97.2 %", "41.7 messages", "did not end".
+ * Formats a measured value: "12.3 ms", "97.2 %", "41.7 messages", "no end", "failed".
  *
  * @param bound the bound that is printed beside it; a time gets the same unit
  */
 export function figureText(value: WorstRun["value"], unit: Unit, bound: string): string {
-  if (value === "never") return "no end";
+  if (value === "never" || value === Infinity)
+    return expectationOf(bound).measure.quantile === undefined ? "no end" : "failed";
   if (unit === "share") return `${digits(value * 100)} %`;
   if (unit === "ms" && /\d\s*s\b/.test(bound)) return `${digits(value / 1000)} s`;
   return `${digits(value)} ${unit}`;

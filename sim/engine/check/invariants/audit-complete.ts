@@ -19,6 +19,7 @@ const SHOWN_MAX = 3;
  */
 export const auditComplete = defineInvariant({
   name: "audit-complete",
+  holdsAfterDataLoss: true,
   looksInside: true,
   summary: "In each machine's audit log, every operation has exactly one start and exactly one end.",
   check(run) {

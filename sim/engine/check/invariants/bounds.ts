@@ -9,6 +9,7 @@ import { defineInvariant } from "../counterexample.ts";
  */
 export const bounds = defineInvariant({
   name: "bounds",
+  holdsAfterDataLoss: true,
   looksInside: true,
   isPrefixClosed: true,
   summary: "No data structure of a machine grows beyond its bound.",

@@ -31,6 +31,7 @@ export interface NoExpiredHitOptions {
 export function createNoExpiredHit({ copies }: NoExpiredHitOptions = {}): Invariant {
   return defineInvariant({
     name: "no-expired-hit",
+    holdsAfterDataLoss: true,
     dependsOnClocks: true,
     isPrefixClosed: true,
     summary: "No get returns a value after its time to live has certainly passed.",

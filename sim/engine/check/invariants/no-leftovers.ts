@@ -11,6 +11,7 @@ import { defineInvariant, type Counterexample } from "../counterexample.ts";
  */
 export const noLeftovers = defineInvariant({
   name: "no-leftovers",
+  holdsAfterDataLoss: true,
   isAtRest: true,
   looksInside: true,
   dependsOnDelivery: true,

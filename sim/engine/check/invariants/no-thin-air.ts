@@ -13,6 +13,7 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
  */
 export const noThinAir = defineInvariant({
   name: "no-thin-air",
+  holdsAfterDataLoss: true,
   summary: "Every value that is found was written to that key before, by a set that did not fail.",
   check: ({ history }) =>
     checkKeys(history, (operations, key) => {

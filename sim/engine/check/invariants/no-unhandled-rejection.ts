@@ -9,6 +9,7 @@ import { groupBy } from "../../kernel/collections.ts";
  */
 export const noUnhandledRejection = defineInvariant({
   name: "no-unhandled-rejection",
+  holdsAfterDataLoss: true,
   isUnconditional: true,
   isPrefixClosed: true,
   summary: "There is no unhandled promise rejection and no uncaught exception.",

@@ -30,6 +30,7 @@ const ALLOWANCE_US = CLIENT_PATIENCE_MS * 1000;
  */
 export const operationsEnd: Invariant = defineInvariant({
   name: "operations-end",
+  holdsAfterDataLoss: true,
   dependsOnDelivery: true,
   dependsOnSpeed: true,
   summary: "Liveness: every operation is answered by its deadline, and a healed quorum makes progress.",

@@ -9,6 +9,7 @@ import { defineInvariant } from "../counterexample.ts";
  */
 export const spreadOverZones = defineInvariant({
   name: "spread-over-zones",
+  holdsAfterDataLoss: true,
   isAtRest: true,
   isUnconditional: true,
   looksInside: true,

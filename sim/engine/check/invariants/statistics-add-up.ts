@@ -20,6 +20,7 @@ import { groupBy } from "../../kernel/collections.ts";
  */
 export const statisticsAddUp = defineInvariant({
   name: "statistics-add-up",
+  holdsAfterDataLoss: true,
   looksInside: true,
   summary: "Each machine's statistics match its audit log and the responses that its clients got.",
   check: (run) => [...run.accounts.flatMap(checkIncarnation), ...checkClients(run)],

@@ -3,7 +3,7 @@ import type { Operation } from "../../contract/history.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { type Figure, ratio, samples } from "./measure.ts";
-import { isAnswered, isRead, workloadOperations } from "./workload-operations.ts";
+import { dueUsOf, isAnswered, isRead, receivedUsOf, workloadOperations } from "./workload-operations.ts";
 
 /** The share of operations that were answered, whatever the answer was. */
 export function availability({ record }: Outcome): Figure {
@@ -24,8 +24,8 @@ export function faultAvailability({ record }: Outcome): Figure {
     fromUs: startMs * 1000,
     untilUs: endMs * 1000,
   }));
-  const isFaulty = ({ callUs }: Operation): boolean =>
-    windows.some(({ fromUs, untilUs }) => callUs >= fromUs && callUs < untilUs);
+  const isFaulty = (operation: Operation): boolean =>
+    windows.some(({ fromUs, untilUs }) => dueUsOf(operation) >= fromUs && dueUsOf(operation) < untilUs);
   return answeredOf(workloadOperations(record).filter(isFaulty));
 }
 
@@ -66,8 +66,9 @@ function cutsOf({ faults, cluster }: Plan): Cut[] {
 function onSide(plan: Plan, operations: readonly Operation[], side: Side): readonly Operation[] {
   const cuts = cutsOf(plan);
   if (cuts.length === 0) return [];
-  return operations.filter(({ callUs, machine }) => {
-    const during = cuts.filter(({ fromUs, untilUs }) => callUs >= fromUs && callUs < untilUs);
+  return operations.filter((operation) => {
+    const [dueUs, machine] = [dueUsOf(operation), operation.remote?.home ?? operation.machine];
+    const during = cuts.filter(({ fromUs, untilUs }) => dueUs >= fromUs && dueUs < untilUs);
     // Of several partitions at once, one that puts the machine into a minority decides.
     const sides = new Set(during.map(({ sides: sideOf }) => sideOf.get(machine)));
     return side === "minority" ? sides.has("minority") : sides.has("majority") && !sides.has("minority");
@@ -86,7 +87,7 @@ export function hitRatio({ record }: Outcome): Figure {
   return ratio(answered.filter(({ value }) => value !== null).length, answered.length);
 }
 
-/** How long reads took that were answered, in milliseconds. What was refused or timed out counts as unavailable. */
+/** Milliseconds from the due time to the response. A failure is `Infinity`, so it ranks above every success. */
 export function readLatency({ record }: Outcome): Figure {
   return latency(workloadOperations(record).filter(isRead));
 }
@@ -96,6 +97,16 @@ export function writeLatency({ record }: Outcome): Figure {
   return latency(workloadOperations(record).filter((operation) => !isRead(operation)));
 }
 
-function latency(operations: ReturnType<typeof workloadOperations>): Figure {
-  return samples(operations.filter(isAnswered).map(({ callUs, returnUs }) => (returnUs - callUs) / 1000));
+/** The same figure without the failures. */
+export function ofSuccesses(latencyOf: (outcome: Outcome) => Figure): (outcome: Outcome) => Figure {
+  return (outcome) => {
+    const figure = latencyOf(outcome);
+    return figure.kind === "samples" ? samples(figure.values.filter(Number.isFinite)) : figure;
+  };
+}
+
+function latency(operations: readonly Operation[]): Figure {
+  return samples(
+    operations.map((each) => (isAnswered(each) ? (receivedUsOf(each) - dueUsOf(each)) / 1000 : Infinity)),
+  );
 }

@@ -80,9 +80,9 @@ export function shareProblem({ text, measure, operator, limit }: Bound): string 
   return `${measure} is a share, not a count: "${number}" means ${Number(`${number}e2`)}%; write a percentage such as "${example}%", or "= 0" for none`;
 }
 
-/** Whether a value meets the bound; what was not measured meets none. */
+/** Whether a value meets the bound; neither missing evidence (null) nor a failure (`Infinity`) does. */
 export function meets({ operator, limit }: Bound, value: number | null): boolean {
-  if (value === null) return false;
+  if (value === null || value === Infinity) return false;
   switch (operator) {
     case "<":
       return value < limit;

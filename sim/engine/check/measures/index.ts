@@ -4,19 +4,19 @@ import {
   hitRatio,
   majoritySideAvailability,
   minoritySideAvailability,
+  ofSuccesses,
   readAvailability,
   readLatency,
   writeAvailability,
   writeLatency,
 } from "./availability.ts";
 import {
-  bytesPerOperation,
+  costPerSuccess,
   cpuSkew,
+  idleCostPerSecond,
   loadSkew,
-  messagesPerOperation,
   recordsHeld,
   recordsPeak,
-  syncsPerOperation,
   throughput,
 } from "./cost.ts";
 import {
@@ -55,36 +55,38 @@ const DEFINITIONS: readonly Definition[] = [
   ...LATENCIES.flatMap(([name, what, figure, needs]) =>
     QUANTILES.map(([label, quantile]): Definition => ({
       name: `${name}-${label}`,
-      summary: `Latency that ${percent(quantile)} of the answered ${what} do not exceed.`,
+      summary: `Latency that ${percent(quantile)} of the ${what} do not exceed, from their due time; failures rank last.`,
       unit: "ms",
       figure,
       quantile,
       needs,
     })),
   ),
-  share("availability", "Share of operations that were answered.", availability, ["operations"]),
-  share("read-availability", "Share of reads that were answered.", readAvailability, READS),
+  share("availability", "Share of operations that succeeded within the deadline.", availability, [
+    "operations",
+  ]),
+  share("read-availability", "Share of reads that succeeded within the deadline.", readAvailability, READS),
   share(
     "write-availability",
-    "Share of operations other than gets that were answered.",
+    "Share of operations other than gets that succeeded within the deadline.",
     writeAvailability,
     WRITES,
   ),
   share(
     "fault-availability",
-    "Share of operations called during a fault that were answered.",
+    "Share of operations called during a fault that succeeded within the deadline.",
     faultAvailability,
     ["operations", "faults"],
   ),
   share(
     "majority-availability",
-    "Share of operations that were answered, during a partition, on the side of a majority.",
+    "Share of operations that succeeded within the deadline, during a partition, on the side of a majority.",
     majoritySideAvailability,
     ["operations", "partitions"],
   ),
   share(
     "minority-availability",
-    "Share of operations that were answered, during a partition, on every other side.",
+    "Share of operations that succeeded within the deadline, during a partition, on every other side.",
     minoritySideAvailability,
     ["operations", "partitions"],
   ),
@@ -94,7 +96,6 @@ const DEFINITIONS: readonly Definition[] = [
     summary: "Share of hits whose value had certainly been replaced before the read was called.",
     unit: "share",
     figure: staleHits,
-    isBestUnmeasured: true,
     needs: READS,
   },
   ...[10, 100, 1000].map((ms): Definition => ({
@@ -102,7 +103,6 @@ const DEFINITIONS: readonly Definition[] = [
     summary: `Of the hits ${ms} ms or more after the last write of their key, the share that are stale (t-visibility).`,
     unit: "share",
     figure: staleAfter(ms),
-    isBestUnmeasured: true,
     needs: READS,
   })),
   ...[2, 3].map((count): Definition => ({
@@ -110,7 +110,6 @@ const DEFINITIONS: readonly Definition[] = [
     summary: `Share of hits that are at least ${count} versions behind (k-staleness).`,
     unit: "share",
     figure: behindBy(count),
-    isBestUnmeasured: true,
     needs: READS,
   })),
   {
@@ -119,7 +118,6 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "ms",
     figure: staleAge,
     quantile: 0.5,
-    isBestUnmeasured: true,
   },
   {
     name: "stale-age-p99",
@@ -127,7 +125,6 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "ms",
     figure: staleAge,
     quantile: 0.99,
-    isBestUnmeasured: true,
   },
   {
     name: "stale-age-max",
@@ -142,15 +139,14 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "versions",
     figure: versionsBehind,
     quantile: 0.99,
-    isBestUnmeasured: true,
     needs: READS,
   },
   {
     name: "lost-writes",
-    summary: "Keys whose last acknowledged write is lost when all has settled, of those that had one.",
+    summary: "Share of acknowledged writes that the system discarded.",
     unit: "share",
     figure: lostWrites,
-    isBestUnmeasured: true,
+    companion: "probed-writes",
     needs: WRITES,
   },
   {
@@ -167,15 +163,15 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "messages",
-    summary: "Messages sent for each operation, background work included.",
+    summary: "Messages sent for each successful operation, background work included.",
     unit: "messages",
-    figure: messagesPerOperation,
+    figure: costPerSuccess("messages"),
   },
   {
     name: "bytes",
-    summary: "Bytes sent for each operation, background work included.",
+    summary: "Bytes sent for each successful operation, background work included.",
     unit: "bytes",
-    figure: bytesPerOperation,
+    figure: costPerSuccess("bytes"),
   },
   {
     name: "load-skew",
@@ -217,7 +213,8 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "read-outage",
-    summary: "The longest that reads of a key were out after a crash; in studies the mean over runs.",
+    summary:
+      "The longest period after a crash in which reads were attempted and failed; in studies the mean over runs.",
     unit: "ms",
     figure: readOutage,
     isOfRun: true,
@@ -226,7 +223,7 @@ const DEFINITIONS: readonly Definition[] = [
   {
     name: "write-outage",
     summary:
-      "The longest that operations other than gets were out for a key after a crash; in studies the mean over runs.",
+      "The longest period after a crash in which operations other than gets were attempted and failed; in studies the mean over runs.",
     unit: "ms",
     figure: writeOutage,
     isOfRun: true,
@@ -244,7 +241,7 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "throughput",
-    summary: "Answered operations per second, from the first call to the last answer.",
+    summary: "Successful operations per second, from the first due time to the last response.",
     unit: "ops/s",
     better: "more",
     figure: throughput,
@@ -260,10 +257,28 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "syncs",
-    summary: "Syncs of all disks for each operation, background work included.",
+    summary: "Syncs of all disks for each successful operation, background work included.",
     unit: "syncs",
-    figure: syncsPerOperation,
+    figure: costPerSuccess("syncs"),
   },
+  ...(["messages", "bytes"] as const).map((cost): Definition => ({
+    name: `idle-${cost}`,
+    summary: `How many ${cost} the cluster sends each second without clients and faults.`,
+    unit: `${cost}/s`,
+    figure: idleCostPerSecond(cost),
+    companion: "idle",
+  })),
+  ...LATENCIES.flatMap(([name, what, latency, needs]) => {
+    const figure = ofSuccesses(latency);
+    return QUANTILES.map(([label, quantile]): Definition => ({
+      name: `${name}-ok-${label}`,
+      summary: `Latency that ${percent(quantile)} of the successful ${what} do not exceed; failures are left out.`,
+      unit: "ms",
+      figure,
+      quantile,
+      needs,
+    }));
+  }),
 ];
 
 export const measures: readonly Measure[] = DEFINITIONS.map(

@@ -1,39 +1,57 @@
 import type { Outcome } from "../../run/outcome.ts";
+import type { History } from "../../contract/history.ts";
 import { byKey } from "../by-key.ts";
 import { acknowledgedWritesSurvive } from "../invariants/acknowledged-writes-survive.ts";
 import { linearizable } from "../invariants/linearizable.ts";
 import { noExpiredHit } from "../invariants/no-expired-hit.ts";
 import { type Figure, ratio } from "./measure.ts";
-import { withoutCalls } from "./workload-operations.ts";
+import { isRead, withoutCalls } from "./workload-operations.ts";
 
 /**
- * Of the keys with an acknowledged set that were read when all had settled: how many have lost it. With one set a
- * key that is the share of acknowledged writes that are lost. Of several, only the last can be seen to be lost: who
- * knows whether an earlier one was there when it was replaced?
+ * The share of acknowledged writes that are lost, by the write-once probes. The workload's own keys are checked too, since some
+ * losses need two writes of one key, as when a wrong clock lets the older one win.
+ *
+ * Without probes, only the last write of a key can be checked. Finding no loss is then evidence only if no write went unchecked.
  */
-export function lostWrites(outcome: Outcome): Figure {
-  const record = withoutCalls(outcome.record);
-  const settleUs = Math.round(record.plan.phases.settleMs * 1000);
-  let whole = 0;
-  for (const operations of byKey(record.history).values()) {
-    const isWritten = operations.some(({ kind, result }) => kind === "set" && result === "ok");
-    const isReadAtEnd = operations.some(
-      ({ kind, result, callUs }) => kind === "get" && result === "ok" && callUs >= settleUs,
+export function lostWrites({ record: whole, probedWrites }: Outcome): Figure {
+  const record = withoutCalls(whole);
+  const lostKeys = new Set(acknowledgedWritesSurvive.check(record).map(({ key }) => key));
+  if (probedWrites !== undefined)
+    return ratio(
+      Math.max(probedWrites.lost, lostKeys.size),
+      Math.max(probedWrites.acknowledged, lostKeys.size),
     );
-    if (isWritten && isReadAtEnd) whole++;
+  const settleUs = Math.round(record.plan.phases.settleMs * 1000);
+  let [acknowledged, checked] = [0, 0];
+  for (const [key, operations] of byKey(record.history)) {
+    const writes = operations.filter(({ kind, result }) => kind === "set" && result === "ok");
+    const isFound = operations.some(
+      ({ kind, value, callUs }) => kind === "get" && value !== null && callUs >= settleUs,
+    );
+    acknowledged += writes.length;
+    if (lostKeys.has(key) || (writes.length > 0 && isFound)) checked++;
   }
-  return ratio(acknowledgedWritesSurvive.check(record).length, whole);
+  return ratio(lostKeys.size, lostKeys.size > 0 || checked === acknowledged ? checked : 0);
+}
+
+/** The number of keys that were both written and read with success. Other keys are no evidence. */
+function testedKeyCount(history: History): number {
+  return [...byKey(history.filter(({ result }) => result === "ok")).values()].filter(
+    (operations) => operations.some(isRead) && !operations.every(isRead),
+  ).length;
 }
 
 /** On how many of the keys something was served after its time to live was over. */
 export function expiredKeys(outcome: Outcome): Figure {
   const record = withoutCalls(outcome.record);
   const keys = new Set(noExpiredHit.check(record).map(({ key }) => key));
-  return ratio(keys.size, byKey(record.history).size);
+  const tested = testedKeyCount(record.history.filter((each) => isRead(each) || each.ttlMs !== null));
+  return ratio(keys.size, Math.max(keys.size, tested));
 }
 
 /** How many of the keys do not behave as one register. */
 export function brokenKeys(outcome: Outcome): Figure {
   const record = withoutCalls(outcome.record);
-  return ratio(linearizable.check(record).length, byKey(record.history).size);
+  const broken = linearizable.check(record).length;
+  return ratio(broken, Math.max(broken, testedKeyCount(record.history)));
 }

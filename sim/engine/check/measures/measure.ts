@@ -7,7 +7,7 @@ import type { Outcome } from "../../run/outcome.ts";
 export type Figure =
   /** So much of so much: `part` of `whole`. Runs together: the sums. */
   | { readonly kind: "ratio"; readonly part: number; readonly whole: number }
-  /** Single values of equal weight, rising. Runs together: all of them, of which quantiles are taken. */
+  /** Single values of equal weight, rising; `Infinity` for a failed operation. Runs together: all of them, of which quantiles are taken. */
   | { readonly kind: "samples"; readonly values: readonly number[] }
   /**
    * One value, or null when the run says nothing of it. Runs together: the mean of those that do. Studies set
@@ -37,6 +37,8 @@ export type Unit =
   | "records"
   | "times"
   | "ops/s"
+  | "messages/s"
+  | "bytes/s"
   | "syncs";
 
 /** Something that policies can be compared by: which figure of a run, and what of it. */
@@ -55,8 +57,10 @@ export interface Measure {
   readonly isOfRun?: true;
   /** What a scenario must have for runs to say anything of it. */
   readonly needs?: readonly Need[];
-  /** True when it is at its best where nothing was measured, as the age of what is stale is. */
+  /** @deprecated No measure sets this: without evidence, no bound is met. */
   readonly isBestUnmeasured?: true;
+  /** The further run that the figure needs: see `withCompanionRuns`. */
+  readonly companion?: "probed-writes" | "idle";
   /** Whether a run has no value because what is measured never came to its end. */
   readonly isEndless?: (outcome: Outcome) => boolean;
 }

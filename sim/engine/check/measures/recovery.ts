@@ -1,43 +1,78 @@
-import type { History, Operation } from "../../contract/history.ts";
+import { type History, type Operation, REFUSED } from "../../contract/history.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import { byKey } from "../by-key.ts";
 import { staleReads } from "../register/register-staleness.ts";
+import { isHit } from "../sessions/session-reads.ts";
 import { type Figure, value } from "./measure.ts";
-import { isAnswered, isRead, withoutCalls, workloadOperations } from "./workload-operations.ts";
+import {
+  dueUsOf,
+  isAnswered,
+  isRead,
+  receivedUsOf,
+  withoutCalls,
+  workloadOperations,
+} from "./workload-operations.ts";
 
-/**
- * How long after the end of the last fault the last client was refused, in milliseconds; null for a run without
- * faults, and for one in which that never ended.
- */
-export function recoveryTime({ statistics: { recoveryUs }, plan }: Outcome): Figure {
-  return value(plan.faults.length === 0 || recoveryUs === null ? null : recoveryUs / 1000);
+/** The operations of the window by due time. Unsupported ones say nothing about a fault. */
+function attemptsOf({ record }: Outcome): History {
+  return workloadOperations(record)
+    .filter(({ error }) => error !== REFUSED)
+    .sort((a, b) => dueUsOf(a) - dueUsOf(b));
 }
 
-/** Whether clients were still refused when a run with faults ended, so that its recovery has no time. */
-export function hasNotRecovered({ statistics: { recoveryUs }, plan }: Outcome): boolean {
-  return plan.faults.length > 0 && recoveryUs === null;
+function healUsOf({ record }: Outcome): number {
+  return record.plan.faults.reduce((latest, { endMs }) => Math.max(latest, Math.round(endMs * 1000)), 0);
+}
+
+/**
+ * Milliseconds from the end of the last fault to the end of the last failed operation. Null without faults, without an attempt after
+ * them, or if the system never recovered.
+ */
+export function recoveryTime(outcome: Outcome): Figure {
+  const us = recoveryUs(outcome);
+  return value(us === null || us === Infinity ? null : us / 1000);
+}
+
+/** Whether operations still failed at the end of the window. */
+export function hasNotRecovered(outcome: Outcome): boolean {
+  return recoveryUs(outcome) === Infinity;
+}
+
+function recoveryUs(outcome: Outcome): number | null {
+  const healUs = healUsOf(outcome);
+  const attempts = attemptsOf(outcome);
+  const last = attempts.at(-1);
+  if (outcome.plan.faults.length === 0 || last === undefined || dueUsOf(last) < healUs) return null;
+  if (!isAnswered(last)) return Infinity;
+  return attempts.reduce(
+    (us, each) => (isAnswered(each) ? us : Math.max(us, receivedUsOf(each) - healUs)),
+    0,
+  );
 }
 
 /**
  * How long after the end of the last fault clients still found what had been replaced, in milliseconds: until the
- * call of the last stale hit. 0 when there was none; null for a run without faults. Clients cannot see more of
+ * call of the last stale hit. 0 when there was none; null without faults, or without a hit after them. Clients cannot see more of
  * whether replicas agree, and it is as fine as the time between their reads.
  */
-export function convergenceTime({ record, plan }: Outcome): Figure {
+export function convergenceTime(outcome: Outcome): Figure {
+  const { record, plan } = outcome;
   const { history } = withoutCalls(record);
   if (plan.faults.length === 0 || history.length === 0) return value(null);
-  const healUs = plan.faults.reduce((latest, { endMs }) => Math.max(latest, endMs * 1000), 0);
+  const healUs = healUsOf(outcome);
   let lastUs = healUs;
   for (const operations of byKey(history).values()) {
     for (const { read } of staleReads(operations)) lastUs = Math.max(lastUs, read.callUs);
   }
-  return value((lastUs - healUs) / 1000);
+  // A stale final read shows that replicas still differ. A fresh one does not show since when they agree.
+  const isObserved =
+    lastUs > healUs || attemptsOf(outcome).some((each) => isHit(each) && each.callUs >= healUs);
+  return value(isObserved ? (lastUs - healUs) / 1000 : null);
 }
 
 /**
- * How long reads of some key stayed out after a crash, in milliseconds: from the crash to the first answer to a read
- * of the key that was called after it, if one called before that was refused or never answered. The longest of all
- * crashes and keys; 0 when there was none, null for a run without crashes.
+ * The longest period after a crash in which reads were attempted and did not succeed, in milliseconds. Null if no read was
+ * attempted while a machine was down.
  */
 export function readOutage(outcome: Outcome): Figure {
   return outageAfterCrash(outcome, isRead);
@@ -48,29 +83,50 @@ export function writeOutage(outcome: Outcome): Figure {
   return outageAfterCrash(outcome, (operation) => !isRead(operation));
 }
 
-function outageAfterCrash({ record }: Outcome, counts: (operation: Operation) => boolean): Figure {
-  const crashes = [...record.crashedAtUs.values()];
-  if (crashes.length === 0) return value(null);
-  let longestUs = 0;
-  for (const operations of byKey(record.history.filter(counts)).values()) {
-    for (const crashUs of crashes) {
-      longestUs = Math.max(longestUs, outageUs(operations, crashUs, record.endUs));
-    }
+/**
+ * A failed operation shows an outage from its due time until it ends, or until a later operation on its key succeeds. The time
+ * until the next failure is unknown. It counts only if the key has had no success, and both failures are within one deadline or
+ * one fault.
+ */
+function outageAfterCrash(outcome: Outcome, counts: (operation: Operation) => boolean): Figure {
+  const { plan, crashedAtUs, endUs } = outcome.record;
+  const crashes = [...crashedAtUs.values()];
+  const firstCrashUs = Math.min(...crashes);
+  const attempts = attemptsOf(outcome).filter((each) => counts(each) && receivedUsOf(each) >= firstCrashUs);
+  const inOneFault = (fromUs: number, untilUs: number): boolean =>
+    plan.faults.some(
+      ({ startMs, endMs }) => Math.round(startMs * 1000) <= fromUs && untilUs <= Math.round(endMs * 1000),
+    );
+  const meetsCrash = (each: Operation): boolean =>
+    crashes.some((crashUs) => receivedUsOf(each) >= crashUs && inOneFault(crashUs, dueUsOf(each)));
+  const failures = failuresOf(attempts);
+  if (failures.length === 0) return value(attempts.some(meetsCrash) ? 0 : null);
+
+  let [longestUs, fromUs, untilUs, backUs] = [0, 0, -Infinity, -Infinity];
+  for (const { operation, nextSuccessUs } of failures) {
+    const dueUs = Math.max(firstCrashUs, dueUsOf(operation));
+    const continues =
+      dueUs < backUs && (dueUs - untilUs <= plan.deadlineMs * 1000 || inOneFault(untilUs, dueUs));
+    if (dueUs > untilUs && !continues) fromUs = dueUs;
+    untilUs = Math.max(untilUs, Math.min(receivedUsOf(operation), nextSuccessUs, endUs));
+    backUs = nextSuccessUs;
+    longestUs = Math.max(longestUs, untilUs - fromUs);
   }
   return value(longestUs / 1000);
 }
 
-/** Until the end of the run if nothing was answered any more. */
-function outageUs(operations: History, crashUs: number, endUs: number): number {
-  let backUs = Infinity;
-  for (const { callUs, returnUs, result } of operations) {
-    if (result === "ok" && callUs >= crashUs) backUs = Math.min(backUs, returnUs);
-  }
-  const isOut = operations.some(
-    ({ callUs, returnUs, result }) =>
-      result !== "ok" && returnUs >= crashUs && callUs >= crashUs && callUs < backUs,
-  );
-  return isOut ? Math.min(backUs, endUs) - crashUs : 0;
+/** The failed attempts, each with the first time at which a later attempt on its key succeeded. */
+function failuresOf(attempts: History): { operation: Operation; nextSuccessUs: number }[] {
+  const successesUs = new Map<string, number>();
+  return attempts
+    .toReversed()
+    .flatMap((operation) => {
+      const nextSuccessUs = successesUs.get(operation.key) ?? Infinity;
+      if (!isAnswered(operation)) return { operation, nextSuccessUs };
+      successesUs.set(operation.key, Math.min(nextSuccessUs, receivedUsOf(operation)));
+      return [];
+    })
+    .reverse();
 }
 
 /**
@@ -88,29 +144,47 @@ export function hasEndlessGap(outcome: Outcome): boolean {
   return longestGapUs(outcome) === Infinity;
 }
 
-function longestGapUs({ record, plan }: Outcome): number {
+function longestGapUs(outcome: Outcome): number {
+  const { record, plan } = outcome;
+  const attempts = attemptsOf(outcome).filter((operation) => !isRead(operation));
+  const lastSuccess = attempts.findLast(isAnswered);
+  // A key whose last write fails before this time was merely not tried again.
+  const endlessFromUs = Math.min(healUsOf(outcome), lastSuccess === undefined ? 0 : dueUsOf(lastSuccess));
   const startsUs = new Set([
     ...plan.faults.map(({ startMs }) => Math.round(startMs * 1000)),
     ...record.crashedAtUs.values(),
   ]);
   let longestUs = -Infinity;
-  for (const writes of byKey(workloadOperations(record).filter((operation) => !isRead(operation))).values()) {
+  for (const writes of byKey(attempts).values()) {
     for (const startUs of startsUs) {
       // A reply that is already on its way says nothing about the writes that follow.
       const open = writes.filter(({ returnUs }) => returnUs >= startUs);
       const later = open.filter(({ callUs }) => callUs >= startUs);
-      longestUs = Math.max(longestUs, gapUs(open, startUs), gapUs(later, startUs));
+      longestUs = Math.max(
+        longestUs,
+        gapUs(open, startUs, endlessFromUs),
+        gapUs(later, startUs, endlessFromUs),
+      );
     }
   }
   return longestUs;
 }
 
-/** @param writes in the order of their calls */
-function gapUs(writes: History, startUs: number): number {
-  const [first] = writes;
-  if (first === undefined) return -Infinity;
+/** Leaves out pauses of more than a deadline between attempts, since nothing is known about them. */
+function gapUs(writes: History, startUs: number, endlessFromUs: number): number {
+  const [first, last] = [writes[0], writes.at(-1)];
+  if (first === undefined || last === undefined) return -Infinity;
   const backUs = writes
     .filter(isAnswered)
-    .reduce((soonest, { returnUs }) => Math.min(soonest, returnUs), Infinity);
-  return backUs - Math.max(startUs, first.callUs);
+    .reduce((soonest, each) => Math.min(soonest, receivedUsOf(each)), Infinity);
+  if (backUs === Infinity && dueUsOf(last) >= endlessFromUs) return Infinity;
+  const fromUs = Math.max(startUs, dueUsOf(first));
+  let [untilUs, unknownUs] = [fromUs, 0];
+  for (const write of writes) {
+    if (dueUsOf(write) > backUs) break;
+    const pauseUs = dueUsOf(write) - untilUs;
+    if (pauseUs > write.deadlineUs - write.callUs) unknownUs += pauseUs;
+    untilUs = Math.max(untilUs, Math.min(receivedUsOf(write), backUs));
+  }
+  return untilUs - fromUs - unknownUs;
 }

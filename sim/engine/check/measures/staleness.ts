@@ -3,7 +3,7 @@ import { byKey } from "../by-key.ts";
 import { type StaleRead, staleReads } from "../register/register-staleness.ts";
 import { isHit } from "../sessions/session-reads.ts";
 import { type Figure, ratio, samples, value } from "./measure.ts";
-import { isAnswered, isRead, withoutCalls, workloadOperations } from "./workload-operations.ts";
+import { isRead, withoutCalls, workloadOperations } from "./workload-operations.ts";
 
 /**
  * How old what clients find is. A hit is stale when its value had certainly been replaced before the read was
@@ -15,9 +15,10 @@ export function staleHits(outcome: Outcome): Figure {
   return ratio(staleOf(outcome).length, hits.length);
 }
 
-/** By how much the stale ones were, in milliseconds: how long ago what they found had been replaced. */
+/** By how much the stale ones were, in milliseconds: how long ago what they found had been replaced. 0 if all hits were fresh. */
 export function staleAge(outcome: Outcome): Figure {
-  return samples(staleOf(outcome).map(({ byUs }) => byUs / 1000));
+  const ages = staleOf(outcome).map(({ byUs }) => byUs / 1000);
+  return ages.length === 0 && hasHits(outcome) ? value(0) : samples(ages);
 }
 
 /** How many versions behind the hits were: 0 for those that are not stale. */
@@ -43,8 +44,9 @@ export function staleAfter(ms: number): (outcome: Outcome) => Figure {
   };
 }
 
-/** The worst of a run, in milliseconds; 0 when nothing was stale. */
+/** The worst of a run, in milliseconds; 0 if all hits were fresh, and null without hits. */
 export function oldestHit(outcome: Outcome): Figure {
+  if (!hasHits(outcome)) return value(null);
   return value(staleOf(outcome).reduce((most, { byUs }) => Math.max(most, byUs / 1000), 0));
 }
 
@@ -61,11 +63,15 @@ export interface ObservedHit {
  * Staleness", VLDB 2012), as a workload meets it.
  */
 export function observedHits({ record }: Outcome): readonly ObservedHit[] {
-  const settleUs = Math.round(record.plan.phases.settleMs * 1000);
+  const inWindow = new Set(
+    workloadOperations(record)
+      .filter(isHit)
+      .map(({ id }) => id),
+  );
   return [...byKey(withoutCalls(record).history).values()].flatMap((operations) => {
     const stale = new Set(staleReads(operations).map(({ read }) => read));
     const ends = operations
-      .filter((operation) => !isRead(operation) && isAnswered(operation))
+      .filter((operation) => !isRead(operation) && operation.result === "ok")
       .map(({ returnUs }) => returnUs)
       .sort((a, b) => a - b);
     let next = 0;
@@ -73,15 +79,23 @@ export function observedHits({ record }: Outcome): readonly ObservedHit[] {
       const { callUs } = operation;
       while (next < ends.length && (ends[next] as number) < callUs) next++;
       const latestUs = ends[next - 1];
-      if (!isHit(operation) || callUs >= settleUs || latestUs === undefined) return [];
+      if (!inWindow.has(operation.id) || latestUs === undefined) return [];
       return [{ callMs: callUs / 1000, sinceMs: (callUs - latestUs) / 1000, isStale: stale.has(operation) }];
     });
   });
 }
 
 function staleOf({ record }: Outcome): readonly StaleRead[] {
-  const settleUs = Math.round(record.plan.phases.settleMs * 1000);
+  const inWindow = new Set(
+    workloadOperations(record)
+      .filter(isHit)
+      .map(({ id }) => id),
+  );
   return [...byKey(withoutCalls(record).history).values()]
     .flatMap(staleReads)
-    .filter(({ read }) => read.callUs < settleUs);
+    .filter(({ read }) => inWindow.has(read.id));
+}
+
+function hasHits({ record }: Outcome): boolean {
+  return workloadOperations(record).some(isHit);
 }

@@ -1,14 +1,11 @@
-import { type Operation, isPlanned } from "../../contract/history.ts";
+import { type Operation, isPlanned, REFUSED } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 
-/**
- * The operations of the workload: those that were called before the system had to be settled. What comes later only
- * reads every key, to see what is left; it would count as calm, healthy traffic that nobody asked for.
- */
+/** The operations that were due in the measurement window: after the boot and the warm-up, and before the final reads. */
 export function workloadOperations({ history, plan }: RunRecord): readonly Operation[] {
   const settleUs = Math.round(plan.phases.settleMs * 1000);
   const fromUs = Math.round((plan.measuredFromMs ?? 0) * 1000);
-  return history.filter((each) => each.callUs >= fromUs && each.callUs < settleUs && isPlanned(each));
+  return history.filter((each) => dueUsOf(each) >= fromUs && dueUsOf(each) < settleUs && isPlanned(each));
 }
 
 /** The same run without the calls of a system of its own, which only that system's model can judge. */
@@ -23,6 +20,23 @@ export function isRead({ kind }: Operation): boolean {
   return kind === "get";
 }
 
-export function isAnswered({ result }: Operation): boolean {
-  return result === "ok";
+export function dueUsOf({ remote, callUs }: Operation): number {
+  return remote?.dueUs ?? callUs;
+}
+
+/** When the client had the response, or gave up. */
+export function receivedUsOf({ remote, returnUs }: Operation): number {
+  return remote?.receivedUs ?? returnUs;
+}
+
+/** Whether an operation succeeded within its deadline, counted from its due time. */
+export function isAnswered(operation: Operation): boolean {
+  const { result, callUs, deadlineUs } = operation;
+  return result === "ok" && receivedUsOf(operation) - dueUsOf(operation) <= deadlineUs - callUs;
+}
+
+/** The names of the workload's operations that the policy rejected as unsupported. */
+export function unsupportedOperations(record: RunRecord): string[] {
+  const rejected = workloadOperations(record).filter(({ error }) => error === REFUSED);
+  return [...new Set(rejected.map(({ f, kind }) => f ?? kind))].sort();
 }

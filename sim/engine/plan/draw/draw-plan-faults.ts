@@ -1,3 +1,4 @@
+import type { Plan } from "../../contract/plan.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { type Fault, kindOfFault, outagesOf } from "../../world/faults/index.ts";
 import type { Outage } from "../../world/faults/fault-kind.ts";
@@ -9,6 +10,14 @@ import type { Round } from "../../contract/workload.ts";
 import type { FaultSpec } from "../scenario/scenario-faults.ts";
 import { promisedDriftPpm, type Scenario } from "../scenario/scenario.ts";
 
+/** A fault that the scenario asks for, and that a plan does not have. */
+export interface DroppedFault {
+  readonly fault: Fault;
+  readonly reason: "budget.forgetting" | "budget.clockSkew" | "already-down";
+}
+
+type OnDropped = ((dropped: DroppedFault) => void) | undefined;
+
 /** What drawing every fault needs. */
 export interface FaultDraws {
   readonly seed: number;
@@ -19,6 +28,7 @@ export interface FaultDraws {
   readonly steps: StepNames;
   /** Faults that wait for a step choose a moment within the budget themselves: see `forgettingMax` of a plan. */
   readonly isGuarded: boolean;
+  readonly onDropped?: OnDropped;
 }
 
 /**
@@ -27,7 +37,7 @@ export interface FaultDraws {
  */
 export function drawFaults(
   scenario: Scenario,
-  { seed, draw, rounds, swarm, crashpoints, steps, isGuarded }: FaultDraws,
+  { seed, draw, rounds, swarm, crashpoints, steps, isGuarded, onDropped }: FaultDraws,
 ): Fault[] {
   const bursts = rounds.filter(({ isBurst }) => isBurst);
   const seenOfKind = new Map<string, number>();
@@ -41,21 +51,38 @@ export function drawFaults(
   });
   // Sorting is stable, so faults that start together stay in the order of the scenario.
   faults.sort((a, b) => a.startMs - b.startMs);
-  return withinLimits(faults, scenario, isGuarded);
+  return withinLimits(faults, scenario, isGuarded, onDropped);
 }
 
 /**
- * Removes the faults that exceed the scenario's budget.
+ * Removes the faults that would crash a machine that is down, or that exceed an enforced budget.
  *
  * @param faults in the order of their starts
  * @param isGuarded whether faults that wait for a step find a moment within the budget themselves
  */
-export function withinLimits(faults: readonly Fault[], scenario: Scenario, isGuarded: boolean): Fault[] {
+export function withinLimits(
+  faults: readonly Fault[],
+  scenario: Scenario,
+  isGuarded: boolean,
+  onDropped?: OnDropped,
+): Fault[] {
+  const { budget } = scenario;
+  if (budget.mayBeExceeded === true)
+    return withinBudget(faults, { ...scenario, budget: { ...budget, forgetting: Infinity } }, onDropped);
   const isFree = (fault: Fault): boolean =>
     isGuarded && fault.when !== undefined && kindOfFault(fault).clockFault === undefined;
   const bound = faults.filter((fault) => !isFree(fault));
-  const within = new Set(withinSkew(withinBudget(bound, scenario), scenario));
+  const within = new Set(withinSkew(withinBudget(bound, scenario, onDropped), scenario, onDropped));
   return faults.filter((fault) => isFree(fault) || within.has(fault));
+}
+
+/** The plan with the times at which its faults first exceed the budget, if they do. */
+export function withOverBudget(plan: Plan, scenario: Scenario): Plan {
+  if (scenario.budget.mayBeExceeded !== true) return plan;
+  const overBudget: Plan["overBudget"] = {};
+  withinBudget(plan.faults, scenario, ({ fault }) => (overBudget.forgettingFromMs ??= fault.startMs));
+  withinSkew(plan.faults, scenario, ({ fault }) => (overBudget.clocksFromMs ??= fault.startMs));
+  return Object.keys(overBudget).length === 0 ? plan : { ...plan, overBudget };
 }
 
 interface SpecDraws extends Pick<FaultDraws, "seed" | "draw" | "crashpoints" | "steps"> {
@@ -130,7 +157,11 @@ interface Impairment extends Outage {
  * machine that is already down. A machine counts as without memory from its crash until it has had time to
  * catch up after its restart, while all others are up and the network and disks work.
  */
-function withinBudget(faults: readonly Fault[], { budget, cluster }: Scenario): Fault[] {
+function withinBudget(
+  faults: readonly Fault[],
+  { budget, cluster }: Scenario,
+  onDropped: OnDropped,
+): Fault[] {
   const forgottenBy = (fault: Fault): readonly string[] => kindOfFault(fault).forgets(fault, cluster);
   const downBy = (fault: Fault): readonly Outage[] => outagesOf(kindOfFault(fault), fault, cluster);
   const impairing = faults.filter(
@@ -146,14 +177,20 @@ function withinBudget(faults: readonly Fault[], { budget, cluster }: Scenario): 
       return { isForgetting, untilMs, ...outage };
     });
     const together = [...impairments, ...own];
-    if (!isBearable(together, own, budget.forgetting)) return false;
+    if (!isBearable(together, own, budget.forgetting)) {
+      onDropped?.({
+        fault,
+        reason: isBearable(together, own, Infinity) ? "budget.forgetting" : "already-down",
+      });
+      return false;
+    }
     impairments = together;
     return true;
   });
 }
 
 /** Removes every fault that would make clocks more wrong than the scenario's budget allows. */
-function withinSkew(faults: readonly Fault[], scenario: Scenario): Fault[] {
+function withinSkew(faults: readonly Fault[], scenario: Scenario, onDropped: OnDropped): Fault[] {
   const { clockSkewMs } = scenario.budget;
   const clockDriftPpm = promisedDriftPpm(scenario) ?? Number.POSITIVE_INFINITY;
   const newTimeMs = newTimeMsOf(scenario.cluster, clockSkewMs);
@@ -164,6 +201,7 @@ function withinSkew(faults: readonly Fault[], scenario: Scenario): Fault[] {
     if (clockBandMs(onClocks, newTimeMs) <= clockSkewMs && clockDriftPpmMax(onClocks) <= clockDriftPpm)
       return true;
     onClocks.pop();
+    onDropped?.({ fault, reason: "budget.clockSkew" });
     return false;
   });
 }

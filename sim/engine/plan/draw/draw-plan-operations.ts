@@ -1,3 +1,4 @@
+import { arrivalsMs } from "./arrivals.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
 import type { PlanOperation } from "../../contract/plan.ts";
@@ -8,7 +9,7 @@ import type { TraceExcerpt, TraceRow } from "./draw-plan-recorded.ts";
 
 /**
  * Draws what the clients do. In each round each client performs one operation, at a moment of its own within
- * the round. With a recorded trace, its rows are dealt to the clients in turn.
+ * the round. With a rate, there are no rounds. With a recorded trace, its rows are dealt to the clients in turn.
  */
 export function drawOperations(
   scenario: Scenario,
@@ -24,6 +25,16 @@ export function drawOperations(
     const id = `c${i + 1}`;
     return { id, draw: draw.at("client").at(id) };
   });
+  if (workload.rate !== undefined) {
+    return clients
+      .flatMap((client, place) =>
+        Array.from(arrivalsMs(scenario, place, client.draw), (atMs, index) => ({ client, index, atMs })),
+      )
+      .sort((a, b) => a.atMs - b.atMs)
+      .map(({ client, index, atMs }, row) =>
+        drawOperation(workload, asked, client, rounds, index, pickKey, stretch?.operationAt(row), atMs),
+      );
+  }
   for (const index of rounds.keys()) {
     const first = operations.length;
     for (const client of clients) {
@@ -48,15 +59,18 @@ function drawOperation(
   index: number,
   pickKey: KeyPicker,
   recorded: TraceRow | undefined,
+  arrivalMs?: number,
 ): PlanOperation {
   const { keys, beginsMs = 0, warmUpMs } = words;
   const number = index + 1;
   const draw = client.draw.at(number);
   const id = `${client.id}#${number}`;
   const time =
-    index === 0 && warmUpMs !== undefined
-      ? { atMs: wholeMicros(beginsMs - warmUpMs) }
-      : drawTime(words, draw, rounds[index] as Round, recorded);
+    arrivalMs !== undefined
+      ? { atMs: arrivalMs }
+      : index === 0 && warmUpMs !== undefined
+        ? { atMs: wholeMicros(beginsMs - warmUpMs) }
+        : drawTime(words, draw, rounds[index] as Round, recorded);
   const { f, input } = asked.draw({
     id,
     client: client.id,

@@ -21,6 +21,7 @@ const SHORT_BURSTS = { min: 0.5, max: 5 };
  * The rounds are in time order and do not overlap.
  */
 export function drawRounds({ workload, network, phases }: Scenario, draw: Draw): Round[] {
+  if (workload.rate !== undefined) return [];
   const { operations, gap, bursts, beginsMs = 0 } = workload;
   // Clients also act after the safety phase, so that they meet a recovering system. The rest of the time is
   // quiet.
@@ -62,7 +63,7 @@ function drawHasty(operations: number, activeMs: number, burstMs: number, draw: 
 }
 
 /** If some links are slower than others, a burst is as long as they need. */
-function typicalDelayMs({ latency, crossZone, regions }: Scenario["network"]): number {
+export function typicalDelayMs({ latency, crossZone, regions }: Scenario["network"]): number {
   const roundTripsMs = Object.values(regions?.roundTrips ?? {}).flatMap((row) => Object.values(row));
   const usualMs = Math.max(middleMs(latency), ...roundTripsMs.map((ms) => ms / 2));
   return crossZone?.latency === undefined ? usualMs : Math.max(usualMs, middleMs(crossZone.latency));

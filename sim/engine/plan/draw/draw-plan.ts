@@ -7,18 +7,21 @@ import { suitsReplication } from "../../contract/subject-text.ts";
 import { drawStrategy, GUIDED } from "../strategy.ts";
 import { partsOf } from "../vary/varied-seed.ts";
 import { drawVaried } from "../vary/vary-plan.ts";
-import { minorityOf, type Scenario } from "../scenario/scenario.ts";
+import { isMeasurement, minorityOf, type Scenario } from "../scenario/scenario.ts";
 import { withRegionLinks } from "../scenario/scenario-regions.ts";
 import { stepNamesOf, type System } from "../../contract/system.ts";
 import type { Fault } from "../../world/faults/index.ts";
 import { drawAudit } from "./draw-plan-audit.ts";
 import { drawChanges } from "./draw-plan-changes.ts";
 import { withSurvivableFaults } from "./draw-plan-data-loss.ts";
-import { drawFaults, drawSwarm } from "./draw-plan-faults.ts";
+import { drawFaults, drawSwarm, type DroppedFault, withOverBudget } from "./draw-plan-faults.ts";
 import { drawOperations } from "./draw-plan-operations.ts";
 import { drawTraceExcerpt } from "./draw-plan-recorded.ts";
 import { drawRounds } from "./draw-plan-rounds.ts";
 import { smallWorldOf } from "./draw-plan-world.ts";
+import { withLeaderAt } from "./leader-placement.ts";
+import { windowStartMs, withClientsAfterBoot } from "./measurement-window.ts";
+import { createPlaces, machinesAt } from "../../world/network/places.ts";
 import { cpuCostsOf } from "../scenario/scenario-cpu.ts";
 
 export interface PlanChoice {
@@ -28,6 +31,8 @@ export interface PlanChoice {
   readonly policy: string;
   /** The invariants to check if the scenario names none. */
   readonly invariants: readonly string[];
+  /** Called for each fault that is drawn and then left out. */
+  readonly onDropped?: ((dropped: DroppedFault) => void) | undefined;
 }
 
 /**
@@ -48,8 +53,9 @@ type DrawnSystem = Pick<
   | "survives"
   | "rulesOf"
   | "machines"
+  | "primaries"
 > &
-  Partial<Pick<System, "policies">>;
+  Partial<Pick<System, "policies" | "owners">>;
 
 /**
  * Draws an exact plan from a scenario. This is pure: the same scenario and seed give the same plan for every
@@ -61,8 +67,9 @@ type DrawnSystem = Pick<
  * with each other, because it removes those that exceed it.
  */
 export function drawPlan(scenario: Scenario, choice: PlanChoice): Plan {
+  const placed = withLeaderAt(drawByStrategy(scenario, choice), scenario.cluster.leader, choice.system);
   const drawn = withClientsOnBothSides(
-    withSurvivableFaults(drawByStrategy(scenario, choice), choice.system),
+    withSurvivableFaults(withOverBudget(placed, scenario), choice.system),
     choice.system,
   );
   const plan = choice.system.workload.complete?.(drawn) ?? drawn;
@@ -89,8 +96,10 @@ function worldOf(given: Scenario, { seed, system, policy }: PlanChoice): Scenari
 }
 
 /** @param actionSeed draws the operations and the faults. The seed of the choice draws everything else */
-function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Plan {
-  const { seed, system, policy, invariants } = choice;
+function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
+  const isMeasured = isMeasurement(given);
+  const scenario = isMeasured ? withClientsAfterBoot(given) : given;
+  const { seed, system, policy, invariants, onDropped } = choice;
   const draw = createDraw(seed);
   const actions = createDraw(actionSeed);
   const { cluster, network, disk, workload, phases, budget, releases } = scenario;
@@ -109,7 +118,10 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
   const members = asks.machines ?? membersAtFirst(scenario);
   const lastMembers = asks.machines ?? membersAtLast({ cluster, changes });
   const wanted = workload.isOnSpares === true ? (asks.machines ?? cluster.machines) : members;
-  const hosts = movesMachines({ cluster, changes }) ? lastingMembers({ cluster, changes }) : wanted;
+  const hosts = clientHosts(
+    scenario,
+    movesMachines({ cluster, changes }) ? lastingMembers({ cluster, changes }) : wanted,
+  );
   const served = Math.min(workload.clientMachines ?? Infinity, hosts.length);
   const clients = Array.from({ length: workload.clients }, (_, i) => ({
     id: `c${i + 1}`,
@@ -132,7 +144,7 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
   const strategy = drawStrategy(scenario.strategy, seed);
   const crashpoints = Object.keys(hooks?.crashpoints ?? {});
   const hasAwaited = scenario.faults.some(({ when }) => when !== undefined);
-  const isGuarded = system.tellsRecovery === true && hasAwaited;
+  const isGuarded = system.tellsRecovery === true && hasAwaited && budget.mayBeExceeded !== true;
   const forgetsMuch = budget.forgetting > minorityOf(cluster.replication);
 
   return {
@@ -161,12 +173,25 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
     ...(isSpoken && { protocol }),
     deadlineMs: workload.deadlineMs,
     operations: [...operations, ...audit.operations],
-    faults: drawFaults(scenario, { seed, draw: actions, rounds, swarm, crashpoints, steps, isGuarded }),
+    faults: drawFaults(scenario, {
+      seed,
+      draw: actions,
+      rounds,
+      swarm,
+      crashpoints,
+      steps,
+      isGuarded,
+      onDropped,
+    }),
     ...((isGuarded || forgetsMuch) && { forgettingMax: budget.forgetting }),
     ...(changes.length > 0 && { changes }),
     ...(swarm !== null && { swarm: Object.fromEntries(swarm) }),
     ...(detours !== null && { detours }),
     ...(workload.warmUpMs !== undefined && { measuredFromMs: workload.beginsMs ?? 0 }),
+    ...(isMeasured && {
+      measurement: workload.think === undefined ? "open-loop" : "closed-loop",
+      measuredFromMs: windowStartMs(given),
+    }),
     phases: { healMs, settleMs, endMs },
     progress: drawProgress(scenario, scenario.invariants ?? invariants, draw.at("progress")),
     ...(scenario.timing !== undefined && { timing: { ...scenario.timing } }),
@@ -179,18 +204,28 @@ function drawIn(scenario: Scenario, choice: PlanChoice, actionSeed: number): Pla
   };
 }
 
+/** Of the machines that can have clients, those in the places that `workload.from` names. */
+function clientHosts(
+  { name, cluster, workload: { from } }: Scenario,
+  machines: readonly string[],
+): readonly string[] {
+  if (from === undefined) return machines;
+  const hosts = machinesAt(createPlaces(machines, cluster.zones), from);
+  if (hosts.length > 0) return hosts;
+  throw new RangeError(
+    `${name}: no machine of workload.from serves clients; name one of ${machines.join(", ")}`,
+  );
+}
+
 const LIMIT = { msMin: 60_000, settlePhases: 4 };
 /** The longest are longer than the time-outs of failure detectors. */
 const QUORUM_MS = { min: 100, max: 8000 };
 
 /** Bounds of measures are about the faults of the scenario, so no other is added. */
-function drawProgress(
-  { phases, expect }: Scenario,
-  invariants: readonly string[],
-  draw: Draw,
-): Plan["progress"] {
+function drawProgress(scenario: Scenario, invariants: readonly string[], draw: Draw): Plan["progress"] {
+  const { phases, expect } = scenario;
   const { limitMs = Math.max(LIMIT.msMin, LIMIT.settlePhases * phases.settleMs) } = phases;
-  const { quorumMs = expect.length === 0 ? QUORUM_MS : undefined } = phases;
+  const { quorumMs = expect.length === 0 && !isMeasurement(scenario) ? QUORUM_MS : undefined } = phases;
   if (quorumMs === undefined || !invariants.includes("operations-end")) return { limitMs };
   // Idle time costs CPU time, so most are short.
   const share = draw.uniform("keep");

@@ -257,6 +257,7 @@ function certainOutages(plan: Plan): (Outage & { readonly index: number; readonl
  * machine needs to catch up, so this check ignores that time.
  */
 function checkForgetting(plan: Plan): ContentProblem[] {
+  if (plan.overBudget?.forgettingFromMs !== undefined) return [];
   const most = Math.max(minorityOf(plan.cluster.replication), plan.forgettingMax ?? 0);
   const outages = certainOutages(plan).filter(({ isForgetting }) => isForgetting);
   for (const [place, { startMs, index }] of outages.entries()) {

@@ -47,6 +47,8 @@ export function checkScenario(scenario: Scenario, given: Omit<KnownNames, "syste
     ...checkProtocol(["workload", "protocol"], scenario.workload.protocol, known),
     ...checkLatency(["disk", "sync"], scenario.disk.sync),
     ...checkWorkload(scenario),
+    ...checkRate(scenario),
+    ...checkLocations(scenario),
     ...checkPhases(scenario),
     ...checkBudget(scenario),
     ...checkScenarioChanges(scenario, known.steps),
@@ -88,7 +90,7 @@ function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
   const { beginsMs = 0, clients, operations, keys, mix, gap, think, trace, ttl, deadlineMs } = workload;
   const found = checkDistinct(["workload", "keys"], keys);
   const at = (path: Path, message: string): void => void found.push(problem(["workload", ...path], message));
-  if (clients * operations > OPERATIONS_MAX) {
+  if (workload.rate === undefined && clients * operations > OPERATIONS_MAX) {
     const most = Math.floor(OPERATIONS_MAX / clients);
     const message = `expected at most ${most} for each of ${clients} clients, got ${operations}`;
     at(["operations"], message);
@@ -125,6 +127,7 @@ function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
     at(["warmUp"], `expected at most begins (${durationText(beginsMs)}): let the clients begin later`);
   }
   const activeMs = phases.safetyMs + phases.settleMs - beginsMs;
+  if (workload.rate !== undefined) return found;
   if (gap !== undefined && operations * gap.max > activeMs) {
     const needMs = operations * gap.max;
     const message =
@@ -144,6 +147,43 @@ function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
     at(["think"], message);
   }
   return found;
+}
+
+function checkRate({ workload, phases, measure }: Scenario): ContentProblem[] {
+  const { rate, clients, operations, beginsMs = 0, warmUpMs = 0 } = workload;
+  if (rate === undefined) return [];
+  const conflicts = {
+    gap: workload.gap !== undefined,
+    think: workload.think !== undefined,
+    bursts: workload.bursts > 0 && measure !== false,
+    "trace.columns.time": workload.trace?.columns.time !== undefined,
+    "measure: false": measure === false,
+  };
+  const messages = Object.entries(conflicts).flatMap(([field, isGiven]) =>
+    isGiven ? `rate and ${field} both decide when operations are sent: take one of them out` : [],
+  );
+  const activeMs = phases.safetyMs + phases.settleMs / 2 - beginsMs + warmUpMs;
+  const count = Math.round((rate.perSecond * activeMs) / 1000);
+  if (count > OPERATIONS_MAX && clients * operations >= OPERATIONS_MAX)
+    messages.push(
+      `expected at most ${OPERATIONS_MAX} operations in a run, got ${count}: lower the rate, or shorten the phases`,
+    );
+  return messages.map((message) => problem(["workload", "rate"], message));
+}
+
+function checkLocations({ cluster, workload }: Scenario): ContentProblem[] {
+  const check = (path: Path, names: readonly string[] | undefined): ContentProblem[] => {
+    const unknown = checkPlaces(path, names, cluster);
+    if (names === undefined || unknown.length > 0) return unknown;
+    const machines = machinesAt(createPlaces(cluster.machines, cluster.zones), names);
+    return machines.every((machine) => cluster.spares.includes(machine))
+      ? [problem(path, "only spare machines are there: name a place with a member of the cluster")]
+      : [];
+  };
+  return [
+    ...check(["workload", "from"], workload.from),
+    ...check(["cluster", "leader"], cluster.leader === undefined ? undefined : [cluster.leader]),
+  ];
 }
 
 function checkTrace(
@@ -265,7 +305,7 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
         ? "without one they all forget, and no system could keep what it acknowledged"
         : "without one nothing is on the disks";
     at("kind", `${spec.kind} needs machines with a journal (cluster.durability: journal): ${reason}`);
-  } else if (budget.forgetting === 0 && forgetting > 0) {
+  } else if (budget.mayBeExceeded !== true && budget.forgetting === 0 && forgetting > 0) {
     at("kind", `${spec.kind} makes a machine forget, but ${whyNoneMayForget(scenario)}`);
   } else if (found.length === 0) {
     const message = roomProblem(scenario, spec, { kind, fault: sample, targetCount: targets.length });

@@ -33,6 +33,11 @@ export const scenarioCluster = z
           "s2, ..., or their names.",
       ),
     zones: zones.optional(),
+    leader: nameSchema
+      .optional()
+      .describe(
+        "The region, zone or machine that leads all keys at first, in policies that have leaders or primaries.",
+      ),
     replication: countBetween(1, MACHINES_MAX)
       .optional()
       .describe("How many machines hold each key. Default: 3, or every machine when there are fewer."),
@@ -80,6 +85,7 @@ export const scenarioCluster = z
       spares,
       ...(input.zones !== undefined && { zones: zonesFrom(input.zones, machines) }),
       replication: input.replication ?? Math.min(REPLICATION_USUAL, members.length),
+      ...(input.leader !== undefined && { leader: input.leader }),
       durability: input.durability,
       ...(input.transport === "connections" && { transport: input.transport }),
       ...(input.discovery && { discovery: true }),

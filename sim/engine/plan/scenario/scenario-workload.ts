@@ -1,3 +1,4 @@
+import { amongShape } from "../../world/faults/fault-places.ts";
 import { z } from "zod";
 import { CALLS } from "../../contract/plan.ts";
 import {
@@ -137,84 +138,128 @@ const ttl = z.strictObject({
     .describe("Share of those that end just when the clients act at once, so that reads meet the expiry."),
 });
 
-export const scenarioWorkload = z.strictObject({
-  clients: countBetween(0, CLIENTS_MAX)
-    .prefault(4)
-    .describe("How many clients, bound to the machines in turn. With 0, the machines are among themselves."),
-  operations: countBetween(0, OPERATIONS_MAX).prefault(25).describe("How many operations each client does."),
-  protocol: z
-    .string()
-    .min(1)
-    .max(64)
-    .default(CALLS)
-    .describe(
-      "How clients ask the system: by calls, as programs that embed it, or in one of its protocols, such as redis, over a " +
-        "connection to the server on their machine.",
-    ),
-  keys: nameList("keys", z.string().min(1).max(1024), 1, KEYS_MAX).prefault(3),
-  like: z
-    .string()
-    .check(checkedBy(profileProblem))
-    .meta({ enum: workloadProfiles })
-    .optional()
-    .describe(
-      "A workload that was seen in production, such as twitter/cluster52: its mix and its popularity, unless they are given.",
-    ),
-  mix: mix
-    .optional()
-    .describe(
-      "How often each kind of operation is chosen, in proportion to the others; get 5, set 4, delete 1 without it. " +
-        "A policy that cannot do one refuses it.",
-    ),
-  popularity: scenarioPopularity.optional(),
-  trace: scenarioTrace.optional(),
-  think: durationRange
-    .optional()
-    .describe(
-      "How long a client waits between an answer and its next operation: a closed loop. Without it, clients act at " +
-        "given times, though one that still waits for an answer acts late.",
-    ),
-  gap: durationRange
-    .optional()
-    .describe(
-      "Time from one round of operations to the next; in each round every client acts once. " +
-        "Default: the rounds spread evenly over the safety phase and half of the settle phase.",
-    ),
-  begins: duration
-    .optional()
-    .describe(
-      "When the clients begin, if not at once. Machines that have just started may still look for each other.",
-    ),
-  warmUp: duration
-    .optional()
-    .describe("Each client does its first operation this long before `begins`, and it is not measured."),
-  bursts: share
-    .prefault("30%")
-    .describe("Share of rounds in which all clients act within a few message delays of each other."),
-  ttl: ttl.optional().describe("Values that expire. Default: none does."),
-  valueLength: countRangeBetween(1, VALUE_LENGTH_MAX)
-    .optional()
-    .describe("How many characters values have, at least. Default: only as many as tell them apart."),
-  loads: durationRange.prefault("1ms..50ms").describe("How long the loader of a getOrLoad takes."),
-  waitForOthers: duration
-    .optional()
-    .describe(
-      "How long a getOrLoad waits for another machine that is loading the key. Default: machines do not ask each other.",
-    ),
-  deadline: duration.prefault("1s").describe("How long the system may take to answer, with any result."),
-  impatient: share
-    .default(0)
-    .describe(
-      "Share of operations that have less time than `deadline`, often only a few milliseconds. They may fail at any time.",
-    ),
+const RATE = /^\s*(\d+(?:\.\d+)?)\s*(k?)\s*(?:(?:ops)?\s*\/\s*s)?\s*$/;
+const RATE_EXPECTED = "expected operations per second, above 0, such as 200/s or 1.5k/s";
+
+const rate = z.union([z.number(), z.string()], { error: RATE_EXPECTED }).transform((given, context) => {
+  const [, digits, thousands] = RATE.exec(String(given)) ?? [];
+  const perSecond = Number(digits) * (thousands === "k" ? 1000 : 1);
+  if (perSecond > 0) return perSecond;
+  context.issues.push({ code: "custom", message: RATE_EXPECTED, input: given });
+  return z.NEVER;
 });
 
+const OPERATIONS_USUAL = 25;
+const BURSTS_USUAL = 0.3;
+
+export const scenarioWorkload = z
+  .strictObject({
+    clients: countBetween(0, CLIENTS_MAX)
+      .prefault(4)
+      .describe(
+        "How many clients, bound to the machines in turn. With 0, the machines are among themselves.",
+      ),
+    operations: countBetween(0, OPERATIONS_MAX)
+      .optional()
+      .describe("How many operations each client does. Default: 25, or with `rate`, as many as arrive."),
+    rate: rate
+      .optional()
+      .describe(
+        "Operations per second of all clients together, such as 200/s. They arrive whether or not earlier ones have ended (an open loop), until the middle of the settle phase.",
+      ),
+    arrivals: z
+      .enum(["poisson", "even"])
+      .optional()
+      .describe("How the arrivals of `rate` are spaced. Default: poisson."),
+    from: amongShape.among.describe("The regions, zones or machines where the clients are. Default: all."),
+    protocol: z
+      .string()
+      .min(1)
+      .max(64)
+      .default(CALLS)
+      .describe(
+        "How clients ask the system: by calls, as programs that embed it, or in one of its protocols, such as redis, over a " +
+          "connection to the server on their machine.",
+      ),
+    keys: nameList("keys", z.string().min(1).max(1024), 1, KEYS_MAX).prefault(3),
+    like: z
+      .string()
+      .check(checkedBy(profileProblem))
+      .meta({ enum: workloadProfiles })
+      .optional()
+      .describe(
+        "A workload that was seen in production, such as twitter/cluster52: its mix and its popularity, unless they are given.",
+      ),
+    mix: mix
+      .optional()
+      .describe(
+        "How often each kind of operation is chosen, in proportion to the others; get 5, set 4, delete 1 without it. " +
+          "A policy that cannot do one refuses it.",
+      ),
+    popularity: scenarioPopularity.optional(),
+    trace: scenarioTrace.optional(),
+    think: durationRange
+      .optional()
+      .describe(
+        "How long a client waits between an answer and its next operation: a closed loop. Without it, clients act at " +
+          "given times; outside of measurements, one that still waits for an answer acts late.",
+      ),
+    gap: durationRange
+      .optional()
+      .describe(
+        "Time from one round of operations to the next; in each round every client acts once. " +
+          "Default: the rounds spread evenly over the safety phase and half of the settle phase.",
+      ),
+    begins: duration
+      .optional()
+      .describe(
+        "When the clients begin, if not at once. Machines that have just started may still look for each other.",
+      ),
+    warmUp: duration
+      .optional()
+      .describe(
+        "Each client does its first operation this long before `begins`, and it is not measured. With `rate`, arrivals start this much earlier.",
+      ),
+    bursts: share
+      .optional()
+      .describe(
+        "Share of rounds in which all clients act within a few message delays of each other. Default: 30%, or 0% in a measurement.",
+      ),
+    ttl: ttl.optional().describe("Values that expire. Default: none does."),
+    valueLength: countRangeBetween(1, VALUE_LENGTH_MAX)
+      .optional()
+      .describe("How many characters values have, at least. Default: only as many as tell them apart."),
+    loads: durationRange.prefault("1ms..50ms").describe("How long the loader of a getOrLoad takes."),
+    waitForOthers: duration
+      .optional()
+      .describe(
+        "How long a getOrLoad waits for another machine that is loading the key. Default: machines do not ask each other.",
+      ),
+    deadline: duration.prefault("1s").describe("How long the system may take to answer, with any result."),
+    impatient: share
+      .default(0)
+      .describe(
+        "Share of operations that have less time than `deadline`, often only a few milliseconds. They may fail at any time.",
+      ),
+  })
+  .refine((given) => given.arrivals === undefined || given.rate !== undefined, {
+    path: ["arrivals"],
+    error: "arrivals need a rate: add workload.rate, or take arrivals out",
+  });
+
 /** Converts the workload from a file to the form that code uses. */
-export function workloadFrom(input: z.infer<typeof scenarioWorkload>) {
+export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurement: boolean) {
   const trace: ScenarioTrace | undefined = input.trace;
   return {
     clients: input.clients,
-    operations: input.operations,
+    /** For each client. With a rate, this is only an upper limit. */
+    operations:
+      input.operations ??
+      (input.rate === undefined || trace !== undefined ? OPERATIONS_USUAL : OPERATIONS_MAX),
+    ...(input.rate !== undefined && {
+      rate: { perSecond: input.rate, arrivals: input.arrivals ?? "poisson" },
+    }),
+    ...(input.from !== undefined && { from: input.from }),
     keys: namesFrom(input.keys, "k"),
     ...operationsOf(input),
     /** Milliseconds from an answer to the client's next operation. Undefined if clients act at given times. */
@@ -231,7 +276,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>) {
     isOnSpares: undefined as boolean | undefined,
     beginsMs: input.begins,
     ...(input.warmUp !== undefined && { warmUpMs: input.warmUp }),
-    bursts: input.bursts,
+    bursts: input.bursts ?? (isMeasurement ? 0 : BURSTS_USUAL),
     ttl: input.ttl,
     valueLength: input.valueLength,
     loads: input.loads,

@@ -30,6 +30,12 @@ const disk = z
 
 const budget = z
   .strictObject({
+    enforced: z
+      .boolean()
+      .optional()
+      .describe(
+        "true: faults beyond the budget are dropped. false: they are injected, and the guarantees that rely on the budget are waived. Default: false with `measure: true` or workload.rate, otherwise true.",
+      ),
     forgetting: count
       .optional()
       .describe(
@@ -54,7 +60,7 @@ const budget = z
           "(cluster.ttlMode: relative).",
       ),
   })
-  .describe("What a correct system is expected to survive. Faults beyond it are not drawn.");
+  .describe("What a correct system is expected to survive.");
 
 const detours = z
   .strictObject({
@@ -80,7 +86,7 @@ const phases = z
       .optional()
       .describe(
         "After the safety phase, a quorum must make progress while one fault stays outside it for at least this long. " +
-          "Default: 100ms..8s. A scenario with `expect` has this phase only if it names it.",
+          "Default: 100ms..8s. A measurement has this phase only if it names it.",
       ),
     limit: duration
       .optional()
@@ -108,6 +114,15 @@ const phases = z
 /** The largest minority of the replicas. */
 export function minorityOf(replication: number): number {
   return Math.floor((replication - 1) / 2);
+}
+
+/** Whether a scenario measures a system. Otherwise its workload is made to find bugs. */
+export function isMeasurement(scenario: {
+  readonly measure?: boolean | undefined;
+  readonly expect: readonly string[];
+  readonly workload: { readonly clients: number; readonly rate?: unknown };
+}): boolean {
+  return scenario.measure ?? (scenario.expect.length > 0 || scenario.workload.rate !== undefined);
 }
 
 export const scenarioSchema = z
@@ -193,6 +208,12 @@ export const scenarioSchema = z
         "How delays are chosen: random, each by itself; pct:d, by priorities of links that change d - 1 times; " +
           "portfolio, which mixes both by seed; or guided, which also varies plans that showed something new.",
       ),
+    measure: z
+      .boolean()
+      .optional()
+      .describe(
+        "Whether runs are measurements: clients begin after the boot, send operations when they are due, and pay for the network to other machines. Default: true in studies, and with `expect` or workload.rate.",
+      ),
     expect: z
       .array(z.string().min(1).max(200))
       .max(100)
@@ -220,6 +241,9 @@ export const scenarioSchema = z
     })),
     budget: {
       forgetting: input.budget.forgetting ?? minorityOf(input.cluster.replication),
+      ...(!(input.budget.enforced ?? !(input.measure ?? input.workload.rate !== undefined)) && {
+        mayBeExceeded: true,
+      }),
       catchUpMs: input.budget.catchUp,
       clockSkewMs: input.budget.clockSkew,
       clockDriftPpm: input.budget.clockDrift,
@@ -234,7 +258,7 @@ export const scenarioSchema = z
       auditMs: input.phases.audit,
       ...(input.phases.quiet !== undefined && { quietMs: input.phases.quiet }),
     },
-    workload: workloadFrom(input.workload),
+    workload: workloadFrom(input.workload, isMeasurement(input)),
   }));
 
 export type Scenario = z.infer<typeof scenarioSchema> & {

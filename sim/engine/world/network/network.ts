@@ -61,6 +61,8 @@ export interface Network {
    * @param isBehind it is in the same packet as the frame before, and has the same latency
    */
   send(from: Endpoint, to: string, frame: Uint8Array, isBehind?: boolean): void;
+  /** A quantile of the present one-way latency of a link. `Infinity` while it delivers nothing. */
+  latencyUs(from: Endpoint, to: string, quantile: number): number;
   /** Sends a reset to every machine that `crashed` can reach. */
   announceCrash(crashed: Endpoint): void;
   /** Applies a condition to links until its owner lifts it. */
@@ -202,6 +204,11 @@ class SimulatedNetwork implements Network {
         arrive: () => this.arrive(link, frame),
       });
     }
+  }
+
+  latencyUs(from: Endpoint, to: string, quantile: number): number {
+    const { isBlocked, isClogged, settings, delayFactor } = this.routes.between(from, to);
+    return isBlocked || isClogged ? Infinity : Math.round(settings.sample(quantile) * delayFactor * 1000);
   }
 
   watchConnected(machine: Endpoint, port: NetworkPort): NetworkPort {

@@ -1,0 +1,23 @@
+/** When a measurement begins. This depends only on the scenario, so all policies get the same window. */
+import type { Scenario } from "../scenario/scenario.ts";
+import { typicalDelayMs } from "./draw-plan-rounds.ts";
+
+/** The time that machines get to boot: a second, or this many message delays on a slow network. */
+const BOOT = { msMin: 1000, delays: 12 };
+
+export function windowStartMs({ workload, network, phases, faults }: Scenario): number {
+  const { beginsMs = 0 } = workload;
+  if (beginsMs > 0) return beginsMs;
+  const bootMs = Math.max(BOOT.msMin, BOOT.delays * typicalDelayMs(network));
+  // The boot must not use up a short run, or hide a fault that is meant to come early.
+  const endsMs = faults.map(({ between }) => between?.max ?? Infinity);
+  return Math.floor(Math.min(bootMs, Math.min(phases.safetyMs, ...endsMs) / 2));
+}
+
+/** Lets the clients begin with the window. If their operations would not fit then, the first ones are a warm-up. */
+export function withClientsAfterBoot(scenario: Scenario): Scenario {
+  const { workload, phases } = scenario;
+  const neededMs = workload.operations * ((workload.gap ?? workload.think)?.max ?? 0);
+  const latestMs = Math.max(workload.beginsMs ?? 0, Math.floor(phases.safetyMs + phases.settleMs - neededMs));
+  return { ...scenario, workload: { ...workload, beginsMs: Math.min(windowStartMs(scenario), latestMs) } };
+}

@@ -1,0 +1,77 @@
+/** The calls of a measurement. They may overlap, and they cross the network if the client's own machine is down. */
+import type { Plan, PlanOperation } from "../contract/plan.ts";
+import { memoized } from "../kernel/collections.ts";
+import { createDraw } from "../kernel/draw.ts";
+import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
+import type { BuiltWorld } from "../world/world.ts";
+import { type Calls, CLIENT_PATIENCE_MS, type Recorded } from "./calls.ts";
+import type { WindowMeter } from "./window-meter.ts";
+
+export interface Measuring {
+  readonly world: BuiltWorld;
+  readonly meter: WindowMeter;
+  /** False for programs, whose clients reach them through the simulated network anyway. */
+  readonly areClientsEmbedded: boolean;
+}
+
+/** Returns a function that sends an operation which is due now. */
+export function createMeasuredCalls(
+  kernel: Kernel,
+  plan: Plan,
+  { call, chooseMachine, grantedUs }: Calls,
+  { world, meter, areClientsEmbedded }: Measuring,
+): (planned: PlanOperation, done: () => void) => void {
+  const homes = new Map(plan.clients.map(({ id, machine }) => [id, machine]));
+  /** Checkers expect one operation at a time from a client. So overlapping ones of c1 belong to c1, c1+1, c1+2 and so on. */
+  const sessions = new Map<string, { readonly idle: string[]; added: number }>();
+  const draw = createDraw(plan.seed).at("client-network");
+  const latencyUs = (from: string, to: string, quantile = 0.5): number =>
+    world.network.latencyUs(world.machine(from), to, quantile);
+  const at = (atUs: number, work: () => void): void =>
+    void kernel.schedule(atUs, kernel.cause.hash, WORLD_LANE, kernel.cause, work);
+
+  /** Among equally near machines, the next one after `home`. Null if none can be reached. */
+  function nearestTo(home: string): string | null {
+    const { machines } = plan.cluster;
+    const place = machines.indexOf(home);
+    let [nearest, nearestUs]: [string | null, number] = [null, Infinity];
+    for (const machine of [...machines.slice(place + 1), ...machines.slice(0, place)]) {
+      const roundTripUs = world.machine(machine).isUp
+        ? latencyUs(home, machine) + latencyUs(machine, home)
+        : Infinity;
+      if (roundTripUs < nearestUs) [nearest, nearestUs] = [machine, roundTripUs];
+    }
+    return nearest;
+  }
+
+  function callRemotely(planned: PlanOperation, home: string, session: string, done: () => void): void {
+    const dueUs = kernel.nowUs;
+    const givesUpUs = dueUs + grantedUs(planned) + CLIENT_PATIENCE_MS * 1000;
+    const machine = nearestTo(home);
+    const own = draw.at(planned.id);
+    function respond(_answer: unknown, recorded: Recorded): void {
+      const backUs = machine === null ? 0 : latencyUs(machine, home, own.uniform("response"));
+      const receivedUs = Math.min(kernel.nowUs + backUs, givesUpUs);
+      recorded.remote = { home, dueUs, receivedUs };
+      at(Math.max(kernel.nowUs, receivedUs), done);
+    }
+    const outUs = machine === null ? 0 : latencyUs(home, machine, own.uniform("request"));
+    at(dueUs + outUs, () => call(null, planned, respond, machine, session));
+  }
+
+  return (planned, done) => {
+    const { client } = planned;
+    const dueUs = kernel.nowUs;
+    const pool = memoized(sessions, client, () => ({ idle: [client], added: 0 }));
+    const session = pool.idle.pop() ?? `${client}+${++pool.added}`;
+    function end(): void {
+      pool.idle.push(session);
+      meter.ended(dueUs);
+      done();
+    }
+    const home = homes.get(client) as string;
+    const machine = chooseMachine(client);
+    if (machine === home || !areClientsEmbedded) call(null, planned, end, machine, session);
+    else callRemotely(planned, home, session, end);
+  };
+}

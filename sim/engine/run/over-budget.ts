@@ -1,0 +1,15 @@
+import type { Invariant } from "../contract/invariant.ts";
+import type { Plan } from "../contract/plan.ts";
+
+/** The `endedBy` of a violation whose guarantee was waived because the faults exceeded the budget. */
+export const OVER_BUDGET = "fault-budget";
+
+/** When faults beyond the budget end a guarantee. `Infinity` if they never do. */
+export function waivedFromUs({ overBudget = {} }: Plan, invariant: Invariant): number {
+  const { forgettingFromMs = Infinity, clocksFromMs = Infinity } = overBudget;
+  const fromMs = Math.min(
+    invariant.holdsAfterDataLoss === true ? Infinity : forgettingFromMs,
+    invariant.dependsOnClocks === true ? clocksFromMs : Infinity,
+  );
+  return Math.round(fromMs * 1000);
+}

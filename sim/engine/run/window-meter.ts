@@ -1,0 +1,59 @@
+/** Counts the work of a cluster in the measurement window: from its start until its last operation has ended. */
+import type { Plan } from "../contract/plan.ts";
+import { backgroundCause } from "../kernel/cause.ts";
+import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
+import type { BuiltWorld } from "../world/world.ts";
+
+export interface Work {
+  readonly durationUs: number;
+  readonly messages: number;
+  readonly bytes: number;
+  readonly syncs: number;
+  /** By machine: the messages that it received, and its CPU time. */
+  readonly arrivals: readonly number[];
+  readonly cpuUs: readonly number[];
+}
+
+export interface WindowMeter {
+  /** Reports that an operation has just ended. */
+  ended(dueUs: number): void;
+  /** A window without operations lasts until the end of the run. */
+  work(): Work;
+}
+
+export function createWindowMeter(kernel: Kernel, plan: Plan, world: BuiltWorld): WindowMeter {
+  const soFar = (): Work => ({
+    durationUs: kernel.nowUs,
+    messages: world.network.statistics.sent,
+    bytes: world.network.statistics.bytes,
+    syncs: world.diskStatistics.syncs,
+    arrivals: Object.values(world.network.arrivals()),
+    cpuUs: plan.cpu === undefined ? [] : world.machines.map((id) => world.machine(id).processor.usedUs),
+  });
+  const fromUs = Math.round((plan.measuredFromMs ?? 0) * 1000);
+  // With `progress`, the final reads wait for the clients. Otherwise a late operation would run among them.
+  const untilUs = plan.progress === undefined ? Math.round(plan.phases.settleMs * 1000) : Infinity;
+  let first = soFar();
+  let last: Work | undefined;
+  const cause = backgroundCause("measurement-window");
+  kernel.schedule(fromUs, Number.MIN_SAFE_INTEGER, WORLD_LANE, cause, () => (first = soFar()));
+  let beforeFinalReads: Work | undefined;
+  if (untilUs < Infinity)
+    kernel.schedule(untilUs, Number.MIN_SAFE_INTEGER, WORLD_LANE, cause, () => (beforeFinalReads = soFar()));
+  return {
+    ended(dueUs) {
+      if (dueUs >= fromUs) last = beforeFinalReads ?? soFar();
+    },
+    work() {
+      const end = last ?? soFar();
+      return {
+        durationUs: end.durationUs - first.durationUs,
+        messages: end.messages - first.messages,
+        bytes: end.bytes - first.bytes,
+        syncs: end.syncs - first.syncs,
+        arrivals: end.arrivals.map((count, place) => count - (first.arrivals[place] ?? 0)),
+        cpuUs: end.cpuUs.map((us, place) => us - (first.cpuUs[place] ?? 0)),
+      };
+    },
+  };
+}
