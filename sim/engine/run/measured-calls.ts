@@ -1,4 +1,5 @@
 /** The calls of a measurement. They may overlap, and they cross the network if the client's own machine is down. */
+import type { RunRecord } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { memoized } from "../kernel/collections.ts";
 import { createDraw } from "../kernel/draw.ts";
@@ -74,4 +75,10 @@ export function createMeasuredCalls(
     if (machine === home || !areClientsEmbedded) call(null, planned, end, machine, session);
     else callRemotely(planned, home, session, end);
   };
+}
+
+/** The clients of a plan, and then the logical clients that an open loop has added. */
+export function clientNames({ plan, history }: Pick<RunRecord, "plan" | "history">): string[] {
+  const added = plan.measurement === "open-loop" ? history.map(({ client }) => client) : [];
+  return [...new Set([...plan.clients.map(({ id }) => id), ...added])];
 }

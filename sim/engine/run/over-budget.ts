@@ -13,3 +13,7 @@ export function waivedFromUs({ overBudget = {} }: Plan, invariant: Invariant): n
   );
   return Math.round(fromMs * 1000);
 }
+
+export function isWithinBudget({ overBudget = {} }: Plan, nowUs: number): boolean {
+  return Object.values(overBudget).every((fromMs = Infinity) => nowUs < Math.round(fromMs * 1000));
+}

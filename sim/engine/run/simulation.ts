@@ -20,6 +20,7 @@ import type { SubjectGuarantees, System } from "../contract/system.ts";
 import type { SystemNode } from "../contract/system-node.ts";
 import { stateName, type SystemNote } from "../contract/system-note.ts";
 import { describeError } from "../text/describe-error.ts";
+import { isWithinBudget } from "./over-budget.ts";
 import { otherChoices } from "./other-choices.ts";
 import { type BehaviourRecorder, createBehaviour } from "./behaviour/behaviour.ts";
 import { changedEnv } from "./changed-env.ts";
@@ -128,7 +129,9 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
         const { type, operation, edge, data } = note;
         accounts.note(machine, incarnation, note);
         behaviour.noted(machine, note);
-        if (note.contradiction !== undefined) contradictions.push(note.contradiction);
+        // Monitors assume that the faults are within the budget.
+        if (note.contradiction !== undefined && isWithinBudget(plan, kernel.nowUs))
+          contradictions.push(note.contradiction);
         if (note.survived !== undefined) rejections.push({ machine, message: note.survived });
         if (note.checked !== undefined) health.note(machine, incarnation, kernel.nowUs, note.checked);
         if (operation !== null && edge !== null) {

@@ -144,12 +144,12 @@ describe("what is wrong with a field is one line: where, what was expected, what
     [
       "a misspelt key, at the key",
       "cluster:\n  machines: 3\n  replicaton: 2\n",
-      's.yaml:5:3 cluster.replicaton: unknown key: expected spares, zones, replication, release, durability, transport, discovery or ttlMode; did you mean "replication"?',
+      's.yaml:5:3 cluster.replicaton: unknown key: expected spares, zones, leader, replication, release, durability, transport, discovery or ttlMode; did you mean "replication"?',
     ],
     [
       "an unknown key at the top",
       "fault: []\n",
-      's.yaml:3:1 fault: unknown key: expected tags, cluster, network, disk, cpu, workload, faults, changes, budget, detours, swarm, phases, weight, worlds, monitors, timing, thresholds, invariants, strategy, expect or policies; did you mean "faults"?',
+      's.yaml:3:1 fault: unknown key: expected tags, cluster, network, disk, cpu, workload, faults, changes, budget, detours, swarm, phases, weight, worlds, monitors, timing, thresholds, invariants, strategy, measure, expect or policies; did you mean "faults"?',
     ],
     [
       "an unknown key of one kind of fault",

@@ -1,3 +1,4 @@
+import { clientNames } from "../../../engine/run/measured-calls.ts";
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
 import { sendOf } from "../../../engine/trace/causality.ts";
@@ -32,7 +33,7 @@ function* entries({ outcome, events }: Replay): Generator<object> {
   const { record } = outcome;
   const { plan } = record;
   const machines = new Map(plan.cluster.machines.map((name, place) => [name, place + 1]));
-  const clients = new Map(plan.clients.map(({ id }, place) => [id, place + 1]));
+  const clients = new Map(clientNames({ plan, history: record.history }).map((id, place) => [id, place + 1]));
   yield* names(CLIENTS, "clients", clients);
   yield* names(MACHINES, "machines", machines);
   yield* names(WORLD, "faults", new Map([["faults", 1]]));

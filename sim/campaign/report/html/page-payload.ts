@@ -1,3 +1,4 @@
+import { clientNames } from "../../../engine/run/measured-calls.ts";
 import { withoutKey } from "../run/without-keys.ts";
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
@@ -53,7 +54,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   const { machines } = plan.cluster;
   const changes = pageChanges(plan, events, record.endUs);
   const shown = failuresFirst(violations, options.whyExpected).slice(0, VIOLATIONS_MAX);
-  const clients = record.plan.clients.map(({ id }) => id);
+  const clients = clientNames(record);
   const placeOf = new Map(record.history.map(({ id }, place) => [id, place]));
   const places = (operations: readonly Operation[]): number[] =>
     operations.map(({ id }) => placeOf.get(id)).filter((place) => place !== undefined);

@@ -25,12 +25,16 @@ export function keyLedBy(
 
 /**
  * Puts the first leaders of all keys in one place, without any setting in the system. Primaries follow from the hash of a key,
- * so keys are renamed. Elections are won by the first machine that needs a leader, so it reads a key during the boot.
+ * so keys are renamed. Elections are won by the first machine that needs a leader, so it reads a key before the clients begin.
  */
 export function withLeaderAt(plan: Plan, place: string | undefined, system: PlacingSystem): Plan {
   if (place === undefined) return plan;
   const machines = machinesAt(createPlaces(plan.cluster.machines, plan.cluster.zones), [place]);
   const keys = new Set(plan.operations.map(({ key }) => key));
+  // A machine that is still booting would leave the election to the others.
+  const atMs = Math.floor(
+    plan.operations.reduce((first, each) => Math.min(first, each.atMs), plan.measuredFromMs ?? Infinity) / 2,
+  );
   const names = new Map<string, string>();
   const clients = new Map<string, string>();
   const firstReads = new Map<string, PlanOperation>();
@@ -46,7 +50,7 @@ export function withLeaderAt(plan: Plan, place: string | undefined, system: Plac
     if (firstReads.has(replicas)) continue;
     const client = `leader${firstReads.size + 1}`;
     clients.set(client, system.primaries?.(key, plan)[0] as string);
-    firstReads.set(replicas, { id: `${client}#1`, client, atMs: 0, f, key });
+    firstReads.set(replicas, { id: `${client}#1`, client, atMs, f, key });
   }
   return {
     ...plan,

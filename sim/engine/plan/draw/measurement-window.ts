@@ -5,10 +5,12 @@ import { typicalDelayMs } from "./draw-plan-rounds.ts";
 /** The time that machines get to boot: a second, or this many message delays on a slow network. */
 const BOOT = { msMin: 1000, delays: 12 };
 
-export function windowStartMs({ workload, network, phases, faults }: Scenario): number {
+export function windowStartMs({ cluster, workload, network, phases, faults }: Scenario): number {
   const { beginsMs = 0 } = workload;
   if (beginsMs > 0) return beginsMs;
-  const bootMs = Math.max(BOOT.msMin, BOOT.delays * typicalDelayMs(network));
+  // A chosen leader gets the same time again for its election.
+  const bootMs =
+    (cluster.leader === undefined ? 1 : 2) * Math.max(BOOT.msMin, BOOT.delays * typicalDelayMs(network));
   // The boot must not use up a short run, or hide a fault that is meant to come early.
   const endsMs = faults.map(({ between }) => between?.max ?? Infinity);
   return Math.floor(Math.min(bootMs, Math.min(phases.safetyMs, ...endsMs) / 2));

@@ -27,7 +27,7 @@ import type { ScenarioTrace } from "./scenario-trace.ts";
 import { MACHINES_MAX } from "./scenario-cluster.ts";
 import type { FaultSpec } from "./scenario-faults.ts";
 import { MIX_NAMES, MODEL_DEADLINE_MS, OPERATIONS_MAX } from "./scenario-workload.ts";
-import { minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
+import { isMeasurement, minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
 import { regionNames, roundTripMs } from "./scenario-regions.ts";
 
 /**
@@ -171,7 +171,15 @@ function checkRate({ workload, phases, measure }: Scenario): ContentProblem[] {
   return messages.map((message) => problem(["workload", "rate"], message));
 }
 
-function checkLocations({ cluster, workload }: Scenario): ContentProblem[] {
+function checkLocations(scenario: Scenario): ContentProblem[] {
+  const { cluster, workload } = scenario;
+  if (cluster.leader !== undefined && !isMeasurement(scenario))
+    return [
+      problem(
+        ["cluster", "leader"],
+        "only a measurement waits for the election of a chosen leader: add measure: true",
+      ),
+    ];
   const check = (path: Path, names: readonly string[] | undefined): ContentProblem[] => {
     const unknown = checkPlaces(path, names, cluster);
     if (names === undefined || unknown.length > 0) return unknown;

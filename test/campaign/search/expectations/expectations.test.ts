@@ -85,10 +85,23 @@ describe("a bound over all runs", () => {
     expect(rowFindings(row, () => false, "whole")).toMatchObject([{ kind: "bound", seedCount: 2, seed: 7 }]);
   });
 
-  test("is crossed when it should have been measured and never was", () => {
+  test("is missed without evidence", () => {
     const nothing: Figure[] = [{ kind: "samples", values: [] }];
-    expect(judgeExpectation(tally("read-p99 < 20ms", nothing)).verdict).toBe("crossed");
-    expect(judgeExpectation(tally("stale-age-p99 < 20ms", nothing)).verdict).toBe("unmeasured");
+    for (const bound of ["read-p99 < 20ms", "stale-age-p99 < 20ms"]) {
+      expect(judgeExpectation(tally(bound, nothing)).verdict).toBe("unmeasured");
+      expect(missedExpectations([tally(bound, nothing)], "whole")).toHaveLength(1);
+    }
+    expect(judgeExpectation(tally("stale-age-p99 < 20ms", [{ kind: "value", value: 0 }])).verdict).toBe(
+      "met",
+    );
+  });
+
+  test("is crossed by a quantile among the failures", () => {
+    const half: Figure[] = [{ kind: "samples", values: [1, Infinity] }];
+    expect(judgeExpectation(tally("write-p50 < 10ms", half)).verdict).toBe("met");
+    expect(missedExpectations([tally("write-p90 < 10ms", half)], "whole")[0]?.example).toContain(
+      "measured failed",
+    );
   });
 });
 
@@ -120,9 +133,10 @@ describe("a bound on each run", () => {
     expect(missedExpectations(merged, "runs")[0]).toMatchObject({ seedCount: 2, seed: 9 });
   });
 
-  test("stays silent about runs that meet it, or say nothing of it", () => {
+  test("is not missed by one run without evidence, but by a campaign without any", () => {
     expect(missedExpectations(tallyWith(calm, { kind: "value", value: 3000 }, 1), "whole")).toEqual([]);
-    expect(missedExpectations(tallyWith(calm, { kind: "value", value: null }, 1), "whole")).toEqual([]);
+    expect(missedExpectations(tallyWith(calm, { kind: "value", value: null }, 1), "runs")).toEqual([]);
+    expect(missedExpectations(tallyWith(calm, { kind: "value", value: null }, 1), "whole")).toHaveLength(1);
   });
 });
 

@@ -82,12 +82,13 @@ describe("measures", () => {
     expect(measures.filter(({ summary }) => !/^[A-Z].*\.$/.test(summary))).toEqual([]);
   });
 
-  test("a latency is that of the answered operations of the workload", () => {
+  test("latency leaves out the final reads, and ranks failures last", () => {
     const lines = ["c1 set a 0..10", "c1 get a 20..24", "c1 get a 30..90!", "c1 get a 600..650"];
     const calm500 = outcome(lines, { settleMs: 500 });
     expect(measured("read-p50", calm500)).toBe(4);
     expect(measured("write-p99.9", calm500)).toBe(10);
-    expect(measured("read-p99", calm500, outcome(["c1 get - 0..8"]))).toBe(8);
+    expect(measured("read-p99", calm500)).toBe(Infinity);
+    expect(measured("read-ok-p99", calm500, outcome(["c1 get - 0..8"]))).toBe(8);
   });
 
   test("a write is every operation but a get, and the measures say so", () => {
@@ -146,7 +147,7 @@ describe("measures", () => {
   test("a hit that overlaps the write that replaces it is not stale", () => {
     const fresh = outcome(["c1 set a 0..10", "c1 set b 20..30", "c2 get a 25..40"]);
     expect(measured("stale-hits", fresh)).toBe(0);
-    expect(measured("stale-age-p50", fresh)).toBeNull();
+    expect(measured("stale-age-p50", fresh)).toBe(0);
     expect(measured("stale-age-max", fresh)).toBe(0);
   });
 
@@ -175,22 +176,25 @@ describe("measures", () => {
   });
 
   test("recovery and convergence are counted from the end of the last fault", () => {
-    const lines = ["c1 set a 0..10", "c1 set b 20..30", "c2 get a 260..265"];
+    const lines = ["c1 set a 0..10", "c1 set b 20..30", "c3 get - 190..207!", "c2 get a 260..265"];
     const healed = outcome(lines, { faults: [halves] });
     expect(measured("convergence", healed)).toBe(60);
     expect(measured("recovery", healed)).toBe(7);
     expect(measured("convergence", outcome(lines))).toBeNull();
   });
 
-  test("an outage lasts from a crash to the first answer, if somebody was refused in between", () => {
+  test("an outage does not include the time until the key is used again", () => {
     const lines = [
       "c1 set a 110..120! key=k1",
       "c1 set b 150..160 key=k1",
       "c2 set c 130..140 key=k2",
       "c2 get - 170..180 key=k2",
     ];
-    const crashed = outcome(lines, { crashes: { "n1@1": 100 } });
-    expect(measured("write-outage", crashed)).toBe(60);
+    const crashed = outcome(lines, {
+      crashes: { "n1@1": 100 },
+      faults: [{ kind: "crash", machine: "n1", startMs: 100, endMs: 200 }],
+    });
+    expect(measured("write-outage", crashed)).toBe(10);
     expect(measured("read-outage", crashed)).toBe(0);
     expect(measured("write-outage", outcome(lines))).toBeNull();
   });

@@ -1,0 +1,385 @@
+/** Every measure, taken from runs of the cache, against a value from arithmetic or queueing theory. */
+import { readFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+import { measures } from "../../../../sim/engine/check/measures/index.ts";
+import type { Plan } from "../../../../sim/engine/contract/plan.ts";
+import { createCodec } from "../../../../src/wire/codec.ts";
+import { crash, measuring, planWith, runChecked } from "./measured-run.ts";
+
+/** An exact value, a value with its tolerance, or null for no evidence. */
+type Expected = number | null | readonly [value: number, tolerance: number];
+
+async function expectMeasures(plan: Plan, expected: Record<string, Expected>): Promise<void> {
+  const measure = await measuring(plan);
+  const wrong: string[] = [];
+  for (const [name, wanted] of Object.entries(expected)) {
+    const got = await measure(name);
+    const [value, tolerance] = typeof wanted === "object" && wanted !== null ? wanted : [wanted, 1e-9];
+    const isNear = got !== null && value !== null && Math.abs(got - value) <= tolerance;
+    if (got !== value && !isNear) wrong.push(`${name} is ${got}, not ${value}`);
+  }
+  expect(wrong).toEqual([]);
+}
+
+const ONE = { machines: 1, replication: 1 };
+const LOCAL = "quorum(read=1,write=1)";
+const even = (rate: number, others: object): object => ({ rate, arrivals: "even", clients: 3, ...others });
+/** Keeps background messages out of a run. */
+const SILENT = { healthMs: "1h", repairMs: "1h" };
+
+function withN1CutOff(plan: Plan, startMs: number, endMs: number): Plan {
+  return {
+    ...plan,
+    faults: [{ kind: "partition", shape: "isolate-one", left: ["n1"], right: ["n2", "n3"], startMs, endMs }],
+  };
+}
+
+test("every measure has an expected value in this file", () => {
+  const text = readFileSync(import.meta.filename, "utf8");
+  expect(
+    measures.filter(({ name }) => !text.includes(`"${name}": `) && !text.includes(` ${name}: `)),
+  ).toEqual([]);
+});
+
+describe("latency", () => {
+  test("Poisson arrivals at half the capacity wait as in an M/D/1 queue", async () => {
+    // Erlang: P(wait <= t) = (1 - r) * sum over k <= t of (r(k - t))^k / k! * exp(r(t - k)), in service times.
+    const share = (t: number): number => {
+      let sum = 0;
+      for (let k = 0, factorial = 1; k <= t; factorial *= ++k)
+        sum += ((0.5 * (k - t)) ** k / factorial) * Math.exp(0.5 * (t - k));
+      return 0.5 * sum;
+    };
+    const responseMs = (quantile: number): number => {
+      let t = 0;
+      while (share(t) < quantile) t += 0.001;
+      return t + 1;
+    };
+    const plan = planWith("abd", {
+      cluster: ONE,
+      cpu: { operation: "1ms" },
+      workload: { rate: "500/s", mix: { get: 1 } },
+    });
+    await expectMeasures(plan, {
+      "read-p50": [responseMs(0.5), 0.1],
+      "read-p90": [responseMs(0.9), 0.2],
+      "read-p99": [responseMs(0.99), 0.6],
+      throughput: [500, 21],
+    });
+  });
+
+  // Operation i is due at i / 10 ms and ends at i + 1 ms. With a deadline of 720.5 ms, the first 800 of 1,000 succeed.
+  const nth = (n: number): Expected => [1 + 0.9 * (n - 1), 0.1];
+  const overloaded = (mix: object, deadline: string): Plan =>
+    planWith("abd", {
+      cluster: ONE,
+      cpu: { operation: "1ms" },
+      workload: even(10_000, { clients: 1, operations: 1000, keys: 50, mix, deadline }),
+    });
+
+  test("at ten times the capacity, latency includes the queue", async () => {
+    await expectMeasures(overloaded({ get: 1 }, "1s"), {
+      "read-p50": nth(500),
+      "read-p99.9": nth(999),
+      throughput: [1000, 1],
+    });
+    await expectMeasures(overloaded({ set: 1 }, "1s"), {
+      "write-p90": nth(900),
+      "write-p99": nth(990),
+      "write-p99.9": nth(999),
+    });
+  });
+
+  test("operations that miss their deadline rank above all successes", async () => {
+    await expectMeasures(overloaded({ get: 1 }, "720.5ms"), {
+      "read-availability": 0.8,
+      "read-p90": Infinity,
+      "read-ok-p50": nth(400),
+      "read-ok-p90": nth(720),
+      "read-ok-p99": nth(792),
+      "read-ok-p99.9": nth(800),
+    });
+    await expectMeasures(overloaded({ set: 1 }, "720.5ms"), {
+      "write-p50": nth(500),
+      "write-p90": Infinity,
+      "write-ok-p50": nth(400),
+      "write-ok-p90": nth(720),
+      "write-ok-p99": nth(792),
+      "write-ok-p99.9": nth(800),
+    });
+  });
+
+  test("a closed loop follows Little's law", async () => {
+    // Three clients, each with a round trip of 10 ms and a pause of 40 ms.
+    const workload = { clients: 3, operations: 100, think: "40ms", mix: { get: 1 } };
+    await expectMeasures(planWith("quorum", { measure: true, workload }), { throughput: [3 / 0.05, 1] });
+  });
+});
+
+describe("regions", () => {
+  const regions = { roundTrips: { us: { asia: "160ms", eu: "80ms" }, eu: { asia: "220ms" } }, jitter: 0 };
+  const far = { network: { regions }, timing: { retryMs: "400ms" } };
+
+  test("the boot is not measured", async () => {
+    const workload = even(20, { from: "us", begins: "0s", mix: { get: 1 } });
+    await expectMeasures(planWith("quorum(read=3,write=1)", { ...far, workload }), {
+      "read-p99.9": [160, 0.1],
+    });
+  });
+
+  test("a client whose region is down pays the round trip to the nearest other region", async () => {
+    const workload = even(10, { from: "us", begins: "3s", operations: 10, mix: { get: 1 } });
+    const plan = planWith(LOCAL, { ...far, workload, faults: [crash("us", 2, 8)] });
+    await expectMeasures(plan, { "read-p50": 80, availability: 1 });
+    await expectMeasures({ ...plan, deadlineMs: 70 }, { availability: 0 });
+    await expectMeasures(
+      { ...plan, faults: [...plan.faults, ...withN1CutOff(plan, 2000, 8000).faults] },
+      { availability: 0 },
+    );
+  });
+
+  // From the US to the leader and back. With multi-paxos, also from the leader to its nearest follower.
+  test.each([
+    ["async-primary", "us", 0],
+    ["async-primary", "asia", 160],
+    ["multi-paxos", "us", 80],
+    ["multi-paxos", "eu", 80 + 80],
+    ["multi-paxos", "asia", 160 + 160],
+  ])("a write of %s with its leader in %s takes %i ms", async (policy, leader, ms) => {
+    const workload = even(2, { from: "us", mix: { set: 1 } });
+    await expectMeasures(planWith(policy, { ...far, cluster: { leader }, workload }), {
+      "write-p50": [ms, 1],
+    });
+  });
+});
+
+describe("faults", () => {
+  test("a partition makes the minority unavailable", async () => {
+    // A third of the clients fail for 4 of 10 seconds.
+    const plan = withN1CutOff(
+      planWith("abd", { workload: even(30, { mix: { set: 1 }, deadline: "50ms" }) }),
+      2990,
+      6990,
+    );
+    await expectMeasures(plan, {
+      availability: 1 - 0.4 / 3,
+      "write-availability": 1 - 0.4 / 3,
+      "fault-availability": 2 / 3,
+      "majority-availability": 1,
+      "minority-availability": 0,
+      recovery: 0,
+    });
+    // The write that is due at 6,900 ms is lost, and times out 40 ms after this partition.
+    await expectMeasures(withN1CutOff(plan, 2990, 6910), { recovery: [40, 1] });
+  });
+
+  test("waiting clients do not hide an outage", async () => {
+    // Writes fail if they are due more than a deadline before the restart: for 4 of 10 seconds.
+    const plan = planWith("chain", { workload: even(30, { mix: { set: 1 } }), faults: [crash("n1", 3, 8)] });
+    await expectMeasures(plan, {
+      availability: [0.6, 0.05],
+      "write-p90": Infinity,
+      "write-outage": [5000, 500],
+      "failover-gap": [5000, 500],
+    });
+  });
+
+  test.each([1, 100])("an outage is as long as the crash, with %i keys", async (keys) => {
+    const workload = even(200, { keys, operations: 100, mix: { get: 1, set: 1 } });
+    const plan = planWith("abd", { cluster: ONE, workload, faults: [crash("n1", 1.5, 1.8)] });
+    await expectMeasures(plan, { "read-outage": [300, 40], "write-outage": [300, 40] });
+  });
+
+  test("a crash after the last operation gives no evidence", async () => {
+    const plan = planWith("abd", { workload: even(30, { operations: 10 }), faults: [crash("n1", 5, 6)] });
+    await expectMeasures(plan, {
+      "read-outage": null,
+      recovery: null,
+      convergence: null,
+      "failover-gap": null,
+      "fault-availability": null,
+    });
+  });
+
+  test("faults beyond the budget are injected, and waive only guarantees that need the data", async () => {
+    const faults = ["n1", "n2", "n3"].map((machine) => crash(machine, 3, 8));
+    const plan = planWith("abd", { workload: even(10, { keys: 20 }), faults });
+    await expectMeasures(plan, { availability: [0.5, 0.02] });
+    const { violations } = await runChecked(plan);
+    expect(violations.map(({ invariant }) => invariant)).toContain("linearizable");
+    expect(violations.filter(({ endedBy }) => endedBy !== "fault-budget")).toEqual([]);
+  });
+
+  test.each(["abd", "paxos", "multi-paxos", "chain"])(
+    "overlapping operations raise no false alarm under %s",
+    async (policy) => {
+      const { violations, record } = await runChecked(
+        planWith(policy, {
+          network: { latency: { kind: "constant", delay: "20ms" } },
+          workload: { rate: 20, clients: 3, keys: 10 },
+          faults: [crash("n1", 3, 5)],
+        }),
+      );
+      expect(record.history.map(({ client }) => client)).toContain("c1+1");
+      expect(violations).toEqual([]);
+    },
+  );
+});
+
+describe("lost writes", () => {
+  test.each([
+    ["are overwritten", {}],
+    ["expire", { ttl: { lasts: "100ms" } }],
+  ])("are counted although values %s", async (_, others) => {
+    // The only machine forgets the 20 writes before its crash, rejects 10, and keeps 70.
+    const workload = even(10, { keys: 1, mix: { set: 1 }, ...others });
+    await expectMeasures(planWith("abd", { cluster: ONE, workload, faults: [crash("n1", 2.95, 3.95)] }), {
+      "lost-writes": 20 / 90,
+    });
+    await expectMeasures(planWith("abd", { workload, faults: [crash("n1", 2.95, 3.95)] }), {
+      "lost-writes": 0,
+    });
+  });
+
+  test("probes are not evicted from a small cache", async () => {
+    const thresholds = { recordsMax: 10, stubsMax: 10 };
+    await expectMeasures(planWith("abd", { thresholds, workload: even(10, { mix: { set: 1 } }) }), {
+      "lost-writes": 0,
+    });
+  });
+
+  test("a system that rejects everything gives no evidence", async () => {
+    const plan = planWith("abd", {
+      workload: even(5, { operations: 10, ttl: { lasts: "1s" } }),
+      faults: ["n1", "n2", "n3"].map((each) => crash(each, 0.5, 9)),
+    });
+    await expectMeasures(plan, {
+      "lost-writes": null,
+      "broken-keys": null,
+      "expired-keys": null,
+      "stale-age-max": null,
+      messages: null,
+    });
+  });
+});
+
+describe("hits", () => {
+  test("the hit ratio is the chance of a write within the last TTL", async () => {
+    // Each key gets 10 writes a second, and a value lives for 0.1 s.
+    const workload = { rate: 400, keys: 20, mix: { get: 1, set: 1 }, ttl: { lasts: "100ms" } };
+    await expectMeasures(planWith("abd", { cluster: ONE, workload }), {
+      "hit-ratio": [1 - Math.exp(-1), 0.04],
+      "stale-hits": 0,
+      "stale-age-p99": 0,
+      "expired-keys": 0,
+    });
+  });
+
+  /** n1 writes k1 at the given times. n2 reads it at 2,005 ms and then every 10 ms, 200 times. */
+  function writerAndReader(delayMs: number, writesMs: readonly number[], ttlMs?: number): Plan {
+    const network = { latency: { kind: "constant", delay: `${delayMs}ms` } };
+    const plan = planWith(LOCAL, { measure: true, network, timing: SILENT, workload: { deadline: "100ms" } });
+    const writes = writesMs.map((atMs) => ({
+      id: `w${atMs}`,
+      client: "c1",
+      atMs,
+      f: "set",
+      key: "k1",
+      input: { value: `${atMs}`, ...(ttlMs !== undefined && { ttlMs }) },
+    }));
+    const reads = Array.from({ length: 200 }, (_, i) => ({
+      id: `r${i}`,
+      client: "c2",
+      atMs: 2005 + 10 * i,
+      f: "get",
+      key: "k1",
+    }));
+    return { ...plan, measuredFromMs: 2000, operations: [...writes, ...reads] };
+  }
+
+  test("staleness follows from the replication delay", async () => {
+    const every = (ms: number): number[] => Array.from({ length: 3000 / ms }, (_, i) => 1000 + i * ms);
+    // Of the 20 reads after each write, those at 5, 15, ... 145 ms are stale.
+    await expectMeasures(writerAndReader(150, every(200)), {
+      "stale-hits": 15 / 20,
+      "stale-after-10ms": 14 / 19,
+      "stale-after-100ms": 5 / 10,
+      "stale-age-p50": 75,
+      "stale-age-p99": 145,
+      "stale-age-max": 145,
+      "behind-2": 0,
+      "broken-keys": 1000,
+    });
+    // Three writes are under way for 30 ms of each 100, and otherwise two.
+    await expectMeasures(writerAndReader(230, every(100)), {
+      "behind-2": 1,
+      "behind-3": 0.3,
+      "versions-behind-p99": 3,
+    });
+  });
+
+  test("a replica that missed a write is stale until the next write arrives", async () => {
+    // Reads are stale from 2,005 to 3,505 ms. The 50 from 3,005 to 3,495 ms are all that come a second after a write.
+    const plan = withN1CutOff(writerAndReader(10, [1000, 2000, 3500]), 1900, 2500);
+    await expectMeasures(plan, {
+      convergence: 3505 - 2500,
+      "stale-hits": 151 / 200,
+      "stale-after-1000ms": 1,
+    });
+  });
+
+  test("a clock that is behind serves an expired value", async () => {
+    const plan = writerAndReader(10, [2000], 500);
+    await expectMeasures(plan, { "expired-keys": 0, "hit-ratio": 49 / 200 });
+    const faults: Plan["faults"] = [
+      { kind: "clock-jump", machine: "n2", startMs: 2100, endMs: 5000, jumpMs: -300, isCorrected: true },
+    ];
+    await expectMeasures({ ...plan, faults }, { "expired-keys": 1000, "hit-ratio": 79 / 200 });
+  });
+});
+
+describe("cost", () => {
+  const ALL = "quorum(read=1,write=3)";
+  const writes = (others: object, fields: object = {}): Plan =>
+    planWith(ALL, {
+      timing: SILENT,
+      workload: even(10, { from: "n1", mix: { set: 1 }, ...others }),
+      ...fields,
+    });
+
+  test.each([3, 200])("a write to two other replicas costs four messages, with %i keys", async (keys) => {
+    // n1 receives two of the four.
+    await expectMeasures(writes({ keys }), { messages: 4, "load-skew": 2 / (4 / 3) });
+  });
+
+  test("a value crosses the network twice, and is synced three times", async () => {
+    const plan = writes({ valueLength: 10_000 }, { cluster: { durability: "journal" } });
+    await expectMeasures(plan, { bytes: [20_000, 500], syncs: [3, 0.2], records: 3, "records-peak": 3 });
+  });
+
+  test("the machine with all clients has all of their CPU time", async () => {
+    await expectMeasures(writes({}, { cpu: { operation: "1ms" } }), { "cpu-skew": 3 });
+  });
+
+  test("failed operations add to the cost of successful ones", async () => {
+    // Every other write times out before its round trip of 10 ms.
+    const plan = writes({});
+    const operations = plan.operations.map((each, i) => (i % 2 === 0 ? { ...each, deadlineMs: 8 } : each));
+    await expectMeasures({ ...plan, operations }, { messages: 8 });
+  });
+
+  test.each([2, 40])(
+    "the idle cost is that of the health checks, at %i operations a second",
+    async (rate) => {
+      const codec = createCodec({ frameBytesMax: 1000 });
+      // An incarnation is a time in microseconds.
+      const [incarnation, request] = [Date.UTC(2027, 0) * 1000, 200];
+      const pairBytes =
+        codec.encode({ type: "ping", incarnation, request }).length +
+        codec.encode({ type: "pong", incarnation, request, requester: incarnation, known: [] }).length;
+      // Twice a second, three machines ping two others, which respond.
+      const plan = writes({ rate }, { timing: { ...SILENT, healthMs: "500ms" } });
+      await expectMeasures(plan, { "idle-messages": [24, 1], "idle-bytes": [12 * pairBytes, pairBytes] });
+    },
+  );
+});
