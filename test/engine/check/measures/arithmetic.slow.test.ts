@@ -374,9 +374,10 @@ describe("cost", () => {
       const codec = createCodec({ frameBytesMax: 1000 });
       // An incarnation is a time in microseconds.
       const [incarnation, request] = [Date.UTC(2027, 0) * 1000, 200];
+      const known = ["n1", "n2", "n3"].map((node) => ({ node, incarnation }));
       const pairBytes =
         codec.encode({ type: "ping", incarnation, request }).length +
-        codec.encode({ type: "pong", incarnation, request, requester: incarnation, known: [] }).length;
+        codec.encode({ type: "pong", incarnation, request, requester: incarnation, known }).length;
       // Twice a second, three machines ping two others, which respond.
       const plan = writes({ rate }, { timing: { ...SILENT, healthMs: "500ms" } });
       await expectMeasures(plan, { "idle-messages": [24, 1], "idle-bytes": [12 * pairBytes, pairBytes] });
