@@ -47,7 +47,8 @@ test("every field of every section is drawn, unless it is left out on purpose", 
     ...kept(name === "changes" ? (section.items as Schema) : section).map(([field]) => `.${name}.${field}`),
   ]);
   expect(fields.length).toBeGreaterThan(60);
-  expect(missing(fields)).toEqual([]);
+  // This field is for measurements. It cannot be left out by its name, which faults use too.
+  expect(missing(fields)).toEqual([".workload.from"]);
 });
 
 test("some journals are on disks with 2 % slow syncs", () => {

@@ -18,6 +18,11 @@ export const LEFT_OUT: readonly string[] = [
   "invariants",
   "expect",
   "policies",
+  "measure",
+  "enforced",
+  "rate",
+  "arrivals",
+  "leader",
 ];
 
 const LATENCIES: Choices = {
@@ -137,6 +142,7 @@ export function choicesFor(machines: readonly string[]): Choices {
     among: places,
     from: places,
     to: places,
+    "workload.from": [],
     asks: machines,
     add: [["s1"], ["s2"], ["s1", "s2"]],
     drain: machines.map((machine) => [machine]),

@@ -27,10 +27,11 @@ const even = (rate: number, others: object): object => ({ rate, arrivals: "even"
 /** Keeps background messages out of a run. */
 const SILENT = { healthMs: "1h", repairMs: "1h" };
 
-function withN1CutOff(plan: Plan, startMs: number, endMs: number): Plan {
+function withPartition(plan: Plan, startMs: number, endMs: number, machine = "n1"): Plan {
+  const right = plan.cluster.machines.filter((each) => each !== machine);
   return {
     ...plan,
-    faults: [{ kind: "partition", shape: "isolate-one", left: ["n1"], right: ["n2", "n3"], startMs, endMs }],
+    faults: [{ kind: "partition", shape: "isolate-one", left: [machine], right, startMs, endMs }],
   };
 }
 
@@ -133,7 +134,7 @@ describe("regions", () => {
     await expectMeasures(plan, { "read-p50": 80, availability: 1 });
     await expectMeasures({ ...plan, deadlineMs: 70 }, { availability: 0 });
     await expectMeasures(
-      { ...plan, faults: [...plan.faults, ...withN1CutOff(plan, 2000, 8000).faults] },
+      { ...plan, faults: [...plan.faults, ...withPartition(plan, 2000, 8000).faults] },
       { availability: 0 },
     );
   });
@@ -156,7 +157,7 @@ describe("regions", () => {
 describe("faults", () => {
   test("a partition makes the minority unavailable", async () => {
     // A third of the clients fail for 4 of 10 seconds.
-    const plan = withN1CutOff(
+    const plan = withPartition(
       planWith("abd", { workload: even(30, { mix: { set: 1 }, deadline: "50ms" }) }),
       2990,
       6990,
@@ -170,7 +171,7 @@ describe("faults", () => {
       recovery: 0,
     });
     // The write that is due at 6,900 ms is lost, and times out 40 ms after this partition.
-    await expectMeasures(withN1CutOff(plan, 2990, 6910), { recovery: [40, 1] });
+    await expectMeasures(withPartition(plan, 2990, 6910), { recovery: [40, 1] });
   });
 
   test("waiting clients do not hide an outage", async () => {
@@ -241,6 +242,32 @@ describe("lost writes", () => {
     });
   });
 
+  test("a deposed primary loses the writes that it acknowledges after the takeover", async () => {
+    const base = planWith("async-primary", {
+      measure: true,
+      cluster: { leader: "n1" },
+      phases: { safety: "15s", settle: "12s" },
+    });
+    const key = base.operations[0]?.key ?? "";
+    // n2 takes over at 11 s. The next two writes of n1 are discarded, and a later one hides that.
+    const writes = [
+      ["c1", 2500],
+      ["c2", 11_000],
+      ["c1", 12_000],
+      ["c1", 13_000],
+      ["c1", 24_000],
+    ] as const;
+    const operations = writes.map(([client, atMs]) => ({
+      id: `w${atMs}`,
+      client,
+      atMs,
+      f: "set",
+      key,
+      input: { value: `${atMs}` },
+    }));
+    await expectMeasures(withPartition({ ...base, operations }, 3000, 14_000), { "lost-writes": 2 / 5 });
+  });
+
   test("probes are not evicted from a small cache", async () => {
     const thresholds = { recordsMax: 10, stubsMax: 10 };
     await expectMeasures(planWith("abd", { thresholds, workload: even(10, { mix: { set: 1 } }) }), {
@@ -277,8 +304,17 @@ describe("hits", () => {
 
   /** n1 writes k1 at the given times. n2 reads it at 2,005 ms and then every 10 ms, 200 times. */
   function writerAndReader(delayMs: number, writesMs: readonly number[], ttlMs?: number): Plan {
-    const network = { latency: { kind: "constant", delay: `${delayMs}ms` } };
-    const plan = planWith(LOCAL, { measure: true, network, timing: SILENT, workload: { deadline: "100ms" } });
+    // n3 confirms at once, and only the link to n2 takes time.
+    const network = {
+      latency: { kind: "constant", delay: "0ms" },
+      links: [{ from: "n1", to: "n2", latency: { kind: "constant", delay: `${delayMs}ms` } }],
+    };
+    const plan = planWith("quorum(read=1,write=2)", {
+      measure: true,
+      network,
+      timing: SILENT,
+      workload: { deadline: "100ms" },
+    });
     const writes = writesMs.map((atMs) => ({
       id: `w${atMs}`,
       client: "c1",
@@ -320,7 +356,7 @@ describe("hits", () => {
 
   test("a replica that missed a write is stale until the next write arrives", async () => {
     // Reads are stale from 2,005 to 3,505 ms. The 50 from 3,005 to 3,495 ms are all that come a second after a write.
-    const plan = withN1CutOff(writerAndReader(10, [1000, 2000, 3500]), 1900, 2500);
+    const plan = withPartition(writerAndReader(10, [1000, 2000, 3500]), 1900, 2500, "n2");
     await expectMeasures(plan, {
       convergence: 3505 - 2500,
       "stale-hits": 151 / 200,
@@ -328,11 +364,11 @@ describe("hits", () => {
     });
   });
 
-  test("a clock that is behind serves an expired value", async () => {
+  test("a value outlives its TTL by as much as the writer's clock is ahead", async () => {
     const plan = writerAndReader(10, [2000], 500);
     await expectMeasures(plan, { "expired-keys": 0, "hit-ratio": 49 / 200 });
     const faults: Plan["faults"] = [
-      { kind: "clock-jump", machine: "n2", startMs: 2100, endMs: 5000, jumpMs: -300, isCorrected: true },
+      { kind: "clock-jump", machine: "n1", startMs: 1500, endMs: 5000, jumpMs: 300, isCorrected: true },
     ];
     await expectMeasures({ ...plan, faults }, { "expired-keys": 1000, "hit-ratio": 79 / 200 });
   });
