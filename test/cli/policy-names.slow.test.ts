@@ -17,7 +17,9 @@ const before = (file: string): string =>
 
 test("a report of a campaign knows the findings of the policy by its other name", async () => {
   const cwd = emptyFolder();
-  for (const file of ["two-writers.yaml", "campaign.json"]) writeFileSync(join(cwd, file), before(file));
+  writeFileSync(join(cwd, "campaign.json"), before("campaign.json"));
+  // The baseline is from before `expect` made a scenario a measurement, which draws other times.
+  writeFileSync(join(cwd, "two-writers.yaml"), `${before("two-writers.yaml")}measure: false\n`);
   const campaign = ["run", "two-writers.yaml", "--strict", "--seeds", "1..1", "--baseline", "campaign.json"];
   const usual = await cli(campaign, { cwd });
   expect(usual.stdout).toContain(
@@ -29,11 +31,14 @@ test("a report of a campaign knows the findings of the policy by its other name"
   expect((await cli([...campaign, ...flags], { cwd })).code).toBe(0);
   const report = JSON.parse(readFileSync(join(cwd, "new.json"), "utf8")) as typeof earlier;
   const earlier = JSON.parse(before("campaign.json")) as {
-    rows: { policy: string; tally: { gates: unknown[] } }[];
+    rows: { policy: string; tally: { gates: object[] } }[];
     findings: { id: string }[];
   };
   expect(report.rows.map(({ policy }) => policy)).toEqual(["seed"]);
-  expect(report.rows[0]?.tally.gates).toEqual(defined(earlier.rows[0]).tally.gates);
+  // The baseline counted keys, and `lost-writes` counts writes.
+  expect(report.rows[0]?.tally.gates).toEqual(
+    defined(earlier.rows[0]).tally.gates.map((gate) => ({ ...gate, whole: expect.any(Number) })),
+  );
   expect(report.findings).toMatchObject(
     earlier.findings.map(({ id }) => ({
       policy: "seed",
