@@ -26,6 +26,8 @@ export interface Phases {
   readonly times?: Plan["phases"];
   readonly quorum?: QuorumPhase | undefined;
   readonly pairs?: readonly PairResult[];
+  /** From a driver that makes its own calls and faults: the plan with those added, and the history of the calls. */
+  readonly performed?: Pick<RunRecord, "plan" | "history">;
 }
 
 /** Ends the accounts of the machines that are up. */
@@ -76,7 +78,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     pairs,
   } = phases;
   const made = withMembers(plan, latestMembers(machines));
-  const history = clients.history();
+  const history = phases.performed?.history ?? clients.history();
   const { hits, steps, triggered } = simulation.observed;
   const missedFaults = plan.faults.filter((fault, index) =>
     fault.kind === "aimed"
@@ -84,7 +86,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
       : fault.when !== undefined && !triggered.has(fault),
   );
   return {
-    plan: extendedPlan(simulation, phases),
+    plan: phases.performed?.plan ?? extendedPlan(simulation, phases),
     history,
     isKeyed: system.workload.isKeyed,
     standalone: system.workload.standalone,

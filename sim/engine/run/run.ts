@@ -11,7 +11,9 @@ import { givenSecrets, knownSecrets, Secrets, withoutSecretsInError } from "../t
 import { closeAccounts, collectBehaviour, collectRecord, collectStatistics } from "./collect.ts";
 import { judge } from "./judge.ts";
 import type { Outcome } from "./outcome.ts";
-import { drivePhases } from "./phases.ts";
+import { drive, type RunDriver } from "./driver.ts";
+import { planDriver } from "./plan-driver.ts";
+import { trialDriver } from "./trial-driver.ts";
 import { buildSimulation, type Simulation } from "./simulation.ts";
 import { takeTurn } from "./turn.ts";
 import type { RunOptions } from "./run-options.ts";
@@ -20,12 +22,17 @@ import type { RunOptions } from "./run-options.ts";
  * Runs a plan. The outcome is a pure function of the plan and of the system's code. Only one run at a time is
  * active in a thread.
  *
+ * @param driver decides what happens once the machines have started. Default: what the plan says
  * @throws NondeterminismError if the system used real time, randomness, input or output
  * @throws RunawayError if the system schedules work without end
  */
-export async function run(given: Plan, options: RunOptions): Promise<Outcome> {
+export async function run(
+  given: Plan,
+  options: RunOptions,
+  driver: RunDriver = driverOf(given),
+): Promise<Outcome> {
   const earlier = earlierSystemFor(given, options.system);
-  if (earlier !== undefined) return run(given, { ...options, system: await earlier });
+  if (earlier !== undefined) return run(given, { ...options, system: await earlier }, driver);
   const plan =
     hasRule(given, "await-startup") || hasRule(given, "after-first-start")
       ? await planAsRun(given, options)
@@ -36,7 +43,7 @@ export async function run(given: Plan, options: RunOptions): Promise<Outcome> {
     let simulation: Simulation | undefined;
     try {
       const exact = withReferencesResolved(plan, options.system.name);
-      return await runAlone((simulation = buildSimulation(exact, options)), options);
+      return await runAlone((simulation = buildSimulation(exact, options)), options, driver);
     } finally {
       letGo();
       simulation?.host?.close?.();
@@ -45,6 +52,8 @@ export async function run(given: Plan, options: RunOptions): Promise<Outcome> {
     throw withoutSecretsInError(error);
   });
 }
+
+const driverOf = (plan: Plan): RunDriver => (plan.trials === undefined ? planDriver : trialDriver);
 
 const earlierSystemFor = (plan: Plan, system: System): Promise<System> | undefined =>
   (hasRule(plan, "recorded-time") ? undefined : system.withoutRecordedTime?.()) ??
@@ -101,8 +110,8 @@ function withoutSecrets(
   }));
 }
 
-async function runAlone(simulation: Simulation, options: RunOptions): Promise<Outcome> {
-  const phases = await drivePhases(simulation, options);
+async function runAlone(simulation: Simulation, options: RunOptions, driver: RunDriver): Promise<Outcome> {
+  const phases = await drive(simulation, options, driver);
   const { leaks } = simulation.tripwire;
   if (leaks.length > 0) throw new NondeterminismError(leaks);
 

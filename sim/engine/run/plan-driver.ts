@@ -1,81 +1,32 @@
 /** Drives a simulation through the phases of its plan: faults, progress of a quorum, rest, and the final reads. */
-import { MachineStopped } from "../world/machines/hooks.ts";
 import type { Invariant, MachineEnd } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
-import { needsSteps } from "../contract/program-steps.ts";
 import { runUntilBooted } from "./boot-time.ts";
-import { aimFaults } from "./aim/aim-faults.ts";
-import { carryOut } from "./aim/inject.ts";
 import { collectRecord, type Phases } from "./collect.ts";
+import type { RunDriver } from "./driver.ts";
 import { runQuorumPhase } from "./quorum-phase.ts";
-import { watchRejections } from "./rejections.ts";
 import { type Leftovers, lookAtMachines, runToRest, runUntilClean } from "./rest.ts";
 import { runUntil } from "./run-until.ts";
 import { scheduleFaults } from "./schedule-faults.ts";
-import { describeError } from "../text/describe-error.ts";
 import type { Simulation } from "./simulation.ts";
-import type { PairResult } from "../contract/trials.ts";
-import { AbortedError } from "../kernel/kernel.ts";
 import type { RunOptions } from "./run-options.ts";
 
 const NO_LEFTOVERS: Leftovers = new Map();
 const micros = (ms: number): number => Math.round(ms * 1000);
 
-export async function drivePhases(simulation: Simulation, options: RunOptions): Promise<Phases> {
-  const { stopsUs = [], onBooted, isAborted } = options;
-  const { plan, host, kernel, world, nodes } = simulation;
-  const { rejections } = simulation.observed;
-  const stopWatching = watchRejections((reason) => {
-    // This error only ends the code of a machine that has just crashed. It may surface in any of its
-    // promises.
-    if (reason instanceof MachineStopped) return;
-    rejections.push({ machine: null, message: `unhandled rejection: ${describeError(reason)}` });
-  });
-  try {
-    const beginning = host?.begin(kernel, world);
-    if (beginning !== undefined) await beginning;
-    if (simulation.system.machines !== undefined && needsSteps(plan)) aimFaults(simulation);
-    world.start();
-    if (host?.ready !== undefined) await host.ready();
-    if (plan.trials !== undefined) {
-      return { pairs: await runTrials(simulation, isAborted) };
-    }
-    schedulePlan(simulation);
-    if (host === undefined) {
-      if (onBooted !== undefined) onBooted(await runUntilBooted(simulation));
-      for (const atUs of stopsUs) await kernel.run(atUs);
-    }
-    if (plan.progress !== undefined) return await runByProgress(simulation, plan.progress, options);
-    if (host === undefined) return await runByTimes(simulation);
-    await runToEnd(simulation, 0);
-    return {};
-  } finally {
-    await host?.end();
-    await stopWatching();
-    for (const node of nodes.values()) node.cutOff?.();
+export const planDriver: RunDriver = async (simulation, options) => {
+  const { stopsUs = [], onBooted } = options;
+  const { plan, host, kernel } = simulation;
+  schedulePlan(simulation);
+  if (host === undefined) {
+    if (onBooted !== undefined) onBooted(await runUntilBooted(simulation));
+    for (const atUs of stopsUs) await kernel.run(atUs);
   }
-}
-
-function runTrials(
-  simulation: Simulation,
-  isAborted: RunOptions["isAborted"],
-): Promise<readonly PairResult[]> {
-  const { plan, host, kernel, clients } = simulation;
-  if (host?.runTrials === undefined)
-    throw new RangeError(`${plan.system}: only simulated Node.js services have trials`);
-  return host.runTrials({
-    send: clients.send,
-    inject(effect, target, injection) {
-      const [startMs, endMs] = [kernel.nowUs / 1000, injection.untilUs / 1000];
-      const lastsMs = (injection.untilUs - kernel.nowUs) / 1000;
-      carryOut(simulation, { kind: "aimed", startMs, endMs, effect, target, number: 1, lastsMs }, injection);
-    },
-    async wait(ms) {
-      if (isAborted?.(kernel.nowUs) === true) throw new AbortedError("the run was stopped");
-      await kernel.run(kernel.nowUs + Math.round(ms * 1000));
-    },
-  });
-}
+  if (plan.progress !== undefined) return runByProgress(simulation, plan.progress, options);
+  if (host === undefined) return runByTimes(simulation);
+  await runToEnd(simulation, 0);
+  return {};
+};
 
 /** How often a run looks whether it may end: after the last operation of a generated workload, and after an early audit. */
 const STEP_MS = { last: 2000, audit: 50 };

@@ -1,0 +1,39 @@
+import { needsSteps } from "../contract/program-steps.ts";
+import { describeError } from "../text/describe-error.ts";
+import { MachineStopped } from "../world/machines/hooks.ts";
+import { aimFaults } from "./aim/aim-faults.ts";
+import type { Phases } from "./collect.ts";
+import { watchRejections } from "./rejections.ts";
+import type { RunOptions } from "./run-options.ts";
+import type { Simulation } from "./simulation.ts";
+
+/**
+ * Decides what happens in a simulation whose machines have been started: it makes the calls, injects the faults and
+ * advances the kernel. A plan, a search of trials and a script each have a driver. Building the world before, and checking the
+ * history afterwards, are the same for all of them.
+ */
+export type RunDriver = (simulation: Simulation, options: RunOptions) => Promise<Phases>;
+
+/** Starts the machines, hands the simulation to the driver, and shuts it down however the driver ends. */
+export async function drive(simulation: Simulation, options: RunOptions, driver: RunDriver): Promise<Phases> {
+  const { plan, system, host, kernel, world, nodes } = simulation;
+  const { rejections } = simulation.observed;
+  const stopWatching = watchRejections((reason) => {
+    // This error only ends the code of a machine that has just crashed. It may surface in any of its
+    // promises.
+    if (reason instanceof MachineStopped) return;
+    rejections.push({ machine: null, message: `unhandled rejection: ${describeError(reason)}` });
+  });
+  try {
+    const beginning = host?.begin(kernel, world);
+    if (beginning !== undefined) await beginning;
+    if (system.machines !== undefined && needsSteps(plan)) aimFaults(simulation);
+    world.start();
+    if (host?.ready !== undefined) await host.ready();
+    return await driver(simulation, options);
+  } finally {
+    await host?.end();
+    await stopWatching();
+    for (const node of nodes.values()) node.cutOff?.();
+  }
+}
