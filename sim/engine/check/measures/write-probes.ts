@@ -3,7 +3,11 @@
  * time and under the same faults, as the last write of a probe key that never expires and is read at the end.
  *
  * A key that is written only once would not do. Policies lose writes in conflicts, and some fail over only the keys that are in use.
- * So a probe key also gets the writes that came before from other machines, and a read during the next fault.
+ * So a probe key also gets the writes that came before from other machines, the last write before the next fault, and a read
+ * during that fault.
+ *
+ * A new primary may also lack a write and then overwrite its key, which discards the write for good. So where another machine
+ * overwrites the key during a fault, the probe reads there instead, to see whether that machine had the write.
  */
 import { type Operation, REFUSED } from "../../contract/history.ts";
 import { membersAtLast } from "../../contract/members.ts";
@@ -18,6 +22,7 @@ import { acknowledgedWritesSurvive } from "../invariants/acknowledged-writes-sur
 import { dueUsOf, isRead, workloadOperations } from "./workload-operations.ts";
 
 const PREFIX = "probe:";
+const OVERWRITE = "overwrite/";
 const EARLIER_WRITES_MAX = 2;
 /** Of more writes, an even sample is probed. */
 const PROBES_MAX = 2000;
@@ -58,6 +63,7 @@ export function probedPlan({ plan, record }: Outcome, system: System): Plan | nu
     ...attempts.filter((each) => hasCpu && isRead(each)).map((each) => repeated(each, null, each.key)),
   ];
   const successes = byKey(attempts.filter(({ result }) => result === "ok"));
+  const acknowledged = byKey(writes.filter(({ result }) => result === "ok"));
   /** By key: the latest acknowledged write of each machine, the newest first. */
   const latest = new Map<string, Operation[]>();
   const keys: string[] = [];
@@ -66,16 +72,26 @@ export function probedPlan({ plan, record }: Outcome, system: System): Plan | nu
     if (write.result === "ok") latest.set(write.key, [write, ...earlier]);
     if (index % stride !== 0) continue;
     const name = `${PREFIX}${index + 1}`;
-    const key = keyLedBy(name, system.primaries?.(write.key, plan) ?? [], plan, system) ?? name;
-    const later = lastInNextFault(write, successes.get(write.key) ?? [], plan);
+    const key =
+      keyWithSameReplicas(name, write.key, record) ??
+      keyLedBy(name, system.primaries?.(write.key, plan) ?? [], plan, system) ??
+      name;
+    const before = new Set([
+      ...lastBeforeNextFault(write, acknowledged.get(write.key) ?? [], plan),
+      ...earlier,
+    ]);
+    const overwrite = overwriteInFault(write, acknowledged.get(write.key) ?? [], plan);
+    const others = (successes.get(write.key) ?? []).filter((each) => each !== overwrite);
+    const later = lastInNextFault(write, others, plan);
     keys.push(key);
     operations.push(
-      ...earlier
+      ...[...before]
         .filter(({ returnUs }) => returnUs < write.callUs)
         .slice(0, EARLIER_WRITES_MAX)
         .map((each) => repeated(each, writeOf(each), key)),
       repeated(write, writeOf(write), key, key),
       ...(later === undefined ? [] : [repeated(later, null, key)]),
+      ...(overwrite === undefined ? [] : [repeated(overwrite, null, key, OVERWRITE + key)]),
     );
   }
   const thresholds = Object.entries(plan.thresholds ?? {}).filter(
@@ -90,6 +106,26 @@ export function probedPlan({ plan, record }: Outcome, system: System): Plan | nu
   );
 }
 
+/** Enough to find any order of three replicas among five machines. In a larger cluster, often only the primary is the same. */
+const NAME_TRIES = 400;
+
+function keyWithSameReplicas(name: string, original: string, { owners }: Outcome["record"]): string | null {
+  const replicas = owners(original)?.join();
+  if (replicas === undefined) return null;
+  for (let suffix = 0; suffix < NAME_TRIES; suffix++) {
+    if (owners(`${name}.${suffix}`)?.join() === replicas) return `${name}.${suffix}`;
+  }
+  return null;
+}
+
+/** The write that other replicas still have if a fault keeps this one from them. A failover may bring it back. */
+function lastBeforeNextFault(write: Operation, writes: readonly Operation[], { faults }: Plan): Operation[] {
+  const next = faults.find(({ endMs }) => endMs * 1000 > write.callUs);
+  if (next === undefined) return [];
+  const untilUs = Math.min(next.startMs * 1000, write.callUs);
+  return writes.filter(({ returnUs }) => returnUs < untilUs).slice(-1);
+}
+
 /** The last operation of another machine between a write and the next end of a fault. */
 function lastInNextFault(
   write: Operation,
@@ -102,6 +138,22 @@ function lastInNextFault(
     ({ machine, callUs, returnUs }) =>
       machine !== write.machine && callUs > write.returnUs && returnUs < endUs,
   );
+}
+
+/** A later write of another machine during a fault. Within a deadline of the first write, its copies may simply be on their way. */
+function overwriteInFault(write: Operation, writes: readonly Operation[], plan: Plan): Operation | undefined {
+  const last = lastInNextFault(write, writes, plan);
+  if (last === undefined || last.callUs < write.returnUs + plan.deadlineMs * 1000) return undefined;
+  const atMs = last.callUs / 1000;
+  return plan.faults.some(({ startMs, endMs }) => startMs <= atMs && atMs < endMs) ? last : undefined;
+}
+
+/** The read in place of the overwrite, if it found nothing or a value from before the probe. */
+function blindOverwriteOf(probe: Operation, succeeded: readonly Operation[]): Operation | undefined {
+  const read = succeeded.find(({ id }) => id === OVERWRITE + probe.key);
+  if (read === undefined || read.callUs < probe.returnUs) return undefined;
+  const isOlder = succeeded.some(({ value, returnUs }) => value === read.value && returnUs < probe.callUs);
+  return read.value === null || isOlder ? read : undefined;
 }
 
 function withFinalReads(plan: Plan, keys: readonly string[], read: string): Plan {
@@ -127,15 +179,21 @@ function withFinalReads(plan: Plan, keys: readonly string[], read: string): Plan
   };
 }
 
-/** An acknowledged write is lost if a final read finds nothing or an older value, or if no machine can read its key at all. */
+/** An acknowledged write is lost if a final read or the overwriting machine does not find it, or if no machine can read its key at all. */
 export function countLosses({ record }: Outcome): NonNullable<Outcome["probedWrites"]> {
   const settleUs = Math.round(record.plan.phases.settleMs * 1000);
   const succeeded = record.history.filter(({ result }) => result === "ok");
   const readable = new Set(succeeded.filter(({ callUs }) => callUs >= settleUs).map(({ key }) => key));
   const replaced = new Set(acknowledgedWritesSurvive.check(record).map(({ key }) => key));
   const probes = succeeded.filter(({ id }) => id.startsWith(PREFIX));
-  return {
-    acknowledged: probes.length,
-    lost: probes.filter(({ key }) => replaced.has(key) || !readable.has(key)).length,
-  };
+  const ofKey = byKey(succeeded);
+  const found = probes.filter(({ key }) => readable.has(key) && !replaced.has(key));
+  const momentOf = ({ machine, callUs }: Operation): string => `${machine} ${callUs}`;
+  const lasting = new Set(found.map(momentOf));
+  // An overwrite that is lost itself, such as that of a deposed primary, discards nothing.
+  const discarded = found.filter((probe) => {
+    const overwrite = blindOverwriteOf(probe, ofKey.get(probe.key) ?? []);
+    return overwrite !== undefined && lasting.has(momentOf(overwrite));
+  });
+  return { acknowledged: probes.length, lost: probes.length - found.length + discarded.length };
 }

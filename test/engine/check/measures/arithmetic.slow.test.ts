@@ -242,29 +242,34 @@ describe("lost writes", () => {
     });
   });
 
-  test("a deposed primary loses the writes that it acknowledges after the takeover", async () => {
+  test.each([
+    ["after", 12_000],
+    ["before", 4000],
+  ])("a deposed primary loses the writes that it acknowledges %s the takeover", async (_, lostAtMs) => {
     const base = planWith("async-primary", {
       measure: true,
       cluster: { leader: "n1" },
       phases: { safety: "15s", settle: "12s" },
     });
     const key = base.operations[0]?.key ?? "";
-    // n2 takes over at 11 s. The next two writes of n1 are discarded, and a later one hides that.
+    // n2 takes over at 11 s. The two writes of n1 during the partition are discarded, and a later one hides that.
     const writes = [
       ["c1", 2500],
       ["c2", 11_000],
-      ["c1", 12_000],
-      ["c1", 13_000],
+      ["c1", lostAtMs],
+      ["c1", lostAtMs + 1000],
       ["c1", 24_000],
     ] as const;
-    const operations = writes.map(([client, atMs]) => ({
-      id: `w${atMs}`,
-      client,
-      atMs,
-      f: "set",
-      key,
-      input: { value: `${atMs}` },
-    }));
+    const operations = writes
+      .toSorted((a, b) => a[1] - b[1])
+      .map(([client, atMs]) => ({
+        id: `w${atMs}`,
+        client,
+        atMs,
+        f: "set",
+        key,
+        input: { value: `${atMs}` },
+      }));
     await expectMeasures(withPartition({ ...base, operations }, 3000, 14_000), { "lost-writes": 2 / 5 });
   });
 
