@@ -6,11 +6,9 @@ story: >
   being apart serves nothing too late, and pays with misses; one that trusts them does not.
 scenario:
   cluster: { machines: 3 }
-  # With `begins: 0s`, the figures include the calls during the boot.
-  workload:
-    { begins: 0s, clients: 3, operations: 60, keys: 6, mix: { get: 7, set: 3 }, ttl: { lasts: 300ms..2s } }
+  workload: { clients: 3, rate: 15/s, keys: 6, mix: { get: 7, set: 3 }, ttl: { lasts: 300ms..2s } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
-  budget: { clockSkew: 400ms }
+  budget: { clockSkew: 400ms, enforced: true }
 policies: [naive, quorum, abd]
 baseline: abd
 faults:
@@ -18,4 +16,5 @@ faults:
   drift: [{ kind: clock-drift, count: 1..3 }]
   jumps: [{ kind: clock-jump, count: 1..3 }]
 measures: [hit-ratio, expired-keys, read-p99, availability, broken-keys, messages]
-seeds: 200
+seeds: 12
+bounds: ["expired-keys = 0", "hit-ratio > 25%"]

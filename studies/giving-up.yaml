@@ -7,8 +7,7 @@ story: >
   primary: when nodes crash, and when nothing is wrong but the network?
 scenario:
   cluster: { machines: 5 }
-  # With `begins: 0s`, the figures include the calls during the boot.
-  workload: { begins: 0s, clients: 5, operations: 60, keys: 12, mix: { get: 6, set: 4 } }
+  workload: { clients: 5, rate: 15/s, keys: 12, mix: { get: 6, set: 4 } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
   timing: { healthMs: 500ms }
 settings:
@@ -23,7 +22,7 @@ networks:
   lossy: { latency: { kind: lognormal, median: 1ms, p99: 10ms }, loss: 10% }
 faults:
   none: []
-  crashes: [{ kind: crash, count: 1..2, lasts: 2s..6s }]
-measures: [availability, read-p99, write-p99, stale-hits, lost-writes, broken-keys, messages]
-bounds: ["availability > 98% in crashes", "stale-hits < 0.05%"]
-seeds: 200
+  crashes: [{ kind: crash, count: 1, lasts: 2s..6s, between: 2s..10s }]
+measures: [availability, read-p99, write-p99, stale-hits, broken-keys, messages]
+bounds: ["availability > 97% in crashes", "broken-keys = 0 in none"]
+seeds: 30

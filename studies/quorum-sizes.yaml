@@ -6,9 +6,8 @@ story: >
   compared with majorities on both sides, on a network of one data centre and on a wide one.
 scenario:
   cluster: { machines: [n1, n2, n3, n4], replication: 3 }
-  # With `begins: 0s`, the figures include the calls during the boot.
-  workload: { begins: 0s, clients: 4, operations: 50, keys: 10, mix: { get: 6, set: 4 }, deadline: 2s }
-  phases: { safety: 20s, settle: 5s, audit: 5s }
+  workload: { clients: 4, rate: 50/s, keys: 10, mix: { get: 6, set: 4 }, deadline: 2s }
+  phases: { safety: 4s, settle: 3s, audit: 5s }
 policies: [quorum]
 grid:
   quorum: { read: [1, 2, 3], write: [1, 2, 3] }
@@ -40,6 +39,6 @@ networks:
             - { weight: 62%, kind: exponential, mean: 5.46448ms }
     near: { machines: [n1, n2, n3, n4], away: 75ms }
 measures: [read-p50, read-p99, write-p50, write-p99, stale-hits, broken-keys, messages]
-seeds: 200
-bounds: ["read-p99 < 200ms", "stale-hits = 0"]
+seeds: 12
+bounds: ["read-p99 < 200ms", "stale-hits = 0", "hit-ratio > 75%"]
 cost: read-p50

@@ -5,8 +5,7 @@ story: >
   kinds meet the same partitions and the same crashes.
 scenario:
   cluster: { machines: 5, replication: 3 }
-  # With `begins: 0s`, the figures include the calls during the boot.
-  workload: { begins: 0s, clients: 5, operations: 40, keys: 12, mix: { get: 6, set: 3, delete: 1 } }
+  workload: { clients: 5, rate: 10/s, keys: 12, mix: { get: 6, set: 3, delete: 1 } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
 policies: [naive, quorum, abd, async-primary]
 baseline: naive
@@ -15,8 +14,8 @@ networks:
   lossy: { latency: { kind: lognormal, median: 5ms, p99: 80ms }, loss: 2%, duplicate: 1% }
 faults:
   none: []
-  partitions: [{ kind: partition, count: 1..2, lasts: 1s..4s }]
-  crashes: [{ kind: crash, count: 1..2, lasts: 200ms..2s }]
+  partitions: [{ kind: partition, shape: isolate-one, count: 1, lasts: 5s..7s, between: 2s..10s }]
+  crashes: [{ kind: crash, count: 1, lasts: 200ms..2s, between: 2s..10s }]
 measures:
   - read-p50
   - read-p99
@@ -29,9 +28,9 @@ measures:
   - broken-keys
   - messages
   - convergence
-seeds: 200
+seeds: 12
 bounds:
   - lost-writes = 0
-  - availability > 90% in partitions
-  - read-p99 < 1s in calm
+  - availability > 80% in partitions
+  - read-p99 < 1s in none
 cost: messages

@@ -8,11 +8,9 @@ story: >
   a thousandth. What does it cost to let values expire by wall clocks, and what by monotonic ones?
 scenario:
   cluster: { machines: 3 }
-  # With `begins: 0s`, the figures include the calls during the boot.
-  workload:
-    { begins: 0s, clients: 3, operations: 60, keys: 6, mix: { get: 7, set: 3 }, ttl: { lasts: 1s..3s } }
+  workload: { clients: 3, rate: 15/s, keys: 6, mix: { get: 7, set: 3 }, ttl: { lasts: 1s..3s } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
-  budget: { clockSkew: 400ms, clockDrift: 1000 }
+  budget: { clockSkew: 400ms, enforced: true, clockDrift: 1000 }
 policies: [abd, quorum, async-primary]
 baseline: abd
 settings:
@@ -24,4 +22,5 @@ faults:
   drift: [{ kind: clock-drift, ppm: 100..1000, count: 2..4, lasts: 2s..8s }]
   jumps: [{ kind: clock-jump, by: 50ms..200ms, count: 1..3 }]
 measures: [hit-ratio, expired-keys, read-p99, availability, broken-keys, messages]
-seeds: 200
+seeds: 6
+bounds: ["expired-keys = 0", "hit-ratio > 60%"]

@@ -4,8 +4,8 @@ story: >
   Which policy suits which load, read share, contention and distance, and how long does a failed machine stop writes?
   Three machines with one core each hold every key, and have the same number of clients.
 policies: [abd, quorum, paxos, multi-paxos, multi-paxos(reads=lease), chain, chain(craq=1)]
-seeds: 10
-measures: [availability]
+seeds: 3
+measures: [availability, hit-ratio]
 scenario:
   cluster: { machines: 3 }
   network: { latency: { kind: lognormal, median: 100us, p99: 200us } }
@@ -17,23 +17,24 @@ scenario:
       keys: 60,
       valueLength: 100,
       mix: { get: 1, set: 1 },
-      think: 0ms,
       begins: 2s,
       warmUp: 400ms,
     }
   phases: { safety: 3s, settle: 1s, audit: 2s, quiet: 2s }
+# The first five sweeps look for the peak throughput, so their clients never pause. The others are open loops.
 sweeps:
   load:
     label: clients
+    scenario: &closed-loop { workload: { think: 0ms } }
     points:
       3: { workload: { clients: 3, operations: 60 } }
       12: { workload: { clients: 12, operations: 30 } }
       48: {}
-      192: { workload: { clients: 192, operations: 8 } }
       384: { workload: { clients: 384, operations: 6 } }
     plots: [{ x: throughput, y: write-p50 }, messages, cpu-skew]
   reads:
     label: share of reads
+    scenario: *closed-loop
     points:
       0%: { workload: { mix: { set: 1 } } }
       80%: { workload: { mix: { get: 4, set: 1 } } }
@@ -41,6 +42,7 @@ sweeps:
     plots: [throughput]
   contention:
     label: keys
+    scenario: *closed-loop
     points:
       1: { workload: { keys: 1 } }
       10: { workload: { keys: 10 } }
@@ -48,11 +50,13 @@ sweeps:
   # The calibration was checked on servers that share two cores.
   cores:
     label: cores for all machines and clients
+    scenario: *closed-loop
     points:
       two: { cpu: { cores: 2 } }
     plots: [throughput]
   disk:
     label: durability
+    scenario: *closed-loop
     points:
       journal: { cluster: { durability: journal }, disk: { sync: { kind: constant, delay: 500us } } }
     plots: [throughput, syncs]
@@ -62,10 +66,10 @@ sweeps:
       workload:
         {
           clients: 15,
-          operations: 10,
+          operations: 40,
           keys: 30,
           mix: { get: 4, set: 1 },
-          think: 50ms..150ms,
+          rate: 30/s,
           begins: 6s,
           warmUp: 4s,
           deadline: 5s,
@@ -93,7 +97,7 @@ sweeps:
   failover:
     label: fault, for 3 s
     scenario:
-      workload: { clients: 3, operations: 120, keys: 1, mix: { set: 1 }, think: 120ms..180ms }
+      workload: { clients: 3, operations: 120, keys: 1, mix: { set: 1 }, rate: 20/s, arrivals: even }
       phases: { safety: 20s, settle: 12s }
     points:
       crash:

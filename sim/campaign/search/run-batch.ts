@@ -15,7 +15,15 @@ import { guidedSeed } from "./guided/guide.ts";
 import { type Registry, findSubject, optionsFor, planOf } from "../../engine/registry/registry.ts";
 import { isChecked, isCheckedIfAimed, isRerun, type Job } from "../../engine/registry/job.ts";
 import { isRandom } from "../../engine/text/secret-names.ts";
-import { emptyTally, type JobTally, mergeTallies, tallyFailure, tallyOutcome, tallyRerun } from "./tally.ts";
+import {
+  emptyTally,
+  type JobTally,
+  mergeTallies,
+  tallyFailure,
+  tallyOutcome,
+  tallyRerun,
+  withDroppedFaults,
+} from "./tally.ts";
 import { withEarlyAudit } from "../../engine/plan/early-audit.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
@@ -59,12 +67,15 @@ async function runSeeds(task: BatchTask, registry: Registry, control: Control): 
     if (control.isStopRequested()) return result(false);
     control.show(slot, { seed, doneCount: tally.seedCount, violatingCount: tally.violatingSeedCount });
     const [warns, warnsIfAimed] = [isChecked(seed, campaign), isCheckedIfAimed(seed, campaign)];
-    const context = { registry, job, control, slot, isFailure, warns, warnsIfAimed };
+    const dropped = new Map<string, string>();
+    const onDropped: Job["onDropped"] = ({ reason, fault }) => dropped.set(reason, fault.kind);
+    const context = { registry, job: { ...job, onDropped }, control, slot, isFailure, warns, warnsIfAimed };
     const planSeed = generations === undefined ? seed : guidedSeed(seed, generations);
     const done = await (isRerun(seed, campaign, rerunsFirst) ? runSeedTwice : runSeed)(context, planSeed);
     if (done === "stopped") return result(false);
     if (hasFailed(task, done.tally, isExpected)) failedSeeds.push(seed);
-    tally = mergeTallies(tally, planSeed === seed ? done.tally : learnedAt(seed, done.tally));
+    const own = withDroppedFaults(done.tally, planSeed, dropped);
+    tally = mergeTallies(tally, planSeed === seed ? own : learnedAt(seed, own));
     busyMs += done.busyMs;
     if (performance.now() - startedMs >= task.budgetMs) return result(seed === seeds.last);
   }

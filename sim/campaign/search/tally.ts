@@ -67,6 +67,8 @@ export interface JobTally {
   readonly mismatches: readonly ProblemKind<Mismatch>[];
   /** Runs that tested nothing, by the reason: see `untestedIn`. Left out if there are none. */
   readonly untested?: readonly ProblemKind<string>[] | undefined;
+  /** Runs whose plan lacks a fault of the scenario, by the reason, with the kind of such a fault. Left out if there are none. */
+  readonly droppedFaults?: readonly ProblemKind<string>[] | undefined;
   /** What the built-in checks of programs warn of. Left out if there is nothing. */
   readonly warnings?:
     readonly (ProblemKind<string> & { readonly story?: ToldStory | undefined })[] | undefined;
@@ -235,6 +237,17 @@ export function tallyError(seed: number, name: string, message: string, summary 
   return { ...emptyTally, seedCount: 1, errors: [{ name, shape, seedCount: 1, seed, example }] };
 }
 
+/** @param kinds by reason, the kind of a fault that was left out of the seed's plan */
+export function withDroppedFaults(
+  tally: JobTally,
+  seed: number,
+  kinds: ReadonlyMap<string, string>,
+): JobTally {
+  if (kinds.size === 0) return tally;
+  const droppedFaults = [...kinds].map(([name, example]) => ({ name, seedCount: 1, seed, example }));
+  return { ...tally, droppedFaults: droppedFaults.sort(byIdentity) };
+}
+
 /** How many runs ended in an error. They have no verdict, so they tested nothing. */
 export function countErrors({ errors }: Pick<JobTally, "errors">): number {
   return errors.reduce((sum, { seedCount }) => sum + seedCount, 0);
@@ -261,6 +274,7 @@ export function tallyRerun(seed: number, mismatch: Mismatch | null): JobTally {
 export function mergeTallies(a: JobTally, b: JobTally): JobTally {
   const untested = mergeProblems(a.untested ?? [], b.untested ?? []);
   const warnings = mergeProblems(a.warnings ?? [], b.warnings ?? []);
+  const droppedFaults = mergeProblems(a.droppedFaults ?? [], b.droppedFaults ?? []);
   const tested = mergeTested(a.tested, b.tested);
   return {
     seedCount: a.seedCount + b.seedCount,
@@ -279,6 +293,7 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     rerunCount: a.rerunCount + b.rerunCount,
     mismatches: mergeProblems(a.mismatches, b.mismatches),
     ...(untested.length > 0 && { untested }),
+    ...(droppedFaults.length > 0 && { droppedFaults }),
     ...(warnings.length > 0 && { warnings }),
     ...(tested !== undefined && { tested }),
     ...((a.routes ?? b.routes) !== undefined && {

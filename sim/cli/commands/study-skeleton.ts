@@ -35,7 +35,7 @@ sweeps:
     plots: [read-p50, write-p50]
   failover:
     label: fault
-    scenario: { workload: { operations: 100, keys: 3, mix: { set: 1 } } }
+    scenario: { workload: { rate: 30/s, operations: 100, keys: 3, mix: { set: 1 } } }
     points:
       crash: { faults: [{ kind: crash, count: 1, lasts: 4s, between: 3s..9s }] }
     plots: [failover-gap]

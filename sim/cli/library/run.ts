@@ -19,7 +19,7 @@ import { registry } from "./registry.ts";
 export interface RunChoice
   extends
     RunSubject,
-    Omit<RunOptions, keyof RunSubject | "stopsUs" | "onBooted" | "warns" | "covers" | "calls" | "afterPair"> {
+    Omit<RunOptions, keyof RunSubject | "stopsUs" | "warns" | "covers" | "calls" | "afterPair"> {
   /** The former name of `fingerprinter`. */
   readonly witness?: RunOptions["fingerprinter"];
 }

@@ -1,7 +1,6 @@
 /** Drives a simulation through the phases of its plan: faults, progress of a quorum, rest, and the final reads. */
 import type { Invariant, MachineEnd } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
-import { runUntilBooted } from "./boot-time.ts";
 import { collectRecord, type Phases } from "./collect.ts";
 import type { RunDriver } from "./driver.ts";
 import { runQuorumPhase } from "./quorum-phase.ts";
@@ -15,11 +14,10 @@ const NO_LEFTOVERS: Leftovers = new Map();
 const micros = (ms: number): number => Math.round(ms * 1000);
 
 export const planDriver: RunDriver = async (simulation, options) => {
-  const { stopsUs = [], onBooted } = options;
+  const { stopsUs = [] } = options;
   const { plan, host, kernel } = simulation;
   schedulePlan(simulation);
   if (host === undefined) {
-    if (onBooted !== undefined) onBooted(await runUntilBooted(simulation));
     for (const atUs of stopsUs) await kernel.run(atUs);
   }
   if (plan.progress !== undefined) return runByProgress(simulation, plan.progress, options);

@@ -30,8 +30,6 @@ export interface RunOptions extends Extras {
    * look at the machines in between. Not for systems with a host.
    */
   readonly stopsUs?: Iterable<number> | undefined;
-  /** Receives the time at which the machines had booted: see `runUntilBooted`. Not for systems with a host, nor with `stopsUs`. */
-  readonly onBooted?: ((atUs: number) => void) | undefined;
   /** Computes a fingerprint of what machines send and write. The digest of the run does not cover that. */
   readonly fingerprinter?: Fingerprinter | undefined;
   /** The run ends with an error after this many events. */

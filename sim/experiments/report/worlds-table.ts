@@ -1,7 +1,7 @@
 import { measureByName } from "../../engine/check/measures/index.ts";
 import type { Measure } from "../../engine/check/measures/measure.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
-import { createSampler, type Estimate } from "../study/statistics.ts";
+import { createSampler, type Estimate, withFailures } from "../study/statistics.ts";
 import { titledLines } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
@@ -35,12 +35,15 @@ export function renderWorlds(rows: readonly ComparedWorlds[], page: Page): strin
 
 function estimateText(measure: Measure, outcomes: readonly Outcome[]): string {
   const estimated = createSampler(outcomes.length).estimate(measure, outcomes.map(measure.figure), null);
-  return estimated.value === null ? "-" : text(measure, estimated);
+  const ranked = withFailures(estimated);
+  if (ranked.value === Infinity) return "failed";
+  return ranked.value === null ? "-" : text(measure, ranked);
 }
 
 function text({ unit }: Measure, { value, low, high }: Estimate): string {
   const [scale, word] = unit === "share" ? [100, "%"] : [1, "ms"];
   const digits = (number: number): string => {
+    if (number === Infinity) return "failed";
     const scaled = number * scale;
     return scaled < 10 ? scaled.toFixed(1) : scaled.toFixed(0);
   };

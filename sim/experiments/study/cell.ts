@@ -1,13 +1,18 @@
 import type { Figure } from "../../engine/check/measures/measure.ts";
+import { withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { type ObservedHit, observedHits } from "../../engine/check/measures/staleness.ts";
-import { isAnswered, workloadOperations } from "../../engine/check/measures/workload-operations.ts";
+import {
+  dueUsOf,
+  isAnswered,
+  unsupportedOperations,
+  workloadOperations,
+} from "../../engine/check/measures/workload-operations.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
-import { type Plan, withFixedPhases } from "../../engine/contract/plan.ts";
+import { withFixedPhases } from "../../engine/contract/plan.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import { run } from "../../engine/run/run.ts";
-import type { RunOptions } from "../../engine/run/run-options.ts";
 import { findSubject, planOf, type Registry } from "../../engine/registry/registry.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -41,6 +46,11 @@ export interface SeedResult {
   /** The broken invariants. Promised ones come first. */
   readonly broken: readonly BrokenInvariant[];
   readonly curves: Curves;
+  /** The operations that the policy rejected as not supported. */
+  readonly unsupported?: readonly string[];
+  readonly isOverBudget?: boolean;
+  /** Why faults of the scenario are missing from the plan. */
+  readonly dropReasons?: readonly string[];
   /** Only if the network has regions. */
   readonly regions?: readonly RegionSamples[];
   /** Why the run could not be finished. Its figures are then meaningless. */
@@ -57,7 +67,7 @@ export interface Curves {
   /** Hits by the time since the last write, in powers of two from 1 ms: all hits, and stale ones. */
   readonly hits: readonly number[];
   readonly staleHits: readonly number[];
-  /** Operations by the time of their call, in 40 equal parts of the run until everything has settled. */
+  /** Operations by their due time, in 40 equal parts of the run until everything has settled. */
   readonly called: readonly number[];
   readonly answered: readonly number[];
   /** By the same parts: hits of keys that had been written, and the stale ones among them. */
@@ -108,9 +118,16 @@ async function runSeed(
     ...checked.filter(({ isUnconditional }) => isUnconditional === true).map(({ name }) => name),
     ...promises.map(({ invariant }) => invariant),
   ]);
-  const plan = withFixedPhases(planOf(registry, { scenario, policy }, seed));
+  const dropReasons = new Set<string>();
+  const plan = withFixedPhases(
+    planOf(registry, { scenario, policy, onDropped: ({ reason }) => dropReasons.add(reason) }, seed),
+  );
   try {
-    const outcome = await runMeasured(plan, scenario, { system, invariants: checked });
+    const outcome = await withCompanionRuns(
+      await run(plan, { system, invariants: checked }),
+      measures.flatMap((name) => measureByName(name) ?? []),
+      { system },
+    );
     const broken = [...new Set(outcome.violations.map(({ invariant }) => invariant))];
     const ended = new Set(
       outcome.violations.filter(({ endedBy }) => endedBy !== undefined).map(({ invariant }) => invariant),
@@ -122,6 +139,9 @@ async function runSeed(
         .map((each) => ({ name: each, isPromised: promised.has(each) && !ended.has(each) }))
         .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
       curves: curvesOf(outcome),
+      unsupported: unsupportedOperations(outcome.record),
+      isOverBudget: plan.overBudget !== undefined,
+      dropReasons: [...dropReasons],
       ...(scenario.network.regions !== undefined && { regions: samplesByRegion(outcome) }),
       error: null,
     };
@@ -135,14 +155,6 @@ async function runSeed(
       error: error.message,
     };
   }
-}
-
-/** Runs a plan. Its measures leave out what was called during the boot, unless the scenario says when its clients begin. */
-async function runMeasured(plan: Plan, { workload }: Scenario, options: RunOptions): Promise<Outcome> {
-  if (workload.beginsMs !== undefined) return run(plan, options);
-  let measuredFromMs = 0;
-  const outcome = await run(plan, { ...options, onBooted: (atUs) => (measuredFromMs = atUs / 1000) });
-  return { ...outcome, record: { ...outcome.record, plan: { ...outcome.record.plan, measuredFromMs } } };
 }
 
 /** The figure of a run that has no value for a measure. */
@@ -184,7 +196,7 @@ function curvesOf(outcome: Outcome): Curves {
     count(curves.foundStale, timeBin(callMs));
   }
   for (const operation of workloadOperations(record)) {
-    const bin = timeBin(operation.callUs / 1000);
+    const bin = timeBin(dueUsOf(operation) / 1000);
     count(curves.called, bin);
     if (isAnswered(operation)) count(curves.answered, bin);
   }

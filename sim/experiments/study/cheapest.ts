@@ -1,14 +1,15 @@
-import { bestOf, type Bound, meets, worstOf } from "../../engine/check/measures/bounds.ts";
+import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { whyUnmeasurable } from "../../engine/check/measures/expectations.ts";
-import { measureByName } from "../../engine/check/measures/index.ts";
+import { sumOf } from "../../engine/kernel/collections.ts";
+import { type Estimate, NO_ESTIMATE, seedsToSeparate, withFailures } from "./statistics.ts";
 import type { StudyRow } from "./study-row.ts";
 import { conditionName, isAbout, someScenario, type Study } from "./study.ts";
-import { withCalibrationError } from "./model-error.ts";
+import { allowsNoException, seedsToDecide, type Verdict, verdictOf } from "./verdict.ts";
 
 /** The cheapest candidate that meets every bound, and why the others do not qualify. */
 export interface BoundVerdict {
   readonly cost: string;
-  /** Null if no candidate meets all bounds. */
+  /** Null if no candidate both meets all bounds and has a cost. */
   readonly cheapest: string | null;
   /**
    * Bounds "= 0" that the cheapest candidate meets because no run showed anything. The true share may be
@@ -16,6 +17,8 @@ export interface BoundVerdict {
    */
   readonly unseen: readonly Unseen[];
   readonly candidates: readonly JudgedCandidate[];
+  /** Candidates that meet all bounds and are not significantly more expensive. Older reports lack it. */
+  readonly ties?: readonly Tie[];
 }
 
 export interface Unseen {
@@ -25,106 +28,174 @@ export interface Unseen {
   readonly atMost: number;
 }
 
+export interface Tie {
+  readonly policy: string;
+  /** About how many seeds would separate it from the cheapest. Null if more seeds are unlikely to. */
+  readonly seedsNeeded: number | null;
+}
+
 export interface JudgedCandidate {
   readonly policy: string;
-  /** The mean over the conditions. Null if nothing was measured, or if it never ended in some run. */
+  /** The mean over the conditions. Null if it has no finite value in one of them. */
   readonly cost: number | null;
-  /** The first bound that it does not meet. Null if it meets all. */
+  /** The first bound with the worst verdict. Null if it meets all. */
   readonly eliminatedBy: Elimination | null;
+  /** One for each bound, or none if the candidate is excluded. Older reports lack it. */
+  readonly bounds?: readonly JudgedBound[];
+}
+
+/** A bound in the condition where the candidate does worst. */
+export interface JudgedBound {
+  readonly bound: string;
+  readonly measure: string;
+  readonly condition: string;
+  readonly verdict: Verdict;
+  readonly estimate: Estimate;
+  /** For an undecided bound: about how many seeds would decide it, if that can be estimated. */
+  readonly seedsNeeded: number | null;
 }
 
 export interface Elimination {
-  /** The text of the bound. Null if a run could not be finished. */
+  /** The text of the bound. Null if the candidate is excluded: it left runs unfinished, or see `unsupported`. */
   readonly bound: string | null;
   readonly condition: string;
   readonly value: number | null;
   /** The number of runs that exceed the bound because what is measured never ended, if there are any. */
   readonly endlessCount?: number;
-  /** False if the interval includes the limit. More seeds may then change the result. */
+  /** The operations of the workload that the policy does not support. */
+  readonly unsupported?: readonly string[];
+  /** False if the bound is undecided or has no evidence. More seeds may then change the result. */
   readonly isCertain: boolean;
 }
 
+/** The paired difference between the mean costs of two candidates. */
+export type CostDifference = (policy: string, other: string) => Estimate;
+
+const WORST_FIRST: readonly Verdict[] = ["missed", "no-evidence", "undecided", "met"];
+
 /**
- * A candidate meets a bound if it does so with 95% confidence in every condition to which the bound applies
- * and in which there is something to measure. It meets a bound "= 0" if no run showed anything.
+ * A candidate must meet each bound in every condition to which the bound applies and which has the faults or
+ * operations that its measure needs.
+ *
+ * @param study with the number of seeds that ran
  */
-export function searchCheapest(study: Study, rows: readonly StudyRow[]): BoundVerdict {
-  const costIndex = study.measures.indexOf(study.cost);
+export function searchCheapest(
+  study: Study,
+  rows: readonly StudyRow[],
+  costDifference: CostDifference,
+): BoundVerdict {
+  const rowsOf = (name: string | null): StudyRow[] => rows.filter(({ policy }) => policy === name);
   const candidates = study.candidates.map(({ name }): JudgedCandidate => {
-    const own = rows.filter((row) => row.policy === name);
-    const costs = own.flatMap((row) => row.estimates[costIndex]?.value ?? []);
-    const isEndless = own.some((row) => row.estimates[costIndex]?.endlessCount !== undefined);
-    const cost =
-      costs.length === 0 || isEndless ? null : costs.reduce((sum, each) => sum + each, 0) / costs.length;
-    return { policy: name, cost, eliminatedBy: unfinishedOf(own) ?? eliminationOf(study, own) };
+    const own = rowsOf(name);
+    const exclusion = exclusionOf(own);
+    const bounds =
+      exclusion === null ? study.bounds.flatMap((bound) => judgeBound(study, bound, own) ?? []) : [];
+    return {
+      policy: name,
+      cost: costOf(study, own),
+      eliminatedBy: exclusion ?? eliminationOf(bounds),
+      bounds,
+    };
   });
-  const left = candidates
-    .filter(({ eliminatedBy }) => eliminatedBy === null)
-    .sort((a, b) => (a.cost ?? Infinity) - (b.cost ?? Infinity));
-  const cheapest = left[0]?.policy ?? null;
-  const unseen = unseenOf(
-    study,
-    rows.filter(({ policy }) => policy === cheapest),
+  const [first, ...others] = candidates
+    .flatMap(({ policy, cost, eliminatedBy }) =>
+      eliminatedBy === null && cost !== null ? [{ policy, cost }] : [],
+    )
+    .sort((a, b) => a.cost - b.cost);
+  if (first === undefined) return { cost: study.cost, cheapest: null, unseen: [], candidates, ties: [] };
+  const cheapest = first.policy;
+  const ties = others.flatMap(({ policy }): Tie[] => {
+    const { value, low, isWithinError } = costDifference(policy, cheapest);
+    if (value === null || isWithinError === true) return [{ policy, seedsNeeded: null }];
+    if (low > 0) return [];
+    return [
+      { policy, seedsNeeded: seedsToSeparate({ gap: value, margin: value - low, seeds: study.seeds }) },
+    ];
+  });
+  return { cost: study.cost, cheapest, unseen: unseenOf(study, rowsOf(cheapest)), candidates, ties };
+}
+
+function costOf(study: Study, rows: readonly StudyRow[]): number | null {
+  const costs = estimatesOf(study, study.cost, rows).map(({ estimate: { value, endlessCount } }) =>
+    endlessCount === undefined ? (value ?? Infinity) : Infinity,
   );
-  return { cost: study.cost, cheapest, unseen, candidates };
+  const mean = sumOf(costs, (cost) => cost) / costs.length;
+  return Number.isFinite(mean) ? mean : null;
 }
 
 function unseenOf(study: Study, rows: readonly StudyRow[]): Unseen[] {
   return study.bounds.flatMap((bound) => {
-    const { text, measure, operator, limit } = bound;
-    if (operator !== "=" || limit !== 0) return [];
-    const index = study.measures.indexOf(measure);
-    const highs = rows
-      .filter(({ parts }) => isAbout(bound, parts))
-      .flatMap(({ estimates }) => estimates[index] ?? [])
-      .flatMap(({ value, high }) => (value === null ? [] : [high]));
+    const { text, measure, limit } = bound;
+    if (limit !== 0 || !allowsNoException(bound)) return [];
+    const highs = estimatesOf(study, measure, rows)
+      .filter(({ row, estimate }) => isAbout(bound, row.parts) && estimate.value !== null)
+      .map(({ estimate }) => estimate.high);
     const atMost = Math.max(0, ...highs);
-    return atMost === 0 ? [] : [{ bound: text, measure, atMost }];
+    return atMost > 0 ? [{ bound: text, measure, atMost }] : [];
   });
 }
 
-function unfinishedOf(rows: readonly StudyRow[]): Elimination | null {
-  const row = rows.find(({ failed }) => failed.count > 0);
-  return row === undefined
-    ? null
-    : { bound: null, condition: row.condition, value: row.failed.count, isCertain: true };
-}
-
-function eliminationOf(study: Study, rows: readonly StudyRow[]): Elimination | null {
-  let doubtful: Elimination | null = null;
-  for (const bound of study.bounds) {
-    const measurable = measurableConditions(study, bound.measure);
-    for (const row of rows.filter(
-      ({ parts, condition }) => isAbout(bound, parts) && measurable.has(condition),
-    )) {
-      const index = study.measures.indexOf(bound.measure);
-      const { value = null, endlessCount } = row.estimates[index] ?? {};
-      const found = { bound: bound.text, condition: row.condition, value };
-      if (endlessCount !== undefined) return { ...found, endlessCount, isCertain: true };
-      const verdict = judge(bound, row, index);
-      if (verdict === "met") continue;
-      if (verdict === "crossed") return { ...found, isCertain: true };
-      doubtful ??= { ...found, isCertain: false };
-    }
+function exclusionOf(rows: readonly StudyRow[]): Elimination | null {
+  for (const { condition, failed, unsupported } of rows) {
+    if (failed.count > 0) return { bound: null, condition, value: failed.count, isCertain: true };
+    if (unsupported !== undefined)
+      return { bound: null, condition, value: null, unsupported, isCertain: true };
   }
-  return doubtful;
+  return null;
 }
 
-function judge(bound: Bound, row: StudyRow, index: number): "met" | "crossed" | "doubtful" {
-  const { value, low, high, isOpen } = withCalibrationError(
-    row.estimates[index] ?? { value: null, low: NaN, high: NaN },
-  );
-  if (value === null) return measureByName(bound.measure)?.isBestUnmeasured === true ? "met" : "crossed";
-  const isDoubtful = isOpen === true && bound.operator.startsWith("<");
-  if (!isDoubtful && meets(bound, worstOf(bound, value, low, high))) return "met";
-  return meets(bound, bestOf(bound, value, low, high)) ? "doubtful" : "crossed";
+function eliminationOf(bounds: readonly JudgedBound[]): Elimination | null {
+  const [worst] = bounds.toSorted(byVerdict);
+  if (worst === undefined || worst.verdict === "met") return null;
+  const { bound, condition, verdict, estimate } = worst;
+  const { value, endlessCount } = estimate;
+  return {
+    bound,
+    condition,
+    value,
+    ...(endlessCount !== undefined && { endlessCount }),
+    isCertain: verdict === "missed",
+  };
 }
 
-/** The conditions that have the faults or operations that the measure needs. */
-function measurableConditions({ conditions }: Study, measure: string): Set<string> {
-  return new Set(
+function judgeBound(study: Study, bound: Bound, rows: readonly StudyRow[]): JudgedBound | undefined {
+  const { text, measure, operator, limit } = bound;
+  const judged = estimatesOf(study, measure, rows)
+    .filter(({ row }) => isAbout(bound, row.parts))
+    .map(({ row, estimate }): JudgedBound => {
+      const verdict = verdictOf(bound, estimate);
+      const seedsNeeded = verdict === "undecided" ? seedsToDecide(bound, estimate, study.seeds) : null;
+      return { bound: text, measure, condition: row.condition, verdict, estimate, seedsNeeded };
+    });
+  const excess = ({ estimate }: JudgedBound): number => {
+    const above = (withFailures(estimate).value ?? 0) - limit;
+    return operator === "=" ? Math.abs(above) : operator.startsWith("<") ? above : -above;
+  };
+  return judged.sort(
+    (a, b) =>
+      byVerdict(a, b) ||
+      (b.seedsNeeded ?? Infinity) - (a.seedsNeeded ?? Infinity) ||
+      excess(b) - excess(a) ||
+      b.estimate.high - a.estimate.high,
+  )[0];
+}
+
+function byVerdict(a: JudgedBound, b: JudgedBound): number {
+  return WORST_FIRST.indexOf(a.verdict) - WORST_FIRST.indexOf(b.verdict);
+}
+
+/** The estimates of a measure in the conditions that have the faults or operations that it needs. */
+function estimatesOf(
+  { conditions, measures }: Study,
+  measure: string,
+  rows: readonly StudyRow[],
+): { row: StudyRow; estimate: Estimate }[] {
+  const measurable = new Set(
     conditions
       .filter((condition) => whyUnmeasurable(measure, someScenario(condition)) === null)
       .map(conditionName),
   );
+  return rows
+    .filter(({ condition }) => measurable.has(condition))
+    .map((row) => ({ row, estimate: row.estimates[measures.indexOf(measure)] ?? NO_ESTIMATE }));
 }

@@ -41,6 +41,7 @@ export function composeConditions(
     const scenarios = new Map<string, Scenario>();
     for (const [setting, settingPart] of settings) {
       const unswept = {
+        measure: true,
         // Detours and missing faults would distort the costs of a policy.
         swarm: false,
         detours: { share: 0 },

@@ -98,6 +98,39 @@ export function lossesOf({ commitments }: Conduct, others: readonly Conduct[]): 
   return withoutImplied([...losses.values()]);
 }
 
+/**
+ * Every guarantee that a candidate lacks, implied ones included: those that another candidate gives, and its own
+ * that can end or that it broke. A guarantee that nobody gives counts if some run violated it.
+ */
+export function risksOf({ rows }: StudyReport, conducts: readonly Conduct[], policy: string): Loss[] {
+  const own = rows.filter((row) => row.policy === policy);
+  const { commitments = [] } = conducts.find((each) => each.policy === policy) ?? {};
+  const broken = own.flatMap((row) => row.broken);
+  const unpromised = rows
+    .flatMap((row) => (row.overBudgetCount === undefined ? row.broken : []))
+    .filter(({ isPromised }) => !isPromised);
+  const names = new Set(
+    [...rows.flatMap(({ promises }) => promises), ...broken, ...unpromised].map(({ invariant }) => invariant),
+  );
+  return [...names].flatMap((invariant): Loss[] => {
+    const ours = commitments.filter((each) => isAbout(each, invariant));
+    const violated = new Set(own.filter((row) => row.broken.some((each) => each.invariant === invariant)));
+    const isBroken = broken.some((each) => each.invariant === invariant && each.isPromised);
+    const isLasting = ours.some(({ until }) => until.length === 0);
+    const after = isLasting ? [] : [...new Set(ours.flatMap(({ until }) => until))];
+    // Faults beyond the policy's budget can violate even a guarantee that no probe ends.
+    const under = own
+      .filter(
+        (row) =>
+          !ours.some(({ conditions }) => conditions.includes(row.condition)) ||
+          (isLasting && violated.has(row)),
+      )
+      .map(({ condition }) => condition);
+    if (!isBroken && under.length === 0 && after.length === 0) return [];
+    return [{ invariant, isBroken, under: under.length === own.length ? "everywhere" : under, after }];
+  });
+}
+
 function isAbout(commitment: Promised, invariant: string): boolean {
   return commitment.invariant === invariant || isImpliedBy(invariant, commitment.invariant);
 }

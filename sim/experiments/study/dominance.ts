@@ -2,6 +2,8 @@ import { measureByName } from "../../engine/check/measures/index.ts";
 import type { StudyReport } from "./explore.ts";
 import type { StudyRow } from "./study-row.ts";
 import { areWithinError } from "./model-error.ts";
+import { NO_ESTIMATE, withFailures } from "./statistics.ts";
+import { sumOf } from "../../engine/kernel/collections.ts";
 
 /** One policy dominates another under a condition: it is better in some measure and worse in none. */
 export interface Dominance {
@@ -16,11 +18,12 @@ export interface Dominance {
  * Finds which policies dominate others, condition by condition. A better value must be better beyond its
  * interval. A worse share always prevents dominance, because intervals of rare events such as lost data are
  * wide. Another worse value, such as a latency, prevents it only beyond the other policy's interval. A policy
- * with unfinished runs dominates no other.
+ * with unfinished runs dominates no other, nor does one that lacks evidence which the other has. A policy that
+ * does not support the workload is left out.
  */
 export function dominancesOf(report: StudyReport): Dominance[] {
   return report.conditions.flatMap((condition) => {
-    const rows = report.rows.filter((row) => row.condition === condition);
+    const rows = report.rows.filter((row) => row.condition === condition && row.unsupported === undefined);
     return rows.flatMap((better) =>
       rows.flatMap((worse): Dominance[] => {
         const comparisons = report.measures.map((name, index) => compare(name, better, worse, index));
@@ -33,11 +36,16 @@ export function dominancesOf(report: StudyReport): Dominance[] {
 }
 
 function compare(name: string, a: StudyRow, b: StudyRow, index: number): "better" | "worse" | "equal" {
-  const [ours, theirs] = [a.estimates[index], b.estimates[index]];
-  if ((ours?.endlessCount ?? 0) > (theirs?.endlessCount ?? 0)) return "worse";
-  if (ours === undefined || theirs === undefined || ours.value === null || theirs.value === null) {
-    return "equal";
-  }
+  const [ours, theirs] = [
+    withFailures(a.estimates[index] ?? NO_ESTIMATE),
+    withFailures(b.estimates[index] ?? NO_ESTIMATE),
+  ];
+  if ((ours.endlessCount ?? 0) > (theirs.endlessCount ?? 0)) return "worse";
+  if (theirs.value === null) return "equal";
+  if (ours.value === null) return "worse";
+  // Two latencies that both read "failed" can hide very different shares of failures.
+  if (ours.value === Infinity)
+    return theirs.value === Infinity && successShare(a) >= successShare(b) ? "equal" : "worse";
   if (areWithinError(ours, theirs)) return "equal";
   const { better, unit } = measureByName(name) ?? {};
   const sign = better === "less" ? 1 : -1;
@@ -46,4 +54,8 @@ function compare(name: string, a: StudyRow, b: StudyRow, index: number): "better
   if (sign * (ours.value - theirWorst) > 0) return "worse";
   const isApart = sign > 0 ? ours.high < theirs.low : ours.low > theirs.high;
   return isApart ? "better" : "equal";
+}
+
+function successShare({ curves: { answered, called } }: StudyRow): number {
+  return sumOf(answered, (count) => count) / sumOf(called, (count) => count);
 }

@@ -1,12 +1,14 @@
 import { type Figure, type Measure, quantileOf } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { type CellResult, type CellTask, type Curves, NOTHING, type SeedResult } from "./cell.ts";
-import { type BoundVerdict, searchCheapest } from "./cheapest.ts";
+import { type BoundVerdict, type CostDifference, searchCheapest } from "./cheapest.ts";
 import { performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
-import { createSampler, type Estimate, worstShare } from "./statistics.ts";
+import { createSampler, type Estimate, withFailures, worstShare } from "./statistics.ts";
 import type { Promised } from "./promised.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Candidate, type Condition, conditionName, scenarioName, type Study } from "./study.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { arrivalsOf } from "./arrivals.ts";
 import { latencyByRegion } from "./regions.ts";
 import type { Sweep } from "./sweep.ts";
 import { areWithinError, cpuModelOf } from "./model-error.ts";
@@ -158,7 +160,7 @@ function reportOf(
   const worst = shown.map((measure, index) =>
     worstShare(
       measure,
-      cells.flatMap((cell) => figures(cell, index)),
+      cells.flatMap((cell) => (unsupportedIn(cell).length > 0 ? [] : figures(cell, index))),
     ),
   );
   const estimatesOf = new Map(
@@ -186,7 +188,9 @@ function reportOf(
         : figures(ours, index).map((figure, run) => (theirs.runs[run]?.error === null ? figure : NOTHING));
     const { scenarios, ...parts } = cell.condition;
     const { name, policy, setting } = cell.candidate;
-    const { phases } = scenarios.get(setting) as Scenario;
+    const scenario = scenarios.get(setting) as Scenario;
+    const { phases } = scenario;
+    const unsupported = unsupportedIn(cell);
     const regions = latencyByRegion(cell.runs.flatMap((run) => run.regions ?? []));
     return {
       condition: conditionName(cell.condition),
@@ -204,6 +208,9 @@ function reportOf(
       })),
       broken: tallyBroken(cell.runs),
       failed: tallyFailed(cell.runs),
+      ...(unsupported.length > 0 && { unsupported }),
+      arrivals: arrivalsOf(scenario),
+      ...tallyFaults(cell.runs),
       curves: addCurves(cell.runs.map(({ curves }) => curves)),
       durationMs: phases.safetyMs + phases.settleMs,
       ...(regions.length > 0 && { regions }),
@@ -211,6 +218,22 @@ function reportOf(
       writeMs: latencies(figures(cell, names.indexOf("write-p50"))),
     };
   });
+  const costDifference: CostDifference = (policy, other) => {
+    const index = names.indexOf(study.cost);
+    const theirs = cells.filter(({ candidate }) => candidate.name === other);
+    const pairs = cells
+      .filter(({ candidate }) => candidate.name === policy)
+      .map((cell, place) => [cell, theirs[place] as Cell] as const)
+      .filter((pair) => pair.every((cell) => estimateOf(cell, index).value !== null));
+    const isWithinError = pairs.every(([a, b]) => areWithinError(estimateOf(a, index), estimateOf(b, index)));
+    return {
+      ...sampler.meanDifference(
+        measures[index] as Measure,
+        pairs.map(([a, b]) => [figures(a, index), figures(b, index)]),
+      ),
+      ...(isWithinError && { isWithinError }),
+    };
+  };
   return {
     name: study.name,
     story: study.story,
@@ -223,7 +246,24 @@ function reportOf(
     ...(study.sweeps !== undefined && { sweeps: study.sweeps }),
     rows,
     precision: study.precision === null ? null : precisionOf(study, rows, study.precision),
-    search: study.bounds.length === 0 ? null : searchCheapest(study, rows),
+    search: study.bounds.length === 0 ? null : searchCheapest({ ...study, seeds }, rows, costDifference),
+  };
+}
+
+function unsupportedIn({ runs }: Cell): string[] {
+  return [...new Set(runs.flatMap(({ unsupported = [] }) => unsupported))].sort();
+}
+
+function tallyFaults(runs: readonly SeedResult[]): Pick<StudyRow, "overBudgetCount" | "droppedFaults"> {
+  const overBudgetCount = runs.filter(({ isOverBudget }) => isOverBudget === true).length;
+  const reasons = runs.flatMap(({ dropReasons = [] }) => dropReasons);
+  const droppedFaults = [...groupBy(reasons, (reason) => reason)].map(([reason, { length }]) => ({
+    reason,
+    runCount: length,
+  }));
+  return {
+    ...(overBudgetCount > 0 && { overBudgetCount }),
+    ...(droppedFaults.length > 0 && { droppedFaults }),
   };
 }
 
@@ -264,7 +304,9 @@ function addCurves(all: readonly Curves[]): Curves {
 function latencies(figures: readonly Figure[]): (number | null)[] {
   const all = figures.flatMap((figure) => (figure.kind === "samples" ? figure.values : []));
   all.sort((a, b) => a - b);
-  return LATENCY_QUANTILES.map((quantile) => quantileOf(all, quantile));
+  return LATENCY_QUANTILES.map((quantile) => quantileOf(all, quantile)).map((ms) =>
+    ms === Infinity ? null : ms,
+  );
 }
 
 /**
@@ -275,12 +317,13 @@ function precisionOf(study: Study, rows: readonly StudyRow[], wanted: number): R
   let reached = 0;
   let worst = "";
   for (const row of rows) {
-    for (const [index, { value, low, high }] of row.estimates.entries()) {
-      if (value === null) continue;
+    for (const [index, { value, low, high }] of row.estimates.map(withFailures).entries()) {
+      if (value === null || low === Infinity) continue;
       const { unit } = measureByName(study.measures[index] as string) as Measure;
       const least = unit === "share" ? SHARE_MIN : unit === "per thousand" ? SHARE_MIN * 1000 : 0;
       const size = Math.max(Math.abs(value), least);
-      const half = high === low ? 0 : (high - low) / 2 / (size === 0 ? 1 : size);
+      // An interval that reaches from a latency to "failed" counts as wide as its value.
+      const half = high === Infinity ? 1 : (high - low) / 2 / (size === 0 ? 1 : size);
       if (half <= reached) continue;
       reached = half;
       worst = `${study.measures[index]} of ${row.policy} (${row.condition})`;

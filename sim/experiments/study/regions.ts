@@ -12,18 +12,22 @@ export interface RegionSamples {
   readonly writes: Figure;
 }
 
-/** Medians of all runs together. Null if no such operation was answered there. */
+/** Medians of all runs together. Null if there was no such operation, or if most of them failed. */
 export interface RegionLatency {
   readonly region: string;
   readonly readMs: number | null;
   readonly writeMs: number | null;
+  /** The medians that fall among failed operations. Left out if there are none. */
+  readonly failed?: readonly ("readMs" | "writeMs")[];
 }
 
-/** An operation belongs to the region of the machine that was called. */
+/** An operation belongs to the region of its client, even if a machine elsewhere served it. */
 export function samplesByRegion(outcome: Outcome): RegionSamples[] {
   const { plan, record } = outcome;
   return Object.entries(plan.cluster.zones ?? {}).map(([region, machines]) => {
-    const history = record.history.filter(({ machine }) => machines.includes(machine));
+    const history = record.history.filter(({ machine, remote }) =>
+      machines.includes(remote?.home ?? machine),
+    );
     const part = { ...outcome, record: { ...record, history } };
     return { region, reads: readLatency(part), writes: writeLatency(part) };
   });
@@ -37,6 +41,9 @@ export function latencyByRegion(samples: readonly RegionSamples[]): RegionLatenc
         median,
         own.map((each) => each[kind]),
       );
-    return { region, readMs: of("reads"), writeMs: of("writes") };
+    const medians = { readMs: of("reads"), writeMs: of("writes") };
+    const failed = (["readMs", "writeMs"] as const).filter((field) => medians[field] === Infinity);
+    for (const field of failed) medians[field] = null;
+    return { region, ...medians, ...(failed.length > 0 && { failed }) };
   });
 }

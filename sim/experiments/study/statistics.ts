@@ -1,6 +1,7 @@
 import { type Figure, estimate, type Measure } from "../../engine/check/measures/measure.ts";
-import { memoized } from "../../engine/kernel/collections.ts";
+import { memoized, sumOf } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
+import { SEEDS_MAX } from "./study.ts";
 
 /** A value with its 95% interval. Null if no run has a value. */
 export interface Estimate {
@@ -9,6 +10,11 @@ export interface Estimate {
   readonly high: number;
   /** For a quantile with too few samples: all of them may be below it, so it may be above `high`. */
   readonly isOpen?: true;
+  /**
+   * For a latency: the first of `low`, `value` and `high` that falls among the failed operations. JSON has no
+   * infinity, so that field and the later ones hold no number: see `withFailures`.
+   */
+  readonly failedFrom?: "low" | "value" | "high";
   /** The number of runs in which what is measured never ended, if there are any. The value leaves them out. */
   readonly endlessCount?: number;
   /** Of a throughput, and of a latency of clients that never pause. */
@@ -27,6 +33,28 @@ export interface CpuModel {
   readonly source?: string;
 }
 
+export const NO_ESTIMATE: Estimate = { value: null, low: Number.NaN, high: Number.NaN };
+
+/** The estimate with `Infinity` for failures, which rank above every latency. */
+export function withFailures(given: Estimate): Estimate {
+  const { failedFrom, low, value } = given;
+  if (failedFrom === undefined) return given;
+  return {
+    ...given,
+    low: failedFrom === "low" ? Infinity : low,
+    value: failedFrom === "high" ? value : Infinity,
+    high: Infinity,
+  };
+}
+
+function withoutInfinity(value: number, { low, high }: Interval): Estimate {
+  if (low === Infinity) return { ...NO_ESTIMATE, failedFrom: "low" };
+  if (value === Infinity) return { ...NO_ESTIMATE, low, failedFrom: "value" };
+  return high === Infinity ? { ...NO_ESTIMATE, value, low, failedFrom: "high" } : { value, low, high };
+}
+
+type Interval = Pick<Estimate, "low" | "high">;
+
 const RESAMPLES = 400;
 const TAIL = 0.025;
 
@@ -36,8 +64,7 @@ const TAIL = 0.025;
  * 1979; percentile intervals). It resamples both policies alike, so that whatever they have in common cancels
  * out of the difference.
  *
- * For a share that is 0 or 1 in every run, the bootstrap would give an interval of width 0: see
- * `ofNoneOrAll`.
+ * The plain bootstrap is too confident with few runs and with rare events: see `widened` and `ofRareShare`.
  */
 export function createSampler(runCount: number): Sampler {
   const draw = createDraw("study/resamples");
@@ -59,41 +86,58 @@ export function createSampler(runCount: number): Sampler {
     return memoized(ofFigures, measure, () => resamples.map(weigh(measure, figures)));
   }
 
+  function meanDifference(measure: Measure, pairs: readonly Pair[]): Estimate {
+    const meanOf = (of: (figures: readonly Figure[]) => number | null | undefined): number =>
+      sumOf(pairs, ([ours, theirs]) => (of(ours) ?? Number.NaN) - (of(theirs) ?? Number.NaN)) / pairs.length;
+    const value = meanOf((figures) => estimate(measure, figures));
+    if (!Number.isFinite(value)) return NO_ESTIMATE;
+    const differences = resamples.map((_, index) => meanOf((figures) => resampled(measure, figures)[index]));
+    const { low, high } = widened(value, differences, runCount);
+    // An end that falls among failed operations is unknown.
+    return {
+      value,
+      low: Number.isFinite(low) ? low : Number.NaN,
+      high: Number.isFinite(high) ? high : Number.NaN,
+    };
+  }
+
   return {
     estimate(measure, figures, worst) {
       const value = estimate(measure, figures);
       const endlessCount = figures.filter((each) => each.kind === "value" && each.isEndless === true).length;
       const endless = endlessCount > 0 && { endlessCount };
-      if (value === null) return { value, low: Number.NaN, high: Number.NaN, ...endless };
-      const rare = ofNoneOrAll(measure, figures, worst);
-      const interval = rare ?? percentiles(resampled(measure, figures));
+      if (value === null) return { ...NO_ESTIMATE, ...endless };
+      const evidenceCount = figures.filter(hasEvidence).length;
+      const spread = widened(value, resampled(measure, figures), evidenceCount, true);
+      const rare = ofRareShare(measure, figures, worst);
+      const possible = possibleRange(measure, figures);
+      const interval = {
+        low: Math.max(possible.low, Math.min(spread.low, rare?.low ?? Infinity)),
+        high: Math.min(possible.high, Math.max(spread.high, rare?.high ?? 0)),
+      };
+      // A single run says nothing about how runs differ.
+      const isSingle = evidenceCount === 1 && runCount > 1 && rare === null;
       return {
-        value,
-        ...interval,
+        ...withoutInfinity(value, isSingle ? { ...interval, low: 0 } : interval),
         ...endless,
-        ...(hasTooFew(measure, figures) && { isOpen: true as const }),
+        ...((isSingle || hasTooFew(measure, figures)) && { isOpen: true as const }),
       };
     },
-    difference(measure, figures, others) {
-      const value = estimate(measure, figures);
-      const other = estimate(measure, others);
-      if (value === null || other === null) return { value: null, low: Number.NaN, high: Number.NaN };
-      const ours = resampled(measure, figures);
-      const theirs = resampled(measure, others);
-      const differences = ours.map((each, index) => {
-        const its = theirs[index] ?? null;
-        return each === null || its === null ? null : each - its;
-      });
-      return { value: value - other, ...percentiles(differences) };
-    },
+    difference: (measure, figures, others) => meanDifference(measure, [[figures, others]]),
+    meanDifference,
   };
 }
+
+/** The figures of two policies from the same seeds, in the same order. */
+type Pair = readonly [readonly Figure[], readonly Figure[]];
 
 export interface Sampler {
   /** @param worst see `worstShare` */
   estimate(measure: Measure, figures: readonly Figure[], worst: number | null): Estimate;
   /** The difference to other figures, which must come from the same seeds in the same order. */
   difference(measure: Measure, figures: readonly Figure[], others: readonly Figure[]): Estimate;
+  /** The mean of the differences in several conditions. They share their seeds, so they are resampled together. */
+  meanDifference(measure: Measure, pairs: readonly Pair[]): Estimate;
 }
 
 /** Whether all samples may be below the quantile, with a probability of more than 2.5%. */
@@ -153,37 +197,104 @@ function weighQuantile(
   };
 }
 
-function percentiles(values: readonly (number | null)[]): { low: number; high: number } {
-  const sorted = values.filter((value) => value !== null).sort((a, b) => a - b);
-  const at = (share: number): number =>
-    sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] ?? Number.NaN;
-  return { low: at(TAIL), high: at(1 - TAIL) };
+function hasEvidence(figure: Figure): boolean {
+  if (figure.kind === "samples") return figure.values.length > 0;
+  return figure.kind === "ratio" ? figure.whole > 0 : figure.value !== null;
+}
+
+/** A quantile lies among the samples, unless `hasTooFew`. */
+function possibleRange({ unit }: Measure, figures: readonly Figure[]): Interval {
+  const runs = figures.flatMap((figure) => (figure.kind === "samples" ? [figure.values] : []));
+  if (runs.length === 0)
+    return { low: 0, high: unit === "share" ? 1 : unit === "per thousand" ? 1000 : Infinity };
+  return {
+    low: runs.reduce((least, values) => Math.min(least, values[0] ?? Infinity), Infinity),
+    high: runs.reduce((most, values) => Math.max(most, values.at(-1) ?? 0), 0),
+  };
 }
 
 /**
- * The interval of a share that is 0 or 1 in every run. Clopper and Pearson give the largest share of runs
- * that may differ. Each of these is assumed to be as bad as the worst run of any policy. If there is none,
- * operations are treated as independent. Null if the share has other values.
+ * The percentile interval, stretched to the width of Student's interval. The bootstrap takes the variance of
+ * the runs as known and divides it by n instead of n - 1, so with 5 runs it would cover only about 85%.
+ *
+ * @param isPositive stretches the lower end on a log scale, for a quantity that cannot fall below zero
  */
-function ofNoneOrAll(
-  { unit }: Measure,
-  figures: readonly Figure[],
-  worst: number | null,
-): { low: number; high: number } | null {
+function widened(
+  value: number,
+  resampled: readonly (number | null)[],
+  runCount: number,
+  isPositive = false,
+): Interval {
+  const sorted = resampled
+    .filter((each): each is number => each !== null && !Number.isNaN(each))
+    .sort((a, b) => a - b);
+  const factor = runCount < 2 ? 1 : (studentT(runCount - 1) / Z_95) * Math.sqrt(runCount / (runCount - 1));
+  const at = (share: number): number => {
+    const end = sorted[Math.floor(share * sorted.length)] ?? value;
+    if (value === Infinity) return end;
+    return isPositive && end < value
+      ? value * Math.exp(Math.log(end / value) * factor)
+      : value + (end - value) * factor;
+  };
+  return { low: at(TAIL), high: at(1 - TAIL) };
+}
+
+const Z_95 = 1.96;
+const Z_POWER_80 = 0.842;
+
+/** The 97.5% quantile of Student's t distribution. From 5 degrees of freedom on, a series gives it within 0.2%. */
+function studentT(degrees: number): number {
+  return (
+    [12.706, 4.303, 3.182, 2.776][degrees - 1] ??
+    Z_95 + (2.372 + (2.823 + 2.556 / degrees) / degrees) / degrees
+  );
+}
+
+/** After `seeds` seeds, a 95% interval reaches `margin` from its value. It must reach less than `gap`. */
+interface Shortfall {
+  readonly gap: number;
+  readonly margin: number;
+  readonly seeds: number;
+}
+
+/** The number of seeds that shows a true difference of `gap` four times out of five. Null if no study can have that many. */
+export function seedsToSeparate({ gap, margin, seeds }: Shortfall): number | null {
+  const ratio = ((Z_95 + Z_POWER_80) * margin) / studentT(seeds - 1) / gap;
+  // Two more seeds make up for the normal approximation.
+  return gap > 0 ? roundedSeeds(Math.max(seeds + 1, seeds * ratio * ratio + 2)) : null;
+}
+
+/** The same for an event that no run showed. Its limit falls with the number of seeds, not with the root. */
+export function seedsToShrinkUnseen({ gap, margin, seeds }: Shortfall): number | null {
+  return gap > 0 ? roundedSeeds((-Math.log(TAIL) * margin) / unseenOf(seeds) / gap) : null;
+}
+
+/** Rounds up to two digits. */
+function roundedSeeds(seeds: number): number | null {
+  if (Number.isNaN(seeds) || seeds > SEEDS_MAX) return null;
+  const step = seeds < 100 ? 1 : seeds < 1000 ? 10 : seeds < 10_000 ? 100 : 1000;
+  return Math.ceil(seeds / step) * step;
+}
+
+/** With fewer runs that show an event, the bootstrap underestimates how often it may occur. */
+const EVENT_RUNS_MIN = 5;
+
+/**
+ * The interval of a share that is 0 or 1 in all runs, or in all but a few. Clopper and Pearson give the largest
+ * share of runs that may differ without being seen. Each of these is assumed to be as bad as the worst run of
+ * any policy. If there is none, operations are treated as independent. Null for other shares.
+ */
+function ofRareShare({ unit }: Measure, figures: readonly Figure[], worst: number | null): Interval | null {
   if (unit !== "share" && unit !== "per thousand") return null;
-  let runs = 0;
-  let part = 0;
-  let whole = 0;
-  for (const figure of figures) {
-    if (figure.kind !== "ratio" || figure.part > figure.whole) return null;
-    if (figure.whole > 0) runs++;
-    part += figure.part;
-    whole += figure.whole;
-  }
-  if (runs === 0 || (part > 0 && part < whole)) return null;
+  const runs = figures.flatMap((figure) => (figure.kind === "ratio" && figure.whole > 0 ? [figure] : []));
+  const total = sumOf(runs, ({ whole }) => whole);
+  const share = sumOf(runs, ({ part }) => part) / total;
+  const isLow = share < 0.5;
+  const eventCount = runs.filter(({ part, whole }) => part !== (isLow ? 0 : whole)).length;
+  if (eventCount >= Math.min(EVENT_RUNS_MIN, runs.length / 2)) return null;
   const scale = unit === "per thousand" ? 1000 : 1;
-  const unseen = (worst === null ? unseenOf(whole) : unseenOf(runs) * worst) * scale;
-  return part === 0 ? { low: 0, high: unseen } : { low: scale - unseen, high: scale };
+  const unseen = worst === null ? unseenOf(total) : unseenOf(runs.length) * worst;
+  return { low: (isLow ? share : share - unseen) * scale, high: (isLow ? share + unseen : share) * scale };
 }
 
 /** The largest share that may have shown nothing in this many runs, with 97.5% confidence. */

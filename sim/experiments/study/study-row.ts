@@ -1,3 +1,4 @@
+import type { Arrivals } from "./arrivals.ts";
 import type { Curves } from "./cell.ts";
 import type { Estimate } from "./statistics.ts";
 import type { Promised } from "./promised.ts";
@@ -23,12 +24,20 @@ export interface StudyRow {
     readonly count: number;
     readonly first: { readonly seed: number; readonly why: string } | null;
   };
+  /** The operations of the workload that the policy rejected as not supported. Left out if there are none. */
+  readonly unsupported?: readonly string[];
+  /** Older reports lack it. */
+  readonly arrivals?: Arrivals;
+  /** The number of runs with more faults than the fault budget allows. Left out if there are none. */
+  readonly overBudgetCount?: number;
+  /** The number of runs that lack a fault which the study asks for, by reason. Left out if there are none. */
+  readonly droppedFaults?: readonly { readonly reason: string; readonly runCount: number }[];
   readonly curves: Curves;
   /** The time that `curves` cover. Older reports lack it. */
   readonly durationMs?: number;
   /** Only if the network has regions. */
   readonly regions?: readonly RegionLatency[];
-  /** Milliseconds at {@link LATENCY_QUANTILES}. Null if no operation was answered. */
+  /** Milliseconds at {@link LATENCY_QUANTILES}. Null if there was no operation, or if the quantile falls among the failures. */
   readonly readMs: readonly (number | null)[];
   readonly writeMs: readonly (number | null)[];
 }

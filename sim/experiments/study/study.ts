@@ -10,7 +10,7 @@ import { type Sweep, sweepSchema } from "./sweep.ts";
  * same seeds, so that runs of two policies differ only in the policy.
  */
 
-const SEEDS_MAX = 100_000;
+export const SEEDS_MAX = 100_000;
 /** The most combinations. Each runs with every seed. */
 export const CELLS_MAX = 2000;
 

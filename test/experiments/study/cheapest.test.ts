@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { knownNames } from "../../../sim/cli/known.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
+import { answerOf } from "../../../sim/experiments/report/study/answer.ts";
 import { withInterval } from "../../../sim/experiments/report/study/figures.ts";
 import { summaryOf } from "../../../sim/experiments/report/study/summary.ts";
 import { runCell } from "../../../sim/experiments/study/cell.ts";
@@ -28,6 +29,7 @@ bounds: ["${bound}"]
 
 const NOTHING: Estimate = { value: null, low: Number.NaN, high: Number.NaN };
 const about = (value: number, half: number): Estimate => ({ value, low: value - half, high: value + half });
+const clearDifference = (): Estimate => about(4, 0.1);
 
 /** A row for each policy under each condition; of each, messages and what the bound is about. */
 function rowsOf(
@@ -59,7 +61,7 @@ function rowsOf(
 
 const judge = (bound: string, ...rest: [Parameters<typeof rowsOf>[1], Parameters<typeof rowsOf>[2]?]) => {
   const asked = study(bound);
-  return searchCheapest(asked, rowsOf(asked, ...rest));
+  return searchCheapest(asked, rowsOf(asked, ...rest), clearDifference);
 };
 const eliminations = ({ candidates }: BoundVerdict) => candidates.map(({ eliminatedBy }) => eliminatedBy);
 
@@ -81,8 +83,8 @@ describe("the cheapest that meets all bounds", () => {
     expect(judge("read-p99 > 5ms", () => ({ ...about(10, 1), isOpen: true })).cheapest).toBe("quorum");
   });
 
-  test("may have nothing to measure where that is best, and only there", () => {
-    expect(judge("stale-age-p99 < 50ms", () => NOTHING).cheapest).toBe("quorum");
+  test("needs evidence for every bound", () => {
+    expect(judge("stale-age-p99 < 50ms", () => NOTHING).cheapest).toBeNull();
     expect(eliminations(judge("read-p99 < 50ms", () => NOTHING))).toMatchObject([{ value: null }, {}]);
   });
 
@@ -123,10 +125,53 @@ function reportOf(
     measures: asked.measures,
     rows,
     precision: null,
-    search: searchCheapest(asked, rows),
+    search: searchCheapest(asked, rows, clearDifference),
   };
 }
-const sentences = (report: StudyReport): string[] => summaryOf(report, conductsOf(report));
+
+function sentences(report: StudyReport): string[] {
+  const { headline, reasons, others } = answerOf(report, conductsOf(report));
+  return [headline, ...reasons, ...others, ...summaryOf(report, conductsOf(report))];
+}
+
+describe("the answer", () => {
+  test.each<[string, Estimate, string]>([
+    ["lost-writes = 0", NOTHING, 'quorum has no evidence for "lost-writes = 0"'],
+    ["lost-writes <= 0", { value: 0, low: 0, high: 0.02 }, '"lost-writes <= 0" is met: 0%, at most 2%'],
+    ["read-p99 < 20ms", { ...NOTHING, failedFrom: "low" }, 'quorum misses "read-p99 < 20ms": failed'],
+    ["read-p99 < 20ms", { ...NOTHING, low: 5, failedFrom: "value" }, "failed (none) is undecided"],
+    ["read-p99 < 20ms", { ...NOTHING, value: 6, low: 5, failedFrom: "high" }, "6ms (none) is undecided"],
+    // The standard deviation is 3 / 1.984 * 10 = 15.1, and (2.8 * 15.1 / 1)^2 = 1,790.
+    ["read-p99 < 20ms", about(19, 3), "About 1,800 seeds would decide it."],
+    // 0.99^n falls below 2.5% at n = 368.
+    ["lost-writes < 1%", { value: 0, low: 0, high: 0.0362 }, "About 370 seeds would decide it."],
+  ])("gives the verdict on %s for %o, also from saved JSON", (bound, estimate, expected) => {
+    const report = reportOf(bound, () => estimate);
+    expect(sentences(report).join("\n")).toContain(expected);
+    expect(sentences(JSON.parse(JSON.stringify(report)))).toEqual(sentences(report));
+  });
+
+  test("names no cheapest policy if the interval of the cost difference includes zero", () => {
+    const report = reportOf("read-p99 < 20ms", () => about(10, 1));
+    const search = searchCheapest(study("read-p99 < 20ms"), report.rows, () => about(4, 12));
+    const text = sentences({ ...report, search }).join("\n");
+    expect(text).toMatch(/^quorum meets all bounds .* but 100 seeds cannot separate it from abd/);
+    expect(text).toContain("About 1,800 seeds would separate it from abd");
+  });
+
+  test("excludes a policy that does not support the workload, and lets it dominate no other", () => {
+    const report = reportOf("read-p99 < 20ms", () => about(10, 1));
+    const rows = report.rows.map((row) =>
+      row.policy === "quorum" ? { ...row, unsupported: ["touch"] } : row,
+    );
+    const search = searchCheapest(study("read-p99 < 20ms"), rows, clearDifference);
+    expect(search.cheapest).toBe("abd");
+    expect(sentences({ ...report, rows, search }).slice(-2)).toEqual([
+      "quorum is excluded: it does not support touch, which the workload uses (none).",
+      "No policy is dominated.",
+    ]);
+  });
+});
 
 describe("runs that never recover", () => {
   test("exceed a bound on recovery, however soon the others recover", async () => {
@@ -164,7 +209,7 @@ seeds: 12
     const report = reportOf("recovery < 2s", recovery);
     expect(sentences(report).at(-1)).toBe("No policy is dominated.");
     const asked = { ...study("recovery < 2s"), bounds: [], cost: "recovery" };
-    expect(searchCheapest(asked, report.rows).cheapest).toBe("abd");
+    expect(searchCheapest(asked, report.rows, clearDifference).cheapest).toBe("abd");
   });
 });
 

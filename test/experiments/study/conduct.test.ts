@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
 import { studyMarkdown } from "../../../sim/experiments/report/study/exports.ts";
+import { answerOf } from "../../../sim/experiments/report/study/answer.ts";
 import { studyPage } from "../../../sim/experiments/report/study/page.ts";
 import { lossText, promiseTexts } from "../../../sim/experiments/report/study/promises.ts";
 import { summaryOf } from "../../../sim/experiments/report/study/summary.ts";
@@ -105,16 +106,16 @@ describe("what policies promise", () => {
     ]);
   });
 
-  test("comes before all figures, in the terminal, in Markdown and on the page", () => {
+  test("follows the answer, in the terminal, in Markdown and on the page", () => {
     const page = { width: 100, style: plainStyle };
     for (const text of [
       renderStudy(REPORT, "s.yaml", page).join("\n"),
       studyMarkdown(REPORT, "s.yaml"),
       studyPage(REPORT, { studyFile: "s.yaml", pageOf: () => null }),
     ]) {
-      const [promise, cost] = [text.indexOf("linearizable until failed-over"), text.indexOf("messages")];
-      expect(promise).toBeGreaterThan(0);
-      expect(cost).toBeGreaterThan(promise);
+      const answer = text.indexOf("plain is the cheapest");
+      expect(answer).toBeGreaterThanOrEqual(0);
+      expect(text.indexOf("linearizable until failed-over")).toBeGreaterThan(answer);
     }
   });
 });
@@ -151,11 +152,16 @@ describe("what is given up", () => {
 
   test("stands with every recommendation", () => {
     const sentences = textOf(REPORT).filter((sentence) => sentence.includes("give"));
-    expect(sentences.slice(0, 5)).toEqual([
-      "plain is the cheapest that meets all bounds: 3 messages. It gives up linearizable and bounds.",
-      "primary meets them too, for 5 messages. It gives up linearizable after failed-over.",
-      "quorum meets them too, for 7 messages. It gives up linearizable.",
-      "majority meets them too, for 8 messages. It gives up nothing that another one promises.",
+    expect(answerOf(REPORT, conductsOf(REPORT))).toEqual({
+      headline: "plain is the cheapest that meets all bounds: 3 messages.",
+      reasons: ["It can return stale values. It also gives up bounds."],
+      others: [
+        "primary meets them too, for 5 messages. It can return stale values at a failover.",
+        "quorum meets them too, for 7 messages. It can show concurrent writes in an inconsistent order.",
+        "majority meets them too, for 8 messages.",
+      ],
+    });
+    expect(sentences.slice(0, 1)).toEqual([
       "plain gives up linearizable and bounds; it is better than primary and majority by messages, and not significantly " +
         "worse by any measure, under any condition.",
     ]);
@@ -167,10 +173,8 @@ describe("what is given up", () => {
       a: { messages: 1, promises: ["regular"] },
       b: { messages: 2, promises: ["regular"] },
     });
+    expect(answerOf(report, conductsOf(report)).others).toEqual(["b meets them too, for 2 messages."]);
     expect(textOf(report)).toEqual([
-      expect.stringMatching(/^Intervals from 10 seeds/),
-      "a is the cheapest that meets all bounds: 1 messages.",
-      "b meets them too, for 2 messages.",
       "b is dominated by a, which promises as much: worse by messages, and not significantly better by any measure, under " +
         "any condition.",
     ]);

@@ -26,6 +26,37 @@ describe("intervals over seeds", () => {
     expect(held).toBeLessThan(60);
   });
 
+  test.each([3, 5])("cover the true mean in over 9 of 10 studies with only %i seeds", (runCount) => {
+    const sampler = createSampler(runCount);
+    const covered = Array.from({ length: 300 }, (_, study) => {
+      const figures = Array.from({ length: runCount }, (_run, run): Figure => {
+        const draw = createDraw(study).at(run);
+        return { kind: "ratio", part: draw.uniform("a") + draw.uniform("b") + draw.uniform("c"), whole: 1 };
+      });
+      return sampler.estimate(messages, figures, null);
+    }).filter(({ low, high }) => low <= 1.5 && 1.5 <= high);
+    expect(covered.length).toBeGreaterThan(270);
+    expect(covered.length).toBeLessThan(297);
+  });
+
+  test("one observed loss gives a higher limit than none", () => {
+    const high = (part: number): number => {
+      const figures = Array.from({ length: 20 }, (_, run): Figure => ({
+        kind: "ratio",
+        part: run === 0 ? part : 0,
+        whole: 50,
+      }));
+      return createSampler(20).estimate(lost, figures, 0.5).high;
+    };
+    expect(high(1)).toBeGreaterThan(high(0));
+  });
+
+  test("a median among failed operations has no value, and no difference", () => {
+    const figures = [samples([1, Infinity, Infinity]), samples([2, Infinity, Infinity])];
+    expect(createSampler(2).estimate(p50, figures, null)).toMatchObject({ value: null, failedFrom: "low" });
+    expect(createSampler(2).difference(p50, figures, figures).value).toBeNull();
+  });
+
   test("a paired difference is as narrow as what differs", () => {
     const draw = createDraw("pairs");
     const shared = Array.from({ length: 40 }, (_, run) => draw.at(run).uniform("shared") * 100);
@@ -43,7 +74,8 @@ describe("intervals over seeds", () => {
     const figures = [samples([1, 5, 9]), samples([2, 2]), samples([])];
     const { value, low, high } = createSampler(3).estimate(p50, figures, null);
     expect(value).toBe(estimate(p50, figures));
-    expect([low, high]).toEqual([2, 5]);
+    // Resamples give 2 to 5. With only two runs, the interval is stretched up to the largest sample.
+    expect([low, high]).toEqual([2, 9]);
   });
 
   test("what was never seen is not impossible", () => {

@@ -13,6 +13,7 @@ import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { testedLines } from "./tested.ts";
 import { verdictText } from "./verdict.ts";
+import { droppedFaultTexts } from "./dropped-faults.ts";
 import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import { FAULT_LEGEND, faultCellText, faultTablesOf } from "./fault-table.ts";
@@ -102,7 +103,7 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, d
     ...list("Warnings", listedWarnings(document), (warning) =>
       item(warningTitle(warning), warning.summary, warning.replay, { story: warning.diagnosis ?? null }),
     ),
-    ...campaignWarnings(document.rows)
+    ...[...campaignWarnings(document.rows), ...droppedFaultTexts(document.rows)]
       .slice(0, listedMax)
       .flatMap((text) => [`> ${cell(text)}`, ""]),
     ...faultTablesOf(document.rows).flatMap(({ subject, faults, rows }) => [

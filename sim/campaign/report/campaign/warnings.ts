@@ -11,6 +11,7 @@ import { wrap } from "../text/wrap.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import { renderCheckWarnings } from "./check-warnings.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
+import { droppedFaultTexts } from "./dropped-faults.ts";
 
 const UNREACHABLE_MAX = 10;
 
@@ -57,7 +58,9 @@ function assertionWarnings(rows: readonly CampaignRow[]): string[] {
 
 export function renderWarnings(document: CampaignDocument, page: Page): string[] {
   const { width, style } = page;
-  const lines = campaignWarnings(document.rows).flatMap((text) => wrap(visible(text), width));
+  const lines = [...campaignWarnings(document.rows), ...droppedFaultTexts(document.rows)].flatMap((text) =>
+    wrap(visible(text), width),
+  );
   return [
     ...renderCheckWarnings(document, page),
     ...(lines.length === 0 ? [] : ["", ...lines.map(style.notable)]),

@@ -128,8 +128,8 @@ function drawPoint(
   const [first, second] = [estimates[across], estimates[up]];
   const [cx, cy] = [x.place(first?.value ?? 0), y.place(second?.value ?? 0)];
   const cross =
-    `M${x.place(first?.low ?? 0)} ${cy}H${x.place(first?.high ?? 0)}` +
-    `M${cx} ${y.place(second?.low ?? 0)}V${y.place(second?.high ?? 0)}`;
+    `M${x.place(first?.low ?? 0)} ${cy}H${x.place(first?.high ?? first?.value ?? 0)}` +
+    `M${cx} ${y.place(second?.low ?? 0)}V${y.place(second?.high ?? second?.value ?? 0)}`;
   return [
     svgElement("path", { d: cross, class: "bar-line" }),
     svgElement("circle", { cx, cy, r: 5, class: isOnFront ? "dot" : "dot off" }),

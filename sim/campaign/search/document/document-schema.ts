@@ -172,6 +172,9 @@ const tally = z.strictObject({
   mismatches: problems(z.strictObject({ summary: text, divergence: z.json() })).describe(
     "Runs that were not the same the second time.",
   ),
+  droppedFaults: problems(text)
+    .optional()
+    .describe("Runs whose plan lacks a fault of the scenario, by the reason."),
   untested: problems(text).optional().describe("Runs that tested nothing, by the reason."),
   warnings: z
     .array(problem(text).extend({ story: toldStorySchema.optional() }))

@@ -6,7 +6,9 @@ import { measuresUnder, withoutEmptyColumns } from "./filled-columns.ts";
 import { OUTSIDE, promiseTexts } from "./promises.ts";
 import { plotsOf } from "./plots.ts";
 import { seriesOf, tablesOf } from "./series.ts";
-import { summaryOf } from "./summary.ts";
+import { withFailures } from "../../study/statistics.ts";
+import { answerOf } from "./answer.ts";
+import { basisOf, summaryOf } from "./summary.ts";
 import { legend } from "./table.ts";
 import { brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
 
@@ -60,21 +62,25 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
     const breaks = brokenTexts(row).map(({ text, isPromised }) => (isPromised ? `**${text}**` : text));
     return [[row.policy, row.condition, breaks.join("; "), `\`${replayOf(studyFile, run)}\``]];
   });
+  const { headline, reasons, others } = answerOf(report, conducts);
+  const list = (heading: readonly string[], items: readonly string[]): string[] =>
+    items.length === 0 ? [] : [...heading, ...items.map((item) => `- ${item}`), ""];
   return [
     `# ${report.name}`,
     "",
+    `**${headline}**`,
+    "",
+    ...list([], [...reasons, ...others]),
     report.story,
     "",
+    ...list([], basisOf(report)),
     `## ${title}`,
     "",
     ...promiseTable,
     "",
     remarks.join(" "),
     "",
-    "## Conclusions",
-    "",
-    ...summaryOf(report, conducts).map((sentence) => `- ${sentence}`),
-    "",
+    ...list(["## Conclusions", ""], summaryOf(report, conducts)),
     ...plotted,
     ...tables,
     "## What breaks",
@@ -121,7 +127,7 @@ export function studyCsv(report: StudyReport): string {
     (hasModels ? ",cpu_costs,ratio_error,value_error,within_error" : "");
   const lines = report.rows.flatMap((row) =>
     report.measures.map((measure, index) => {
-      const estimate = row.estimates[index];
+      const estimate = row.estimates.map(withFailures)[index];
       const paired = row.differences[index];
       const { cluster, network, faults, workload, sweep, point = "" } = row.parts;
       const swept = sweep === undefined ? [] : [sweep, point];

@@ -1,10 +1,11 @@
 import { measureByName } from "../../../engine/check/measures/index.ts";
-import type { Estimate } from "../../study/statistics.ts";
+import { type Estimate, withFailures } from "../../study/statistics.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 
 /** A value of a measure with its unit, to three digits; "-" for what was not measured. */
 export function measured(name: string, value: number | null): string {
   if (value === null || Number.isNaN(value)) return "-";
+  if (value === Infinity) return "failed";
   const unit = measureByName(name)?.unit;
   if (unit === "share") return `${percentDigits(value)}%`;
   if (unit === "ops/s") return `${digits(value)}/s`;
@@ -30,7 +31,7 @@ export function extremeOf(name: string, { value, low, high }: Estimate): "none" 
 
 /** The value; of what no run showed, or every run, with how much there may be all the same: `0%, at most 1.8%`. */
 export function valueText(name: string, estimate: Estimate): string {
-  const value = measured(name, estimate.value);
+  const value = measured(name, withFailures(estimate).value);
   const extreme = extremeOf(name, estimate);
   if (extreme === null) return value;
   return extreme === "none"
@@ -40,10 +41,10 @@ export function valueText(name: string, estimate: Estimate): string {
 
 /** The value and how far its 95% interval reaches: `12.3ms [11.9ms, 12.8ms]`. */
 export function withInterval(name: string, estimate: Estimate): string {
-  const { value, low, high, isOpen, endlessCount } = estimate;
+  const { value, low, high, isOpen, endlessCount } = withFailures(estimate);
   const text = valueText(name, estimate);
   const endless = endlessCount === undefined ? null : endlessText(endlessCount);
-  if (value === null || extremeOf(name, estimate) !== null) return endless ?? text;
+  if (value === null || low === Infinity || extremeOf(name, estimate) !== null) return endless ?? text;
   const interval = `[${measured(name, low)}, ${isOpen === true ? "or more" : measured(name, high)}]`;
   return [`${text} ${interval}`, endless ?? [], modelText(name, estimate) ?? []].flat().join(", ");
 }
@@ -64,7 +65,7 @@ export function endlessText(runCount: number): string {
 /** A difference, with its sign; "=" where its interval includes zero, or the model's error does. */
 export function difference(name: string, { value, low, high, isWithinError }: Estimate): string {
   if (value === null) return "-";
-  return isWithinError === true || (low <= 0 && high >= 0) ? "=" : signed(name, value);
+  return isWithinError === true || !(low > 0 || high < 0) ? "=" : signed(name, value);
 }
 
 /** The same with its interval: `+1.2ms [0.8ms, 1.6ms]`. */
@@ -77,6 +78,7 @@ export function differenceWithInterval(name: string, estimate: Estimate): string
 
 /** Shares differ by percentage points, which are no per cent of anything. */
 function signed(name: string, value: number): string {
+  if (!Number.isFinite(value)) return "-";
   const sign = value > 0 ? "+" : "";
   const isShare = measureByName(name)?.unit === "share";
   return sign + (isShare ? `${digits(value * 100)}pp` : measured(name, value));

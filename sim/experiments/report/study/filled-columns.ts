@@ -5,8 +5,8 @@ export function measuresUnder(report: StudyReport, condition: string): { name: s
   const rows = report.rows.filter((row) => row.condition === condition);
   const isMeasured = (index: number): boolean =>
     rows.some(({ estimates }) => {
-      const { value = null, endlessCount } = estimates[index] ?? {};
-      return value !== null || endlessCount !== undefined;
+      const { value = null, endlessCount, failedFrom } = estimates[index] ?? {};
+      return value !== null || endlessCount !== undefined || failedFrom !== undefined;
     });
   return report.measures.map((name, index) => ({ name, index })).filter(({ index }) => isMeasured(index));
 }

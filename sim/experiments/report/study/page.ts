@@ -11,7 +11,8 @@ import { type Series, seriesOf, tablesOf } from "./series.ts";
 import { differenceWithInterval, withInterval } from "./figures.ts";
 import { measuresUnder, withoutEmptyColumns } from "./filled-columns.ts";
 import { OUTSIDE, promiseTexts, shortPromise } from "./promises.ts";
-import { summaryOf } from "./summary.ts";
+import { type Answer, answerOf } from "./answer.ts";
+import { basisOf, summaryOf } from "./summary.ts";
 import { legend } from "./table.ts";
 import { type BrokenRun, brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
 
@@ -26,7 +27,7 @@ export interface ShownRuns {
 /** A study as a page: every figure is in its tables; the script sorts them, and draws one measure against another. */
 export function studyPage(report: StudyReport, shown: ShownRuns): string {
   const conducts = conductsOf(report);
-  const sentences = summaryOf(report, conducts).map((sentence) => `<li>${escapeHtml(sentence)}</li>`);
+  const conclusions = listHtml(summaryOf(report, conducts));
   return htmlDocument({
     title: report.name,
     brand: "cache-sim study",
@@ -35,13 +36,25 @@ export function studyPage(report: StudyReport, shown: ShownRuns): string {
     style: STYLE,
     data: dataOf(report, conducts),
     main: `<p>${escapeHtml(report.story)}</p>
+${answerSection(answerOf(report, conducts), basisOf(report))}
 ${promisesSection(conducts)}
-${seriesOf(report).map(seriesSection).join("\n")}<section class="card"><h2>Conclusions</h2><ul class="summary">${sentences.join("")}</ul></section>
+${seriesOf(report).map(seriesSection).join("\n")}${conclusions === "" ? "" : `<section class="card"><h2>Conclusions</h2>${conclusions}</section>`}
 ${frontSection(report)}
 ${report.conditions.map((condition) => conditionSection(report, condition)).join("\n")}
 ${brokenSection(report, shown)}
 <p class="quiet">${escapeHtml(legend(report))}</p>`,
   });
+}
+
+function answerSection({ headline, reasons, others }: Answer, basis: readonly string[]): string {
+  return `<section class="card" id="answer"><h2>${escapeHtml(headline)}</h2>${listHtml(reasons)}
+${reasons.length > 0 && others.length > 0 ? "<h3>Other policies</h3>" : ""}${listHtml(others)}
+<p class="quiet">${escapeHtml(basis.join(" "))}</p></section>`;
+}
+
+function listHtml(sentences: readonly string[]): string {
+  const items = sentences.map((sentence) => `<li>${escapeHtml(sentence)}</li>`);
+  return items.length === 0 ? "" : `<ul class="summary">${items.join("")}</ul>`;
 }
 
 function seriesSection(series: Series): string {
@@ -66,7 +79,7 @@ function frontSection({ measures, conditions }: StudyReport): string {
 <div id="front"></div><p class="quiet" id="front-text" role="status"></p></section>`;
 }
 
-/** First of all: what each policy promises, whether it kept it, and what it broke besides. */
+/** What each policy promises, whether it kept it, and what it broke besides. */
 function promisesSection(conducts: readonly Conduct[]): string {
   const { title, lines, remarks } = promiseTexts(conducts);
   const table = htmlTable({
@@ -119,7 +132,10 @@ function tableRow(report: StudyReport, row: StudyRow): HtmlCell[] {
     const behind = isBase || paired.value === null ? "" : differenceWithInterval(name, paired);
     const parts = [reach, behind].filter((part) => part !== "");
     const quiet = parts.map((part) => ` <span class="quiet">${escapeHtml(part)}</span>`);
-    return { html: escapeHtml(value) + quiet.join(""), value: estimate.value };
+    return {
+      html: escapeHtml(value) + quiet.join(""),
+      value: estimate.value ?? (estimate.failedFrom === undefined ? null : Number.MAX_SAFE_INTEGER),
+    };
   });
   const broken = brokenTexts(row).map(({ text, isPromised }) =>
     isPromised ? `<strong>${escapeHtml(text)}</strong>` : '<a href="#broken">what it does not promise</a>',
@@ -163,13 +179,16 @@ function dataOf({ measures, rows }: StudyReport, conducts: readonly Conduct[]): 
     measures,
     better: measures.map((name) => measureByName(name)?.better ?? "less"),
     units: measures.map((name) => measureByName(name)?.unit ?? ""),
-    rows: rows.map(({ condition, policy, estimates }) => {
-      return { condition, policy, promise: promises.get(policy), estimates };
-    }),
+    rows: rows
+      .filter(({ unsupported }) => unsupported === undefined)
+      .map(({ condition, policy, estimates }) => {
+        return { condition, policy, promise: promises.get(policy), estimates };
+      }),
   };
 }
 
 const STYLE = `
+#answer{border-left:4px solid var(--accent)}#answer h2{font-size:19px;overflow-wrap:anywhere}#answer h3,#answer p{margin-top:14px}
 .summary{margin-top:10px;padding-left:20px;display:grid;gap:4px}
 @media (min-width:641px){.sortable td .quiet{display:block;font-size:12px}.sortable td,.sortable th{padding:4px 7px}.sortable td,.sortable thead th{white-space:normal}.sortable thead button{text-align:left}.sortable td.text{min-width:110px}}
 section.card>h2+*{margin-top:8px}.card>.scroll+.quiet{margin-top:8px}

@@ -54,7 +54,7 @@ export function promiseTexts(conducts: readonly Conduct[]): PromiseTexts {
       ...(conducts.every((conduct) => conduct.others.length === 0)
         ? []
         : [
-            "Outside its promises: where it made none, after one had ended, or on a network that loses more than it can bear.",
+            "Outside its promises: where it made none, after one had ended, or under faults beyond its budget.",
           ]),
       "`npx cache-sim list --full` says what the names mean.",
     ],

@@ -1,7 +1,7 @@
 /** Figures of each policy along one axis: the points of a sweep, or the regions of a network. All formats show them. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { StudyReport } from "../../study/explore.ts";
-import type { Estimate } from "../../study/statistics.ts";
+import { type Estimate, NO_ESTIMATE } from "../../study/statistics.ts";
 import { conditionName } from "../../study/study.ts";
 import { measuresOf, type Sweep } from "../../study/sweep.ts";
 import { endlessText, measured, modelText, valueText } from "./figures.ts";
@@ -44,7 +44,9 @@ function byRegion({ rows, policies }: StudyReport, condition: string): Series[] 
   if (points.length === 0) return [];
   const at: Series["at"] = (measure, policy, point) => {
     const found = own.find((row) => row.policy === policy)?.regions?.find(({ region }) => region === point);
-    const value = found?.[measure === "read-p50" ? "readMs" : "writeMs"] ?? null;
+    const field = measure === "read-p50" ? "readMs" : "writeMs";
+    if (found?.failed?.includes(field) === true) return { ...NO_ESTIMATE, failedFrom: "low" };
+    const value = found?.[field] ?? null;
     return value === null ? undefined : { value, low: value, high: value };
   };
   const plots = [{ y: "read-p50" }, { y: "write-p50" }];

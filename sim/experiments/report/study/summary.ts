@@ -1,21 +1,65 @@
-import type { JudgedCandidate } from "../../study/cheapest.ts";
-import { type Conduct, lossesOf } from "../../study/conduct.ts";
+import type { Conduct } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
-import { counted } from "../../../campaign/report/text/units.ts";
+import type { Arrivals } from "../../study/arrivals.ts";
+import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
+import { dropReasonText } from "../../../campaign/report/campaign/dropped-faults.ts";
+import { count, counted } from "../../../campaign/report/text/units.ts";
 import { dominatedTexts } from "./dominated.ts";
-import { endlessText, measured, percent } from "./figures.ts";
-import { lossText } from "./promises.ts";
+import { percent } from "./figures.ts";
 import { saturationTexts, seriesOf } from "./series.ts";
 
-/** Conclusions from the figures, in sentences that are made from them; how far they can be relied on comes first. */
+/** How the figures were measured, and how far they can be relied on. Reports show this right below the answer. */
+export function basisOf(report: StudyReport): string[] {
+  return [...interruptedText(report), ...arrivalTexts(report), ...faultTexts(report), ...fewSeeds(report)];
+}
+
+const FROM_DUE_TIME = "latency and deadlines count from the time when an operation was due";
+const ARRIVALS: Readonly<Record<Arrivals, readonly [name: string, meaning: string]>> = {
+  poisson: ["Open loop with Poisson arrivals", FROM_DUE_TIME],
+  even: ["Open loop with evenly spaced arrivals", FROM_DUE_TIME],
+  scheduled: ["Open loop", FROM_DUE_TIME],
+  "closed-loop": ["Closed loop", "each client waits for its response, so a slow policy gets less load"],
+};
+
+function arrivalTexts({ rows }: StudyReport): string[] {
+  return [...groupBy(rows, ({ arrivals }) => arrivals ?? null)].map(([arrivals, own]) => {
+    const [name, meaning] = ARRIVALS[arrivals];
+    const mixed = new Set(rows.filter((row) => row.arrivals !== arrivals).map(({ parts }) => parts.sweep));
+    const places = new Set(
+      own.map(({ parts: { sweep }, condition }) =>
+        sweep === undefined || mixed.has(sweep) ? condition : sweep,
+      ),
+    );
+    return `${name}${own.length === rows.length ? "" : ` (${[...places].join("; ")})`}: ${meaning}.`;
+  });
+}
+
+function faultTexts({ rows, seeds }: StudyReport): string[] {
+  const ofAll = (runCount: number): string => `${count(runCount)} of ${counted(rows.length * seeds, "run")}`;
+  const overBudget = sumOf(rows, ({ overBudgetCount = 0 }) => overBudgetCount);
+  const dropped = groupBy(
+    rows.flatMap(({ droppedFaults = [] }) => droppedFaults),
+    ({ reason }) => reason,
+  );
+  return [
+    ...(overBudget === 0
+      ? []
+      : [
+          `${ofAll(overBudget)} had faults beyond the fault budget. They are measured, but guarantees that depend on the budget are waived.`,
+        ]),
+    ...[...dropped].map(
+      ([reason, own]) =>
+        `Left out of ${ofAll(sumOf(own, ({ runCount }) => runCount))}: faults ${dropReasonText(reason)}.`,
+    ),
+  ];
+}
+
+/** Further conclusions from the figures. */
 export function summaryOf(report: StudyReport, conducts: readonly Conduct[]): string[] {
   return [
-    ...interruptedText(report),
-    ...fewSeeds(report),
     ...modelTexts(report),
     ...unfinished(report),
     ...seriesOf(report).flatMap(saturationTexts),
-    ...cheapestTexts(report, conducts),
     ...dominatedTexts(report, conducts),
     ...precisionText(report),
   ];
@@ -27,14 +71,14 @@ function interruptedText({ isInterrupted, seeds }: StudyReport): string[] {
     : [];
 }
 
-/** Percentile intervals of so few runs hold the truth less often than they say. */
+/** Fewer runs often lack the rare bad run that decides a mean. */
 const SEEDS_ENOUGH = 20;
 
 function fewSeeds({ seeds }: StudyReport): string[] {
   return seeds >= SEEDS_ENOUGH
     ? []
     : [
-        `Intervals from ${counted(seeds, "seed")} are too narrow: run ${SEEDS_ENOUGH} or more before you rely on them.`,
+        `Intervals from ${counted(seeds, "seed")} can overlook rare events: run ${SEEDS_ENOUGH} or more before you rely on them.`,
       ];
 }
 
@@ -54,11 +98,11 @@ function modelTexts({ rows }: StudyReport): string[] {
 }
 
 function unfinished({ rows }: StudyReport): string[] {
-  return rows.flatMap(({ policy, condition, failed: { count, first } }) =>
+  return rows.flatMap(({ policy, condition, failed: { count: runCount, first } }) =>
     first === null
       ? []
       : [
-          `${policy} could not finish ${counted(count, "run")} (${condition}), first of seed ${first.seed}: ${first.why}. Its ` +
+          `${policy} could not finish ${counted(runCount, "run")} (${condition}), first of seed ${first.seed}: ${first.why}. Its ` +
             "figures are those of the other runs.",
         ],
   );
@@ -74,50 +118,4 @@ function precisionText({ precision, seeds }: StudyReport): string[] {
         `The precision of ${asked} was not reached with ${counted(seeds, "seed")}: the widest interval, that of ` +
           `${worst}, is within ${got}. Allow more seeds, or take that measure out.`,
       ];
-}
-
-/** The cheapest policy that meets all bounds, and what became of the others; each with what it gives up. */
-function cheapestTexts(report: StudyReport, conducts: readonly Conduct[]): string[] {
-  const { search, conditions, seeds } = report;
-  if (search === null) return [];
-  const { cheapest, candidates, cost, unseen } = search;
-  const losses = new Map(conducts.map((conduct) => [conduct.policy, lossText(lossesOf(conduct, conducts))]));
-  const isSame = [...losses.values()].every((loss) => loss === "");
-  const givenUp = (policy: string): string => {
-    if (isSame) return "";
-    const loss = losses.get(policy) ?? "";
-    return loss === "" ? " It gives up nothing that another one promises." : ` It gives up ${loss}.`;
-  };
-  const mean = conditions.length > 1 ? ", the mean over the conditions" : "";
-  const chosen = candidates.find(({ policy }) => policy === cheapest);
-  const rest = unseen.map(
-    ({ bound, measure, atMost }) =>
-      ` As for "${bound}": none in ${counted(seeds, "run")}, so at most ${measured(measure, atMost)} with 95% confidence.`,
-  );
-  const first =
-    chosen === undefined
-      ? "No policy meets all bounds."
-      : `${chosen.policy} is the cheapest that meets all bounds: ${measured(cost, chosen.cost)} ${cost}${mean}.${givenUp(chosen.policy)}${rest.join("")}`;
-  const others = candidates
-    .filter(({ policy }) => policy !== cheapest)
-    .map((candidate) =>
-      candidate.eliminatedBy === null
-        ? `${candidate.policy} meets them too, for ${measured(cost, candidate.cost)} ${cost}.${givenUp(candidate.policy)}`
-        : eliminatedText(candidate.policy, candidate.eliminatedBy, report.seeds),
-    );
-  return [first, ...others];
-}
-
-function eliminatedText(
-  policy: string,
-  { bound, condition, value, endlessCount, isCertain }: NonNullable<JudgedCandidate["eliminatedBy"]>,
-  seeds: number,
-): string {
-  if (bound === null)
-    return `${policy} is out: it could not finish ${counted(value ?? 0, "run")} (${condition}).`;
-  const name = bound.split(/\s|[<>=]/)[0] ?? "";
-  const found = `${endlessCount === undefined ? measured(name, value) : endlessText(endlessCount)} (${condition})`;
-  return isCertain
-    ? `${policy} misses "${bound}": ${found}.`
-    : `${policy} may miss "${bound}": ${found}, but its interval from ${counted(seeds, "seed")} crosses the bound.`;
 }

@@ -10,11 +10,12 @@ import { difference, extremeOf, measured, modelText, valueText, withInterval } f
 import { measuresUnder } from "./filled-columns.ts";
 import { OUTSIDE, type PromiseTexts, promiseTexts } from "./promises.ts";
 import { type Series, seriesOf, tablesOf } from "./series.ts";
-import { summaryOf } from "./summary.ts";
+import { answerOf } from "./answer.ts";
+import { basisOf, summaryOf } from "./summary.ts";
 import { brokenRunOf, replayOf } from "./violations.ts";
 
 /**
- * A study on a terminal: what is promised and kept, a table of costs for each condition, then what follows from both.
+ * A study on a terminal: the answer, the guarantees, a table for each condition, then further conclusions.
  *
  * @param studyFile the study's file, as commands name it
  */
@@ -22,9 +23,15 @@ export function renderStudy(report: StudyReport, studyFile: string, page: Page):
   const { style } = page;
   const broken = report.rows.flatMap((row) => brokenRunOf(row) ?? []).slice(0, 1);
   const conducts = conductsOf(report);
+  const { headline, reasons, others } = answerOf(report, conducts);
+  const wrapped = (sentence: string): string[] => wrap(visible(sentence), page.width);
   return [
+    ...wrapped(headline).map(style.strong),
+    ...reasons.flatMap((reason) => wrap(visible(reason), page.width - 2)).map((line) => `  ${line}`),
+    ...others.flatMap(wrapped),
+    "",
     style.strong(visible(report.name)),
-    ...wrap(visible(report.story), page.width),
+    ...[report.story, ...basisOf(report)].flatMap(wrapped),
     "",
     ...promiseLines(promiseTexts(conducts), page),
     "",
@@ -36,7 +43,7 @@ export function renderStudy(report: StudyReport, studyFile: string, page: Page):
     ...wrap(legend(report), page.width).map(style.faint),
     "",
     ...seriesOf(report).flatMap((series) => seriesLines(series, page)),
-    ...summaryOf(report, conducts).flatMap((sentence) => wrap(visible(sentence), page.width)),
+    ...summaryOf(report, conducts).flatMap(wrapped),
     ...broken.flatMap((run) => [
       "",
       ...wrap("Replay a run with a violation (change policy, seed and condition for others):", page.width),
@@ -160,7 +167,8 @@ function estimateText(name: string, row: StudyRow, index: number): string {
   const estimate = row.estimates[index];
   if (estimate === undefined) return "-";
   const { value, low, high, isOpen, endlessCount } = estimate;
-  const isExact = low === value && high === value && isOpen !== true && endlessCount === undefined;
+  const isExact =
+    value !== null && low === value && high === value && isOpen !== true && endlessCount === undefined;
   if (!isExact) return withInterval(name, estimate);
   return [measured(name, value), modelText(name, estimate) ?? []].flat().join(", ");
 }
@@ -194,11 +202,17 @@ export function legend(report: StudyReport): string {
   const hasTies = rows.some(({ differences }) =>
     differences.some(({ isWithinError }) => isWithinError === true),
   );
+  const hasFailures = rows.some(({ estimates }) =>
+    estimates.some(({ failedFrom }) => failedFrom !== undefined),
+  );
   const withinError = hasTies ? " or it is within the error of the CPU costs" : "";
   return [
     `Seeds 1 to ${seeds}, the same for all. Values with 95% intervals (bootstrap over seeds); behind ` +
       `each the paired difference to ${baseline}, "=" where its interval includes zero${withinError}; "-" where nothing was measured.`,
     ...extremesTexts(report),
+    ...(hasFailures
+      ? ['"failed": the percentile falls among the failed operations, which rank above every latency.']
+      : []),
     "Broken: invariants, with the first seed that shows it.",
   ].join(" ");
 }

@@ -1,0 +1,25 @@
+import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
+import type { CampaignRow } from "../../search/ledger.ts";
+import { count, counted } from "../text/units.ts";
+
+/** Why a fault that the scenario asks for is missing from a plan, to follow the name of the fault. */
+export function dropReasonText(reason: string): string {
+  return reason === "already-down"
+    ? "on a machine that was already down"
+    : `beyond ${reason}; "budget: { enforced: false }" injects these too`;
+}
+
+/** A sentence for each reason for which plans of the campaign lack a fault that their scenario asks for. */
+export function droppedFaultTexts(rows: readonly CampaignRow[]): string[] {
+  const runCount = sumOf(rows, ({ tally }) => tally.seedCount);
+  const all = rows.flatMap(({ scenario, tally }) =>
+    (tally.droppedFaults ?? []).map((each) => ({ ...each, scenario })),
+  );
+  return [...groupBy(all, ({ name }) => name)].map(([reason, own]) => {
+    const { scenario, seed, example } = own.reduce((most, each) =>
+      each.seedCount > most.seedCount ? each : most,
+    );
+    const share = `${count(sumOf(own, ({ seedCount }) => seedCount))} of ${counted(runCount, "run")}`;
+    return `Left out of ${share} (such as a ${example} in ${scenario}, seed ${seed}): faults ${dropReasonText(reason)}.`;
+  });
+}

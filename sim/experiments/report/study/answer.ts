@@ -1,0 +1,130 @@
+import { count, counted } from "../../../campaign/report/text/units.ts";
+import { listed } from "../../../engine/check/wording.ts";
+import type { BoundVerdict, Elimination, JudgedBound, JudgedCandidate, Tie } from "../../study/cheapest.ts";
+import { type Conduct, risksOf } from "../../study/conduct.ts";
+import type { StudyReport } from "../../study/explore.ts";
+import { endlessText, measured, valueText, withInterval } from "./figures.ts";
+import { riskText } from "./risks.ts";
+
+/** The sentences with which every format of a report begins. */
+export interface Answer {
+  readonly headline: string;
+  /** The deciding numbers, and what the recommended policy gives up. */
+  readonly reasons: readonly string[];
+  /** The verdict on each other policy. */
+  readonly others: readonly string[];
+}
+
+export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Answer {
+  const { search, seeds } = report;
+  if (search === null) return withoutBounds(report);
+  const { cheapest, candidates, cost, ties = [] } = search;
+  const risks = (policy: string): string => riskText(risksOf(report, conducts, policy));
+  const others = candidates
+    .filter(({ policy }) => policy !== cheapest)
+    .map((candidate) => {
+      const { policy, eliminatedBy } = candidate;
+      if (eliminatedBy !== null) return eliminatedText(candidate, eliminatedBy, seeds);
+      if (candidate.cost === null)
+        return `${policy} cannot be ranked: its ${cost} has no finite value in some condition.`;
+      return `${policy} meets them too, for ${measured(cost, candidate.cost)} ${cost}. ${risks(policy)}`.trimEnd();
+    });
+  const chosen = candidates.find(({ policy }) => policy === cheapest);
+  if (chosen === undefined) return { headline: noWinnerText(search), reasons: [], others };
+  const cheaper = candidates
+    .filter((each) => isUndecided(each) && (each.cost ?? Infinity) < (chosen.cost ?? 0))
+    .map(({ policy }) => policy);
+  const reasons = [
+    ...(chosen.bounds?.map(metText) ?? unseenTexts(search)),
+    risks(chosen.policy) ||
+      (candidates.length > 1 ? "It gives up no guarantee that another policy here has." : ""),
+    ...ties.map((tie) => tieText(tie, chosen, search)),
+    cheaper.length === 0 ? "" : `More seeds may change this answer: ${listed(cheaper)} would be cheaper.`,
+  ];
+  return {
+    headline: winnerText(report, search, chosen),
+    reasons: reasons.filter((text) => text !== ""),
+    others,
+  };
+}
+
+function withoutBounds({ policies, rows }: StudyReport): Answer {
+  const others = policies.flatMap((policy) => {
+    const row = rows.find((each) => each.policy === policy && each.unsupported !== undefined);
+    return row?.unsupported === undefined ? [] : [unsupportedText(policy, row.unsupported, row.condition)];
+  });
+  const headline =
+    'The study has no bounds, so it recommends no policy. Add some, such as "lost-writes = 0".';
+  return { headline, reasons: [], others };
+}
+
+function isUndecided({ eliminatedBy, bounds = [] }: JudgedCandidate): boolean {
+  return eliminatedBy?.isCertain === false && bounds.every(({ verdict }) => verdict !== "no-evidence");
+}
+
+function noWinnerText({ candidates, cost }: BoundVerdict): string {
+  if (candidates.some(({ eliminatedBy }) => eliminatedBy === null))
+    return `No policy can be recommended by ${cost}.`;
+  const isOpen = candidates.some(({ eliminatedBy }) => eliminatedBy?.isCertain === false);
+  return isOpen ? "No policy meets all bounds. Some verdicts are still open." : "No policy meets all bounds.";
+}
+
+function winnerText(
+  { conditions, seeds }: StudyReport,
+  { cost, ties = [] }: BoundVerdict,
+  chosen: JudgedCandidate,
+): string {
+  const price = `${measured(cost, chosen.cost)} ${cost}${conditions.length > 1 ? ", the mean over the conditions" : ""}`;
+  if (ties.length === 0) return `${chosen.policy} is the cheapest that meets all bounds: ${price}.`;
+  const tied = listed(ties.map(({ policy }) => policy));
+  return `${chosen.policy} meets all bounds for ${price}, but ${counted(seeds, "seed")} cannot separate it from ${tied}.`;
+}
+
+function tieText(
+  { policy, seedsNeeded }: Tie,
+  chosen: JudgedCandidate,
+  { candidates }: BoundVerdict,
+): string {
+  if (seedsNeeded !== null)
+    return `About ${count(seedsNeeded)} seeds would separate it from ${policy}, if the measured difference is real.`;
+  const isSame = candidates.some((each) => each.policy === policy && each.cost === chosen.cost);
+  return `${isSame ? `${policy} costs exactly the same` : `More seeds are unlikely to separate it from ${policy}`}: choose by another measure.`;
+}
+
+function metText({ bound, measure, condition, estimate }: JudgedBound): string {
+  return `"${bound}" is met: ${withInterval(measure, estimate)} (${condition}).`;
+}
+
+/** For older reports, which have no verdict for each bound. */
+function unseenTexts({ unseen }: BoundVerdict): string[] {
+  return unseen.map(
+    ({ bound, measure, atMost }) => `"${bound}" is met: none seen, at most ${measured(measure, atMost)}.`,
+  );
+}
+
+function unsupportedText(policy: string, operations: readonly string[], condition: string): string {
+  return `${policy} is excluded: it does not support ${listed(operations)}, which the workload uses (${condition}).`;
+}
+
+function eliminatedText(
+  { policy, bounds = [] }: JudgedCandidate,
+  { bound, condition, value, endlessCount, unsupported, isCertain }: Elimination,
+  seeds: number,
+): string {
+  if (unsupported !== undefined) return unsupportedText(policy, unsupported, condition);
+  if (bound === null)
+    return `${policy} is out: it could not finish ${counted(value ?? 0, "run")} (${condition}).`;
+  const { verdict, estimate, seedsNeeded = null } = bounds.find((each) => each.bound === bound) ?? {};
+  if (verdict === "no-evidence")
+    return `${policy} has no evidence for "${bound}": its runs gave nothing to measure (${condition}).`;
+  const name = bound.split(/\s|[<>=]/)[0] ?? "";
+  const figure = estimate === undefined ? measured(name, value) : valueText(name, estimate);
+  const found = `${endlessCount === undefined ? figure : endlessText(endlessCount)} (${condition})`;
+  if (isCertain) return `${policy} misses "${bound}": ${found}.`;
+  const why =
+    estimate?.isOpen === true
+      ? `${counted(seeds, "seed")} gave too few samples`
+      : `its interval from ${counted(seeds, "seed")} crosses the bound`;
+  const advice = seedsNeeded === null ? "" : ` About ${count(seedsNeeded)} seeds would decide it.`;
+  return `${policy} may miss "${bound}": ${found} is undecided, because ${why}.${advice}`;
+}

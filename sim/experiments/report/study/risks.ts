@@ -1,0 +1,57 @@
+/** Says in plain words what can go wrong under a policy, from the guarantees that it lacks. */
+import { isImpliedBy } from "../../../engine/check/implied.ts";
+import { listed } from "../../../engine/check/wording.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
+import { alternatives } from "../../../engine/text/suggest.ts";
+import type { Loss } from "../../study/conduct.ts";
+
+/** What can happen without each guarantee, most serious first. Other guarantees are given by name. */
+const RISKS: ReadonlyMap<string, string> = new Map([
+  ["acknowledged-writes-survive", "lose acknowledged writes"],
+  ["regular", "return stale values"],
+  ["linearizable", "show concurrent writes in an inconsistent order"],
+  ["read-your-writes", "hide a client's own write from it"],
+  ["monotonic-reads", "return an older value after a newer one"],
+  ["no-resurrection", "bring back deleted values"],
+  ["no-expired-hit", "serve expired values"],
+  ["replicas-converge", "leave replicas different forever"],
+  ["replication-factor", "leave keys with too few replicas"],
+  ["hot-keys-survive", "evict recently read values"],
+  ["increments", "miscount increments"],
+  ["exclusive-locks", "give a lock to two clients"],
+  ["operations-end", "miss deadlines"],
+]);
+
+const EVENTS: ReadonlyMap<string, string> = new Map([
+  ["failed-over", "at a failover"],
+  ["took-over-part", "at a forced membership change"],
+  ["memory-lost", "when a replica loses its data"],
+]);
+
+/** For example "It can lose acknowledged writes at a failover." Empty if there is no loss. */
+export function riskText(losses: readonly Loss[]): string {
+  return [...groupBy(losses, circumstances)]
+    .map(([when, own]) => {
+      const names = own.map(({ invariant }) => invariant);
+      // "Stale values" says more than its special cases, and than the loss of linearizability.
+      const isCovered = (name: string): boolean =>
+        name === "linearizable"
+          ? names.includes("regular")
+          : name !== "regular" && names.some((other) => isImpliedBy(name, other));
+      const shown = names.filter((name) => !isCovered(name));
+      const risks = [...RISKS].flatMap(([name, risk]) => (shown.includes(name) ? [risk] : []));
+      const unnamed = shown.filter((name) => !RISKS.has(name));
+      return risks.length === 0
+        ? `It gives up ${listed(unnamed)}${when}.`
+        : `It can ${listed(risks)}${when}.` +
+            (unnamed.length === 0 ? "" : ` It also gives up ${listed(unnamed)}.`);
+    })
+    .join(" ");
+}
+
+function circumstances({ isBroken, under, after }: Loss): string {
+  if (isBroken) return ", against its own guarantee";
+  const where = under === "everywhere" || under.length === 0 ? [] : [`under ${listed(under)}`];
+  const all = [...where, ...after.map((probe) => EVENTS.get(probe) ?? `after ${probe}`)];
+  return all.length === 0 ? "" : ` ${alternatives(all)}`;
+}

@@ -1,0 +1,37 @@
+/** Decides whether an estimate meets a bound, and estimates how many seeds an open question needs. */
+import { bestOf, type Bound, meets, worstOf } from "../../engine/check/measures/bounds.ts";
+import { measureByName } from "../../engine/check/measures/index.ts";
+import { withCalibrationError } from "./model-error.ts";
+import { type Estimate, seedsToSeparate, seedsToShrinkUnseen, withFailures } from "./statistics.ts";
+
+/** Only "met" can lead to a recommendation. */
+export type Verdict = "met" | "missed" | "undecided" | "no-evidence";
+
+/** A bound is met or missed if the whole 95% interval lies on one side of its limit. */
+export function verdictOf(bound: Bound, estimate: Estimate): Verdict {
+  if (estimate.endlessCount !== undefined) return "missed";
+  const { value, low, high, isOpen } = withCalibrationError(withFailures(estimate));
+  if (value === null) return "no-evidence";
+  if (allowsNoException(bound)) return meets(bound, value) ? "met" : "missed";
+  const highest = isOpen === true ? Infinity : high;
+  if (meets(bound, worstOf(bound, value, low, highest))) return "met";
+  return meets(bound, bestOf(bound, value, low, highest)) ? "undecided" : "missed";
+}
+
+/** No number of runs proves "never" or "always". Such a bound is met until a run shows an exception. */
+export function allowsNoException({ measure, operator, limit }: Bound): boolean {
+  if (limit === 0) return operator === "=" || operator === "<=";
+  return limit === 1 && measureByName(measure)?.unit === "share" && (operator === "=" || operator === ">=");
+}
+
+/** About how many seeds would decide an undecided bound. Null if the estimate does not tell. */
+export function seedsToDecide({ measure, limit }: Bound, estimate: Estimate, seeds: number): number | null {
+  const { value, low, high, isOpen, model } = withFailures(estimate);
+  if (value === null || isOpen === true) return null;
+  // More seeds do not reduce the error of a calibration.
+  const factor = 1 + (model?.valueError ?? 0);
+  const [gap, margin] =
+    value < limit ? [limit / factor - value, high - value] : [value - limit * factor, value - low];
+  const isUnseen = value === 0 || (value === 1 && measureByName(measure)?.unit === "share");
+  return (isUnseen ? seedsToShrinkUnseen : seedsToSeparate)({ gap, margin, seeds });
+}

@@ -1,0 +1,133 @@
+/** Each test removes or changes the cause that a page in studies/ gives for a result, and checks that the result follows. */
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { describe, expect, test } from "vitest";
+import { knownNames, registry } from "../../../sim/cli/known.ts";
+import { measureByName } from "../../../sim/engine/check/measures/index.ts";
+import { estimate } from "../../../sim/engine/check/measures/measure.ts";
+import { createRecordingReader } from "../../../sim/engine/files/recordings.ts";
+import { runCell } from "../../../sim/experiments/study/cell.ts";
+import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
+import { scenariosOf } from "../../../sim/experiments/study/study.ts";
+import { defined } from "../../support/defined.ts";
+
+type Edit = readonly [from: string, to: string];
+
+/** Returns a function that measures a policy over four seeds, after edits to the text of the study. */
+function experiment(study: string, under: string, measure: string) {
+  const file = fileURLToPath(new URL(`../../../studies/${study}.yaml`, import.meta.url));
+  return async (policy: string, ...edits: Edit[]): Promise<number> => {
+    let text = readFileSync(file, "utf8");
+    for (const [from, to] of edits) {
+      expect(text).toContain(from);
+      text = text.replaceAll(from, to);
+    }
+    const loaded = loadStudy(text, file, knownNames);
+    if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
+    const scenario = await createRecordingReader().complete(
+      defined(scenariosOf(loaded.value).get(under)),
+      file,
+    );
+    const { runs } = await runCell(
+      { kind: "cell", scenario, policy, firstSeed: 1, lastSeed: 4, measures: [measure] },
+      registry,
+    );
+    return defined(
+      estimate(
+        defined(measureByName(measure)),
+        runs.flatMap(({ figures }) => figures),
+      ),
+    );
+  };
+}
+
+describe("sound-policies", () => {
+  test("naive loses writes because they skip machines with a copy, and not because of arrival order", async () => {
+    const lost = experiment("sound-policies", "calm, none", "lost-writes");
+    const instant: Edit = ["lognormal, median: 2ms, p99: 20ms", "constant, delay: 1us"];
+    expect(await lost("naive", instant)).toBeGreaterThan(0.8 * (await lost("naive")));
+    expect(await lost("naive", instant, ["replication: 3", "replication: 5"])).toBe(0);
+  });
+
+  test("async-primary loses no writes in partitions if no failover happens", async () => {
+    const lost = experiment("sound-policies", "calm, partitions", "lost-writes");
+    expect(await lost("async-primary")).toBeGreaterThan(0);
+    expect(
+      await lost("async-primary", ["  phases:", "  thresholds: { suspectedAfter: 50 }\n  phases:"]),
+    ).toBe(0);
+  });
+
+  test("the extra messages of abd belong to its writes", async () => {
+    const messages = experiment("sound-policies", "calm, none", "messages");
+    const reads: Edit = ["get: 6, set: 3, delete: 1", "get: 1000, set: 1"];
+    expect((await messages("abd", reads)) - (await messages("quorum", reads))).toBeCloseTo(0, 0);
+  });
+});
+
+describe("quorum-sizes", () => {
+  test("W = 1 is stale because the other replicas wait for background repair, not for the network", async () => {
+    const stale = experiment("quorum-sizes", "data-centre", "stale-hits");
+    const often: Edit = ["  phases:", "  timing: { repairMs: 100ms }\n  phases:"];
+    const usual = await stale("quorum(read=1,write=1)");
+    expect(await stale("quorum(read=1,write=1)", often)).toBeLessThan(usual / 2);
+  });
+
+  test("a read of all replicas takes one round trip to the farthest", async () => {
+    const p99 = experiment("quorum-sizes", "wide-area", "read-p99");
+    expect(await p99("quorum(read=3,write=3)", ["away: 75ms", "away: 30ms"])).toBeCloseTo(60, -1);
+  });
+
+  test("with R = 1, only the machine without a replica reads remotely", async () => {
+    const p99 = experiment("quorum-sizes", "wide-area", "read-p99");
+    expect(await p99("quorum(read=1,write=3)", [", n4]", "]"])).toBe(0);
+  });
+});
+
+describe("giving-up", () => {
+  test("availability depends on the detection time, not on the number of pings", async () => {
+    const after = (pings: number) => experiment("giving-up", `after-${pings}, good, crashes`, "availability");
+    const [early, late] = [await after(2)("async-primary"), await after(8)("async-primary")];
+    const faster = await after(8)("async-primary", ["healthMs: 500ms", "healthMs: 125ms"]);
+    expect(Math.abs(faster - early)).toBeLessThan((early - late) / 2);
+  });
+});
+
+describe("expiry", () => {
+  test("naive serves no expired value if no reader has to fetch a copy", async () => {
+    const expired = experiment("expiry-and-clocks", "right-clocks", "expired-keys");
+    const network = (delay: string): Edit => [
+      "  phases:",
+      `  network: { latency: { kind: constant, delay: ${delay} } }\n  phases:`,
+    ];
+    expect(await expired("naive", network("1us"))).toBe(0);
+    expect(
+      await expired("naive", network("1us"), ["machines: 3", "machines: 3, replication: 1"]),
+    ).toBeGreaterThan(100);
+  });
+
+  test("the allowance for clock skew causes the extra misses of absolute expiry", async () => {
+    const hits = (mode: string) => experiment("ttl-modes", `${mode}, right-clocks`, "hit-ratio");
+    const relative = await hits("relative")("abd");
+    expect(await hits("absolute")("abd")).toBeLessThan(relative - 0.03);
+    const exact = await hits("absolute")(
+      "abd",
+      ["clockSkew: 400ms", "clockSkew: 20ms"],
+      ["50ms..200ms", "1ms..2ms"],
+    );
+    expect(Math.abs(exact - relative)).toBeLessThan(0.02);
+  });
+});
+
+describe("which-policy", () => {
+  test("paxos is slow on a hot key because proposers on several machines compete", async () => {
+    const p99 = experiment("which-policy", "contention 1", "write-p99");
+    expect(await p99("paxos", ["{ keys: 1 }", "{ keys: 1, from: [n1] }"])).toBeLessThan(
+      (await p99("paxos")) / 2,
+    );
+  });
+
+  test("chain stops for as long as the fault lasts", async () => {
+    const gap = experiment("which-policy", "failover pause", "failover-gap");
+    expect(Math.abs((await gap("chain", ["lasts: 3s", "lasts: 1500ms"])) - 1500)).toBeLessThan(200);
+  });
+});
