@@ -158,7 +158,10 @@ export class QuorumCall implements PendingCall {
     if (!hooks.maybe("skip-own-vote")) this.askSelf();
     this.dropOutdated();
     this.settle();
-    if (this.resolve === null) return;
+    // A write that this node's own copy has completed must still reach the other replicas.
+    const mustSpread =
+      this.isComplete && this.lingers && this.request.type === "store" && this.replies.includes(null);
+    if (this.resolve === null && !mustSpread) return;
     this.host.rpc.expect(this.request.request, this);
     this.isListening = true;
     const { request, groups } = this;

@@ -65,11 +65,10 @@ describe("sound-policies", () => {
 });
 
 describe("quorum-sizes", () => {
-  test("W = 1 is stale because the other replicas wait for background repair, not for the network", async () => {
-    const stale = experiment("quorum-sizes", "data-centre", "stale-hits");
-    const often: Edit = ["  phases:", "  timing: { repairMs: 100ms }\n  phases:"];
+  test("W = 1 is stale while the copies cross the network", async () => {
+    const stale = experiment("quorum-sizes", "wide-area", "stale-hits");
     const usual = await stale("quorum(read=1,write=1)");
-    expect(await stale("quorum(read=1,write=1)", often)).toBeLessThan(usual / 2);
+    expect(await stale("quorum(read=1,write=1)", ["away: 75ms", "away: 5ms"])).toBeLessThan(usual / 2);
   });
 
   test("a read of all replicas takes one round trip to the farthest", async () => {

@@ -393,6 +393,10 @@ describe("cost", () => {
     await expectMeasures(writes({ keys }), { messages: 4, "load-skew": 2 / (4 / 3) });
   });
 
+  test("a write that its own replica acknowledges is still sent to the two others", async () => {
+    await expectMeasures({ ...writes({}), policy: LOCAL }, { messages: [4, 0.1] });
+  });
+
   test("a value crosses the network twice, and is synced three times", async () => {
     const plan = writes({ valueLength: 10_000 }, { cluster: { durability: "journal" } });
     await expectMeasures(plan, { bytes: [20_000, 500], syncs: [3, 0.2], records: 3, "records-peak": 3 });
