@@ -90,9 +90,11 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   }
   if (journal !== null) {
     const requireAll = requireKept(machine, plan, incarnation.graceMs);
+    // A single node on a replaced disk has nobody to catch up from, so it rightly serves at once, without its old records.
+    const hasLostOnlyDisk = plan.cluster.machines.length === 1 && machine.disk.number > 1;
     const performerAfter = (cache: Cache) => {
       // The node goes on, and the run breaks `no-unhandled-rejection`.
-      void unmetered((nowMs: number) => requireAll(cache, nowMs))(incarnation.nowMs());
+      if (!hasLostOnlyDisk) void unmetered((nowMs: number) => requireAll(cache, nowMs))(incarnation.nowMs());
       void journal.folder?.requireOwn();
       return performerOf(cache);
     };
