@@ -16,6 +16,19 @@ export const bundleSources = (options) =>
     ...options,
   });
 
+/** The target of require("cache-sim/sim"). Node.js loads the ES module, but Jest's own loader would report a syntax error in it. */
+const REQUIRED_SIM = `try {
+  module.exports = require("./sim.js");
+} catch (error) {
+  if (typeof jest === "undefined") throw error;
+  throw new Error(
+    "cache-sim/sim and its simulate() cannot run in Jest's sandbox. Run this file with node:test or Vitest. " +
+      'In Jest, simTest from "cache-sim/jest" runs scenarios.',
+    { cause: error },
+  );
+}
+`;
+
 /** Users load these by the exports of the package, threads by their names: see `sim/engine/files/package-files.ts`. */
 const modules = {
   cli: "sim/cli/main.ts",
@@ -132,6 +145,8 @@ export async function bundle() {
   ]) {
     await bundleSources({ input: "sim/cli/entries/jest.ts", platform: "node", output: { format, file } });
   }
+
+  writeFileSync("dist/bundle/sim.cjs", REQUIRED_SIM);
 
   for (const [name, input] of Object.entries(pages)) {
     await bundleSources({ input, output: { file: `dist/bundle/page/${name}.js`, format: "iife" } });

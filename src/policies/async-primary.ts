@@ -247,6 +247,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
       await write(operation, "delete", null, operation.startedMs);
     },
     fill,
+    termLed: (key) => leadership.leadOf(key)?.first ?? null,
     bury: buryByFill(get, fill),
     async touch(operation, ttlMs) {
       // The value is the one that the primary holds.

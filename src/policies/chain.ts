@@ -80,6 +80,7 @@ export const chain: Policy = {
     const replica = createReplica(kit, leases, requests.onEnd);
     return {
       ...createCoordinator(kit, requests),
+      termLed: (key) => (kit.membership.ownersOf(key)[0] === kit.self ? kit.membership.epoch : null),
       leaseMs: EXPIRY_MS,
       mayCompleteChange: leases.haveOldEnded,
       answer(from, request) {

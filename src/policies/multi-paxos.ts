@@ -160,6 +160,10 @@ function createMultiPaxos(kit: PolicyKit): PolicyNode {
     mayAcceptChange: (next) => groups.mayAccept(next),
     promised: () => groups.promised(),
     groupsLed: () => groups.countLed(),
+    termLed(key) {
+      const { replica, view } = groups.of(key);
+      return replica?.leader ? view.term : null;
+    },
     retire: () => groups.retire(),
     leaseMs,
   };

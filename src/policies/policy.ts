@@ -301,6 +301,8 @@ export interface PolicyNode {
   readonly retire?: () => void;
   /** How many groups of replicas this node leads, as far as it knows. The server's `INFO` shows it. */
   readonly groupsLed?: () => number;
+  /** Null unless this node believes that it leads the key. Otherwise a number that is higher for each later leader. `sim.leader` reads it. */
+  readonly termLed?: (key: string) => number | null;
   /** For how long a node may serve reads alone after the others have left its epoch. A flush waits so long. Default: 0. */
   readonly leaseMs?: number;
 }

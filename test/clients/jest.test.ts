@@ -73,3 +73,19 @@ test("simTest works in Jest, from CommonJS and from ES modules", async () => {
     stdout: "",
   });
 });
+
+test("simulate says what to use instead of Jest, from CommonJS and from ES modules", async () => {
+  const body = `test("script", () => simulate({}, () => {}));`;
+  const cwd = projectWith({
+    "package.json": "{}",
+    "common.test.js": `const { simulate } = require("cache-sim/sim"); ${body}`,
+    "module.test.mjs": `import { simulate } from "cache-sim/sim"; ${body}`,
+  });
+  for (const args of [
+    [JEST, "common.test"],
+    ["--experimental-vm-modules", JEST, "module.test"],
+  ]) {
+    const { stderr } = await execute(process.execPath, [...args, "-i"], { cwd });
+    expect(stderr).toContain("Run this file with node:test");
+  }
+});

@@ -56,7 +56,7 @@ function newProject(): string {
   writeFileSync(join(folder, "package.json"), '{ "type": "commonjs" }');
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(root, join(folder, "node_modules", "cache-sim"));
-  for (const name of ["express", "ioredis", "redis", "@redis", "pg", "@electric-sql"]) {
+  for (const name of ["express", "ioredis", "redis", "@redis", "pg", "@electric-sql", "fast-check"]) {
     symlinkSync(join(root, "node_modules", name), join(folder, "node_modules", name));
   }
   // What a reader has recorded, with the columns that the scenario reference names.

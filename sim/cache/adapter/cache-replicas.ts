@@ -8,6 +8,7 @@ import {
   type TtlMode,
 } from "../../../src/index.ts";
 import type { Values } from "../../../src/storage/store/serializer.ts";
+import { decodeStored } from "../../../src/storage/store/stored-value.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -44,7 +45,8 @@ export function replicasOf(
     const named = namedKeyOf(record.key);
     // What API operations write is no key of the plan, even if it has the name of one. Groups move their keys.
     if (named === null || plan.protocol === "groups" || storedKeyOf(plan, named.key) !== record.key) continue;
-    const value = record.value === null ? null : decode<string>(record.value);
+    const json = record.value === null ? null : decodeStored(record.value).json;
+    const value = json === null ? null : decode<string>(json);
     const entry = {
       key: named.key,
       fingerprint: fingerprintOf(record),

@@ -79,7 +79,7 @@ async function argumentsOf(
   what: string,
   given: Plan | Loaded<Plan>,
   options: RunChoice | undefined,
-): Promise<Parameters<typeof runPlan>> {
+): Promise<Parameters<typeof runPlanTwice>> {
   const { witness, ...choice } = optionsGiven(what, options, OPTIONS);
   const { plan, system, invariants } = await readyPlan(given, choice, registry);
   return [plan, { fingerprinter: witness, ...choice, system, invariants }];

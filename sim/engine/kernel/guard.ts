@@ -24,6 +24,37 @@ export function setAlarm(next: Alarm | null): void {
   alarm = next;
 }
 
+type Substitute = (...args: never[]) => unknown;
+
+/** What guards do in place of calling the alarm, by the names that the alarm would get. */
+export interface Substitutes {
+  readonly functions: Readonly<Partial<Record<string, Substitute>>>;
+  /** For constructors that are called without arguments. */
+  readonly defaultArguments: Readonly<Partial<Record<string, () => unknown[]>>>;
+  /** Uses that go to the original. */
+  readonly allowed: RegExp;
+}
+
+let substitutes: Substitutes | null = null;
+
+/** Substitutes apply only while an alarm is set. */
+export function setSubstitutes(next: Substitutes | null): void {
+  substitutes = next;
+}
+
+const activeSubstitutes = (): Substitutes | null => (alarm === null ? null : substitutes);
+
+export const isSubstituting = (): boolean => activeSubstitutes() !== null;
+
+/** In a stack, the frames below this function are the guard and then the code that has called it. */
+export function callSubstitute(substitute: Substitute, args: unknown[]): unknown {
+  return substitute(...(args as never[]));
+}
+
+function raise(what: string, isModule: boolean): void {
+  if (substitutes?.allowed.test(what) !== true) alarm?.(what, isModule);
+}
+
 type Holder = Record<string, unknown>;
 
 /** Guards a function, a class, or an object with all its members. */
@@ -54,7 +85,7 @@ export function guardReading(owner: object | null, property: string, what: strin
     configurable: true,
     enumerable: original.enumerable ?? false,
     get(this: unknown) {
-      alarm?.(what, false);
+      raise(what, false);
       return read(original, this);
     },
   }));
@@ -168,22 +199,26 @@ const HARMLESS: ReadonlySet<PropertyKey> = new Set<PropertyKey>([
 function standIn(what: string, target: object, resolve: () => object, isModule = false): object {
   const proxy: object = new Proxy(target, {
     apply(_target, self, args) {
-      if (PURE_USES[what]?.(args) !== true) alarm?.(what, isModule);
+      const substitute = activeSubstitutes()?.functions[what];
+      if (substitute !== undefined) return callSubstitute(substitute, args);
+      if (PURE_USES[what]?.(args) !== true) raise(what, isModule);
       return Reflect.apply(resolve() as () => unknown, self, args);
     },
-    construct(_target, args, newTarget) {
-      if (PURE_USES[`new ${what}`]?.(args) !== true) alarm?.(`new ${what}`, isModule);
+    construct(_target, given: unknown[], newTarget) {
+      const args =
+        given.length > 0 ? given : (activeSubstitutes()?.defaultArguments[`new ${what}`]?.() ?? given);
+      if (PURE_USES[`new ${what}`]?.(args) !== true) raise(`new ${what}`, isModule);
       const original = resolve() as new () => object;
       return Reflect.construct(original, args, newTarget === proxy ? original : newTarget) as object;
     },
     get(_target, property) {
       const original = resolve();
       const member = `${what}.${String(property)}`;
-      if (Object.hasOwn(PURE_USES, member)) {
+      if (Object.hasOwn(PURE_USES, member) || activeSubstitutes()?.functions[member] !== undefined) {
         const method = Reflect.get(original, property, original) as object;
         return standIn(member, method, () => method);
       }
-      if (!HARMLESS.has(property)) alarm?.(member, isModule);
+      if (!HARMLESS.has(property)) raise(member, isModule);
       return Reflect.get(original, property, original) as unknown;
     },
   });

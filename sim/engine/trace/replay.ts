@@ -2,6 +2,7 @@ import type { TraceEvent } from "../kernel/trace-sink.ts";
 import type { RecordedCalls } from "../contract/call.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { Plan } from "../contract/plan.ts";
+import type { RunDriver } from "../run/driver.ts";
 import { run } from "../run/run.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { CallRecording, createRecording, teeSinks } from "./recording.ts";
@@ -18,13 +19,17 @@ export interface Replay extends RecordedCalls {
 }
 
 /** Runs a plan again and records everything. */
-export async function replay(plan: Plan, options: Omit<RunOptions, "states" | "calls">): Promise<Replay> {
+export async function replay(
+  plan: Plan,
+  options: Omit<RunOptions, "states" | "calls">,
+  driver?: RunDriver,
+): Promise<Replay> {
   const recording = createRecording();
   const hash = createTraceHash();
   const recorder = createStateRecording(plan.cluster.machines);
   const trace = teeSinks(recording, hash, recorder, ...(options.trace === undefined ? [] : [options.trace]));
   const calls = new CallRecording(recording.events);
-  const outcome = await run(plan, { warns: true, ...options, trace, calls, states: recorder.watch });
+  const outcome = await run(plan, { warns: true, ...options, trace, calls, states: recorder.watch }, driver);
   recorder.finish();
   return {
     outcome,

@@ -157,7 +157,7 @@ function checkOperations({ operations, clients, phases, system }: Plan, known: K
   ];
 }
 
-function checkFault(plan: Plan, fault: Fault, index: number): ContentProblem[] {
+export function checkFault(plan: Plan, fault: Fault, index: number): ContentProblem[] {
   const { cluster, phases } = plan;
   const at = (field: string, message: string): ContentProblem => problem(["faults", index, field], message);
   const found = Object.entries(fault).flatMap(([field, value]) =>

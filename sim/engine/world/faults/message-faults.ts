@@ -135,6 +135,8 @@ export const slowLink = defineFault({
     to: machineName,
     /** Every message on the link takes this many times as long. */
     factor: delayFactor,
+    /** A fixed latency on top of that. */
+    addedMs: millis.optional(),
   },
   machinesMin: 2,
   impairsNetwork: true,
@@ -147,6 +149,7 @@ export const slowLink = defineFault({
   start: (world, fault) =>
     world.network.impose(fault, {
       matches: (from, to) => from === fault.from && to === fault.to,
+      addedUs: Math.round((fault.addedMs ?? 0) * 1000),
       delayFactor: fault.factor,
     }),
   stop: (world, fault) => world.network.lift(fault),

@@ -46,6 +46,8 @@ export interface LinkCondition {
   readonly corrupt?: number;
   /** Multiplies the delay, 1 or more. */
   readonly delayFactor?: number;
+  /** Added to the delay of each message that is sent meanwhile. Those of several conditions add up. */
+  readonly addedUs?: number;
   /** Some messages take longer, each by another time, and others may overtake them. */
   readonly jitter?: { readonly share: number; readonly mostUs: number };
   readonly bytesPerSecond?: number;
@@ -83,6 +85,7 @@ export class LinkConditions {
     link.reorder = settings.reorder;
     link.corrupt = settings.corrupt;
     link.delayFactor = 1;
+    link.addedUs = 0;
     link.jitter = 0;
     link.jitterUs = 0;
     link.bytesPerSecond = settings.bytesPerSecond;
@@ -96,6 +99,7 @@ export class LinkConditions {
       link.reorder = orIndependent(link.reorder, condition.reorder ?? 0);
       link.corrupt = orIndependent(link.corrupt, condition.corrupt ?? 0);
       link.delayFactor = Math.max(link.delayFactor, condition.delayFactor ?? 1);
+      link.addedUs += condition.addedUs ?? 0;
       link.jitter = orIndependent(link.jitter, condition.jitter?.share ?? 0);
       link.jitterUs = Math.max(link.jitterUs, condition.jitter?.mostUs ?? 0);
       link.bytesPerSecond = Math.min(link.bytesPerSecond, condition.bytesPerSecond ?? Infinity);

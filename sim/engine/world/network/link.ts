@@ -37,6 +37,7 @@ export interface Link {
   reorder: number;
   corrupt: number;
   delayFactor: number;
+  addedUs: number;
   /** The probability that a message takes longer, and by how much at most. */
   jitter: number;
   jitterUs: number;
@@ -107,6 +108,7 @@ export function createLink(from: Endpoint, to: Endpoint, place: number, settings
     reorder: 0,
     corrupt: 0,
     delayFactor: 1,
+    addedUs: 0,
     jitter: 0,
     jitterUs: 0,
     bytesPerSecond: Infinity,

@@ -77,7 +77,7 @@ export class Transit {
     const { kernel } = this;
     const { nowUs } = kernel;
     const { delayFactor } = link;
-    const delayUs = Math.round((sample(quantile) + extraUs / 1000) * delayFactor * 1000);
+    const delayUs = Math.round((sample(quantile) + extraUs / 1000) * delayFactor * 1000) + link.addedUs;
     const isWaiting = leavesUs > nowUs;
     let dueUs = (isWaiting ? Math.ceil(leavesUs) : nowUs) + delayUs;
     if (first !== null && dueUs <= first.due) dueUs = first.due + 1;

@@ -1,0 +1,176 @@
+/** Checks the arguments of a script's commands, and turns the commands into faults and timers. */
+import type { Cache } from "../../../src/index.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
+import { optionsGiven } from "../../engine/plan/given.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import type { ActiveFault, ScriptFault, ScriptFaults } from "../../engine/run/script/script-faults.ts";
+import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
+import { virtualClock } from "../../engine/run/script/virtual-globals.ts";
+import type { Simulation } from "../../engine/run/simulation.ts";
+import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
+import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
+import { DURATION_MS_MAX, wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
+import { nodeHandle } from "./node-handle.ts";
+import type { ScriptCalls } from "./script-calls.ts";
+import type { ScriptCluster } from "./script-cluster.ts";
+import type { LinkOptions, Sim } from "./sim.ts";
+
+export interface ScriptRun {
+  readonly simulation: Simulation;
+  readonly loop: ScriptLoop;
+  readonly faults: ScriptFaults;
+  readonly cluster: ScriptCluster;
+  readonly calls: ScriptCalls;
+}
+
+const CATCH_UP_MS = 5000;
+const POLL_MS_MAX = 500;
+
+export function createSim({ simulation, loop, faults, cluster, calls }: ScriptRun): Sim {
+  const { plan, kernel, world } = simulation;
+  const nodes = Object.freeze([...plan.cluster.machines]);
+  const handles = new Map<string, Cache>();
+  const now = (): number => kernel.nowUs / 1000;
+
+  function known(method: string, name: string): string {
+    if (nodes.includes(name)) return name;
+    const meant = typeof name === "string" ? didYouMean(name, nodes) : "";
+    throw new RangeError(`${method}: expected ${oneOf("nodes", nodes)}, got ${shown(name)}${meant}`);
+  }
+
+  function links(
+    method: string,
+    a: string,
+    b: string,
+    options?: LinkOptions,
+  ): { from: string; to: string }[] {
+    if (known(method, a) === known(method, b)) throw new RangeError(`${method}: name two different nodes`);
+    return [{ from: a, to: b }, ...(isOneWay(method, options) ? [] : [{ from: b, to: a }])];
+  }
+
+  const start = (method: string, ...given: ScriptFault[]): ActiveFault =>
+    faults.start(...given.map((each) => faults.parse(method, each)));
+  const stopOn = (name: string, kind: Fault["kind"]): void =>
+    faults.stopWhere((fault) => fault.kind === kind && "machine" in fault && fault.machine === name);
+
+  function sleep(ms: number): Promise<void> {
+    calls.requireOpen("sim.sleep");
+    return loop.sleep(`sim.sleep(${ms})`, sleep, duration("sim.sleep", ms));
+  }
+
+  async function restart(name: string): Promise<void> {
+    calls.requireOpen("sim.restart");
+    sim.crash(known("sim.restart", name));
+    stopOn(name, "crash");
+    world.restart(name);
+    const untilMs = now() + CATCH_UP_MS;
+    const isReady = (): boolean => cluster.hasCaughtUp(name) || (cluster.isUp(name) && now() >= untilMs);
+    for (let ms = 1; !isReady(); ms = Math.min(POLL_MS_MAX, 2 * ms))
+      await loop.sleep(`sim.restart("${name}")`, restart, ms);
+  }
+
+  const eventually: Sim["eventually"] = async (check, options) => {
+    if (typeof check !== "function")
+      throw new RangeError(
+        "sim.eventually: expected a function to repeat, as in eventually(async () => ...)",
+      );
+    const given = optionsGiven("sim.eventually", options, { timeoutMs: true, intervalMs: true });
+    const timeoutMs = duration("sim.eventually: timeoutMs", given.timeoutMs ?? 60_000);
+    const intervalMs = Math.max(1, duration("sim.eventually: intervalMs", given.intervalMs ?? 100));
+    const untilUs = kernel.nowUs + Math.round(timeoutMs * 1000);
+    for (;;) {
+      try {
+        const result = await check();
+        if (result !== false) return result;
+        throw new Error(`sim.eventually: the condition was still false after ${timeoutMs} ms`);
+      } catch (error) {
+        if (kernel.nowUs >= untilUs) throw error;
+      }
+      await loop.sleep("sim.eventually()", eventually, Math.min(intervalMs, untilUs / 1000 - now()));
+    }
+  };
+
+  const sim: Sim = {
+    seed: plan.seed,
+    nodes,
+    node: (name) => memoized(handles, known("sim.node", name), () => nodeHandle(name, cluster, calls)),
+    leader(key) {
+      if (typeof key !== "string") throw new RangeError(`sim.leader: expected a key, got ${shown(key)}`);
+      return cluster.leader(key);
+    },
+    now,
+    random: () => loop.random(),
+    clock: virtualClock(loop),
+    sleep,
+    eventually,
+    partition(some, others, options) {
+      const method = "sim.partition";
+      if (Array.isArray(options))
+        throw new RangeError(`${method} takes two groups: call it again for a third`);
+      const side = (names: readonly string[]): string[] => [names].flat().map((name) => known(method, name));
+      const left = side(some);
+      const right = side(others ?? nodes.filter((name) => !left.includes(name)));
+      const shape = isOneWay(method, options) ? "one-way" : left.length === 1 ? "isolate-one" : "halves";
+      return start(method, { kind: "partition", shape, left, right });
+    },
+    delay(a, b, ms, options) {
+      const fault = { kind: "slow-link", factor: 1, addedMs: duration("sim.delay", ms) } as const;
+      return start("sim.delay", ...links("sim.delay", a, b, options).map((link) => ({ ...fault, ...link })));
+    },
+    drop(a, b, share, options) {
+      const fault = { kind: "loss", share } as const;
+      return start("sim.drop", ...links("sim.drop", a, b, options).map((link) => ({ ...fault, ...link })));
+    },
+    hold: (a, b, options) =>
+      start(
+        "sim.hold",
+        ...links("sim.hold", a, b, options).map((link) => ({ kind: "clog" as const, ...link })),
+      ),
+    release(a, b, options) {
+      for (const { from, to } of links("sim.release", a, b, options))
+        faults.stopWhere((fault) => fault.kind === "clog" && fault.from === from && fault.to === to);
+    },
+    heal: () => faults.stopWhere(isNetworkFault),
+    crash(name, options) {
+      const { disk = "kept" } = optionsGiven("sim.crash", options, { disk: true });
+      if (!["kept", "lost"].includes(disk))
+        throw new RangeError(`sim.crash: disk: expected "kept" or "lost", got ${shown(disk)}`);
+      if (!world.machine(known("sim.crash", name)).isUp) {
+        if (disk === "lost")
+          throw new RangeError(`sim.crash: ${name} is already down, so it cannot lose its disk`);
+        return;
+      }
+      const keepsDisk = disk === "kept" && plan.cluster.durability === "journal";
+      start("sim.crash", { kind: "crash", machine: name, keepsDisk });
+      stopOn(name, "pause");
+    },
+    restart,
+    pause: (name, lastsMs) =>
+      start("sim.pause", { kind: "pause", machine: known("sim.pause", name), lastsMs }),
+    resume: (name) => stopOn(known("sim.resume", name), "pause"),
+    skew(name, ms) {
+      stopOn(known("sim.skew", name), "clock-offset");
+      return start("sim.skew", { kind: "clock-offset", machine: name, offsetMs: wholeMicros(ms) });
+    },
+    fault: (fault) => start("sim.fault", fault),
+  };
+  return sim;
+}
+
+function isOneWay(method: string, options: LinkOptions | undefined): boolean {
+  return optionsGiven(method, options, { oneWay: true }).oneWay === true;
+}
+
+function duration(method: string, ms: number): number {
+  if (typeof ms === "number" && ms >= 0 && ms <= DURATION_MS_MAX) return wholeMicros(ms);
+  throw new RangeError(`${method}: expected a number of milliseconds, from 0 to 30 days, got ${shown(ms)}`);
+}
+
+/** `impairsNetwork` is also true of the faults of disks and processors that keep a node from catching up. */
+function isNetworkFault(fault: Fault): boolean {
+  const kind = kindOfFault(fault);
+  const isOfProcessor = ["pause", "slow-cpu", "kill-process"].includes(fault.kind);
+  return (
+    fault.kind === "stale-dns" || (kind.impairsNetwork && kind.needsJournal === undefined && !isOfProcessor)
+  );
+}

@@ -1,0 +1,161 @@
+/** Runs a script with one seed, and turns a failure into the error of a test. */
+import { resolve } from "node:path";
+import { htmlPage } from "../../campaign/report/html/index.ts";
+import { renderViolation } from "../../campaign/report/run/certificate.ts";
+import { plainPage } from "../../campaign/report/text/page.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { outputText } from "../../engine/files/output.ts";
+import { packageVersion } from "../../engine/files/package-files.ts";
+import { writeFileWholeSync } from "../../engine/files/write-file.ts";
+import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
+import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import { optionsFor } from "../../engine/registry/registry.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { run } from "../../engine/run/run.ts";
+import { describeError } from "../../engine/text/describe-error.ts";
+import { replay } from "../../engine/trace/replay.ts";
+import { createScriptCluster } from "./script-cluster.ts";
+import { scriptDriver, type ScriptNotes } from "./script-driver.ts";
+import type { ScriptSetup } from "./script-setup.ts";
+import type { Script } from "./sim.ts";
+
+/** What `simulate()` rejects with. If the script has thrown an error, this is the same object. */
+export interface SimulationFailure extends Error {
+  readonly seed: number;
+  /** The path of the HTML report, if one was written. */
+  readonly report?: string | undefined;
+  /** The guarantees and invariants that the calls have violated. */
+  readonly violations: readonly Violation[];
+}
+
+const REPORTS = "node_modules/.cache/cache-sim-scripts";
+const VIOLATIONS_SHOWN = 2;
+/** The name under which the report lists the script's own error. */
+const SCRIPT = "script";
+
+/** @throws SimulationFailure */
+export async function runScript(
+  setup: ScriptSetup,
+  script: Script,
+  seed: number,
+  unchecked: Set<string>,
+): Promise<void> {
+  const notes: ScriptNotes = { failure: null, unchecked };
+  const rerun = `Failed with seed ${seed} under ${setup.policy.name}. To run only this seed, add the option { seed: ${seed} }.`;
+  const outcome = await run(...runArguments(setup, script, seed, notes)).catch((error: unknown) => {
+    const advice =
+      error instanceof NondeterminismError
+        ? ["A script cannot do real I/O: do it before simulate(), or use a fake."]
+        : [];
+    throw failureOf(error, [...advice, rerun], { seed, violations: [] });
+  });
+  const whyExpected = excusesOf(setup, outcome);
+  const violations = outcome.violations.filter((each) => whyExpected(each) === null);
+  if (outcome.record.plan.overBudget?.forgettingFromMs !== undefined)
+    unchecked.add("consistency and durability after a majority of replicas may have lost their data");
+  if (clocksBeyondSkew(outcome.record.plan) !== null)
+    unchecked.add("guarantees that rely on clocks, because the skew exceeded the option clockSkewMs");
+  if (notes.failure === null && violations.length === 0) return;
+
+  const names = [...new Set(violations.map(({ invariant }) => invariant))].join(", ");
+  const { error } = notes.failure ?? { error: new Error(`The script's calls violate ${names}.`) };
+  const lines = violations
+    .slice(0, VIOLATIONS_SHOWN)
+    .flatMap((each) => [...renderViolation(each, null, plainPage), ""]);
+  lines.push(rerun);
+  let report: string | undefined;
+  if (setup.options.report !== false && notes.failure?.isTooLong !== true) {
+    try {
+      report = await writeReport(setup, script, outcome, notes, setup.options.report ?? REPORTS);
+      lines.push(`Report: ${report}`);
+    } catch (problem) {
+      lines.push(`No report was written: ${(problem as Error).message}`);
+    }
+  }
+  throw failureOf(error, lines, { seed, report, violations });
+}
+
+function runArguments(
+  setup: ScriptSetup,
+  script: Script,
+  seed: number,
+  notes: ScriptNotes,
+): Parameters<typeof run> {
+  const plan = setup.planFor(seed);
+  const cluster = createScriptCluster(setup.policy, setup.options.cache);
+  const { invariants } = optionsFor(setup.registry, plan);
+  return [plan, { system: cluster.system, invariants }, scriptDriver(script, cluster, setup.options, notes)];
+}
+
+function excusesOf(
+  { registry, required }: ScriptSetup,
+  { record }: Outcome,
+): (violation: Violation) => string | null {
+  const whyExpected = reasonOf(registry, record.plan, false);
+  return (violation) => ([SCRIPT, ...required].includes(violation.invariant) ? null : whyExpected(violation));
+}
+
+/** Passing seeds record no trace, so this runs the failing one again. @returns the path of the report */
+async function writeReport(
+  setup: ScriptSetup,
+  script: Script,
+  first: Outcome,
+  { failure }: ScriptNotes,
+  folder: string,
+): Promise<string> {
+  const { seed } = first.plan;
+  const replayed = await replay(
+    ...runArguments(setup, script, seed, { failure: null, unchecked: new Set() }),
+  );
+  const { outcome } = replayed;
+  if (outcome.digest !== first.digest)
+    throw new Error(
+      "the script behaved differently when the seed ran again. Create its state inside the script.",
+    );
+  const operations = outcome.record.history.slice(-1);
+  const own: Violation[] =
+    failure === null
+      ? []
+      : [{ invariant: SCRIPT, key: null, summary: describeError(failure.error), operations, notes: [] }];
+  const page = htmlPage(
+    {
+      ...replayed,
+      outcome: { ...outcome, plan: outcome.record.plan, violations: [...own, ...outcome.violations] },
+    },
+    {
+      command: `simulate({ ...options, seed: ${seed} }, script)`,
+      whyExpected: excusesOf(setup, outcome),
+      writer: { code: packageVersion(), node: process.version },
+    },
+  );
+  const path = resolve(folder, `seed-${seed}-${replayed.traceHash.slice(0, 12)}.html`);
+  writeFileWholeSync(path, page);
+  return path;
+}
+
+/** Extends the original error, so that a test runner still shows its diff and its line. */
+function failureOf(
+  thrown: unknown,
+  lines: readonly string[],
+  fields: Omit<SimulationFailure, keyof Error>,
+): Error {
+  const error =
+    thrown instanceof Error && Object.isExtensible(thrown)
+      ? thrown
+      : new Error(thrown instanceof Error ? thrown.message : `The script threw ${shown(thrown)}`, {
+          cause: thrown,
+        });
+  const { message: before, stack = "" } = error;
+  const message = `${before.trimEnd()}\n\n${outputText(lines.join("\n"))}`;
+  const framesAt = stack.indexOf("\n    at ", Math.max(0, stack.indexOf(before)) + before.length);
+  const hidden = {
+    message,
+    stack: `${error.name}: ${message}${framesAt < 0 ? "" : stack.slice(framesAt)}`,
+    violations: fields.violations,
+  };
+  for (const [name, value] of Object.entries(hidden))
+    Object.defineProperty(error, name, { value, writable: true, configurable: true });
+  return Object.assign(error, fields);
+}

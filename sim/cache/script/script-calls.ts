@@ -1,0 +1,148 @@
+/** Carries the calls of a script to their nodes and the results back, and records both. */
+import { CacheError, IndeterminateError } from "../../../src/index.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import { operationCause } from "../../engine/kernel/cause.ts";
+import type { Mutable } from "../../engine/kernel/collections.ts";
+import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
+import { framesOf, type ScriptLoop } from "../../engine/run/script/script-loop.ts";
+import type { Simulation } from "../../engine/run/simulation.ts";
+import { dataOf, type KeyAccess, type Methods, outcomeOf, performCall } from "./key-accesses.ts";
+
+export interface CallRequest {
+  readonly machine: string;
+  readonly namespace: string | null;
+  readonly method: string;
+  readonly args: readonly unknown[];
+  /** @throws UnavailableError if the node is down */
+  readonly target: () => Methods;
+}
+
+export interface RecordedCall {
+  readonly namespace: string | null;
+  /** A read that the simulator has added after the script, to find lost writes. */
+  readonly isFinal: boolean;
+  /** Its kind is always `call`. The accesses say what it has done to each key. */
+  readonly operation: Mutable<Operation>;
+  readonly accesses: Map<string, KeyAccess>;
+}
+
+type Settled = { readonly value: unknown } | { readonly error: unknown };
+
+/** The checkers treat calls that touch in time as concurrent, so a script continues a microsecond after a response. */
+const RESPONSE_MS = 0.001;
+
+export class ScriptCalls {
+  readonly recorded: RecordedCall[] = [];
+  isClosed = false;
+  private readonly simulation: Simulation;
+  private readonly loop: ScriptLoop;
+  /** A client has one open call at a time, so concurrent calls get different clients. */
+  private readonly clients: { readonly id: string; callCount: number; isBusy: boolean }[] = [];
+  private readonly open = new Map<Operation, (settled: Settled) => void>();
+
+  constructor(simulation: Simulation, loop: ScriptLoop) {
+    this.simulation = simulation;
+    this.loop = loop;
+  }
+
+  requireOpen(what: string): void {
+    if (this.isClosed)
+      throw new Error(`${what} was called after its simulation had ended: use it inside the script`);
+  }
+
+  /** A call of the script. Code that the script leaves running when it ends gets no more responses. */
+  call(request: CallRequest, callee: (...args: never[]) => unknown): Promise<unknown> {
+    const { loop } = this;
+    const { machine, method, args } = request;
+    const what = `${method}(${typeof args[0] === "string" ? JSON.stringify(args[0]) : ""}) on ${machine}`;
+    const step = loop.begin(what, callee);
+    return new Promise((resolve, reject) => {
+      this.requireOpen(what);
+      if (loop.isOver) return;
+      this.send(request, (settled) => {
+        loop.end(step);
+        if (loop.isOver) return;
+        if ("value" in settled) return resolve(settled.value);
+        const { error } = settled;
+        // The cache's own stack ends in the kernel, and would not show which line of the script failed.
+        if (error instanceof CacheError) error.stack = [String(error), ...framesOf(step)].join("\n");
+        reject(error);
+      });
+    });
+  }
+
+  send(request: CallRequest, done: (settled: Settled) => void): void {
+    const { kernel, world } = this.simulation;
+    const { machine, namespace, method, args, target } = request;
+    let client = this.clients.find(({ isBusy }) => !isBusy);
+    if (client === undefined)
+      this.clients.push((client = { id: `c${this.clients.length + 1}`, callCount: 0, isBusy: false }));
+    client.isBusy = true;
+    const id = `${client.id}#${++client.callCount}`;
+    const operation = openOperation(id, client.id, request, kernel.nowUs);
+    const accesses = new Map<string, KeyAccess>();
+    this.recorded.push({ namespace, isFinal: this.loop.isOver, operation, accesses });
+
+    const settle = (settled: Settled): void => {
+      if (!this.open.delete(operation)) return;
+      const outcome =
+        "value" in settled
+          ? { result: "ok", error: null, output: dataOf(settled.value) }
+          : outcomeOf(settled.error);
+      Object.assign(operation, outcome, { returnUs: kernel.nowUs });
+      kernel.trace("client.return", machine, { id, value: null, ...outcome });
+      this.loop.schedule(RESPONSE_MS, () => {
+        client.isBusy = false;
+        done(settled);
+      });
+    };
+    const perform = async (): Promise<void> => {
+      try {
+        settle({ value: await performCall(target(), method, args, accesses) });
+      } catch (error) {
+        settle({ error });
+      }
+    };
+    kernel.schedule(kernel.nowUs, 0, WORLD_LANE, operationCause(id), () => {
+      const { key, input } = operation;
+      kernel.trace("client.call", machine, { id, client: client.id, kind: "call", key, f: method, input });
+      this.open.set(operation, settle);
+      if (world.machine(machine).isUp) world.machine(machine).enter(() => void perform());
+      else void perform();
+    });
+  }
+
+  machineCrashed(machine: string): void {
+    for (const [operation, settle] of this.open) {
+      if (operation.machine !== machine) continue;
+      const message = `${machine} crashed during ${operation.f}, which may or may not have taken effect`;
+      settle({ error: new IndeterminateError(message) });
+    }
+  }
+}
+
+function openOperation(
+  id: string,
+  client: string,
+  { machine, method, args }: CallRequest,
+  callUs: number,
+): Mutable<Operation> {
+  const [key, rest] = typeof args[0] === "string" ? [args[0], args.slice(1)] : ["", args];
+  return {
+    id,
+    client,
+    machine,
+    f: method,
+    kind: "call",
+    key,
+    input: rest.length === 0 ? null : rest.map(dataOf),
+    output: null,
+    value: null,
+    ttlMs: null,
+    callUs,
+    returnUs: Infinity,
+    deadlineUs: Infinity,
+    result: "indeterminate",
+    error: "open",
+  };
+}

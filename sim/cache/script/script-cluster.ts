@@ -1,0 +1,93 @@
+/** The cache as a system under test, with access to the `Cache` objects that it starts. */
+import {
+  type Cache,
+  type CacheOptions,
+  createCache,
+  openCache,
+  type Policy,
+  UnavailableError,
+} from "../../../src/index.ts";
+import type { PolicyNode } from "../../../src/policies/policy.ts";
+import type { System } from "../../engine/contract/system.ts";
+import { createCacheSystem } from "../cache.ts";
+
+/** The options of `createCache` that a script can choose. The simulator provides the others. */
+export type NodeOptions = Pick<
+  CacheOptions,
+  "timing" | "health" | "limits" | "eviction" | "nearCopies" | "defaultTtlMs" | "ttlJitter"
+>;
+
+export interface ScriptCluster {
+  readonly system: System;
+  /** Called when a node crashes, while `hasCaughtUp` still describes it. */
+  onCrash: (name: string) => void;
+  isUp(name: string): boolean;
+  hasCaughtUp(name: string): boolean;
+  /** @throws UnavailableError if the node is down or still reads its disk */
+  cacheOn(name: string): Cache;
+  /** The same, but for a node that is down, its last incarnation. */
+  lastCacheOn(name: string): Cache;
+  leader(key: string): string;
+}
+
+export function createScriptCluster(policy: Policy, chosen: NodeOptions): ScriptCluster {
+  const caches = new Map<string, Cache>();
+  const up = new Set<string>();
+  const policyNodes = new Map<string, PolicyNode>();
+  const watched: Policy = {
+    ...policy,
+    create(kit) {
+      const node = policy.create(kit);
+      policyNodes.set(kit.self, node);
+      return node;
+    },
+  };
+
+  function started(cache: Cache): Cache {
+    caches.set(cache.self, cache);
+    up.add(cache.self);
+    return cache;
+  }
+
+  // Plans run with a short audit log. Scripts read it, so they get the limits of production.
+  const own = { limits: {}, ...chosen };
+  const system = createCacheSystem([watched], {
+    createCache: (options) => started(createCache({ ...options, ...own })),
+    openCache: async (options) => started(await openCache({ ...options, ...own })),
+  });
+
+  const cluster: ScriptCluster = {
+    system: {
+      ...system,
+      boot(machine, plan) {
+        const node = system.boot(machine, plan);
+        function cutOff(): void {
+          cluster.onCrash(machine.id);
+          up.delete(machine.id);
+          node.cutOff?.();
+        }
+        return { ...node, cutOff };
+      },
+    },
+    onCrash() {},
+    isUp: (name) => up.has(name),
+    hasCaughtUp: (name) => up.has(name) && cluster.cacheOn(name).getStateSnapshot().catchUp.isDone,
+    cacheOn(name) {
+      if (!up.has(name)) throw new UnavailableError(`${name} is down`);
+      return cluster.lastCacheOn(name);
+    },
+    lastCacheOn: (name) => caches.get(name) as Cache,
+    leader(key) {
+      if ([...policyNodes.values()].every(({ termLed }) => termLed === undefined))
+        throw new Error(`sim.leader: the policy ${policy.name} has no leaders`);
+      const [latest] = [...up]
+        .map((name) => ({ name, term: policyNodes.get(name)?.termLed?.(key) ?? -1 }))
+        .sort((a, b) => b.term - a.term);
+      if (latest !== undefined && latest.term >= 0) return latest.name;
+      throw new Error(
+        `sim.leader: no running node leads "${key}" now. Leaders are chosen on demand, so read or write the key first`,
+      );
+    },
+  };
+  return cluster;
+}

@@ -1,0 +1,41 @@
+import { runInThisContext } from "node:vm";
+import { runScript } from "../../cache/script/run-script.ts";
+import { setUpScript, type SimulateOptions } from "../../cache/script/script-setup.ts";
+import type { Script } from "../../cache/script/sim.ts";
+import { isSubstituting } from "../../engine/kernel/guard.ts";
+import { registry } from "./registry.ts";
+
+/** A property test calls `simulate()` hundreds of times, so each warning is printed once. */
+const warned = new Set<string>();
+
+/**
+ * Runs a fault test that is written as ordinary code, once for each seed, on a simulated cluster that has booted. Virtual time advances
+ * whenever the script waits. Its calls are checked against the guarantees of the policy. A failing seed runs a second time, for the report.
+ *
+ * @throws SimulationFailure for the first seed that fails
+ * @throws RangeError for invalid options
+ */
+export async function simulate(options: SimulateOptions, script: Script): Promise<void> {
+  if (runInThisContext("globalThis") !== globalThis) {
+    throw new Error(
+      "simulate() cannot run in a sandbox that replaces the globals of Node.js, as Jest does. " +
+        'Run this file with node:test, or with Vitest and its default pool. In Jest, simTest from "cache-sim/jest" runs scenarios.',
+    );
+  }
+  if (typeof script !== "function")
+    throw new RangeError(
+      "simulate: expected options and a script, as in simulate({ nodes: 3 }, async (sim) => { ... })",
+    );
+  if (isSubstituting()) throw new Error("simulate() cannot be called from inside another script");
+  const setup = await setUpScript(registry, options);
+  const unchecked = new Set<string>();
+  for (let seed = setup.seeds.first; seed <= setup.seeds.last; seed++)
+    await runScript(setup, script, seed, unchecked);
+  for (const calls of unchecked) (setup.options.onUnchecked ?? warnOnce)(calls);
+}
+
+function warnOnce(calls: string): void {
+  // oxlint-disable-next-line no-console -- Test runners show it under the name of the test.
+  if (!warned.has(calls)) console.warn(`simulate() did not check ${calls}.`);
+  warned.add(calls);
+}

@@ -1,0 +1,169 @@
+/** The timers and open calls of a script. They show what it waits for when it cannot finish. */
+import { OWN_FRAME } from "../../kernel/caller.ts";
+import { backgroundCause } from "../../kernel/cause.ts";
+import { site } from "../../kernel/choices.ts";
+import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
+import { runUntil } from "../run-until.ts";
+
+export interface ScriptLimits {
+  /** The virtual time that one run of the script may take. Default: an hour more than its longest timer. */
+  readonly limitMs?: number | undefined;
+  /** How many calls and timers one run of the script may start. Default: 20,000. */
+  readonly stepsMax?: number | undefined;
+}
+
+/** A call or a timer, with the stack of the code that started it. */
+export interface ScriptStep {
+  readonly what: string;
+  readonly stack?: string;
+}
+
+export interface ScriptFailure {
+  readonly error: unknown;
+  /** The script was stuck, or was stopped at one of its limits. */
+  readonly isTooLong: boolean;
+}
+
+type Callee = (...args: never[]) => unknown;
+
+const LIMIT_MS = 3_600_000;
+const STEPS_MAX = 20_000;
+/** A script without timers may still wait for an event of the system, such as an expiry. */
+const IDLE_MINUTES_MAX = 10;
+const STEPS_SHOWN = 5;
+const RANDOM = site("random/script");
+
+export const framesOf = ({ stack = "" }: ScriptStep): string[] =>
+  stack
+    .split("\n")
+    .slice(1)
+    .filter((frame) => !OWN_FRAME.test(frame));
+
+export class ScriptLoop {
+  readonly kernel: Kernel;
+  /** The first error of the script or of one of its timers. */
+  failure: ScriptFailure | null = null;
+  isOver = false;
+  private readonly limits: ScriptLimits;
+  private readonly cause = backgroundCause("script");
+  private readonly open = new Set<ScriptStep>();
+  private readonly timers = new Set<Scheduled>();
+  private lastStep: ScriptStep | undefined;
+  private lastStepUs = 0;
+  private stepCount = 0;
+  private randomCount = 0;
+  private longestTimerMs = 0;
+
+  constructor(kernel: Kernel, limits: ScriptLimits) {
+    this.kernel = kernel;
+    this.limits = limits;
+  }
+
+  /** Advances virtual time until the script has returned, has failed, or cannot finish. Its remaining timers never fire. */
+  async run(script: () => unknown): Promise<void> {
+    const startUs = (this.lastStepUs = this.kernel.nowUs);
+    const main = async (): Promise<void> => {
+      try {
+        await script();
+        this.finish();
+      } catch (error) {
+        this.fail(error);
+      }
+    };
+    this.schedule(0, () => void main());
+    const hasEnded = (): boolean => {
+      if (!this.isOver) this.checkProgress(startUs);
+      return this.isOver;
+    };
+    await runUntil(this.kernel, hasEnded, Infinity);
+  }
+
+  random(): number {
+    return this.kernel.chooser.quantile(RANDOM, this.cause, this.randomCount++);
+  }
+
+  schedule(delayMs: number, work: () => void): Scheduled {
+    const { kernel, cause } = this;
+    return kernel.schedule(kernel.nowUs + Math.round(delayMs * 1000), 0, WORLD_LANE, cause, work);
+  }
+
+  /** @param callee the function that the script has called */
+  begin(what: string, callee: Callee): ScriptStep {
+    const step = { what };
+    Error.captureStackTrace(step, callee);
+    this.open.add(step);
+    const { stepsMax = STEPS_MAX } = this.limits;
+    if (++this.stepCount > stepsMax)
+      this.giveUp(`did not finish within ${stepsMax} calls and timers. If it needs more, raise stepsMax.`);
+    return step;
+  }
+
+  end(step: ScriptStep): void {
+    if (!this.open.delete(step)) return;
+    this.lastStep = step;
+    this.lastStepUs = this.kernel.nowUs;
+  }
+
+  /** @returns a function that cancels the timer */
+  setTimer(what: string, callee: Callee, delayMs: number, callback: () => void): () => void {
+    const step = this.begin(what, callee);
+    if (this.isOver) return () => {};
+    this.longestTimerMs = Math.max(this.longestTimerMs, delayMs);
+    const cancel = (): void => {
+      if (this.timers.delete(timer)) this.kernel.cancel(timer);
+      this.end(step);
+    };
+    const timer = this.schedule(delayMs, () => {
+      cancel();
+      try {
+        callback();
+      } catch (error) {
+        this.fail(error);
+      }
+    });
+    this.timers.add(timer);
+    return cancel;
+  }
+
+  sleep(what: string, callee: Callee, delayMs: number): Promise<void> {
+    return new Promise((resolve) => void this.setTimer(what, callee, delayMs, resolve));
+  }
+
+  fail(error: unknown, isTooLong = false): void {
+    if (!this.isOver) this.failure = { error, isTooLong };
+    this.finish();
+  }
+
+  private finish(): void {
+    this.isOver = true;
+    for (const timer of this.timers) this.kernel.cancel(timer);
+    this.timers.clear();
+  }
+
+  private checkProgress(startUs: number): void {
+    const { nowUs } = this.kernel;
+    const { limitMs = LIMIT_MS + this.longestTimerMs } = this.limits;
+    if (nowUs - startUs > limitMs * 1000)
+      this.giveUp(`did not finish within ${limitMs} ms of virtual time. If it needs more, raise limitMs.`);
+    else if (this.timers.size === 0 && nowUs - this.lastStepUs > IDLE_MINUTES_MAX * 60_000_000)
+      this.giveUp(`is stuck: it has made no progress for ${IDLE_MINUTES_MAX} minutes of virtual time.`);
+  }
+
+  private giveUp(reason: string): void {
+    if (this.isOver) return;
+    const describe = (step: ScriptStep): string => `  ${step.what} ${framesOf(step)[0]?.trim() ?? ""}`;
+    const open = [...this.open].slice(0, STEPS_SHOWN);
+    const details =
+      open.length > 0
+        ? ["It is waiting for:", ...open.map(describe)]
+        : [
+            "It is waiting for a promise that no call or timer of the simulation will settle.",
+            "Finish real I/O and dynamic imports before simulate().",
+            ...(this.lastStep === undefined ? [] : ["Its last step was:", describe(this.lastStep)]),
+          ];
+    const error = new Error([`The script ${reason}`, ...details].join("\n"));
+    const step = open[0] ?? this.lastStep;
+    if (step !== undefined) error.stack = [String(error), ...framesOf(step)].join("\n");
+    this.fail(error, true);
+  }
+}
