@@ -12,7 +12,7 @@ type Abortable = { readonly signal?: AbortSignal } | undefined;
 
 // oxlint-disable-next-line no-restricted-globals -- They only format a virtual time, and clear timers from before the run.
 const [RealDate, clearRealTimer] = [Date, clearTimeout];
-const DELAY_MS_MAX = 2 ** 31 - 1;
+const DELAY_MS_MAX = 2_147_483_647;
 /** These depend on the locale, the time zone or the process. Applications and assertion libraries use them freely. */
 const ALLOWED =
   /^(?:new )?(?:Date\b|Intl\b|String#|Number#|BigInt#|WeakRef|FinalizationRegistry|process\.p?pid)/;
