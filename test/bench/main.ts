@@ -19,6 +19,7 @@ import { primitives } from "./primitives.ts";
 import { programFigures } from "./programs.ts";
 import { realityFigures } from "./reality.ts";
 import { repair } from "./repair.ts";
+import { scriptFigures } from "./script.ts";
 import { searchFigures } from "./searches.ts";
 import { serverFigures } from "./server.ts";
 import { shrinking } from "./shrink.ts";
@@ -104,6 +105,7 @@ else if (process.argv[2] === "study") studies(print);
 else if (process.argv[2] === "reality") await realityFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "planted")
   await (await import("./planted.ts")).plantedFigures(print, process.argv.slice(3));
+else if (process.argv[2] === "script") await scriptFigures(print);
 else if (process.argv[2] === "shrink") await shrinking(print);
 else if (process.argv[2] === "installed") await installedFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "searches") searchFigures(print, process.argv.slice(3));

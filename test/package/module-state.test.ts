@@ -33,6 +33,7 @@ const KNOWN: Readonly<Record<string, string>> = {
     "a module, which a run that needs it always finds loaded",
   "sim/cache/adapter/other-release.ts counterparts": "errors of a release are met only in runs that have it",
   "sim/engine/kernel/guard.ts alarm": "set while events run",
+  "sim/engine/kernel/guard.ts substitutes": "null again after each run of a script",
   "sim/engine/kernel/guards.ts guards": "does the same whoever made it",
   "sim/engine/kernel/guards.ts guardedModules": "as above",
   "sim/engine/kernel/guards.ts modulesSeen": "as above",

@@ -23,8 +23,8 @@ interface Horizon {
   readonly reads: string;
 }
 
-const UNMODELLED = new Set(["lock", "listKeys", "countKeys", "remainingMs"]);
-const BULK_CHANGES = new Set(["clear", "deleteTag", "importFrom"]);
+const UNMODELLED: ReadonlySet<string> = new Set(["lock", "listKeys", "countKeys", "remainingMs"]);
+const BULK_CHANGES: ReadonlySet<string> = new Set(["clear", "deleteTag", "importFrom"]);
 
 /** @param unchecked receives a phrase for each kind of call that the checkers will not see */
 export function scriptHistory(

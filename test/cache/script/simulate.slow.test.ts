@@ -40,10 +40,10 @@ test.each(SOUND)("%s: a write survives a partition and a crash", (policy) =>
       await sim.sleep(100);
       sim.partition(["n1"], ["n2", "n3"]);
       await sim.sleep(30_000);
-      // A chain needs a change of members to get past a lost node, and a primary serves without a majority.
-      if (policy !== "chain")
-        await sim.eventually(async () => expect(await sim.node("n2").get("k")).toBe("v"));
+
+      await sim.eventually(async () => expect(await sim.node("n2").get("k")).toBe("v"));
       sim.crash("n2");
+      // A primary serves without a majority.
       if (policy !== "async-primary") await expect(sim.node("n3").get("k")).rejects.toThrow(UnavailableError);
       sim.heal();
       await sim.restart("n2");
