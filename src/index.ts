@@ -12,6 +12,7 @@ export {
   IndeterminateError,
   InvalidArgumentError,
   LoadError,
+  LoadShedError,
   NotSupportedError,
   PolicyError,
   type ProblemCode,

@@ -27,6 +27,7 @@ export type CacheErrorCode =
   | "conflicting-change"
   | "connection-reset"
   | "load-failed"
+  | "load-shed"
   | "aborted"
   | "not-joined"
   | "stopped";
@@ -132,6 +133,23 @@ export class LoadError extends CacheError {
   constructor(message: string, cause: unknown) {
     super("load-failed", message);
     this.cause = cause;
+  }
+}
+
+/** The node already runs `limits.loadsMax` loaders, and did not call this one. */
+export class LoadShedError extends LoadError {
+  override readonly code: CacheErrorCode = "load-shed";
+  /** Callers only receive `queue-full`. Events also report `no-callers`: a background refresh, or a load whose callers left. */
+  readonly reason: "queue-full" | "no-callers";
+
+  constructor(key: string, reason: LoadShedError["reason"]) {
+    const why =
+      reason === "queue-full" ? "its queue is full (limits.queuedLoadsMax)" : "no caller waits for the key";
+    super(
+      `${keyText(key)} was not loaded: this node runs as many loaders as limits.loadsMax allows, and ${why}; retry later`,
+      undefined,
+    );
+    this.reason = reason;
   }
 }
 

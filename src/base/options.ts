@@ -20,6 +20,10 @@ export interface Limits {
   readonly logSlackBytes: number;
   /** The most records that are kept for replicas that did not confirm them. */
   readonly hintsMax: number;
+  /** The most loaders that run at a time. No limit by default. */
+  readonly loadsMax: number;
+  /** The most loads that wait because of `loadsMax`. Further ones fail with a `LoadShedError`. Default: 0. */
+  readonly queuedLoadsMax: number;
 }
 
 /** Intervals and durations, in whole milliseconds. */
@@ -74,6 +78,8 @@ export const DEFAULT_LIMITS: Limits = {
   journalEntriesMax: 10_000,
   logSlackBytes: 1_048_576,
   hintsMax: 10_000,
+  loadsMax: Number.POSITIVE_INFINITY,
+  queuedLoadsMax: 0,
 };
 
 export const DEFAULT_TIMING: Timing = {

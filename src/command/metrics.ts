@@ -45,6 +45,11 @@ export function createMetrics(cache: Cache, server: CacheServer): Registry {
     "Writes that this node did not keep, since the disk of its journal was full",
     () => cache.getStats().disk?.refused ?? 0,
   );
+  total(
+    "shed_loads",
+    "Loads that never ran because of limits.loadsMax",
+    () => cache.getStats().loading?.shed ?? 0,
+  );
   total("evictions", "Values that made way for others", () => cache.getStats().evictions);
   total("expirations", "Values whose time was over", () => cache.getStats().expirations);
   level("clients", "Clients that are connected", () => server.clients);

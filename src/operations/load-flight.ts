@@ -2,9 +2,10 @@
 import { createAskLoader, type Given } from "./ask-loader.ts";
 import { type ClientOperations, failureKind } from "./client-operations.ts";
 import { countLoadError, countLoading } from "../base/observe/counting.ts";
-import { LoadError, messageOf, UnavailableError } from "../base/errors.ts";
+import { LoadError, LoadShedError, messageOf, StoppedError, UnavailableError } from "../base/errors.ts";
 import { type GenerationNow, generationsOf } from "./tags.ts";
 import type { LoadFailures } from "./load-failures.ts";
+import type { LoadLimiter } from "./load-limiter.ts";
 import type { LoadRequest } from "./load-request.ts";
 import type { LoadWaits } from "./load-waits.ts";
 import type { Found } from "../policies/policy.ts";
@@ -76,6 +77,7 @@ export function createFlights(
   client: ClientOperations,
   waits: LoadWaits,
   failures: LoadFailures,
+  limiter: LoadLimiter | null,
   { limits, operationMs, generationNow }: FlightsOptions,
 ): Flights {
   const { state, policy, operations, emit, clock } = node;
@@ -103,14 +105,28 @@ export function createFlights(
     next.generations = tags ?? null;
     let given: Given;
     try {
+      const turn = limiter?.acquire(flight, key, request.batch?.()) ?? null;
+      if (turn !== null) {
+        request.onWait();
+        await turn;
+      }
       given = await askLoader(request, flight);
       failures.forget(key);
     } catch (error) {
+      if (error instanceof LoadShedError) {
+        state.swap((current) => countLoading(current, "shed"));
+        emit({ type: "cache.load.shed", operation: id, key, reason: error.reason });
+        throw error;
+      }
+      // Otherwise the freed slot would start a loader on a node that is stopping.
+      if (error instanceof StoppedError) limiter?.rejectQueued(error);
       if (error instanceof LoadError) failures.note(key, error, request.pauseMs ?? STALE_PAUSE_MS);
       const code = failureKind(error);
       state.swap((current) => countLoadError(current, code));
       emit({ type: "cache.load.error", operation: id, key, code, error: messageOf(error) });
       throw error;
+    } finally {
+      limiter?.release(flight);
     }
     const { json, ttlMs } = given;
     // A policy that cannot tell when a value expires cannot tell that it is stale either.

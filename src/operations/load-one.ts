@@ -21,6 +21,7 @@ export type LoadOne = <T>(
   loader: Loader<T>,
   options: LoadOptions<T> | undefined,
   onWait: () => void,
+  batch?: () => object,
 ) => Promise<Loaded<T>>;
 
 export const LOAD_MS = 30_000;
@@ -72,6 +73,7 @@ export function createLoadOne(parts: KeyedParts, { check, count, jittered, near 
     loader: Loader<T>,
     options: LoadOptions<T> | undefined,
     onWait: () => void,
+    batch?: () => object,
   ): Promise<Loaded<T>> {
     const settings = settingsOf(parts.resolved, options);
     const { ttlMs, deadlineMs } = settings;
@@ -85,6 +87,7 @@ export function createLoadOne(parts: KeyedParts, { check, count, jittered, near 
       ttlMs: typeof ttlMs === "number" ? jittered(ttlMs) : (value) => jittered(ttlMs(value as T)),
       count,
       onWait,
+      batch,
     });
   };
 }

@@ -24,6 +24,8 @@ export interface LoadRequest {
   readonly whenUnavailable: "load" | "fail";
   /** Called with how the lookup ended. */
   readonly count: (end: "hits" | "misses" | "getErrors") => void;
-  /** Called when this caller waits for the load of another one, after which its own loader may still be called. */
+  /** Called when this caller waits for the load of another one or for a free slot, after which its own loader may still be called. */
   readonly onWait: () => void;
+  /** Identifies the loader call that this load would share with other keys, if it started now. */
+  readonly batch?: (() => object) | undefined;
 }

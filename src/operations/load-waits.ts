@@ -17,6 +17,8 @@ export interface LoadWaits {
   /** Starts the loader of a load: whatever it asks for until `ended` is called, it is known who asks. */
   run<A>(load: number, loader: () => A): A;
   ended(load: number): void;
+  /** The load whose loader calls this, if any. */
+  caller(): number | undefined;
   /** Whether whoever calls this is the loader of the load, or of one that the load waits for. */
   isWaitingForCaller(load: number): boolean;
   /** If a loader calls this, its load waits for this one until the result is called. */
@@ -44,6 +46,7 @@ export function createLoadWaits(hooks: Pick<Hooks, "holds" | "whenCutOff"> = {})
   }
 
   return {
+    caller,
     run(load, loader) {
       running.set(load, []);
       return calling.run(load, loader);

@@ -15,7 +15,13 @@
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { createAborts } from "./aborts.ts";
 import type { ClientOperations } from "./client-operations.ts";
-import { AbortedError, StoppedError, UnavailableError, UnreadableValueError } from "../base/errors.ts";
+import {
+  AbortedError,
+  LoadShedError,
+  StoppedError,
+  UnavailableError,
+  UnreadableValueError,
+} from "../base/errors.ts";
 import { sizeOf } from "../base/hooks.ts";
 import { haveSameTags } from "./tags.ts";
 import { createLoadFailures, refuseForNow } from "./load-failures.ts";
@@ -28,6 +34,7 @@ import {
   type Met,
   STALE_PAUSE_MS,
 } from "./load-flight.ts";
+import { createLoadLimiter } from "./load-limiter.ts";
 import type { LoadRequest } from "./load-request.ts";
 import { createLoadWaits, type LoadWaits, refuseCircle } from "./load-waits.ts";
 import { endOf, type Loaded } from "../base/results.ts";
@@ -70,12 +77,14 @@ export function createLoading(
   options: FlightsOptions,
 ): Loading {
   const { operations, clock, values, loadTurns, underWay } = node;
-  const { operationMs } = options;
+  const { operationMs, limits } = options;
   const interests = new Map<string, Interest>();
   const aborts = createAborts();
   const waits = createLoadWaits(node.hooks);
   const failures = createLoadFailures(clock, sizeOf(node.hooks, "failedLoads"));
-  const { fly, tagsOf } = createFlights(node, client, waits, failures, options);
+  const limiter = Number.isFinite(limits.loadsMax) ? createLoadLimiter(limits, waits) : null;
+  if (limiter !== null) node.hooks.holds?.("entries of the load limiter", limiter.size);
+  const { fly, tagsOf } = createFlights(node, client, waits, failures, limiter, options);
   node.hooks.holds?.("failed loads beyond the limit", failures.excess);
   let lastFlight = 0;
   node.hooks.holds?.("keys that are being loaded", () => interests.size);
@@ -210,6 +219,8 @@ export function createLoading(
       return { status: "hit", value, source: found.source, version: found.version };
     } catch (error) {
       if (error instanceof EffectInterruptedError) throw new StoppedError();
+      // The load was dropped just before this caller joined it, so the caller starts another.
+      if (error instanceof LoadShedError && error.reason === "no-callers") return undefined;
       if (!(error instanceof EffectTimeoutError)) throw error;
       throw new UnavailableError(
         `${keyText(key)} was not loaded within ${deadlineMs} ms; the load goes on, so ask again`,
@@ -230,6 +241,7 @@ export function createLoading(
       interests.set(key, interest);
       interest.callers++;
       const caller: Caller = { number: ++interest.lastCaller, sinceMonoMs };
+      let removeCaller: (() => void) | undefined;
       try {
         const operation = client.begin("get", key, Math.min(operationMs, deadlineMs));
         operation.waitsForGone = request.whenUnavailable === "fail";
@@ -254,6 +266,7 @@ export function createLoading(
         if (last !== undefined && waits.isWaitingForCaller(last)) throw refuseCircle(key);
         const met = isUnknown ? undefined : operation.seen;
         const looked = { met, forgotten: operation.forgotten };
+        removeCaller = limiter?.addCaller(key);
         for (;;) {
           const other = interest.flight;
           const flight = flightFor(request, interest, caller, looked);
@@ -266,6 +279,7 @@ export function createLoading(
           } else if (caller.sinceMonoMs < flight.overMonoMs) return loaded;
         }
       } finally {
+        removeCaller?.();
         interest.callers--;
         forgetUnlessNeeded(key, interest);
       }

@@ -75,10 +75,14 @@ export async function getOrLoadMany<T>(
     return { keys: [], join: loading.group(), values: null, close, isClosed };
   }
 
-  async function valueOf(key: string): Promise<T | undefined> {
+  function openBatch(): Batch<T> {
     // Who has waited for somebody else may come when the call for the others has gone out.
     if (batch.values !== null) batch = createBatch();
-    const own = batch;
+    return batch;
+  }
+
+  async function valueOf(key: string): Promise<T | undefined> {
+    const own = openBatch();
     if (haveAllLooked) own.close();
     else if (own.keys.length === 0) patience = after(inBackground(parts.clock), loadMs * LOOKING, own.close);
     own.keys.push(key);
@@ -96,7 +100,7 @@ export async function getOrLoadMany<T>(
       looked();
       return value;
     };
-    const load = loadOne<T>(key, askForAll, { ...options, deadlineMs: time.leftMs }, looked);
+    const load = loadOne<T>(key, askForAll, { ...options, deadlineMs: time.leftMs }, looked, openBatch);
     if ((options.waitForOthersMs ?? 0) === 0) return load;
     const waiting = after(inBackground(parts.clock), parts.turnMs, looked);
     return load.finally(() => waiting.cancel());

@@ -124,6 +124,7 @@ export function talliesOf(cache: Cache): Tally[] {
   // Without them, its journal must report nothing of the kind.
   const counts: readonly [string, number | undefined, string][] = [
     ["loads", loading?.loads, "cache.load.completed"],
+    ["shed loads", loading?.shed, "cache.load.shed"],
     ["failures of the disk", disk?.failures, "cache.disk.error"],
     ["rewrites of the log", disk?.rewrites, "cache.disk.rewritten"],
     ["keys taken over", failover?.takeovers, "cache.failover.completed"],

@@ -88,6 +88,8 @@ const LIMITS = {
   stubsMax:
     "Versions that a node keeps of deleted and evicted values. A full node then evicts values, and refuses nothing.",
   hintsMax: "Records that a node keeps for owners that did not confirm them.",
+  loadsMax: "Loaders that a node runs at a time. Further loads are queued or shed.",
+  queuedLoadsMax: "Loads that may wait because of loadsMax. By default, none may.",
   logSlackBytes: "Bytes by which a journal may exceed twice its size after the last rewrite.",
 } satisfies Partial<Record<keyof Limits, string>>;
 

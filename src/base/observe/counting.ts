@@ -87,7 +87,7 @@ export function countJournalError(state: CacheState): CacheState {
 export function countLoading(state: CacheState, what: keyof LoadingCounts): CacheState {
   const stats = copyOfStatistics(state.stats);
   const loading = stats.loading ?? NO_LOADING_COUNTS;
-  stats.loading = { ...loading, [what]: loading[what] + 1 };
+  stats.loading = { ...loading, [what]: (loading[what] ?? 0) + 1 };
   return withStats(state, stats);
 }
 

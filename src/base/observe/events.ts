@@ -85,6 +85,7 @@ export type CacheEvent =
       readonly isNegative: boolean;
     })
   | (OfOperation & Failed & { readonly type: "cache.load.error" })
+  | (OfOperation & { readonly type: "cache.load.shed"; readonly reason: "queue-full" | "no-callers" })
   | (OfOperation & { readonly type: "cache.node.error"; readonly nodeId: string; readonly error: string })
   | (OfOperation & { readonly type: "cache.replication.success"; readonly nodeId: string })
   | (OfOperation & {
@@ -198,6 +199,7 @@ const EDGES: Readonly<Record<CacheEventType, "start" | "end" | null>> = {
   "cache.load.started": "start",
   "cache.load.completed": "end",
   "cache.load.error": "end",
+  "cache.load.shed": "end",
   "cache.node.error": null,
   "cache.replication.success": null,
   "cache.replication.failure": null,

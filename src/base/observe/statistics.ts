@@ -22,6 +22,8 @@ export interface LoadingCounts {
   /** Loads that ended well, the refreshing of stale values too. */
   readonly loads: number;
   readonly loadErrors: number;
+  /** Loads that never ran because of `limits.loadsMax`. Absent until there is one. */
+  readonly shed?: number;
 }
 
 /** What a policy with primaries counts, on one node. */

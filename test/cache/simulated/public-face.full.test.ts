@@ -97,6 +97,8 @@ const SETTINGS: {
     journalEntriesMax: true,
     logSlackBytes: true,
     hintsMax: true,
+    loadsMax: true,
+    queuedLoadsMax: true,
   },
   timing: {
     deadlineMs: true,
@@ -115,6 +117,8 @@ const SETTINGS: {
 /** The options that no scenario uses, with the reason. */
 const UNUSED_OPTIONS: Readonly<Record<string, string>> = {
   "limits.stubsMax": "only with eviction",
+  "limits.loadsMax": "protects an origin, which only measurements have",
+  "limits.queuedLoadsMax": "only with loadsMax",
   "own.ttlJitter": "checks know to the millisecond how long a value lives",
   "own.defaultTtlMs": "an operation checks the usual one",
   "own.journal": "the simulator gets each entry when it is written",

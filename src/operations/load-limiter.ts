@@ -1,0 +1,172 @@
+/**
+ * Limits how many loaders a node runs at a time, so that an empty or unreadable cache does not overload its source.
+ *
+ * A plain semaphore would deadlock once every slot is held by a loader that waits for another load. So a loader lends its
+ * slot to the loads that it waits for, one at a time.
+ */
+import { LoadShedError } from "../base/errors.ts";
+import type { Limits } from "../base/options.ts";
+import type { LoadWaits } from "./load-waits.ts";
+
+export interface LoadLimiter {
+  /**
+   * Returns null if the load may start now, and otherwise a promise of its turn.
+   *
+   * @param batch loads with the same batch share one loader call, and so one slot
+   * @throws LoadShedError, also through the promise
+   */
+  acquire(load: number, key: string, batch: object | undefined): Promise<void> | null;
+  /** Does nothing for a load that was shed. */
+  release(load: number): void;
+  /** Registers a caller that waits for the key, until the result is called. Only loads with a caller are queued. */
+  addCaller(key: string): () => void;
+  rejectQueued(error: Error): void;
+  /** The number of entries in its tables, which is 0 at rest. */
+  readonly size: () => number;
+}
+
+/** One call of a loader, running or queued. */
+interface LoaderCall {
+  readonly id: object | number;
+  readonly loads: Set<number>;
+  /** Starts each load that is queued. */
+  readonly starts: Map<number, () => void>;
+  /** The keys that the loader waits for, once per wait. */
+  readonly awaitedKeys: string[];
+  /** Null while it is queued. */
+  slot: Slot | null;
+}
+
+/** The call that took the slot, followed by those that borrowed it. Only the last one may lend it. */
+type Slot = LoaderCall[];
+
+interface Demand {
+  callers: number;
+  /** The loaders among the callers. */
+  readonly loaders: LoaderCall[];
+  /** Rejects each load of the key that is queued. */
+  readonly queued: Map<number, (error: Error) => void>;
+}
+
+export function createLoadLimiter(
+  { loadsMax, queuedLoadsMax }: Pick<Limits, "loadsMax" | "queuedLoadsMax">,
+  waits: Pick<LoadWaits, "caller">,
+): LoadLimiter {
+  const callsById = new Map<LoaderCall["id"], LoaderCall>();
+  const callsByLoad = new Map<number, LoaderCall>();
+  const demands = new Map<string, Demand>();
+  /** In order of arrival. */
+  const queue = new Set<LoaderCall>();
+  let slotsInUse = 0;
+
+  function start(call: LoaderCall, slot: Slot): void {
+    if (slot.length === 0) slotsInUse++;
+    slot.push(call);
+    call.slot = slot;
+    queue.delete(call);
+    for (const startLoad of call.starts.values()) startLoad();
+    call.starts.clear();
+  }
+
+  /** Starts the queued load of the key in the lender's slot, if there is such a load and the slot is not lent already. */
+  function lend(lender: LoaderCall, key: string): boolean {
+    const [load] = demands.get(key)?.queued.keys() ?? [];
+    const borrower = load === undefined ? undefined : callsByLoad.get(load);
+    if (borrower === undefined || lender.slot?.at(-1) !== lender) return false;
+    start(borrower, lender.slot);
+    return true;
+  }
+
+  function enqueue(call: LoaderCall, load: number, key: string): Promise<void> {
+    const demand = demands.get(key);
+    if (demand === undefined) throw new LoadShedError(key, "no-callers");
+    // Shedding a nested load would waste the work of a loader that was admitted.
+    if (queue.size >= queuedLoadsMax && !queue.has(call) && demand.loaders.length === 0) {
+      throw new LoadShedError(key, "queue-full");
+    }
+    queue.add(call);
+    return new Promise((resolve, reject) => {
+      demand.queued.set(load, reject);
+      call.starts.set(load, () => {
+        demand.queued.delete(load);
+        resolve();
+      });
+    });
+  }
+
+  function release(load: number): void {
+    const call = callsByLoad.get(load);
+    if (call === undefined) return;
+    callsByLoad.delete(load);
+    call.loads.delete(load);
+    call.starts.delete(load);
+    if (call.loads.size > 0) return;
+    callsById.delete(call.id);
+    queue.delete(call);
+    const { slot } = call;
+    if (slot === null) return;
+    slot.splice(slot.indexOf(call), 1);
+    const lender = slot.at(-1);
+    if (lender !== undefined) {
+      lender.awaitedKeys.some((key) => lend(lender, key));
+      return;
+    }
+    slotsInUse--;
+    const [next] = queue;
+    if (next !== undefined) start(next, []);
+  }
+
+  function drop({ queued }: Demand, error: Error): void {
+    for (const [load, reject] of queued) {
+      release(load);
+      reject(error);
+    }
+    queued.clear();
+  }
+
+  return {
+    acquire(load, key, batch) {
+      const id = batch ?? load;
+      const call: LoaderCall = callsById.get(id) ?? {
+        id,
+        loads: new Set(),
+        starts: new Map(),
+        awaitedKeys: [],
+        slot: null,
+      };
+      if (call.slot === null && slotsInUse < loadsMax) start(call, []);
+      const turn = call.slot === null ? enqueue(call, load, key) : null;
+      call.loads.add(load);
+      callsById.set(id, call);
+      callsByLoad.set(load, call);
+      demands.get(key)?.loaders.some((loader) => lend(loader, key));
+      return turn;
+    },
+    release,
+    addCaller(key) {
+      const demand: Demand = demands.get(key) ?? { callers: 0, loaders: [], queued: new Map() };
+      demands.set(key, demand);
+      demand.callers++;
+      const outer = waits.caller();
+      const loader = outer === undefined ? undefined : callsByLoad.get(outer);
+      if (loader !== undefined) {
+        demand.loaders.push(loader);
+        loader.awaitedKeys.push(key);
+        lend(loader, key);
+      }
+      return () => {
+        if (loader !== undefined) {
+          demand.loaders.splice(demand.loaders.indexOf(loader), 1);
+          loader.awaitedKeys.splice(loader.awaitedKeys.indexOf(key), 1);
+        }
+        if (--demand.callers > 0) return;
+        demands.delete(key);
+        if (demand.queued.size > 0) drop(demand, new LoadShedError(key, "no-callers"));
+      };
+    },
+    rejectQueued(error) {
+      for (const demand of demands.values()) drop(demand, error);
+    },
+    size: () => callsById.size + callsByLoad.size + demands.size + queue.size + slotsInUse,
+  };
+}
