@@ -294,7 +294,8 @@ export function gaugesOf(cache: Cache, plan: Plan, hasTakenOver = false, stats =
   };
   const broken = { name: "failures of a disk that works", level: diskFailuresIn(stats, plan), max: 0 };
   const gauges = [...usage, unread, unexpected, longest, broken];
-  if (failover === undefined) return gauges;
+  // The writes of an application are not in the plan.
+  if (failover === undefined || plan.application !== undefined) return gauges;
   // Nobody can lose more than clients have written.
   const max = plan.operations.length * WRITES_PER_OPERATION_MAX;
   return [...gauges, { name: "writes lost in failovers", level: failover.writesLost, max }];

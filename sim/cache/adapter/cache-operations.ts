@@ -117,8 +117,9 @@ async function lookUpPresent(
 export function answerOfLoad(loaded: Loaded<string | null>, value: string | null): CacheAnswer {
   if (loaded.status === "negative") return found(DONE);
   if (loaded.status !== "loaded") return found({ ...DONE, value: loaded.value, version: loaded.version });
-  if (!loaded.isStored) return { ...DONE, effect: "loaded" };
-  return loaded.value === value ? { ...DONE, effect: "wrote" } : found({ ...DONE, value: loaded.value });
+  const missed = { ...DONE, loaded: loaded.value ?? undefined };
+  if (!loaded.isStored) return { ...missed, effect: "loaded" };
+  return loaded.value === value ? { ...missed, effect: "wrote" } : found({ ...missed, value: loaded.value });
 }
 
 export async function runLoader(
@@ -127,8 +128,11 @@ export async function runLoader(
   value: string | null,
 ): Promise<string | null> {
   loader?.began();
-  await clock.sleep(ms(Math.round(loader?.lastsMs ?? 0)));
-  loader?.ended();
+  try {
+    await (loader?.query?.() ?? clock.sleep(ms(Math.round(loader?.lastsMs ?? 0))));
+  } finally {
+    loader?.ended();
+  }
   return value;
 }
 

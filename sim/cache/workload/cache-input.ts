@@ -73,6 +73,8 @@ export interface CacheRequest extends OperationRequest {
 /** A client's loader. It takes its time on the machine's own clock and returns the value. */
 export interface Loader {
   readonly lastsMs: number;
+  /** With an origin, the loader waits for this query instead. */
+  readonly query?: (() => Promise<void>) | undefined;
   /** How long the system may wait for a load of the key on another machine. 0 for not at all. */
   readonly waitForOthersMs?: number | undefined;
   /** Call these when the loader begins and ends, so that the run records the interval. */

@@ -1,6 +1,6 @@
 import type { Data, OperationKind, RegisterView } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { ClientSide } from "../../engine/contract/workload.ts";
+import type { ClientSide, LoadingOperation } from "../../engine/contract/workload.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
 import type { Load } from "../../engine/contract/invariant.ts";
 import type { Mutable } from "../../engine/kernel/collections.ts";
@@ -156,7 +156,7 @@ function createClientKnowledge(operations: readonly PlanOperation[]): ClientKnow
 /** The calls of all loaders of a run. */
 export interface LoadLog {
   /** @param onBegan called when the system calls the loader */
-  loaderFor(planned: PlanOperation, machine: string, onBegan?: () => void): Loader;
+  loaderFor(planned: LoadingOperation, machine: string, onBegan?: () => void): Loader;
   /** Ends all loads on a machine that has crashed. */
   machineCrashed(machine: string): void;
   loads(): readonly Load[];
@@ -167,11 +167,12 @@ function createLoadLog(nowUs: () => number): LoadLog {
   const open = new Set<Mutable<Load>>();
   return {
     loaderFor(planned, machine, onBegan) {
-      const { id, key } = planned;
+      const { id, key, load: query } = planned;
       const { loadMs = 0, waitForOthersMs } = inputOf(planned);
       let load: Mutable<Load> | null = null;
       return {
         lastsMs: loadMs,
+        query: query && (() => query(machine)),
         waitForOthersMs,
         began() {
           if (load !== null) throw new Error(`the loader of ${id} was called twice`);

@@ -52,6 +52,7 @@ function problemsIn({ f, input = null }: PlanOperation): Omit<OperationProblem, 
 /** What the clients of the cache do. */
 export const cacheWorkload: Workload = {
   isKeyed: true,
+  isCache: true,
   audit: "get",
   standalone: ["edge"],
   draw: drawOperation,

@@ -79,6 +79,8 @@ export interface Operation extends RegisterView {
     /** When the response reached the client, or the client gave up. */
     readonly receivedUs: number;
   };
+  /** In a measurement, set if a getOrLoad had to wait for a loader, even for that of another client. */
+  readonly isLoaded?: true;
   readonly result: ResultKind;
   /**
    * Why the operation did not end `ok`: a short stable code such as "unavailable", "deadline", "crashed",

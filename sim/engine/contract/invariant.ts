@@ -10,6 +10,7 @@ import type { ProgramReports } from "./program-reports.ts";
 import type { Hit, StepKind } from "./program-steps.ts";
 import type { Blocked, Route, Tested } from "./tested.ts";
 import type { Damage, PairResult, SuspectTrial } from "./trials.ts";
+import type { OriginRecord } from "./application.ts";
 
 /** A key as one machine stored it when the run ended. */
 export interface ReplicaEntry {
@@ -148,6 +149,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   /** With `progress`, this has the times at which the phases really ended, all operations that were called, and the kept fault. */
   readonly plan: Plan;
   readonly history: History;
+  /** Only if the plan has an application. The history then has its cache calls. */
+  readonly origin?: OriginRecord | undefined;
   readonly progress?: Progress | undefined;
   /** False when all operations are about one thing, so that their keys say nothing. */
   readonly isKeyed?: boolean;

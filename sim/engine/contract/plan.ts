@@ -9,6 +9,8 @@ import { releaseName } from "../world/machines/release.ts";
 import type { Data } from "./history.ts";
 import { releaseSchema } from "./release.ts";
 import { trialsSchema } from "./trials.ts";
+import { applicationSchema } from "./application.ts";
+import { originSchema } from "../world/origin/origin-settings.ts";
 
 /**
  * A plan says exactly what happens in a run: the cluster, every operation and every fault. It also has the
@@ -174,6 +176,10 @@ export const planSchema = z.strictObject({
   /** The CPU time that machines need. Default: none. */
   cpu: cpuCostsSchema.optional(),
   network: networkSchema,
+  /** The database behind the cache. */
+  origin: originSchema.optional(),
+  /** With this, the operations before the final reads are requests to an application, which calls the cache and the origin. */
+  application: applicationSchema.optional(),
   clients: z.array(z.strictObject({ id: clientName, machine: name })).max(CLIENTS_MAX),
   /**
    * The protocol in which clients talk to a server on their machine. By default they call the system

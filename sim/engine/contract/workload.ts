@@ -26,6 +26,13 @@ export interface OperationAnswer {
   readonly error: string | null;
   /** The system's own client has given up at the deadline. */
   readonly isTimedOut?: boolean;
+  /** For a getOrLoad that missed: the value that a loader returned. */
+  readonly loaded?: string | undefined;
+}
+
+/** A cache call of an application. The loader of a getOrLoad calls `load`, which queries the origin from a machine. */
+export interface LoadingOperation extends PlanOperation {
+  load?: (machine: string) => Promise<void>;
 }
 
 /** One client's turn in a round: when it acts, and what the operation may depend on. */
@@ -68,6 +75,8 @@ export interface Workload {
   readonly audit: string | null;
   /** Operations that test something of their own, and never use the cluster or the policy of the run. */
   readonly standalone?: readonly string[];
+  /** True if an application can put the system in front of an origin: it has get, set, delete and getOrLoad. */
+  readonly isCache?: boolean;
   /** The machines that clients call. Default: all members. */
   readonly machines?: readonly string[];
   /** Chooses an operation. Pure: everything random comes from the turn. */

@@ -6,6 +6,8 @@ import type { OperationAnswer, Workload } from "../contract/workload.ts";
 import type { Driver, Sent } from "../contract/host.ts";
 import { type CallRecords, createCalls, type Servers } from "./calls.ts";
 import { createMeasuredCalls, type Measuring } from "./measured-calls.ts";
+import type { OriginRecord } from "../contract/application.ts";
+import { createApplication } from "./application/application.ts";
 
 /** How often a waiting client looks for a machine that is up. */
 const RETRY_US = 100_000;
@@ -40,6 +42,8 @@ export interface Clients extends CallRecords {
   demanded(): ReadonlySet<string>;
   /** The idle client whose operation is next calls it now. The final reads keep their times. */
   hurry(): void;
+  /** Undefined if the plan has no application. */
+  originRecord(): OriginRecord | undefined;
 }
 
 /**
@@ -59,7 +63,9 @@ export function createClients(
 ): Clients {
   const calls = createCalls(kernel, plan, workload, servers);
   const { call, chooseMachine, grantedUs, records } = calls;
-  const callMeasured = measuring && createMeasuredCalls(kernel, plan, calls, measuring);
+  const callSystem = measuring && createMeasuredCalls(kernel, plan, calls, measuring);
+  const application = measuring && callSystem && createApplication(kernel, plan, measuring.world, callSystem);
+  const callMeasured = application?.request ?? callSystem;
   /** By client: the start of its next operation. */
   const upcoming: Scheduled[] = [];
   const home = new Map(plan.clients.map((client) => [client.id, client.machine]));
@@ -169,7 +175,13 @@ export function createClients(
 
   return {
     ...records,
+    machineCrashed(machine) {
+      application?.machineCrashed(machine);
+      records.machineCrashed(machine);
+    },
+    originRecord: () => application?.record(),
     start() {
+      application?.start();
       const byClient = new Map<string, PlanOperation[]>(plan.clients.map((client) => [client.id, []]));
       for (const operation of plan.operations) byClient.get(operation.client)?.push(operation);
       plan.clients.forEach(({ id }, client) => {
@@ -195,7 +207,7 @@ export function createClients(
       added.push({ operation: first, machine });
       at(kernel.nowUs, first, () => insist(null, first, attempt, { machine, untilUs }, done));
     },
-    areIdle: () => busyCount === 0,
+    areIdle: () => busyCount === 0 && application?.isIdle() !== false,
     added: () => added,
     demanded: () => demanded,
     hurry() {

@@ -88,6 +88,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
   return {
     plan: phases.performed?.plan ?? extendedPlan(simulation, phases),
     history,
+    ...(plan.application !== undefined && { origin: clients.originRecord() }),
     isKeyed: system.workload.isKeyed,
     standalone: system.workload.standalone,
     ...(meter !== null && { expiryAllowanceUs: meter.allowanceUs(history, crashedAtUs.size) }),
@@ -176,10 +177,10 @@ function increase<Kind>(
   return new Map([...now].map(([kind, count]) => [kind, count - (before.get(kind) ?? 0)]));
 }
 
-function countResults({ history, plan }: RunRecord): RunStatistics["operations"] {
+function countResults({ history, plan, origin }: RunRecord): RunStatistics["operations"] {
   const counts = { total: history.length, ok: 0, fail: 0, indeterminate: 0 };
   for (const { result } of history) counts[result]++;
-  const unasked = plan.operations.length - history.length;
+  const unasked = origin === undefined ? plan.operations.length - history.length : 0;
   return { ...counts, ...(unasked > 0 && { unasked }) };
 }
 

@@ -7,6 +7,7 @@ import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import { type Calls, CLIENT_PATIENCE_MS, type Recorded } from "./calls.ts";
 import type { WindowMeter } from "./window-meter.ts";
+import type { OperationAnswer } from "../contract/workload.ts";
 
 export interface Measuring {
   readonly world: BuiltWorld;
@@ -15,13 +16,19 @@ export interface Measuring {
   readonly areClientsEmbedded: boolean;
 }
 
-/** Returns a function that sends an operation which is due now. */
+type Done = (answer: OperationAnswer, recorded: Recorded) => void;
+
+/** Sends an operation that is due now. */
+export type MeasuredCall = (planned: PlanOperation, done: Done) => void;
+
+const NO_RESPONSE: OperationAnswer = { result: "indeterminate", error: "deadline" };
+
 export function createMeasuredCalls(
   kernel: Kernel,
   plan: Plan,
   { call, chooseMachine, grantedUs }: Calls,
   { world, meter, areClientsEmbedded }: Measuring,
-): (planned: PlanOperation, done: () => void) => void {
+): MeasuredCall {
   const homes = new Map(plan.clients.map(({ id, machine }) => [id, machine]));
   /** Checkers expect one operation at a time from a client. So overlapping ones of c1 belong to c1, c1+1, c1+2 and so on. */
   const sessions = new Map<string, { readonly idle: string[]; added: number }>();
@@ -45,16 +52,18 @@ export function createMeasuredCalls(
     return nearest;
   }
 
-  function callRemotely(planned: PlanOperation, home: string, session: string, done: () => void): void {
+  function callRemotely(planned: PlanOperation, home: string, session: string, done: Done): void {
     const dueUs = kernel.nowUs;
     const givesUpUs = dueUs + grantedUs(planned) + CLIENT_PATIENCE_MS * 1000;
     const machine = nearestTo(home);
     const own = draw.at(planned.id);
-    function respond(_answer: unknown, recorded: Recorded): void {
+    function respond(answer: OperationAnswer, recorded: Recorded): void {
       const backUs = machine === null ? 0 : latencyUs(machine, home, own.uniform("response"));
       const receivedUs = Math.min(kernel.nowUs + backUs, givesUpUs);
       recorded.remote = { home, dueUs, receivedUs };
-      at(Math.max(kernel.nowUs, receivedUs), done);
+      at(Math.max(kernel.nowUs, receivedUs), () =>
+        done(receivedUs < givesUpUs ? answer : NO_RESPONSE, recorded),
+      );
     }
     const outUs = machine === null ? 0 : latencyUs(home, machine, own.uniform("request"));
     at(dueUs + outUs, () => call(null, planned, respond, machine, session));
@@ -65,10 +74,11 @@ export function createMeasuredCalls(
     const dueUs = kernel.nowUs;
     const pool = memoized(sessions, client, () => ({ idle: [client], added: 0 }));
     const session = pool.idle.pop() ?? `${client}+${++pool.added}`;
-    function end(): void {
+    function end(answer: OperationAnswer, recorded: Recorded): void {
+      if (answer.loaded !== undefined) recorded.isLoaded = true;
       pool.idle.push(session);
       meter.ended(dueUs);
-      done();
+      done(answer, recorded);
     }
     const home = homes.get(client) as string;
     const machine = chooseMachine(client);

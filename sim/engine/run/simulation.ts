@@ -34,6 +34,8 @@ import type { RunOptions } from "./run-options.ts";
 import type { Servers } from "./calls.ts";
 import { createWindowMeter, type WindowMeter } from "./window-meter.ts";
 import { ReportCollector } from "./report-collector.ts";
+import { createDraw } from "../kernel/draw.ts";
+import { createOrigin } from "../world/origin/origin.ts";
 
 /** What is observed of the machines while a run goes on. */
 export interface Observations {
@@ -87,6 +89,11 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
   if (plan.cpu !== undefined && system.host !== undefined) {
     throw new RangeError(
       `${plan.scenario}: "cpu" does not apply to Node.js programs or real processes; take it out, or use the fault slow-cpu`,
+    );
+  }
+  if (plan.application !== undefined && (system.host !== undefined || system.workload.isCache !== true)) {
+    throw new RangeError(
+      `${plan.scenario}: "origin" applies only to a simulated cache, not to other systems or real processes; take it out`,
     );
   }
   const host = system.host?.(plan, options.calls, options);
@@ -153,6 +160,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
       longJourneyMs: plan.deadlineMs / 2,
       hooks: { detours: plan.detours ?? {}, untilUs: Math.round(plan.phases.healMs * 1000) },
       kindOf: (frame) => system.kindOf?.(frame) ?? null,
+      origin: plan.origin && createOrigin(kernel, plan.origin, createDraw(plan.seed).at("origin")),
       syncLatency: plan.disk?.sync,
       createCpuMeter:
         plan.cpu &&

@@ -21,6 +21,7 @@ import { Moments } from "./moments.ts";
 import { PRESENT } from "./machines/release.ts";
 import { Routes } from "./network/routes.ts";
 import { WorldSockets } from "./sockets/sockets.ts";
+import type { Origin } from "./origin/origin.ts";
 
 /** What a fault may do to the world. */
 export interface World {
@@ -29,6 +30,7 @@ export interface World {
   readonly network: Network;
   readonly hooks: HookBoard;
   readonly sockets: WorldSockets;
+  readonly origin?: Origin | undefined;
   disk(machine: string): SimulatedDisk;
   /** Ends the machine's current incarnation. Does nothing if the machine is down. */
   crash(machine: string, options?: CrashOptions): void;
@@ -61,6 +63,7 @@ export interface BuiltWorld extends World {
 
 export interface WorldOptions {
   readonly hooks: HookOptions;
+  readonly origin?: Origin | undefined;
   /** The kind of message in a frame. Only networks with a latency for each kind need it. */
   readonly kindOf?: KindOf | undefined;
   /** The latency of a sync of the disks. */
@@ -98,6 +101,7 @@ export function createWorld(
   describeFrame: (frame: Uint8Array) => unknown,
   {
     hooks: hookOptions,
+    origin,
     kindOf = () => null,
     syncLatency = DEFAULT_SYNC_LATENCY,
     hasStrictSyncs = false,
@@ -157,6 +161,7 @@ export function createWorld(
     machines: ids,
     places,
     network,
+    origin,
     hooks,
     moments,
     diskStatistics,

@@ -35,6 +35,9 @@ const WORDS: Readonly<Record<string, (data: Data) => string>> = {
     `${incarnation === 1 ? "boots" : "restarts"}${release === undefined ? "" : `, release ${text(release)}`}`,
   "machine.crash": () => "CRASHES",
   "machine.resume": ({ waitedUs }) => `takes up what has waited ${time(Number(waitedUs))}`,
+  "origin.query": ({ id, queued }) => `the origin receives query ${text(id)}, with ${text(queued)} waiting`,
+  "origin.response": ({ id, failure }) =>
+    failure === null ? `the origin completes query ${text(id)}` : `query ${text(id)} FAILS: ${text(failure)}`,
   "process.kill": ({ process }) => `background process ${text(process)} FAILS`,
   "hook.detour": ({ detour }) => `takes the detour ${text(detour)}`,
   "hook.crashpoint": ({ point }) => `is to die at ${text(point)}`,

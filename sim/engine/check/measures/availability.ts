@@ -3,7 +3,14 @@ import type { Operation } from "../../contract/history.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { type Figure, ratio, samples } from "./measure.ts";
-import { dueUsOf, isAnswered, isRead, receivedUsOf, workloadOperations } from "./workload-operations.ts";
+import {
+  dueUsOf,
+  isAnswered,
+  isHit,
+  isRead,
+  receivedUsOf,
+  workloadOperations,
+} from "./workload-operations.ts";
 
 /** The share of operations that were answered, whatever the answer was. */
 export function availability({ record }: Outcome): Figure {
@@ -84,7 +91,7 @@ export function hitRatio({ record }: Outcome): Figure {
   const answered = workloadOperations(record).filter(
     (operation) => isRead(operation) && isAnswered(operation),
   );
-  return ratio(answered.filter(({ value }) => value !== null).length, answered.length);
+  return ratio(answered.filter(isHit).length, answered.length);
 }
 
 /** Milliseconds from the due time to the response. A failure is `Infinity`, so it ranks above every success. */
@@ -92,7 +99,7 @@ export function readLatency({ record }: Outcome): Figure {
   return latency(workloadOperations(record).filter(isRead));
 }
 
-/** The same of all operations other than gets. */
+/** The same of all operations other than reads. */
 export function writeLatency({ record }: Outcome): Figure {
   return latency(workloadOperations(record).filter((operation) => !isRead(operation)));
 }

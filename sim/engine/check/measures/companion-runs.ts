@@ -8,6 +8,7 @@ import { run } from "../../run/run.ts";
 import type { RunOptions } from "../../run/run-options.ts";
 import type { Measure } from "./measure.ts";
 import { countLosses, probedPlan } from "./write-probes.ts";
+import { dueUsOf } from "./workload-operations.ts";
 
 /** Adds the results of the companion runs that the measures need to an outcome. */
 export async function withCompanionRuns(
@@ -17,12 +18,23 @@ export async function withCompanionRuns(
 ): Promise<Outcome> {
   const needs = (name: Measure["companion"]): boolean => measures.some(({ companion }) => companion === name);
   const options = { system, isAborted, invariants: [] };
-  const probed = needs("probed-writes") ? probedPlan(outcome, system) : null;
+  const probed = needs("probed-writes") ? probedPlan(withoutApplication(outcome), system) : null;
   return {
     ...outcome,
     ...(probed !== null && { probedWrites: countLosses(await run(probed, options)) }),
     ...(needs("idle") && { idle: (await run(idlePlan(outcome.plan), options)).statistics.window }),
   };
+}
+
+/** The same outcome, as if the cache calls of its application had been planned. Those are the writes that the cache can lose. */
+function withoutApplication(outcome: Outcome): Outcome {
+  const { application, ...plan } = outcome.plan;
+  if (application === undefined) return outcome;
+  const operations = outcome.record.history.map((call) => {
+    const { id, client, kind, key, input } = call;
+    return { id, client: client.replace(/\+\d+$/, ""), atMs: dueUsOf(call) / 1000, f: kind, key, input };
+  });
+  return { ...outcome, plan: { ...plan, operations } };
 }
 
 /** A few operations come first, because a policy may start its background work only when it has data. */

@@ -6,7 +6,7 @@ import { measureByName } from "./index.ts";
 import type { Measure, Need } from "./measure.ts";
 
 /** What of a scenario decides which of its bounds can be measured. */
-export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu">;
+export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu" | "origin">;
 
 /**
  * What is wrong with one of a scenario's bounds; null when nothing is. A bound that no run could ever say anything of
@@ -92,6 +92,7 @@ const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) =>
   },
   faults: { why: "the scenario has no faults", isMet: ({ faults }) => faults.length > 0 },
   cpu: { why: "the scenario has no CPU costs (cpu)", isMet: ({ cpu }) => cpu !== undefined },
+  origin: { why: "the scenario has no origin", isMet: ({ origin }) => origin !== undefined },
   crashes: {
     why: "the scenario has no faults that crash a machine",
     isMet: ({ faults }) => faults.some(({ kind }) => CRASHES.has(kind)),
@@ -102,7 +103,8 @@ const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) =>
   },
   reads: {
     why: "the workload has no gets",
-    isMet: ({ workload: { mix, trace } }) => trace?.columns.operation !== undefined || mix.get > 0,
+    isMet: ({ workload: { mix, trace } }) =>
+      trace?.columns.operation !== undefined || mix.get + mix.getOrLoad > 0,
   },
   writes: {
     why: "the workload has no writes",

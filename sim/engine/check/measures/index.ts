@@ -31,6 +31,15 @@ import {
 import { brokenKeys, expiredKeys, lostWrites } from "./losses.ts";
 import type { Measure, Need } from "./measure.ts";
 import { behindBy, oldestHit, staleAfter, staleAge, staleHits, versionsBehind } from "./staleness.ts";
+import {
+  goodput,
+  neverRecovers,
+  oldestOriginRead,
+  originLoad,
+  originStaleReads,
+  peakOriginLoad,
+  timeToRecover,
+} from "./origin.ts";
 
 const QUANTILES = [
   ["p50", 0.5],
@@ -44,7 +53,7 @@ const WRITES: readonly Need[] = ["operations", "writes"];
 
 const LATENCIES = [
   ["read", "reads", readLatency, READS],
-  ["write", "operations other than gets", writeLatency, WRITES],
+  ["write", "operations other than reads", writeLatency, WRITES],
 ] as const;
 
 /** By default, less is better. */
@@ -68,7 +77,7 @@ const DEFINITIONS: readonly Definition[] = [
   share("read-availability", "Share of reads that succeeded within the deadline.", readAvailability, READS),
   share(
     "write-availability",
-    "Share of operations other than gets that succeeded within the deadline.",
+    "Share of operations other than reads that succeeded within the deadline.",
     writeAvailability,
     WRITES,
   ),
@@ -90,7 +99,7 @@ const DEFINITIONS: readonly Definition[] = [
     minoritySideAvailability,
     ["operations", "partitions"],
   ),
-  share("hit-ratio", "Share of answered reads that found a value.", hitRatio, READS),
+  share("hit-ratio", "Share of answered reads that found a value in the cache.", hitRatio, READS),
   {
     name: "stale-hits",
     summary: "Share of hits whose value had certainly been replaced before the read was called.",
@@ -223,7 +232,7 @@ const DEFINITIONS: readonly Definition[] = [
   {
     name: "write-outage",
     summary:
-      "The longest period after a crash in which operations other than gets were attempted and failed; in studies the mean over runs.",
+      "The longest period after a crash in which operations other than reads were attempted and failed; in studies the mean over runs.",
     unit: "ms",
     figure: writeOutage,
     isOfRun: true,
@@ -279,6 +288,55 @@ const DEFINITIONS: readonly Definition[] = [
       needs,
     }));
   }),
+  {
+    name: "goodput",
+    summary: "Operations that succeeded in time, per second of the measurement window.",
+    unit: "ops/s",
+    better: "more",
+    figure: goodput,
+    needs: ["operations"],
+  },
+  {
+    name: "time-to-recover",
+    summary:
+      "How long after the last fault at least 95% of the operations succeeded for good; in studies the mean over runs.",
+    unit: "ms",
+    figure: timeToRecover,
+    isOfRun: true,
+    needs: ["operations", "faults"],
+    isEndless: neverRecovers,
+  },
+  {
+    name: "origin-load",
+    summary: "Queries sent to the origin per second, including rejected and abandoned ones.",
+    unit: "ops/s",
+    figure: originLoad,
+    needs: ["origin"],
+  },
+  {
+    name: "origin-load-peak",
+    summary: "The most queries sent to the origin in any one second; in studies the mean over runs.",
+    unit: "ops/s",
+    figure: peakOriginLoad,
+    isOfRun: true,
+    needs: ["origin"],
+  },
+  {
+    name: "origin-stale-reads",
+    summary: "Share of successful reads whose value the origin had replaced before they were due.",
+    unit: "share",
+    figure: originStaleReads,
+    needs: ["origin", ...READS],
+  },
+  {
+    name: "origin-stale-age-max",
+    summary:
+      "How long ago the origin had replaced the value of the stalest read; in studies the mean over runs.",
+    unit: "ms",
+    figure: oldestOriginRead,
+    isOfRun: true,
+    needs: ["origin", ...READS],
+  },
 ];
 
 export const measures: readonly Measure[] = DEFINITIONS.map(

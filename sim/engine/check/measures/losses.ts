@@ -5,7 +5,7 @@ import { acknowledgedWritesSurvive } from "../invariants/acknowledged-writes-sur
 import { linearizable } from "../invariants/linearizable.ts";
 import { noExpiredHit } from "../invariants/no-expired-hit.ts";
 import { type Figure, ratio } from "./measure.ts";
-import { isRead, withoutCalls } from "./workload-operations.ts";
+import { isGet, withoutCalls } from "./workload-operations.ts";
 
 /**
  * The share of acknowledged writes that are lost, by the probes of `write-probes.ts`. The last writes of the workload's own keys
@@ -37,7 +37,7 @@ export function lostWrites({ record: whole, probedWrites }: Outcome): Figure {
 /** The number of keys that were both written and read with success. Other keys are no evidence. */
 function testedKeyCount(history: History): number {
   return [...byKey(history.filter(({ result }) => result === "ok")).values()].filter(
-    (operations) => operations.some(isRead) && !operations.every(isRead),
+    (operations) => operations.some(isGet) && !operations.every(isGet),
   ).length;
 }
 
@@ -45,7 +45,7 @@ function testedKeyCount(history: History): number {
 export function expiredKeys(outcome: Outcome): Figure {
   const record = withoutCalls(outcome.record);
   const keys = new Set(noExpiredHit.check(record).map(({ key }) => key));
-  const tested = testedKeyCount(record.history.filter((each) => isRead(each) || each.ttlMs !== null));
+  const tested = testedKeyCount(record.history.filter((each) => isGet(each) || each.ttlMs !== null));
   return ratio(keys.size, Math.max(keys.size, tested));
 }
 

@@ -65,7 +65,7 @@ export interface Measure {
   readonly isEndless?: (outcome: Outcome) => boolean;
 }
 
-export type Need = "operations" | "faults" | "crashes" | "partitions" | "reads" | "writes" | "cpu";
+export type Need = "operations" | "faults" | "crashes" | "partitions" | "reads" | "writes" | "cpu" | "origin";
 
 /** What a measure of one or several runs together is, in the unit of the measure; null when they say nothing of it. */
 export function estimate({ quantile = 0.5, unit }: Measure, figures: readonly Figure[]): number | null {

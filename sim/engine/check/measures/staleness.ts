@@ -3,7 +3,7 @@ import { byKey } from "../by-key.ts";
 import { type StaleRead, staleReads } from "../register/register-staleness.ts";
 import { isHit } from "../sessions/session-reads.ts";
 import { type Figure, ratio, samples, value } from "./measure.ts";
-import { isRead, withoutCalls, workloadOperations } from "./workload-operations.ts";
+import { isGet, withoutCalls, systemOperations } from "./workload-operations.ts";
 
 /**
  * How old what clients find is. A hit is stale when its value had certainly been replaced before the read was
@@ -11,7 +11,7 @@ import { isRead, withoutCalls, workloadOperations } from "./workload-operations.
  * stale here; see the hit ratio, and `lostWrites`.
  */
 export function staleHits(outcome: Outcome): Figure {
-  const hits = workloadOperations(outcome.record).filter(isHit);
+  const hits = systemOperations(outcome.record).filter(isHit);
   return ratio(staleOf(outcome).length, hits.length);
 }
 
@@ -24,7 +24,7 @@ export function staleAge(outcome: Outcome): Figure {
 /** How many versions behind the hits were: 0 for those that are not stale. */
 export function versionsBehind(outcome: Outcome): Figure {
   const behind = staleOf(outcome).map(({ versions }) => versions);
-  const hitCount = workloadOperations(outcome.record).filter(isHit).length;
+  const hitCount = systemOperations(outcome.record).filter(isHit).length;
   return samples([...Array.from({ length: hitCount - behind.length }, () => 0), ...behind]);
 }
 
@@ -32,7 +32,7 @@ export function versionsBehind(outcome: Outcome): Figure {
 export function behindBy(versionCount: number): (outcome: Outcome) => Figure {
   return (outcome) => {
     const behind = staleOf(outcome).filter(({ versions }) => versions >= versionCount);
-    return ratio(behind.length, workloadOperations(outcome.record).filter(isHit).length);
+    return ratio(behind.length, systemOperations(outcome.record).filter(isHit).length);
   };
 }
 
@@ -64,14 +64,14 @@ export interface ObservedHit {
  */
 export function observedHits({ record }: Outcome): readonly ObservedHit[] {
   const inWindow = new Set(
-    workloadOperations(record)
+    systemOperations(record)
       .filter(isHit)
       .map(({ id }) => id),
   );
   return [...byKey(withoutCalls(record).history).values()].flatMap((operations) => {
     const stale = new Set(staleReads(operations).map(({ read }) => read));
     const ends = operations
-      .filter((operation) => !isRead(operation) && operation.result === "ok")
+      .filter((operation) => !isGet(operation) && operation.result === "ok")
       .map(({ returnUs }) => returnUs)
       .sort((a, b) => a - b);
     let next = 0;
@@ -87,7 +87,7 @@ export function observedHits({ record }: Outcome): readonly ObservedHit[] {
 
 function staleOf({ record }: Outcome): readonly StaleRead[] {
   const inWindow = new Set(
-    workloadOperations(record)
+    systemOperations(record)
       .filter(isHit)
       .map(({ id }) => id),
   );
@@ -97,5 +97,5 @@ function staleOf({ record }: Outcome): readonly StaleRead[] {
 }
 
 function hasHits({ record }: Outcome): boolean {
-  return workloadOperations(record).some(isHit);
+  return systemOperations(record).some(isHit);
 }

@@ -1,8 +1,18 @@
 import { type Operation, isPlanned, REFUSED } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 
+/** The operations of the clients in the window. With an origin, those are the requests to the application. */
+export function workloadOperations({ origin, history, plan }: RunRecord): readonly Operation[] {
+  return inWindow(origin?.requests ?? history, plan);
+}
+
+/** The calls of the system under test in the window. */
+export function systemOperations({ history, plan }: RunRecord): readonly Operation[] {
+  return inWindow(history, plan);
+}
+
 /** The operations that were due in the measurement window: after the boot and the warm-up, and before the final reads. */
-export function workloadOperations({ history, plan }: RunRecord): readonly Operation[] {
+export function inWindow<Each extends Operation>(history: readonly Each[], plan: RunRecord["plan"]): Each[] {
   const settleUs = Math.round(plan.phases.settleMs * 1000);
   const fromUs = Math.round((plan.measuredFromMs ?? 0) * 1000);
   return history.filter((each) => dueUsOf(each) >= fromUs && dueUsOf(each) < settleUs && isPlanned(each));
@@ -17,6 +27,16 @@ export function withoutCalls(record: RunRecord): RunRecord {
 }
 
 export function isRead({ kind }: Operation): boolean {
+  return kind === "get" || kind === "getOrLoad";
+}
+
+/** Whether a successful read found its value in the cache. */
+export function isHit({ kind, value, found = null, isLoaded }: Operation): boolean {
+  return kind === "get" ? value !== null : kind === "getOrLoad" && found !== null && isLoaded !== true;
+}
+
+/** Unlike getOrLoad, a get never stores a value. */
+export function isGet({ kind }: Operation): boolean {
   return kind === "get";
 }
 
@@ -37,6 +57,6 @@ export function isAnswered(operation: Operation): boolean {
 
 /** The names of the workload's operations that the policy rejected as unsupported. */
 export function unsupportedOperations(record: RunRecord): string[] {
-  const rejected = workloadOperations(record).filter(({ error }) => error === REFUSED);
+  const rejected = systemOperations(record).filter(({ error }) => error === REFUSED);
   return [...new Set(rejected.map(({ f, kind }) => f ?? kind))].sort();
 }

@@ -19,7 +19,7 @@ import { keyLedBy } from "../../plan/draw/leader-placement.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import { byKey } from "../by-key.ts";
 import { acknowledgedWritesSurvive } from "../invariants/acknowledged-writes-survive.ts";
-import { dueUsOf, isRead, workloadOperations } from "./workload-operations.ts";
+import { dueUsOf, isGet, systemOperations } from "./workload-operations.ts";
 
 const PREFIX = "probe:";
 const OVERWRITE = "overwrite/";
@@ -35,7 +35,7 @@ export function probedPlan({ plan, record }: Outcome, system: System): Plan | nu
   if (durabilityProbe === undefined || read === null) return null;
   const planned = new Map(plan.operations.map((each) => [each.id, each]));
   const plannedOf = ({ id }: Operation): PlanOperation => planned.get(id) as PlanOperation;
-  const attempts = workloadOperations(record).filter(({ id, error }) => planned.has(id) && error !== REFUSED);
+  const attempts = systemOperations(record).filter(({ id, error }) => planned.has(id) && error !== REFUSED);
   const writeOf = (operation: Operation): Asked | null => durabilityProbe.write(plannedOf(operation));
   const writes = attempts.filter((each) => writeOf(each) !== null);
   if (writes.length === 0) return null;
@@ -60,7 +60,7 @@ export function probedPlan({ plan, record }: Outcome, system: System): Plan | nu
     ...plan.operations.filter(
       ({ atMs, afterMs }) => atMs < (plan.measuredFromMs ?? 0) && afterMs === undefined,
     ),
-    ...attempts.filter((each) => hasCpu && isRead(each)).map((each) => repeated(each, null, each.key)),
+    ...attempts.filter((each) => hasCpu && isGet(each)).map((each) => repeated(each, null, each.key)),
   ];
   const successes = byKey(attempts.filter(({ result }) => result === "ok"));
   const acknowledged = byKey(writes.filter(({ result }) => result === "ok"));

@@ -23,6 +23,8 @@ import { withLeaderAt } from "./leader-placement.ts";
 import { windowStartMs, withClientsAfterBoot } from "./measurement-window.ts";
 import { createPlaces, machinesAt } from "../../world/network/places.ts";
 import { cpuCostsOf } from "../scenario/scenario-cpu.ts";
+import { requestMsMax } from "../../contract/application.ts";
+import { applicationOf } from "./plan-application.ts";
 
 export interface PlanChoice {
   /** A whole number, zero or more. */
@@ -106,7 +108,10 @@ function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
   const { hooks, workload: asks, protocols = {} } = system;
   const isRelative = cluster.ttlMode === "relative";
   const healMs = phases.safetyMs;
-  const settleMs = wholeMicros(healMs + phases.settleMs);
+  // The last request arrives in the middle of the settle phase. It must end before the final reads, and so must its last cache call.
+  const lastRequestMs =
+    scenario.origin === undefined ? 0 : requestMsMax(applicationOf(scenario)) + 2 * workload.deadlineMs;
+  const settleMs = wholeMicros(healMs + Math.max(phases.settleMs, phases.settleMs / 2 + lastRequestMs));
   const auditedMs = wholeMicros(settleMs + phases.auditMs);
   const isQuietAfter = scenario.worlds === "small" || workload.keys.length > MANY_KEYS;
   const { quietMs = isQuietAfter ? QUIET_MS : 0 } = phases;
@@ -167,6 +172,10 @@ function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
     },
     ...(releases !== undefined && { releases: structuredClone(releases) }),
     network: structuredClone(withRegionLinks(network)),
+    ...(scenario.origin !== undefined && {
+      origin: structuredClone(scenario.origin),
+      application: applicationOf(scenario, stretch?.keys ?? workload.keys),
+    }),
     ...(scenario.cpu !== undefined && { cpu: cpuCostsOf(scenario.cpu, policy) }),
     ...(cluster.durability === "journal" && { disk: { sync: { ...disk.sync } } }),
     clients: [...clients, ...audit.clients],

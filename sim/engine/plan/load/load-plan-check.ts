@@ -43,6 +43,7 @@ export function checkPlan(plan: Plan, known: KnownNames): ContentProblem[] {
     ...checkWorld(plan, known, checkPlanLatency),
     ...checkProtocol(["protocol"], plan.protocol, known),
     ...(plan.disk === undefined ? [] : checkPlanLatency(["disk", "sync"], plan.disk.sync)),
+    ...checkOrigin(plan),
     ...checkClients(plan),
     ...checkOperations(plan, known),
     ...checkFaults(plan, known),
@@ -55,6 +56,12 @@ export function checkPlan(plan: Plan, known: KnownNames): ContentProblem[] {
     ),
     ...checkRegression(plan),
   ];
+}
+
+function checkOrigin({ origin, application, measurement }: Plan): ContentProblem[] {
+  if (application !== undefined && (origin === undefined || measurement === undefined))
+    return [problem(["application"], 'needs the fields "origin" and "measurement"')];
+  return origin === undefined ? [] : checkPlanLatency(["origin", "serviceTime"], origin.serviceTime);
 }
 
 /** What the file of a system contains is checked when it is loaded. */
@@ -179,6 +186,8 @@ export function checkFault(plan: Plan, fault: Fault, index: number): ContentProb
     const message = `${fault.kind} needs machines with a journal: add cluster.durability "journal", or take it out`;
     found.push(at("kind", message));
   }
+  if (kind.needsOrigin === true && plan.origin === undefined)
+    found.push(at("kind", `${fault.kind} needs an origin: add "origin", or take it out`));
   if (kind.needsConnections === true && cluster.transport !== "connections") {
     const message = `${fault.kind} needs machines that talk over connections: add cluster.transport "connections", or take it out`;
     found.push(at("kind", message));

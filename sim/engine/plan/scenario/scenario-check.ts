@@ -29,6 +29,7 @@ import type { FaultSpec } from "./scenario-faults.ts";
 import { MIX_NAMES, MODEL_DEADLINE_MS, OPERATIONS_MAX } from "./scenario-workload.ts";
 import { isMeasurement, minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
 import { regionNames, roundTripMs } from "./scenario-regions.ts";
+import { checkOrigin } from "./scenario-check-origin.ts";
 
 /**
  * Finds problems in a scenario whose fields are valid on their own: limits that depend on other fields,
@@ -49,6 +50,7 @@ export function checkScenario(scenario: Scenario, given: Omit<KnownNames, "syste
     ...checkWorkload(scenario),
     ...checkRate(scenario),
     ...checkLocations(scenario),
+    ...checkOrigin(scenario),
     ...checkPhases(scenario),
     ...checkBudget(scenario),
     ...checkScenarioChanges(scenario, known.steps),

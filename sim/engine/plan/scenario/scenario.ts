@@ -11,6 +11,7 @@ import { scenarioFault, withLasts } from "./scenario-faults.ts";
 import { scenarioLatency } from "./scenario-latency.ts";
 import { scenarioNetwork } from "./scenario-network.ts";
 import { scenarioWorkload, workloadFrom } from "./scenario-workload.ts";
+import { scenarioApplication, scenarioOrigin } from "./scenario-origin.ts";
 
 /**
  * A scenario says what may happen: the cluster, the network, what clients do, and which faults may occur, how
@@ -34,7 +35,7 @@ const budget = z
       .boolean()
       .optional()
       .describe(
-        "true: faults beyond the budget are dropped. false: they are injected, and the guarantees that rely on the budget are waived. Default: false with `measure: true` or workload.rate, otherwise true.",
+        "true: faults beyond the budget are dropped. false: they are injected, and the guarantees that rely on the budget are waived. Default: false with `measure: true`, an origin or workload.rate, otherwise true.",
       ),
     forgetting: count
       .optional()
@@ -120,9 +121,13 @@ export function minorityOf(replication: number): number {
 export function isMeasurement(scenario: {
   readonly measure?: boolean | undefined;
   readonly expect: readonly string[];
+  readonly origin?: unknown;
   readonly workload: { readonly clients: number; readonly rate?: unknown };
 }): boolean {
-  return scenario.measure ?? (scenario.expect.length > 0 || scenario.workload.rate !== undefined);
+  return (
+    scenario.measure ??
+    (scenario.expect.length > 0 || (scenario.workload.rate ?? scenario.origin) !== undefined)
+  );
 }
 
 export const scenarioSchema = z
@@ -143,6 +148,8 @@ export const scenarioSchema = z
     network: scenarioNetwork.prefault({}),
     disk: disk.prefault({}),
     cpu: scenarioCpu.optional(),
+    origin: scenarioOrigin.optional(),
+    application: scenarioApplication.optional(),
     workload: scenarioWorkload.prefault({}),
     faults: z.array(scenarioFault).max(100).default([]).describe("What may go wrong."),
     changes: z
@@ -212,7 +219,7 @@ export const scenarioSchema = z
       .boolean()
       .optional()
       .describe(
-        "Whether runs are measurements: clients begin after the boot, send operations when they are due, and pay for the network to other machines. Default: true in studies, and with `expect` or workload.rate.",
+        "Whether runs are measurements: clients begin after the boot, send operations when they are due, and pay for the network to other machines. Default: true in studies, and with `expect`, an origin or workload.rate.",
       ),
     expect: z
       .array(z.string().min(1).max(200))
@@ -241,7 +248,9 @@ export const scenarioSchema = z
     })),
     budget: {
       forgetting: input.budget.forgetting ?? minorityOf(input.cluster.replication),
-      ...(!(input.budget.enforced ?? !(input.measure ?? input.workload.rate !== undefined)) && {
+      ...(!(
+        input.budget.enforced ?? !(input.measure ?? (input.workload.rate ?? input.origin) !== undefined)
+      ) && {
         mayBeExceeded: true,
       }),
       catchUpMs: input.budget.catchUp,

@@ -134,6 +134,8 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
   readonly needsConnections?: boolean;
   /** Whether it affects only Node.js programs. */
   readonly needsPrograms?: boolean;
+  /** Whether it affects only the database behind the cache. */
+  readonly needsOrigin?: boolean;
   /** What the fault does to a clock, if it affects one. */
   clockFault?(fault: Fault): ClockFault;
   /** True if its effect depends on its exact times. It then cannot wait for a step of the protocol. */

@@ -14,6 +14,7 @@ import { partition } from "./partition.ts";
 import { portProbe } from "./port-probe.ts";
 import { rollingPartition } from "./rolling-partition.ts";
 import { rollingRestart } from "./rolling-restart.ts";
+import { originOutage, slowOrigin } from "./origin-faults.ts";
 
 /** Every kind of fault. To add one, write its file and name it here. */
 const KINDS = [
@@ -56,6 +57,8 @@ const KINDS = [
   portProbe,
   jitter,
   aimed,
+  slowOrigin,
+  originOutage,
 ] as const;
 
 type SchemasOf<Kinds extends readonly AnyFaultKind[]> = { [At in keyof Kinds]: Kinds[At]["faultSchema"] };

@@ -5,6 +5,7 @@ import { measures } from "../../../../sim/engine/check/measures/index.ts";
 import type { Plan } from "../../../../sim/engine/contract/plan.ts";
 import { createCodec } from "../../../../src/wire/codec.ts";
 import { crash, measuring, planWith, runChecked } from "./measured-run.ts";
+import { neverRecovers } from "../../../../sim/engine/check/measures/origin.ts";
 
 /** An exact value, a value with its tolerance, or null for no evidence. */
 type Expected = number | null | readonly [value: number, tolerance: number];
@@ -428,4 +429,198 @@ describe("cost", () => {
       await expectMeasures(plan, { "idle-messages": [24, 1], "idle-bytes": [12 * pairBytes, pairBytes] });
     },
   );
+});
+
+describe("an origin", () => {
+  /** One client sends evenly from 1 s to 11 s. Its one cache node responds at once. */
+  const originPlan = (rate: number, { workload, ...fields }: Record<string, object>): Plan =>
+    planWith("abd", {
+      cluster: ONE,
+      origin: { concurrency: 1, serviceTime: "10ms" },
+      application: { reads: "direct" },
+      workload: even(rate, { clients: 1, keys: 1, mix: { get: 1 }, ...workload }),
+      ...fields,
+    });
+  const during = (fromS: number, untilS: number, fault: object): object[] => [
+    { count: 1, lasts: `${untilS - fromS}s`, between: `${fromS}s..${untilS}s`, ...fault },
+  ];
+  const requestsOf = async (plan: Plan) => (await runChecked(plan)).record.origin?.requests ?? [];
+  const SLOW = { concurrency: 1, serviceTime: "200ms" };
+
+  test("at twice its capacity serves only the first requests in time", async () => {
+    // Request n, from 0 on, takes 200 + 100n ms. The last one is due 9.9 s after the first.
+    await expectMeasures(originPlan(10, { origin: SLOW }), {
+      availability: 0.09,
+      goodput: 9 / 9.9,
+      "origin-load": 100 / 9.9,
+      "origin-load-peak": 10,
+      "hit-ratio": 0,
+      "time-to-recover": null,
+    });
+  });
+
+  test.each([0, 3])("with a queue of %i serves its capacity and rejects the rest", async (queueMax) => {
+    await expectMeasures(originPlan(10, { origin: { ...SLOW, queueMax } }), {
+      availability: (50 + queueMax) / 100,
+      "read-ok-p99": 200 * (queueMax + 1),
+    });
+  });
+
+  test.each([
+    ["finish", 500 + 300],
+    ["skip", 200 + 300],
+    ["cancel", 300],
+  ])("with abandoned: %s serves a request after a burst in %i ms", async (abandoned, latencyMs) => {
+    // Five queries of 300 ms arrive at 1 s. At their timeout, the fourth has 200 ms left, and the fifth waits.
+    const plan = originPlan(10, { origin: { concurrency: 1, serviceTime: "300ms", abandoned } });
+    const operations = plan.operations
+      .slice(0, 6)
+      .map((each, index) => ({ ...each, atMs: index < 5 ? 1000 : 2000 }));
+    expect((await requestsOf({ ...plan, operations })).at(-1)).toMatchObject({
+      result: "ok",
+      returnUs: (2000 + latencyMs) * 1000,
+    });
+  });
+
+  test("that hangs for 2 s at half load is back within the timeout 1 s later", async () => {
+    // The backlog is 100 queries. Request n after the fault takes 1010 - 10n ms, so the 51st, due at 1020 ms, takes 500.
+    const faults = during(3, 5, { kind: "origin-outage", queries: "hang" });
+    await expectMeasures(originPlan(50, { faults, application: { reads: "direct", timeout: "500ms" } }), {
+      "time-to-recover": 1020,
+    });
+  });
+
+  test("never recovers from the same fault if two retries triple the load", async () => {
+    const faults = during(3, 5, { kind: "origin-outage", queries: "hang" });
+    const plan = originPlan(50, {
+      faults,
+      application: { reads: "direct", timeout: "500ms", retries: { count: 2 } },
+    });
+    await expectMeasures(plan, { availability: 0.2, "origin-load-peak": 150, "time-to-recover": null });
+    expect(neverRecovers(await runChecked(plan))).toBe(true);
+  });
+
+  test("that is slowed also stretches the queries that it has begun", async () => {
+    const faults = during(3, 5, { kind: "slow-origin", factor: 4 });
+    const origin = { concurrency: 10, serviceTime: "200ms" };
+    const requests = await requestsOf(originPlan(10, { origin, faults }));
+    const latencyMs = (dueMs: number): number =>
+      (requests.find(({ callUs }) => callUs === dueMs * 1000)?.returnUs ?? 0) / 1000 - dueMs;
+    expect([2700, 2900, 4000, 4600].map(latencyMs)).toEqual([200, 100 + 400, 800, 400 + 100]);
+  });
+
+  describe("that is down for 70 requests", () => {
+    async function failures(retries: object) {
+      const faults = during(0, 9, { kind: "origin-outage" });
+      return requestsOf(
+        originPlan(10, { faults, workload: { operations: 70 }, application: { reads: "direct", retries } }),
+      );
+    }
+    const durationsMs = async (retries: object): Promise<number[]> =>
+      (await failures(retries)).map(({ callUs, returnUs }) => (returnUs - callUs) / 1000);
+
+    test("is retried after pauses that double up to their limit", async () => {
+      expect(new Set(await durationsMs({ count: 4, backoff: "10ms", backoffMax: "50ms" }))).toEqual(
+        new Set([10 + 20 + 40 + 50]),
+      );
+    });
+
+    test("is retried after a uniform share of the pause with jitter", async () => {
+      const sorted = (await durationsMs({ count: 1, backoff: "100ms", jitter: "50%" })).sort((a, b) => a - b);
+      expect([sorted[0], sorted[69]]).toEqual([expect.closeTo(55, -1), expect.closeTo(95, -1)]);
+    });
+
+    test("gets the burst of the retry budget, and then one retry for ten requests", async () => {
+      const requests = await failures({ count: 3, budget: "10%" });
+      expect(requests.reduce((sum, { attempts }) => sum + attempts - 1, 0)).toBe(10 + Math.floor(69 / 10));
+    });
+  });
+
+  test.each([
+    ["cache-aside", 5],
+    ["getOrLoad", 1],
+  ])("behind %s gets %i queries for five overlapping misses", async (reads, queries) => {
+    await expectMeasures(originPlan(10, { origin: { serviceTime: "450ms" }, application: { reads } }), {
+      "hit-ratio": 0.95,
+      "origin-load": queries / 9.9,
+      "read-p99.9": 450,
+      "origin-stale-reads": 0,
+    });
+  });
+
+  test("is not needed for getOrLoad to count as a read", async () => {
+    const workload = even(10, { clients: 1, keys: 1, mix: { getOrLoad: 1 }, loads: "450ms" });
+    await expectMeasures(planWith("abd", { cluster: ONE, workload }), {
+      "hit-ratio": 0.95,
+      "read-p99.9": 450,
+      "write-p50": null,
+      "origin-load": null,
+    });
+  });
+
+  test.each([
+    ["cache-aside", 0],
+    ["getOrLoad", 0.95],
+  ])("that is slower than the timeout leaves %s with the availability %d", async (reads, share) => {
+    // Only a load outlives its caller. It ends after 1450 ms, too late for five requests.
+    await expectMeasures(originPlan(10, { origin: { serviceTime: "1450ms" }, application: { reads } }), {
+      availability: share,
+    });
+  });
+
+  test("gets no query behind a warm cache, and one for each key that was left cold", async () => {
+    const workload = { keys: 8 };
+    await expectMeasures(originPlan(10, { workload, application: { warm: true } }), {
+      "hit-ratio": 1,
+      "origin-load": 0,
+    });
+    await expectMeasures(originPlan(10, { workload, application: { warm: 5 } }), { "hit-ratio": 0.97 });
+  });
+
+  test("gets one query for each time to live", async () => {
+    await expectMeasures(originPlan(10, { application: { ttl: "950ms" } }), { "hit-ratio": 0.9 });
+  });
+
+  test("gets all cache-aside reads while the cache is down, and one more afterwards", async () => {
+    const plan = originPlan(10, { faults: [crash("n1", 2.95, 4.95)], application: { warm: true } });
+    await expectMeasures(plan, { availability: 1, "hit-ratio": 0.79, "time-to-recover": 0 });
+  });
+
+  describe("that is written at 6 s", () => {
+    function withWrite(plan: Plan): Plan {
+      const write = { f: "set", input: { value: "new" } };
+      return {
+        ...plan,
+        operations: plan.operations.map((each) => (each.atMs === 6000 ? { ...each, ...write } : each)),
+      };
+    }
+
+    test.each(["cache-aside", "getOrLoad"])("causes one miss and no stale read with %s", async (reads) => {
+      await expectMeasures(withWrite(originPlan(10, { application: { reads, warm: true } })), {
+        "hit-ratio": 98 / 99,
+        "write-p50": 10,
+        "origin-stale-reads": 0,
+        "origin-stale-age-max": 0,
+        "lost-writes": 0,
+      });
+    });
+
+    test("stays newer than the cache if the writer times out before it invalidates", async () => {
+      // The write commits at 6010 ms. The last of the 49 later reads is due at 10900 ms.
+      await expectMeasures(withWrite(originPlan(10, { application: { warm: true, timeout: "5ms" } })), {
+        "origin-stale-reads": 49 / 99,
+        "origin-stale-age-max": 10_900 - 6010,
+        "stale-hits": 0,
+      });
+    });
+  });
+
+  test("reports a cache that could not be warmed in time", async () => {
+    const plan = originPlan(10, {
+      cluster: { machines: 3 },
+      workload: { begins: "4ms" },
+      application: { warm: true },
+    });
+    await expect(runChecked(plan)).rejects.toThrow("had stored only 0 of 1 keys");
+  });
 });

@@ -1,0 +1,62 @@
+/** The application that uses a cache in front of an origin: its settings in a plan, and what a run records of it. */
+import { z } from "zod";
+import { millis, positiveMillis, probability } from "../world/faults/fault-kind.ts";
+import type { Operation } from "./history.ts";
+
+export const RETRIES_MAX = 20;
+
+const retriesSchema = z.strictObject({
+  count: z.int().min(0).max(RETRIES_MAX),
+  /** The pause before the first retry. It doubles with each further one, up to `backoffMsMax`. */
+  backoffMs: millis,
+  backoffMsMax: millis,
+  /** The largest share of a pause that is left out at random. */
+  jitter: probability,
+  /** The retries that a client earns with each request. Default: no limit. */
+  budget: probability.optional(),
+});
+
+export const applicationSchema = z.strictObject({
+  reads: z.enum(["cache-aside", "getOrLoad", "direct"]),
+  /** The limit for each attempt. */
+  timeoutMs: millis.min(1),
+  ttlMs: positiveMillis.optional(),
+  /** Cached values are padded to this length. */
+  valueLength: z.int().min(0).max(65_536).optional(),
+  waitForOthersMs: millis.optional(),
+  retries: retriesSchema.optional(),
+  /** The keys that are stored before the first request, which is due at `untilMs` or later. */
+  warm: z
+    .strictObject({ keys: z.array(z.string().min(1).max(1024)).max(1_000_000), untilMs: millis })
+    .optional(),
+});
+
+export type ApplicationSettings = z.infer<typeof applicationSchema>;
+export type Retries = z.infer<typeof retriesSchema>;
+
+/** The pause before a retry, without jitter. Retries are counted from 1. */
+export function backoffMsBefore(retry: number, { backoffMs, backoffMsMax }: Retries): number {
+  return Math.min(backoffMsMax, backoffMs * (1 << (retry - 1)));
+}
+
+/** How long a request lasts if every attempt times out. */
+export function requestMsMax({ timeoutMs, retries }: ApplicationSettings): number {
+  let ms = timeoutMs;
+  for (let retry = 1; retries !== undefined && retry <= retries.count; retry++)
+    ms += backoffMsBefore(retry, retries) + timeoutMs;
+  return ms;
+}
+
+/** A request to the application, from its due time to the end of its last attempt. A read has a `value` only if it was a cache hit. */
+export interface ApplicationRequest extends Operation {
+  readonly attempts: number;
+  /** For how long the origin had had a newer value than this read returned, when the read was due. 0 if it had none. */
+  readonly staleUs: number;
+}
+
+export interface OriginRecord {
+  /** In the order of their due times. */
+  readonly requests: readonly ApplicationRequest[];
+  /** When each query arrived at the origin, including the rejected ones. */
+  readonly arrivalsUs: readonly number[];
+}

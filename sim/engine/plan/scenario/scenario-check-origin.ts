@@ -1,0 +1,47 @@
+import { faultKind } from "../../world/faults/index.ts";
+import { problem } from "../load/load-names.ts";
+import type { ContentProblem, Path } from "../load/load-problem.ts";
+import { checkLatency } from "./scenario-check-latency.ts";
+import type { Scenario } from "./scenario.ts";
+
+const NO_ORIGIN = "needs an origin: add one, such as origin: { concurrency: 10, serviceTime: 10ms }";
+const REQUESTS: readonly string[] = ["get", "set", "delete"];
+
+/** Finds settings that need an origin and have none, or that an origin would leave without effect. */
+export function checkOrigin({ origin, application, workload, faults, measure }: Scenario): ContentProblem[] {
+  const found: ContentProblem[] = [];
+  const at = (path: Path, message: string): void => void found.push(problem(path, message));
+  if (origin === undefined) {
+    if (application !== undefined) at(["application"], NO_ORIGIN);
+    for (const [index, { kind }] of faults.entries())
+      if (faultKind(kind)?.needsOrigin === true) at(["faults", index, "kind"], `${kind} ${NO_ORIGIN}`);
+    return found;
+  }
+  const { reads, timeout = 1, ttl, warm = false } = application ?? {};
+  if (measure === false)
+    at(["measure"], "a scenario with an origin is always a measurement: remove this field");
+  if (timeout < 1) at(["application", "timeout"], "expected at least 1ms");
+  if (ttl === 0) at(["application", "ttl"], "expected more than 0ms");
+  if (typeof warm === "number" && workload.trace === undefined && warm > workload.keys.length)
+    at(
+      ["application", "warm"],
+      `expected at most the ${workload.keys.length} keys of the workload, got ${warm}`,
+    );
+  if (warm !== false && workload.warmUpMs !== undefined && workload.warmUpMs === workload.beginsMs)
+    at(["application", "warm"], "needs time before the warm-up: set workload.begins later");
+  if (workload.ttl !== undefined)
+    at(["workload", "ttl"], "has no effect with an origin: use application.ttl");
+  if (workload.impatient > 0)
+    at(["workload", "impatient"], "has no effect with an origin: use application.timeout");
+  if (reads === "getOrLoad" && workload.protocol !== undefined)
+    at(
+      ["application", "reads"],
+      "getOrLoad needs an embedded cache: remove workload.protocol, or use cache-aside",
+    );
+  for (const [name, weight = 0] of Object.entries(workload.mix)) {
+    if (weight === 0 || REQUESTS.includes(name)) continue;
+    const hint = name === "getOrLoad" ? ": use get, and application: { reads: getOrLoad }" : "";
+    at(["workload", "mix", name], `with an origin, requests are get, set or delete${hint}`);
+  }
+  return [...found, ...checkLatency(["origin", "serviceTime"], origin.serviceTime)];
+}

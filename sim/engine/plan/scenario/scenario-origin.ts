@@ -1,0 +1,77 @@
+/** The origin and the application, as a scenario writes them. */
+import { z } from "zod";
+import { applicationSchema, type Retries, RETRIES_MAX } from "../../contract/application.ts";
+import { ORIGIN_CONCURRENCY_MAX, originSchema } from "../../world/origin/origin-settings.ts";
+import { count, countBetween, duration, share } from "../../world/quantities/quantity.ts";
+import { scenarioLatency } from "./scenario-latency.ts";
+
+export const scenarioOrigin = z
+  .strictObject({
+    concurrency: countBetween(1, ORIGIN_CONCURRENCY_MAX)
+      .prefault(10)
+      .describe("How many queries the origin serves at once."),
+    serviceTime: z
+      .union([duration.transform((ms) => ({ kind: "constant" as const, ms })), scenarioLatency])
+      .prefault("10ms")
+      .describe(
+        "How long a query takes without waiting: a duration, or a distribution as in network.latency.",
+      ),
+    queueMax: count
+      .optional()
+      .describe("How many queries may wait. Further ones fail at once. Default: no limit."),
+    abandoned: originSchema.shape.abandoned
+      .default("finish")
+      .describe(
+        "What happens to a query whose caller has given up. finish: it is served anyway. skip: it is dropped if it still waits. cancel: it is also stopped if it has begun.",
+      ),
+  })
+  .describe(
+    "The database behind the cache. With an origin, the workload's operations are requests to an application.",
+  );
+
+const BACKOFF_MS_MAX = 10_000;
+
+const retries = z
+  .strictObject({
+    count: countBetween(0, RETRIES_MAX).describe("How often a failed request is repeated at most."),
+    backoff: duration
+      .prefault("0ms")
+      .describe("The pause before the first retry. It doubles with each further one."),
+    backoffMax: duration
+      .optional()
+      .describe("The longest pause. Default: 10s, or `backoff` if that is longer."),
+    jitter: share.prefault("0%").describe("The largest share of a pause that is left out at random."),
+    budget: share
+      .optional()
+      .describe(
+        "Limits each client's retries to this share of its requests, plus a burst of 10. Default: no limit.",
+      ),
+  })
+  .transform(({ backoff, backoffMax = Math.max(backoff, BACKOFF_MS_MAX), ...others }): Retries => ({
+    ...others,
+    backoffMs: backoff,
+    backoffMsMax: backoffMax,
+  }));
+
+export const scenarioApplication = z
+  .strictObject({
+    reads: applicationSchema.shape.reads
+      .optional()
+      .describe(
+        "cache-aside (the default): get, and after a miss query the origin and set. getOrLoad: the cache node queries the origin. direct: there is no cache.",
+      ),
+    timeout: duration
+      .optional()
+      .describe("The limit for each attempt of a request. Default: workload.deadline."),
+    retries: retries.optional().describe("Default: none."),
+    ttl: duration.optional().describe("The time to live of cached values. Default: they do not expire."),
+    warm: z
+      .union([z.boolean(), count])
+      .optional()
+      .describe(
+        "Fills the cache before the first request: true for all keys, or a number of the most popular ones.",
+      ),
+  })
+  .describe(
+    "How clients use the cache and the origin. A write goes to the origin, and then deletes the cached key.",
+  );

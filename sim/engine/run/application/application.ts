@@ -1,0 +1,183 @@
+/**
+ * The application between the clients, the cache and the origin. It turns each operation of the workload into attempts with a timeout.
+ * Its cache calls go into the history, where the checkers judge them. Its requests are recorded apart, for the measures.
+ */
+import { type ApplicationRequest, type OriginRecord, requestMsMax } from "../../contract/application.ts";
+import type { Plan, PlanOperation } from "../../contract/plan.ts";
+import type { LoadingOperation } from "../../contract/workload.ts";
+import { backgroundCause, operationCause } from "../../kernel/cause.ts";
+import { memoized, type Mutable } from "../../kernel/collections.ts";
+import { createDraw } from "../../kernel/draw.ts";
+import { type Kernel, WORLD_LANE } from "../../kernel/kernel.ts";
+import type { Origin } from "../../world/origin/origin.ts";
+import type { World } from "../../world/world.ts";
+import type { MeasuredCall } from "../measured-calls.ts";
+import { ACCESS_PATTERNS, type Attempt, type CacheResponse } from "./access-patterns.ts";
+import { createNodeLoads } from "./node-loads.ts";
+import { createOriginData } from "./origin-data.ts";
+import { createRetryPolicy, type RetryPolicy } from "./retry-policy.ts";
+import { warmCache } from "./warm-cache.ts";
+
+export interface Application {
+  start(): void;
+  /** Begins a request that is due now, and calls `done` when it has its response. */
+  readonly request: (planned: PlanOperation, done: () => void) => void;
+  /** Whether no request and no cache call is open. */
+  isIdle(): boolean;
+  machineCrashed(machine: string): void;
+  record(): OriginRecord;
+}
+
+type OpenRequest = Mutable<ApplicationRequest>;
+
+/** Returns undefined if the plan has no application. */
+export function createApplication(
+  kernel: Kernel,
+  plan: Plan,
+  world: World,
+  call: MeasuredCall,
+): Application | undefined {
+  const settings = plan.application;
+  if (settings === undefined) return undefined;
+  const origin = world.origin as Origin;
+  const { timeoutMs, ttlMs, waitForOthersMs, retries, valueLength = 0 } = settings;
+  const pattern = ACCESS_PATTERNS[settings.reads];
+  const requestUsMax = Math.round(requestMsMax(settings) * 1000);
+  const settleUs = Math.round(plan.phases.settleMs * 1000);
+  const homes = new Map(plan.clients.map(({ id, machine }) => [id, machine]));
+  const retryDraw = createDraw(plan.seed).at("retries");
+  const retryPolicies = new Map<string, RetryPolicy>();
+  const data = createOriginData();
+  const loads = createNodeLoads(world, origin);
+  const requests: OpenRequest[] = [];
+  const setOptions = { ...(ttlMs !== undefined && { ttlMs }) };
+  const loadOptions = { ...setOptions, ...(waitForOthersMs !== undefined && { waitForOthersMs }) };
+  let openCount = 0;
+
+  function sendToCache(operation: LoadingOperation, then: (response: CacheResponse) => void): void {
+    const cause = operationCause(operation.id);
+    openCount++;
+    kernel.schedule(kernel.nowUs, cause.hash, WORLD_LANE, cause, () =>
+      call(operation, ({ result, error, loaded }, { output }) => {
+        openCount--;
+        if (result !== "ok") return then({ error: error ?? result });
+        then(loaded === undefined && typeof output === "string" ? { error, hit: output } : { error, loaded });
+      }),
+    );
+  }
+
+  function createAttempt(request: OpenRequest, onEnd: (response: CacheResponse) => void): Attempt {
+    const { client, key } = request;
+    const id = `${request.id}.${++request.attempts}`;
+    const value = id.padEnd(valueLength, ".");
+    const onStart = (): void => data.read(key, value);
+    let isOver = false;
+    let abandonQuery: (() => void) | undefined;
+    const timesOutUs = kernel.nowUs + Math.round(timeoutMs * 1000);
+    const timeout = kernel.schedule(timesOutUs, Number.MAX_SAFE_INTEGER, WORLD_LANE, kernel.cause, () => {
+      abandonQuery?.();
+      end({ error: "timeout" });
+    });
+    function end(response: CacheResponse): void {
+      isOver = true;
+      kernel.cancel(timeout);
+      onEnd(response);
+    }
+    return {
+      end,
+      callCache(f, then) {
+        const operation: LoadingOperation = { id: `${id}/${f}`, client, atMs: kernel.nowUs / 1000, f, key };
+        if (f === "set") operation.input = { value, ...setOptions };
+        if (f === "getOrLoad") {
+          operation.input = { value, ...loadOptions };
+          operation.deadlineMs = timeoutMs;
+          operation.load = (machine) => loads.load(machine, { id, onStart });
+        }
+        sendToCache(operation, (response) => {
+          if (!isOver) then?.(response);
+        });
+      },
+      queryOrigin(kind, then) {
+        // A cache call that used the whole timeout leaves no time for a query.
+        if (kernel.nowUs >= timesOutUs) return;
+        abandonQuery = origin.submit({
+          id,
+          ...(kind === "read" && { onStart }),
+          onEnd(failure) {
+            if (kind === "write" && failure === null) data.commit(key, kernel.nowUs);
+            if (isOver) return;
+            if (failure === null) then();
+            else end({ error: failure });
+          },
+        });
+      },
+    };
+  }
+
+  function open({ id, client, f, key }: PlanOperation): OpenRequest {
+    openCount++;
+    return {
+      id,
+      client,
+      machine: homes.get(client) as string,
+      kind: f === "get" || f === "getOrLoad" ? "get" : "set",
+      key,
+      value: null,
+      ttlMs: null,
+      callUs: kernel.nowUs,
+      returnUs: Infinity,
+      deadlineUs: kernel.nowUs + requestUsMax,
+      result: "indeterminate",
+      error: "open",
+      attempts: 0,
+      staleUs: 0,
+    };
+  }
+
+  function close(request: OpenRequest, { error, hit, loaded }: CacheResponse): void {
+    openCount--;
+    request.returnUs = kernel.nowUs;
+    request.error = error;
+    if (error !== null) return;
+    request.result = "ok";
+    request.value = hit ?? null;
+    const returned = hit ?? loaded;
+    if (returned !== undefined) request.staleUs = data.staleUs(request.key, returned, request.callUs);
+  }
+
+  /** A backlog of loads may last for minutes. Once no request waits for it, it is dropped, so that the final checks see a cache at rest. */
+  function dropBacklog(): void {
+    origin.impose(plan, "down");
+  }
+
+  return {
+    start() {
+      warmCache(kernel, plan, settings, call);
+      kernel.schedule(settleUs, 0, WORLD_LANE, backgroundCause("application"), () => {
+        if (openCount === 0 && plan.measurement === "open-loop" && plan.progress?.keepMs === undefined)
+          dropBacklog();
+      });
+    },
+    request(planned, done) {
+      const request = open(planned);
+      requests.push(request);
+      const policy =
+        retries && memoized(retryPolicies, planned.client, () => createRetryPolicy(retries, retryDraw));
+      policy?.noteRequest();
+      const steps = request.kind === "get" ? pattern.read : pattern.write;
+      const attempt = (): void => steps(createAttempt(request, onEnd));
+      function onEnd(response: CacheResponse): void {
+        const pauseUs =
+          response.error === null ? null : (policy?.pauseUs(request.id, request.attempts) ?? null);
+        if (pauseUs !== null)
+          return void kernel.schedule(kernel.nowUs + pauseUs, 0, WORLD_LANE, kernel.cause, attempt);
+        close(request, response);
+        done();
+      }
+      attempt();
+    },
+    isIdle: () => openCount === 0,
+    machineCrashed: loads.machineCrashed,
+    record: () => ({ requests, arrivalsUs: origin.arrivalsUs }),
+  };
+}

@@ -1,0 +1,32 @@
+/** Queries that loaders send from cache nodes. A load outlives the request that began it, and ends with its node. */
+import { memoized } from "../../kernel/collections.ts";
+import type { Origin, Query } from "../../world/origin/origin.ts";
+import type { World } from "../../world/world.ts";
+
+export interface NodeLoads {
+  load(machine: string, query: Omit<Query, "onEnd">): Promise<void>;
+  readonly machineCrashed: (machine: string) => void;
+}
+
+export function createNodeLoads(world: World, origin: Origin): NodeLoads {
+  /** By machine: the functions that abandon its open queries. */
+  const open = new Map<string, Set<() => void>>();
+  return {
+    load: (machine, query) =>
+      new Promise((resolve, reject) => {
+        const own = memoized(open, machine, () => new Set<() => void>());
+        const abandon = origin.submit({
+          ...query,
+          onEnd(failure) {
+            if (own.delete(abandon))
+              world.machine(machine).enter(() => (failure === null ? resolve() : reject(new Error(failure))));
+          },
+        });
+        own.add(abandon);
+      }),
+    machineCrashed(machine) {
+      for (const abandon of open.get(machine) ?? []) abandon();
+      open.get(machine)?.clear();
+    },
+  };
+}

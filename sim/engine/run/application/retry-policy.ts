@@ -1,0 +1,30 @@
+import { backoffMsBefore, type Retries } from "../../contract/application.ts";
+import type { Draw } from "../../kernel/draw.ts";
+
+/** The budget is a token bucket of this size, which is full at first. */
+const BURST = 10;
+/** Tokens are counted in millionths, so that ten times 10% is exactly one retry. */
+const TOKEN = 1_000_000;
+
+/** Decides whether and when one client repeats a failed request. */
+export interface RetryPolicy {
+  noteRequest(): void;
+  /** The pause before the next attempt, or null if the request has failed for good. */
+  pauseUs(request: string, attempts: number): number | null;
+}
+
+export function createRetryPolicy(retries: Retries, draw: Draw): RetryPolicy {
+  const { count, jitter, budget } = retries;
+  let tokens = BURST * TOKEN;
+  return {
+    noteRequest() {
+      if (budget !== undefined) tokens = Math.min(BURST * TOKEN, tokens + Math.round(budget * TOKEN));
+    },
+    pauseUs(request, attempts) {
+      if (attempts > count || tokens < TOKEN) return null;
+      if (budget !== undefined) tokens -= TOKEN;
+      const share = 1 - jitter * draw.at(request).at(attempts).uniform("jitter");
+      return Math.round(1000 * backoffMsBefore(attempts, retries) * share);
+    },
+  };
+}

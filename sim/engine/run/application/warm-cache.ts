@@ -1,0 +1,57 @@
+/** Fills the cache before the first request, with ordinary writes that bypass the origin. */
+import type { ApplicationSettings } from "../../contract/application.ts";
+import type { Plan } from "../../contract/plan.ts";
+import { backgroundCause, operationCause } from "../../kernel/cause.ts";
+import { createDraw } from "../../kernel/draw.ts";
+import { type Kernel, WORLD_LANE } from "../../kernel/kernel.ts";
+import { durationText } from "../../world/quantities/quantity-text.ts";
+import { firstFaultUs } from "../first-fault.ts";
+import type { MeasuredCall } from "../measured-calls.ts";
+
+/** The writes are spread over this part of the time before the first request. Machines boot before it, and catch up after it. */
+const PERIOD = { from: 0.25, length: 0.5 };
+/** A lossy network may delay a few writes. With fewer than this share, the run would not measure a warm cache. */
+const STORED_SHARE_MIN = 0.9;
+
+export function warmCache(
+  kernel: Kernel,
+  plan: Plan,
+  settings: ApplicationSettings,
+  call: MeasuredCall,
+): void {
+  const { warm, ttlMs, valueLength = 0 } = settings;
+  if (warm === undefined) return;
+  const { keys, untilMs } = warm;
+  const draw = createDraw(plan.seed).at("warm");
+  let storedCount = 0;
+
+  function store(index: number): void {
+    const [key, client] = [keys[index], plan.clients[index % plan.clients.length]?.id];
+    if (key === undefined || client === undefined) return;
+    const id = `warm#${index + 1}`;
+    const atMs = untilMs * (PERIOD.from + (PERIOD.length * index) / keys.length);
+    // In a cache that has run for a while, values have all ages. Equal ones would expire together.
+    const input = {
+      value: id.padEnd(valueLength, "."),
+      ...(ttlMs !== undefined && {
+        ttlMs: Math.ceil(untilMs - atMs + ttlMs * draw.at(index).uniform("age")),
+      }),
+    };
+    kernel.schedule(Math.round(atMs * 1000), 0, WORLD_LANE, operationCause(id), () => {
+      store(index + 1);
+      call({ id, client, atMs, f: "set", key, input }, ({ result }) => {
+        if (result === "ok") storedCount++;
+      });
+    });
+  }
+
+  store(0);
+  kernel.schedule(Math.round(untilMs * 1000), 0, WORLD_LANE, backgroundCause("warm"), () => {
+    const isExcused = plan.clients.length === 0 || firstFaultUs(plan) <= kernel.nowUs;
+    if (isExcused || storedCount >= STORED_SHARE_MIN * keys.length) return;
+    throw new RangeError(
+      `${plan.scenario}: application.warm: ${plan.policy} had stored only ${storedCount} of ${keys.length} keys ` +
+        `when the requests began at ${durationText(untilMs)}; set workload.begins later, or warm fewer keys`,
+    );
+  });
+}

@@ -1,0 +1,132 @@
+/** The database behind a cache: a first-in, first-out queue in front of a fixed number of workers. Its callers keep the data. */
+import type { Cause } from "../../kernel/cause.ts";
+import type { Draw } from "../../kernel/draw.ts";
+import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
+import { latencySampler } from "../network/latency.ts";
+import type { OriginSettings } from "./origin-settings.ts";
+
+export type OriginFailure = "origin-overloaded" | "origin-down";
+
+export interface Query {
+  /** Unique in the run. With the seed, it decides the service time. */
+  readonly id: string;
+  /** Called when a worker takes the query. */
+  readonly onStart?: () => void;
+  /** Called in an event of its own, unless the query was abandoned and the origin dropped it. */
+  readonly onEnd: (failure: OriginFailure | null) => void;
+}
+
+/** How many times longer all work takes (`Infinity` if the origin hangs), or that all queries fail. */
+type Impairment = number | "down";
+
+export interface Origin {
+  /** Returns a function with which the caller gives up. */
+  submit(query: Query): () => void;
+  impose(fault: object, impairment: Impairment): void;
+  lift(fault: object): void;
+  /** When each query arrived, including the rejected ones. */
+  readonly arrivalsUs: readonly number[];
+  levels(): { readonly running: number; readonly queued: number };
+}
+
+interface Job {
+  readonly query: Query;
+  readonly cause: Cause;
+  /** The work that was left at `sinceUs`, at full speed. */
+  leftUs: number;
+  sinceUs: number;
+  end: Scheduled | null;
+}
+
+export function createOrigin(kernel: Kernel, settings: OriginSettings, draw: Draw): Origin {
+  const { concurrency, queueMax = Infinity, abandoned } = settings;
+  const serviceMs = latencySampler(settings.serviceTime);
+  const running = new Set<Job>();
+  const queued = new Set<Job>();
+  // A set's iterator also sees later additions. Keeping it avoids a scan over deleted entries for each query.
+  const oldest = queued.values();
+  const impairments = new Map<object, Impairment>();
+  const arrivalsUs: number[] = [];
+  let slowdown = 1;
+  let isDown = false;
+
+  function end({ query }: Job, failure: OriginFailure | null): void {
+    if (kernel.isTracing) kernel.trace("origin.response", null, { id: query.id, failure });
+    query.onEnd(failure);
+  }
+
+  function fail(job: Job, failure: OriginFailure): void {
+    kernel.schedule(kernel.nowUs, job.cause.hash, WORLD_LANE, job.cause, () => end(job, failure));
+  }
+
+  function resume(job: Job): void {
+    job.sinceUs = kernel.nowUs;
+    if (slowdown === Infinity) return;
+    const endUs = kernel.nowUs + Math.round(job.leftUs * slowdown);
+    // A worker that finishes now is free for a query that arrives now.
+    job.end = kernel.schedule(endUs, Number.MIN_SAFE_INTEGER, WORLD_LANE, job.cause, () => {
+      running.delete(job);
+      end(job, null);
+      startQueued();
+    });
+  }
+
+  function suspend(job: Job): void {
+    if (job.end !== null) kernel.cancel(job.end);
+    job.end = null;
+    job.leftUs -= (kernel.nowUs - job.sinceUs) / slowdown;
+  }
+
+  function startQueued(): void {
+    while (queued.size > 0 && running.size < concurrency) {
+      const job = oldest.next().value as Job;
+      queued.delete(job);
+      running.add(job);
+      job.query.onStart?.();
+      resume(job);
+    }
+  }
+
+  function abandon(job: Job): void {
+    if (abandoned !== "finish") queued.delete(job);
+    if (abandoned !== "cancel" || !running.delete(job)) return;
+    suspend(job);
+    startQueued();
+  }
+
+  function applyImpairments(): void {
+    for (const job of running) suspend(job);
+    const all = [...impairments.values()];
+    isDown = all.includes("down");
+    slowdown = all.filter((each) => each !== "down").reduce((product, factor) => product * factor, 1);
+    if (isDown) {
+      for (const job of [...running, ...queued]) fail(job, "origin-down");
+      running.clear();
+      queued.clear();
+    }
+    for (const job of running) resume(job);
+  }
+
+  return {
+    submit(query) {
+      arrivalsUs.push(kernel.nowUs);
+      if (kernel.isTracing) kernel.trace("origin.query", null, { id: query.id, queued: queued.size });
+      const leftUs = 1000 * serviceMs(draw.at(query.id).uniform("service"));
+      const job: Job = { query, cause: kernel.cause, leftUs, sinceUs: 0, end: null };
+      if (isDown) fail(job, "origin-down");
+      else if (running.size + queued.size >= concurrency + queueMax) fail(job, "origin-overloaded");
+      else queued.add(job);
+      startQueued();
+      return () => abandon(job);
+    },
+    impose(fault, impairment) {
+      impairments.set(fault, impairment);
+      applyImpairments();
+    },
+    lift(fault) {
+      if (impairments.delete(fault)) applyImpairments();
+    },
+    arrivalsUs,
+    levels: () => ({ running: running.size, queued: queued.size }),
+  };
+}
