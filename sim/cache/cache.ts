@@ -35,6 +35,7 @@ import { STATES } from "./adapter/cache-states.ts";
 import { loadFuzzEntry, needsFuzzEntry } from "./workload/api/fuzz-entry.ts";
 import { cacheWorkload } from "./workload/index.ts";
 import { isJoining } from "./adapter/incarnation.ts";
+import { withLeadership } from "./adapter/leadership.ts";
 import { boot } from "./adapter/boot.ts";
 import { exchangeOf, watchMemory } from "./adapter/memory.ts";
 
@@ -84,6 +85,12 @@ export function createCacheSystem(
       const own = machine.release === PRESENT ? present : others.get(machine.release)?.(machine);
       if (own === undefined) throw new RangeError(`no release of the cache is called "${machine.release}"`);
       const policy = policyOf(plan, choice);
+      if (plan.faults.some(({ leader }) => leader !== undefined))
+        return withLeadership(
+          policy,
+          (watched) => boot(machine, plan, watched, own),
+          (key) => storedKeyOf(plan, key),
+        );
       if (!recalls || plan.cluster.durability === "journal") return boot(machine, plan, policy, own);
       const memory = watchMemory(machine, policy);
       return { ...boot(memory.machine, plan, memory.policy, own), recall: memory.recall };

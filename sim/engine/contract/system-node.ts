@@ -66,6 +66,8 @@ export interface SystemNode {
   cutOff?(): void;
   /** Whether this machine has again all that it had confirmed in former incarnations. See `System.tellsRecovery`. */
   hasRecovered?(): boolean;
+  /** For `among: leader`. Null unless this machine believes that it leads the key. A later leader returns a higher number. */
+  termLed?(key: string): number | null;
   /** Whether this machine has dropped its memory without a crash, and has not recovered. It counts against the fault budget. */
   isStartingOver?(): boolean;
   /** Whether this machine has no room for a new key. Then a quorum need only read, and the machine may lack a key. */

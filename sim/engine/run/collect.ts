@@ -66,6 +66,12 @@ function extendedPlan({ plan, clients }: Simulation, { times, quorum }: Phases):
   return "kind" in (plan.operations[0] ?? {}) ? withFormerNames(extended) : extended;
 }
 
+function withLeadersNamed(plan: Plan, { observed: { atLeader } }: Simulation): Plan {
+  return atLeader.size === 0
+    ? plan
+    : { ...plan, faults: plan.faults.map((fault) => atLeader.get(fault) ?? fault) };
+}
+
 /** While no operation is open, this changes nothing, and the run can go on. */
 export function collectRecord(simulation: Simulation, phases: Phases): RunRecord {
   const { plan, system, host, guarantees, kernel, world, clients, meter } = simulation;
@@ -86,7 +92,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
       : fault.when !== undefined && !triggered.has(fault),
   );
   return {
-    plan: phases.performed?.plan ?? extendedPlan(simulation, phases),
+    plan: withLeadersNamed(phases.performed?.plan ?? extendedPlan(simulation, phases), simulation),
     history,
     ...(plan.application !== undefined && { origin: clients.originRecord() }),
     isKeyed: system.workload.isKeyed,

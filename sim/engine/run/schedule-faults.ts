@@ -1,6 +1,7 @@
 import { backgroundCause } from "../kernel/cause.ts";
 import { WORLD_LANE } from "../kernel/kernel.ts";
 import { type Fault, kindOfFault } from "../world/faults/index.ts";
+import { withLeader } from "../world/faults/leader-faults.ts";
 import { stepOf, type When } from "../world/faults/when.ts";
 import type { FaultGate } from "./fault-gate.ts";
 import type { Simulation } from "./simulation.ts";
@@ -25,6 +26,20 @@ export function switchFault(
   kindOfFault(fault)[to](world, fault);
 }
 
+/** The machine with the latest claim to the key. Without any claim, the placeholder, or another machine if that one is down. */
+function currentLeader(
+  { kernel, nodes }: Simulation,
+  { key, placeholder }: NonNullable<Fault["leader"]>,
+): string {
+  const ranked = kernel.inspect(() =>
+    Array.from(nodes, ([machine, node]) => ({
+      machine,
+      term: node.termLed?.(key) ?? (machine === placeholder ? -1 : -2),
+    })),
+  );
+  return ranked.sort((a, b) => b.term - a.term)[0]?.machine ?? placeholder;
+}
+
 function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): void {
   const { kernel, world, observed } = simulation;
   const definition = kindOfFault(fault);
@@ -35,6 +50,16 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
   const endUs = Math.round(fault.endMs * 1000);
   // If a fault ends at the time at which it begins, its beginning must come first.
   const endTie = endUs > startUs ? end.hash : begin.hash + 1;
+
+  const { leader } = fault;
+  if (leader !== undefined) {
+    kernel.schedule(startUs, NEXT, WORLD_LANE, begin, () => {
+      const resolved = withLeader(fault, currentLeader(simulation, leader));
+      observed.atLeader.set(fault, resolved);
+      scheduleFault(resolved, simulation, gate);
+    });
+    return;
+  }
 
   const start = (): void => switchFault(simulation, fault, "start");
   const stop = (): void => switchFault(simulation, fault, "stop");

@@ -52,6 +52,8 @@ export interface Observations {
   readonly steps: Map<string, StepKind>;
   /** The faults with `when` whose step has come. */
   readonly triggered: Set<Fault>;
+  /** Maps each fault that aimed at the leader to the same fault with the machine that it hit. */
+  readonly atLeader: Map<Fault, Fault>;
   /** Null if the machines run no programs. */
   readonly reports: ReportCollector | null;
 }
@@ -271,6 +273,7 @@ function createObservations(host: Host | undefined): Observations {
     hits: [],
     steps: new Map(),
     triggered: new Set(),
+    atLeader: new Map(),
     behaviour: createBehaviour(),
     reports: host === undefined ? null : new ReportCollector(),
   };

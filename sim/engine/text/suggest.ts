@@ -9,7 +9,8 @@ export function suggest(text: string, candidates: readonly string[]): string | u
   let bestDistance = Infinity;
   for (const candidate of candidates) {
     if (candidate.length > TEXT_LENGTH_MAX) continue;
-    const distance = editDistance(wanted, candidate.toLowerCase());
+    const isPlural = candidate === wanted.replace(/y$/, "ies") && candidate !== wanted;
+    const distance = isPlural ? 1 : editDistance(wanted, candidate.toLowerCase());
     const distanceMax = Math.floor(Math.max(wanted.length, candidate.length) / 3);
     if (distance > distanceMax || distance >= bestDistance) continue;
     best = candidate;

@@ -69,7 +69,9 @@ export function possiblePlan(plan: Plan, programs: Programs): PossiblePlan {
     [...new Set(plan.faults.map(({ kind }) => kind))].map((kind) => [kind, whyNot(kind, hasInside)]),
   );
   const isTimed = ({ when }: Fault): boolean => when === undefined || hasInside;
-  const faults = plan.faults.filter((fault) => reasons.get(fault.kind) === null && isTimed(fault));
+  const faults = plan.faults.filter(
+    (fault) => reasons.get(fault.kind) === null && isTimed(fault) && fault.leader === undefined,
+  );
   const operations = plan.operations.flatMap((operation) => {
     const adapted = programs.adapt === undefined ? operation : programs.adapt(operation, plan);
     return adapted ?? (hasInside ? operation : []);
@@ -90,6 +92,7 @@ export function possiblePlan(plan: Plan, programs: Programs): PossiblePlan {
     },
     leftOut: [
       ...(plan.faults.every(isTimed) ? [] : ["faults at a step of the protocol"]),
+      ...(plan.faults.some(({ leader }) => leader !== undefined) ? ["faults that aim at the leader"] : []),
       ...[...new Set(reasons.values())].flatMap((reason) => {
         const kinds = [...reasons.keys()].filter((kind) => reasons.get(kind) === reason);
         return reason === null ? [] : `fault${kinds.length > 1 ? "s" : ""} ${listed(kinds)} (${reason})`;

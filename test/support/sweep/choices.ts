@@ -23,6 +23,7 @@ export const LEFT_OUT: readonly string[] = [
   "rate",
   "arrivals",
   "leader",
+  "sides",
 ];
 
 const LATENCIES: Choices = {

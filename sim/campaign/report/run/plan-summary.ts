@@ -14,6 +14,7 @@ import {
   REQUEST,
   UNUSUAL,
 } from "../../../engine/world/faults/aimed.ts";
+import { withLeader } from "../../../engine/world/faults/leader-faults.ts";
 import { type Awaited, stepOf } from "../../../engine/world/faults/when.ts";
 import { bytesText } from "../../../engine/world/quantities/byte-quantity.ts";
 import type { LatencyModel } from "../../../engine/world/network/latency.ts";
@@ -202,6 +203,9 @@ function quantityText(name: string, value: number): string {
 
 /** A fault without its times: "partition halves: n1 n2 | n3", "crash machine n3". */
 export function faultText(fault: { readonly kind: string }): string {
+  const { leader } = fault as Fault;
+  if (leader !== undefined)
+    return `${faultText(withLeader(fault as Fault, "leader"))} (the leader of ${visible(leader.key)})`;
   const { kind, startMs: _start, endMs: _end, when, ...rest } = fault as Fault & Record<string, unknown>;
   const condition = when === undefined ? "" : `${whenText(when)}, for ${exactSpan(when.lastsMs)}`;
   if (kind === "aimed") return visible(aimedText(fault as AimedFault));

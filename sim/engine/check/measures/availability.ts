@@ -49,7 +49,13 @@ export function minoritySideAvailability({ record }: Outcome): Figure {
 type Side = "majority" | "minority";
 
 /** A one-way cut, a bridge and a ring have no two sides of which each knows only itself: they are left out. */
-const SIDED: ReadonlySet<unknown> = new Set(["halves", "isolate-one", "random-split", "zone-outage"]);
+const SIDED: ReadonlySet<unknown> = new Set([
+  "halves",
+  "isolate-one",
+  "random-split",
+  "zone-outage",
+  "sides",
+]);
 
 interface Cut {
   readonly fromUs: number;
@@ -60,6 +66,8 @@ interface Cut {
 function cutsOf({ faults, cluster }: Plan): Cut[] {
   return faults.flatMap((fault) => {
     if (fault.kind !== "partition" || !("shape" in fault) || !SIDED.has(fault.shape)) return [];
+    if (fault.shape === "sides" && fault.left.length + fault.right.length < cluster.machines.length)
+      return [];
     // One that flaps is no partition for half of its time.
     if ("periodMs" in fault && fault.periodMs !== undefined) return [];
     const sides = [fault.left, fault.right].flatMap((machines: readonly string[]) => {

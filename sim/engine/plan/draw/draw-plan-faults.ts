@@ -7,7 +7,8 @@ import { drawStep, type StepNames } from "../../world/faults/when.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
 import { clockBandMs, clockDriftPpmMax, newTimeMsOf } from "../clock-band.ts";
 import type { Round } from "../../contract/workload.ts";
-import type { FaultSpec } from "../scenario/scenario-faults.ts";
+import { aimsAtLeader, withLeader } from "../../world/faults/leader-faults.ts";
+import { type FaultSpec, windowOf } from "../scenario/scenario-faults.ts";
 import { promisedDriftPpm, type Scenario } from "../scenario/scenario.ts";
 
 /** A fault that the scenario asks for, and that a plan does not have. */
@@ -45,7 +46,7 @@ export function drawFaults(
     // Entries are numbered within their kind, so that an entry of another kind does not change the draws.
     const entry = seenOfKind.get(spec.kind) ?? 0;
     seenOfKind.set(spec.kind, entry + 1);
-    const share = swarm?.get(spec.kind) ?? 1;
+    const share = spec.at === undefined ? (swarm?.get(spec.kind) ?? 1) : 1;
     const at = draw.at("fault").at(spec.kind).at(entry);
     return share === 0 ? [] : drawSpec(scenario, spec, { seed, draw: at, share, bursts, crashpoints, steps });
   });
@@ -100,8 +101,9 @@ function drawSpec(
   const clockDriftPpm = promisedDriftPpm(scenario);
   const kind = kindOfFault(spec);
   const places = createPlaces(cluster.machines, cluster.zones);
-  const targets = machinesAt(places, spec.among);
-  const { min: fromMs, max: toMs } = spec.between ?? { min: 0, max: phases.safetyMs };
+  const isOfLeader = aimsAtLeader(spec, places);
+  const targets = isOfLeader ? [draw.pick("leader", cluster.machines)] : machinesAt(places, spec.among);
+  const { min: fromMs, max: toMs } = windowOf(spec, phases.safetyMs);
   const count = draw.scaled(share).int("count", spec.count.min, spec.count.max);
   return Array.from({ length: count }, (_, i) => {
     const at = draw.at(i);
@@ -110,7 +112,11 @@ function drawSpec(
     const awaited = spec.when === undefined ? null : drawStep(spec.when, steps, at.at("when"));
     const lastsMs = weakened.between("lasts", spec.lasts.min, spec.lasts.max);
     const lengthMs = wholeMicros(Math.min((awaited?.waitsMs ?? 0) + lastsMs, toMs - fromMs));
-    const startMs = wholeMicros(drawStartMs(at, bursts, fromMs, toMs - lengthMs));
+    const startMs = wholeMicros(
+      spec.at !== undefined
+        ? at.between("start", spec.at.min, spec.at.max)
+        : drawStartMs(at, bursts, fromMs, toMs - lengthMs),
+    );
     // Rounding twice may add a microsecond too many.
     const endMs = Math.min(wholeMicros(startMs + lengthMs), toMs);
     const { catchUpMs, clockSkewMs } = budget;
@@ -119,6 +125,11 @@ function drawSpec(
     const turn = (seed >>> 0) * spec.count.max + i;
     const context = { turn, releases, clockDriftPpm, draw: weakened, startMs, endMs, ...setting };
     const fault = kind.draw(spec, context) as Fault;
+    if (isOfLeader)
+      return {
+        ...fault,
+        leader: { key: scenario.workload.keys[0] ?? "", placeholder: targets[0] as string },
+      };
     if (awaited === null) return fault;
     // A partition cuts off the machines on its left, whose message is then the last one.
     const hit = "left" in fault ? fault.left : kind.machines(fault);
@@ -169,9 +180,11 @@ function withinBudget(
       kindOfFault(fault).impairsNetwork || (downBy(fault).length > 0 && forgottenBy(fault).length === 0),
   );
   let impairments: readonly Impairment[] = [];
-  return faults.filter((fault) => {
-    const forgotten = forgottenBy(fault);
-    const own = downBy(fault).map((outage): Impairment => {
+  return faults.filter((fault, index) => {
+    // The leader may be any machine, so it counts as one that no other fault hits.
+    const counted = fault.leader === undefined ? fault : withLeader(fault, `leader ${index}`);
+    const forgotten = forgottenBy(counted);
+    const own = downBy(counted).map((outage): Impairment => {
       const isForgetting = forgotten.includes(outage.machine);
       const untilMs = isForgetting ? caughtUpAtMs(outage.endMs, budget.catchUpMs, impairing) : outage.endMs;
       return { isForgetting, untilMs, ...outage };
@@ -254,7 +267,7 @@ const STRENGTH_MIN = 0.1;
  * show.
  */
 export function drawSwarm({ faults, swarm }: Scenario, draw: Draw): Swarm | null {
-  const kinds = [...new Set(faults.map(({ kind }) => kind))];
+  const kinds = [...new Set(faults.flatMap(({ kind, at }) => (at === undefined ? kind : [])))];
   if (!swarm || kinds.length === 0) return null;
   if (draw.uniform("whole") < WHOLE_SHARE) return new Map(kinds.map((kind) => [kind, 1]));
   const lots = kinds.map((kind) => ({ kind, lot: draw.at(kind).uniform("on") }));

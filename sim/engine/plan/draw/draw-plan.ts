@@ -306,7 +306,7 @@ function withClientsOnBothSides(plan: Plan, { machines }: Pick<System, "machines
   function spare(fault: Fault): Fault {
     if (fault.kind === "rolling-partition")
       return { ...fault, machines: without(fault.machines), bridge: machines?.clients };
-    if (fault.kind !== "partition") return fault;
+    if (fault.kind !== "partition" || fault.shape === "sides") return fault;
     const [left, right] = [without(fault.left), without(fault.right)];
     const isSplit =
       fault.shape === "majority-ring" ? left.length >= RING_MIN : isAsked(left) && isAsked(right);

@@ -55,6 +55,11 @@ export function withLeaderAt(plan: Plan, place: string | undefined, system: Plac
   return {
     ...plan,
     clients: [...plan.clients, ...Array.from(clients, ([id, machine]) => ({ id, machine }))],
+    faults: plan.faults.map((fault) =>
+      fault.leader === undefined
+        ? fault
+        : { ...fault, leader: { ...fault.leader, key: names.get(fault.leader.key) ?? fault.leader.key } },
+    ),
     operations: [
       ...firstReads.values(),
       ...plan.operations.map((each) => ({ ...each, key: names.get(each.key) as string })),

@@ -248,7 +248,7 @@ function certainOutages(plan: Plan): (Outage & { readonly index: number; readonl
   const cluster = clusterOf(plan);
   const certain = new Set(certainFaults(plan));
   const outages = plan.faults.flatMap((fault, index) => {
-    if (!certain.has(fault)) return [];
+    if (!certain.has(fault) || fault.leader !== undefined) return [];
     const kind = kindOfFault(fault);
     const forgotten = kind.forgets(fault, cluster);
     return outagesOf(kind, fault, cluster).map((outage) => ({

@@ -20,12 +20,13 @@ import { checkWhenSpec } from "../load/load-when-check.ts";
 import type { ContentProblem, Path } from "../load/load-problem.ts";
 import { isSubjectFile } from "../../contract/subject-file.ts";
 import { subjectBaseName } from "../../contract/subject-text.ts";
-import type { FaultWindow } from "../../world/faults/fault-kind.ts";
+import type { FaultWindow, FieldProblem } from "../../world/faults/fault-kind.ts";
 import { LINK_RULES_MAX } from "../../world/network/network-settings.ts";
 import { checkLatency } from "./scenario-check-latency.ts";
 import type { ScenarioTrace } from "./scenario-trace.ts";
 import { MACHINES_MAX } from "./scenario-cluster.ts";
-import type { FaultSpec } from "./scenario-faults.ts";
+import { aimsAtLeader } from "../../world/faults/leader-faults.ts";
+import { type FaultSpec, windowOf } from "./scenario-faults.ts";
 import { MIX_NAMES, MODEL_DEADLINE_MS, OPERATIONS_MAX } from "./scenario-workload.ts";
 import { isMeasurement, minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
 import { regionNames, roundTripMs } from "./scenario-regions.ts";
@@ -272,23 +273,19 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
     at("kind", `${spec.kind} needs at least ${kind.machinesMin} machines, got ${cluster.machines.length}`);
     return found;
   }
-  const { min: fromMs, max: toMs } = spec.between ?? { min: 0, max: phases.safetyMs };
-  if (toMs > phases.safetyMs) {
-    at(
-      "between",
-      `expected an end within the safety phase (${durationText(phases.safetyMs)}), got ${durationText(toMs)}`,
-    );
-  } else if (spec.lasts.max > toMs - fromMs) {
-    const room = spec.between === undefined ? "the safety phase" : "the window `between`";
-    at(
-      "lasts",
-      `expected at most ${durationText(toMs - fromMs)}, the length of ${room}, got ${durationText(spec.lasts.max)}`,
-    );
-  }
+  const timing = timingProblem(spec, phases.safetyMs);
+  if (timing !== null) at(timing.field, timing.message);
   const places = createPlaces(cluster.machines, cluster.zones);
-  const unknown = PLACE_FIELDS.flatMap((field) =>
-    checkPlaces(["faults", index, field], spec[field], cluster),
-  );
+  const isOfLeader = aimsAtLeader(spec, places);
+  if (isOfLeader && spec.when !== undefined)
+    at("when", "a fault cannot both aim at the leader and wait for a step: remove `when` or `among`");
+  const named = isOfLeader ? { ...spec, among: undefined } : spec;
+  const unknown = [
+    ...PLACE_FIELDS.flatMap((field) => checkPlaces(["faults", index, field], named[field], cluster)),
+    ...(spec.sides ?? []).flatMap((names, side) =>
+      checkPlaces(["faults", index, "sides", side], names, cluster),
+    ),
+  ];
   found.push(...unknown);
   if (unknown.length > 0) return found;
   const { catchUpMs, clockSkewMs } = budget;
@@ -303,7 +300,7 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
   for (const { field, message } of problems) at(field, message);
   if (spec.count.max === 0 || problems.length > 0) return found;
   // What a kind destroys is only known for a single fault, so this draws one.
-  const targets = machinesAt(places, spec.among);
+  const targets = machinesAt(places, named.among);
   const context = { ...setting, targets, crashpoints: [], draw: createDraw(0), startMs: 0, endMs: 1 };
   const sample = kind.draw(spec, context);
   const forgetting = kind.forgets(sample, cluster).length;
@@ -324,8 +321,39 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
   return found;
 }
 
-function windowMsOf({ phases }: Scenario, { between }: FaultSpec): number {
-  return between === undefined ? phases.safetyMs : between.max - between.min;
+function timingProblem(spec: FaultSpec, safetyMs: number): FieldProblem | null {
+  const { at, between, lasts } = spec;
+  const { min: fromMs, max: toMs } = windowOf(spec, safetyMs);
+  const within = `within the safety phase (${durationText(safetyMs)})`;
+  if (at !== undefined && between !== undefined)
+    return { field: "between", message: "`at` already says when the fault begins: remove one of the two" };
+  if (at !== undefined && fromMs >= safetyMs)
+    return {
+      field: "at",
+      message: `expected a time ${within}, got ${durationText(fromMs)}: raise phases.safety`,
+    };
+  if (toMs > safetyMs)
+    return { field: "between", message: `expected an end ${within}, got ${durationText(toMs)}` };
+  if (lasts.max <= toMs - fromMs) return null;
+  if (between !== undefined && fromMs === toMs) {
+    const [from, to] = [fromMs, fromMs + lasts.max].map((ms) => durationText(ms));
+    return {
+      field: "between",
+      message: `expected a period such as ${from}..${to}, got a single time; did you mean "at: ${from}"?`,
+    };
+  }
+  const period =
+    between !== undefined
+      ? "the window `between`"
+      : `the safety phase${at === undefined ? "" : " after `at`"}`;
+  return {
+    field: "lasts",
+    message: `expected at most ${durationText(toMs - fromMs)}, the length of ${period}, got ${durationText(lasts.max)}`,
+  };
+}
+
+function windowMsOf({ phases }: Scenario, { at, between }: FaultSpec): number {
+  return between === undefined ? phases.safetyMs - (at?.min ?? 0) : between.max - between.min;
 }
 
 function whyNoneMayForget({ cluster }: Scenario): string {

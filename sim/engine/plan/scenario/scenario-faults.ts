@@ -13,7 +13,10 @@ function faultSpecSchema(kind: AnyFaultKind) {
   return z
     .strictObject({
       kind: z.literal(kind.kind),
-      count: countRange.prefault("1..2").describe("How many times it happens."),
+      count: countRange.optional().describe("How many times it happens. Default: 1..2, or 1 with `at`."),
+      at: durationRange
+        .optional()
+        .describe("When it begins. Such a fault happens in every seed, whatever `swarm` says."),
       lasts: durationRange
         .optional()
         .describe(`How long it lasts. Default: ${usualText(kind)} of the time in which it may.`),
@@ -37,19 +40,26 @@ export interface FaultSpec {
   readonly lasts: Range;
   /** In milliseconds since the start of the run. */
   readonly between?: Range | undefined;
+  /** When the fault begins, in milliseconds since the start of the run. */
+  readonly at?: Range | undefined;
   /** For faults that wait for a step of the protocol. */
   readonly when?: WhenSpec | undefined;
   /** Names of machines and zones, for kinds that have this field. */
   readonly among?: readonly string[] | undefined;
   readonly from?: string | undefined;
   readonly to?: string | undefined;
+  /** The two sides of a partition. */
+  readonly sides?: readonly (readonly string[])[] | undefined;
   /** For kinds that can start machines with another release. */
   readonly release?: string | undefined;
 }
 
 const [firstKind, ...otherKinds] = faultKinds.map(faultSpecSchema);
 
-type FaultInput = Omit<FaultSpec, "lasts"> & { readonly lasts?: Range | undefined };
+type FaultInput = Omit<FaultSpec, "lasts" | "count"> & {
+  readonly lasts?: Range | undefined;
+  readonly count?: Range | undefined;
+};
 
 export const scenarioFault: z.ZodType<FaultInput> = z.discriminatedUnion("kind", [
   firstKind as never,
@@ -58,11 +68,19 @@ export const scenarioFault: z.ZodType<FaultInput> = z.discriminatedUnion("kind",
 
 const USUAL_SHARE = { min: 0.05, max: 0.3 };
 
-/**
- * Adds how long the fault lasts if the scenario does not say it: a share of the time in which it may happen.
- */
-export function withLasts({ lasts, ...input }: FaultInput, safetyMs: number): FaultSpec {
-  const windowMs = input.between === undefined ? safetyMs : input.between.max - input.between.min;
-  const share = faultKind(input.kind)?.usualShare ?? USUAL_SHARE;
-  return { ...input, lasts: lasts ?? { min: windowMs * share.min, max: windowMs * share.max } };
+/** The period into which the fault must fit. With `at`, it begins at the latest possible start. */
+export function windowOf({ at, between }: Pick<FaultSpec, "at" | "between">, safetyMs: number): Range {
+  return between ?? { min: at?.max ?? 0, max: safetyMs };
+}
+
+/** Adds the default `count`, and the default `lasts`: a share of the time in which the fault may happen. */
+export function withDefaults({ kind, count, lasts, ...input }: FaultInput, safetyMs: number): FaultSpec {
+  const { min, max } = windowOf(input, safetyMs);
+  const share = faultKind(kind)?.usualShare ?? USUAL_SHARE;
+  return {
+    kind,
+    count: count ?? { min: 1, max: input.at === undefined ? 2 : 1 },
+    ...input,
+    lasts: lasts ?? { min: (max - min) * share.min, max: (max - min) * share.max },
+  };
 }

@@ -7,7 +7,7 @@ import { checkedBy } from "./checked-text.ts";
 import { scenarioChange, scenarioCluster } from "./scenario-cluster.ts";
 import { scenarioCpu } from "./scenario-cpu.ts";
 import { inRegions } from "./scenario-regions.ts";
-import { scenarioFault, withLasts } from "./scenario-faults.ts";
+import { scenarioFault, withDefaults } from "./scenario-faults.ts";
 import { scenarioLatency } from "./scenario-latency.ts";
 import { scenarioNetwork } from "./scenario-network.ts";
 import { scenarioWorkload, workloadFrom } from "./scenario-workload.ts";
@@ -241,7 +241,7 @@ export const scenarioSchema = z
     cluster: inRegions(input.cluster, input.network.regions),
     /** The releases that the scenario names, once their paths are known. */
     releases: undefined as Releases | undefined,
-    faults: input.faults.map((spec) => withLasts(spec, input.phases.safety)),
+    faults: input.faults.map((spec) => withDefaults(spec, input.phases.safety)),
     changes: input.changes.map((spec) => ({
       ...spec,
       at: spec.at ?? { min: 0, max: input.phases.safety / 2 },

@@ -16,15 +16,19 @@ export const delayFactor = z.number().min(1).max(1000);
 /** A part of the run, in milliseconds of virtual time. */
 export const timeSpan = { startMs: millis, endMs: millis };
 
-/** The fields of every fault in a plan: when it starts and ends, and the step for which it waits in between. */
-export const faultWindow = { ...timeSpan, when: whenSchema.optional() };
-
 export const machineName = z.string().min(1).max(64);
+
+/** The fault hits the machine that leads `key` when the fault begins, in place of the machine `placeholder`. */
+const leaderSchema = z.strictObject({ key: z.string(), placeholder: machineName });
+
+/** The fields of every fault in a plan: when it starts and ends, and the step for which it waits in between. */
+export const faultWindow = { ...timeSpan, when: whenSchema.optional(), leader: leaderSchema.optional() };
 
 export interface FaultWindow {
   readonly startMs: number;
   readonly endMs: number;
   readonly when?: When | undefined;
+  readonly leader?: { readonly key: string; readonly placeholder: string } | undefined;
 }
 
 /** The properties of a cluster on which it depends what a fault destroys. */

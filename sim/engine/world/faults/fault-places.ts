@@ -17,7 +17,7 @@ export const amongShape = {
     .union([placeName, z.array(placeName).min(1).max(1000)])
     .transform((names) => (Array.isArray(names) ? names : [names]))
     .optional()
-    .describe("The machines, or zones of machines, that it may hit. Default: every machine."),
+    .describe("The machines, or zones of machines, that it may hit, or `leader`. Default: every machine."),
 };
 
 export interface AmongSpec {

@@ -3,6 +3,7 @@ import type { LinkCondition } from "../network/link-conditions.ts";
 import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
 import { durationRange } from "../quantities/quantity.ts";
 import {
+  type FaultContext,
   type FaultKind,
   type FaultStep,
   faultWindow,
@@ -11,7 +12,9 @@ import {
   machineName,
   periodMillis,
 } from "./fault-kind.ts";
-import { amongShape, type AmongSpec } from "./fault-places.ts";
+import { ANYWHERE, machinesAt, type Places } from "../network/places.ts";
+import { amongShape, type AmongSpec, linksShape, type LinksSpec } from "./fault-places.ts";
+import { aimsAtLeader } from "./leader-faults.ts";
 
 const SHAPES = [
   "halves",
@@ -36,7 +39,8 @@ const MACHINES_MIN: Readonly<Partial<Record<Shape, number>>> = { bridge: 3, "maj
 /** The shapes that cut some machines off from all others. */
 const AMONG: ReadonlySet<Shape> = new Set(["isolate-one", "one-way", "zone-outage"]);
 
-interface PartitionSpec extends AmongSpec {
+interface PartitionSpec extends AmongSpec, LinksSpec {
+  readonly sides?: readonly (readonly string[])[] | undefined;
   readonly shape: readonly Shape[];
   readonly period?: Range | undefined;
 }
@@ -44,7 +48,8 @@ interface PartitionSpec extends AmongSpec {
 const faultSchema = z.strictObject({
   kind: z.literal("partition"),
   ...faultWindow,
-  shape: z.enum(SHAPES),
+  /** `sides` if the scenario named them. */
+  shape: z.enum([...SHAPES, "sides"]),
   /**
    * Nothing that one side sends reaches the other. With `one-way`, only messages from `left` to `right` are
    * lost. With `majority-ring`, `left` has all machines in the order of the ring, and each reaches its
@@ -125,6 +130,72 @@ function toFront(machines: readonly string[], chosen: readonly string[]): string
   return [...chosen, ...machines.filter((machine) => !chosen.includes(machine))];
 }
 
+type Sides = Pick<Partition, "shape" | "left" | "right" | "bridge">;
+
+const hasDefaultShape = ({ shape }: PartitionSpec): boolean => shape.join() === USUAL.join();
+const cutsOffOne = (shape: Shape): boolean => shape === "isolate-one" || shape === "one-way";
+const shapesForLeader = (spec: PartitionSpec): Shape[] =>
+  hasDefaultShape(spec) ? ["isolate-one"] : spec.shape.filter(cutsOffOne);
+
+function drawSides(spec: PartitionSpec, { machines, places, targets, draw }: FaultContext): Sides {
+  const isPossible = (shape: Shape): boolean =>
+    shape === "zone-outage" ? places.zones.size >= 2 : machines.length >= (MACHINES_MIN[shape] ?? 2);
+  const possible = aimsAtLeader(spec, places) ? shapesForLeader(spec) : spec.shape.filter(isPossible);
+  const shape = possible.length === 0 ? "halves" : draw.pick("shape", possible);
+  const sides = draw.shuffle("sides", machines);
+  const first = sides.find((machine) => targets.includes(machine));
+  const zone = shape === "zone-outage" ? places.zones.get(places.zoneOf(first ?? "") ?? "") : undefined;
+  const shuffled = AMONG.has(shape) ? toFront(sides, zone ?? [first ?? ""]) : sides;
+  const leftCount = zone?.length ?? leftCountOf(shape, machines.length, draw.uniform("split"));
+  const bridge = shape === "bridge" ? shuffled.at(-1) : undefined;
+  const right = shuffled.slice(leftCount, bridge === undefined ? undefined : -1);
+  const left = shuffled.slice(0, leftCount);
+  return {
+    shape,
+    left: shape === "majority-ring" ? left : left.toSorted(),
+    right: right.toSorted(),
+    ...(bridge !== undefined && { bridge }),
+  };
+}
+
+/** The sides that `sides`, or `from` and `to`, name. Null if the seed chooses them. */
+function namedSides({ sides, from, to }: PartitionSpec, places: Places): Sides | null {
+  if (sides === undefined && from === undefined && to === undefined) return null;
+  const [left = [], right = []] = sides ?? [[from ?? ANYWHERE], [to ?? ANYWHERE]];
+  /** A star stands for all machines that the other side does not name. */
+  const machinesOf = (side: readonly string[], other: readonly string[]): string[] =>
+    machinesAt(places, side).filter(
+      (machine) => !side.includes(ANYWHERE) || !machinesAt(places, other).includes(machine),
+    );
+  return {
+    shape: sides === undefined ? "one-way" : "sides",
+    left: machinesOf(left, right),
+    right: machinesOf(right, left),
+  };
+}
+
+function namedSidesProblems(spec: PartitionSpec, places: Places): FieldProblem[] {
+  const named = namedSides(spec, places);
+  if (named === null) return [];
+  const field = spec.sides !== undefined ? "sides" : spec.from !== undefined ? "from" : "to";
+  const redundant = [
+    ...(hasDefaultShape(spec) || spec.shape.join() === named.shape ? [] : ["shape"]),
+    ...(field === "sides" ? (["among", "from", "to"] as const) : (["among"] as const)).filter(
+      (name) => spec[name] !== undefined,
+    ),
+  ];
+  if (redundant.length > 0)
+    return redundant.map((name) => ({
+      field: name,
+      message: `remove it: \`${field}\` already says which links are cut`,
+    }));
+  const shared = named.left.find((machine) => named.right.includes(machine));
+  if (shared !== undefined) return [{ field, message: `${shared} is on both sides: remove it from one` }];
+  return named.left.length > 0 && named.right.length > 0
+    ? []
+    : [{ field, message: "expected at least 1 machine on each side" }];
+}
+
 /** Long enough for something to happen between two cuts, and to keep the number of events small. */
 const PERIOD_MS_MIN = 10;
 const PERIODS_MAX = 100_000;
@@ -144,6 +215,14 @@ export const partition = {
       "Who is cut off by isolate-one and one-way: one of these machines, or of these zones; and which zones by " +
         "zone-outage. Default: any.",
     ),
+    sides: z
+      .array(amongShape.among.unwrap())
+      .length(2)
+      .optional()
+      .describe(
+        "Two machines, zones or lists of them that cannot reach each other. Other machines reach both sides.",
+      ),
+    ...linksShape,
     period: durationRange
       .optional()
       .describe("Flapping: cut for half of each such period, healed for the other. Default: cut throughout."),
@@ -151,8 +230,9 @@ export const partition = {
   faultSchema,
   machinesMin: 2,
   impairsNetwork: true,
-  checkSpec({ shape, among, period, when }, { machines, places }) {
-    const found: FieldProblem[] = [];
+  checkSpec(spec, { machines, places }) {
+    const { shape, among, period, when } = spec;
+    const found = namedSidesProblems(spec, places);
     if (period !== undefined && when !== undefined) found.push({ field: "when", message: FLAPS });
     for (const each of shape) {
       const least = MACHINES_MIN[each] ?? 0;
@@ -168,30 +248,21 @@ export const partition = {
     }
     if (among !== undefined && !shape.some((each) => AMONG.has(each))) {
       found.push({ field: "among", message: `only ${[...AMONG].join(", ")} have machines to choose among` });
+    } else if (aimsAtLeader(spec, places) && !shape.some(cutsOffOne)) {
+      found.push({
+        field: "shape",
+        message: "expected isolate-one or one-way, which can cut off the leader",
+      });
     }
     return found;
   },
-  draw(spec, { machines, places, targets, draw, startMs, endMs }) {
-    const isPossible = (shape: Shape): boolean =>
-      shape === "zone-outage" ? places.zones.size >= 2 : machines.length >= (MACHINES_MIN[shape] ?? 2);
-    const possible = spec.shape.filter(isPossible);
-    const shape = possible.length === 0 ? "halves" : draw.pick("shape", possible);
-    const sides = draw.shuffle("sides", machines);
-    const first = sides.find((machine) => targets.includes(machine));
-    const zone = shape === "zone-outage" ? places.zones.get(places.zoneOf(first ?? "") ?? "") : undefined;
-    const shuffled = AMONG.has(shape) ? toFront(sides, zone ?? [first ?? ""]) : sides;
-    const leftCount = zone?.length ?? leftCountOf(shape, machines.length, draw.uniform("split"));
-    const bridge = shape === "bridge" ? shuffled.at(-1) : undefined;
-    const right = shuffled.slice(leftCount, bridge === undefined ? undefined : -1);
-    const left = shuffled.slice(0, leftCount);
+  draw(spec, context) {
+    const { draw, places, startMs, endMs } = context;
     return {
       kind: "partition",
       startMs,
       endMs,
-      shape,
-      left: shape === "majority-ring" ? left : left.toSorted(),
-      right: right.toSorted(),
-      ...(bridge !== undefined && { bridge }),
+      ...(namedSides(spec, places) ?? drawSides(spec, context)),
       ...(spec.period !== undefined && {
         periodMs: wholeMicros(
           Math.max(

@@ -1,0 +1,28 @@
+/**
+ * `among: leader`. Only the run knows which machine leads, so such a fault is drawn for a placeholder machine. When the fault
+ * begins, the placeholder and the leader swap places in it.
+ */
+import { machinesAt, type Places } from "../network/places.ts";
+import type { FaultWindow } from "./fault-kind.ts";
+import type { AmongSpec } from "./fault-places.ts";
+
+const LEADER = "leader";
+
+/** A machine or a zone that is called `leader` keeps the name for itself. */
+export function aimsAtLeader({ among }: AmongSpec, places: Places): boolean {
+  return among?.length === 1 && among[0] === LEADER && machinesAt(places, among).length === 0;
+}
+
+/** Returns an ordinary fault that hits `machine`. */
+export function withLeader<Fault extends FaultWindow>({ leader, ...fault }: Fault, machine: string): Fault {
+  const placeholder = leader?.placeholder;
+  function swap(value: unknown): unknown {
+    if (Array.isArray(value)) return value.map(swap);
+    if (typeof value === "object" && value !== null)
+      return Object.fromEntries(
+        Object.entries(value).map(([name, field]) => [name, name === "kind" ? field : swap(field)]),
+      );
+    return value === placeholder ? machine : value === machine ? placeholder : value;
+  }
+  return swap(fault) as Fault;
+}
