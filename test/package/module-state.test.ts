@@ -32,6 +32,8 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/cache/invariants/atomic-transactions.ts checker":
     "a module, which a run that needs it always finds loaded",
   "sim/cache/adapter/other-release.ts counterparts": "errors of a release are met only in runs that have it",
+  "sim/engine/contract/invariant-file.ts objects":
+    "weak, and by the invariant; it says where that was defined",
   "sim/engine/kernel/guard.ts alarm": "set while events run",
   "sim/engine/kernel/guard.ts substitutes": "null again after each run of a script",
   "sim/engine/kernel/guards.ts guards": "does the same whoever made it",
