@@ -4,9 +4,26 @@ import { adviceFor, type SlowRun } from "../campaign/search/watchdog.ts";
 import { count, counted, rate, span } from "../campaign/report/text/units.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 
-function leftText({ seedsDone, seedsTotal, elapsedMs }: CampaignProgress): string {
-  const leftMs = ((seedsTotal - seedsDone) * elapsedMs) / seedsDone;
+function leftText({ seedsDone, seedsPartlyDone = 0, seedsTotal, elapsedMs }: CampaignProgress): string {
+  const done = Math.min(seedsTotal, seedsDone + seedsPartlyDone);
+  const leftMs = ((seedsTotal - done) * elapsedMs) / done;
   return Number.isFinite(leftMs) ? `, ${span(leftMs)} left` : "";
+}
+
+const BAR_WIDTH = 20;
+/** If runs take longer than this, their count moves too rarely to show progress. */
+const LONG_RUN_MS = 3000;
+
+/** A bar and a percentage, followed by a space. Empty while runs are short. */
+export function progressBar({
+  seedsDone,
+  seedsPartlyDone = 0,
+  seedsTotal,
+  elapsedMs,
+}: Omit<CampaignProgress, "job" | "violatingSeeds">): string {
+  if (seedsPartlyDone === 0 || elapsedMs < LONG_RUN_MS * (seedsDone + 1)) return "";
+  const share = Math.min(1, (seedsDone + seedsPartlyDone) / seedsTotal);
+  return `[${"#".repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, "-")}] ${Math.floor(share * 100)}% `;
 }
 
 export function progressText(progress: CampaignProgress): string {
@@ -14,7 +31,7 @@ export function progressText(progress: CampaignProgress): string {
   const perSecond = seedsDone / (elapsedMs / 1000);
   const left = leftText(progress);
   return (
-    `${count(seedsDone)} of ${count(seedsTotal)} runs, ${rate(perSecond)}/s${left}, ` +
+    `${progressBar(progress)}${count(seedsDone)} of ${count(seedsTotal)} runs, ${rate(perSecond)}/s${left}, ` +
     `${count(violatingSeeds)} with violations; ${visible(`${job.scenario.name} ${subjectName(job.policy)}`)}`
   );
 }

@@ -18,3 +18,10 @@ const FLAGS = [
 export function tuneV8(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
 }
+
+const LARGE_HEAP_FROM_OPERATIONS = 200_000;
+
+/** V8 lets a heap grow to four times its live size before it collects. With the history of a long run, that would be gigabytes. */
+export function limitHeapGrowth(operationCount: number): void {
+  if (operationCount >= LARGE_HEAP_FROM_OPERATIONS) setFlagsFromString("--heap-growing-percent=25");
+}

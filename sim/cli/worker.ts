@@ -19,6 +19,8 @@ import type { DiagnoseTask } from "./commands/diagnose-task.ts";
 import type { VerifyTask } from "./commands/verify-task.ts";
 import type { PrepareTask } from "./commands/prepare-task.ts";
 import type { PageTask } from "./commands/page-thread.ts";
+import { scenarioOperationCount } from "../engine/plan/arrivals.ts";
+import { limitHeapGrowth } from "./tune-v8.ts";
 
 type Task =
   | (BatchTask & { readonly kind: "batch" })
@@ -48,6 +50,7 @@ async function work(task: Task): Promise<unknown> {
   switch (task.kind) {
     case "batch":
       registry = await withFilesOf(registry, task.job);
+      limitHeapGrowth(scenarioOperationCount(task.job.scenario));
       return runBatch(task, registry, control);
     case "load":
       registry = await withFilesOfPlan(registry, task.plan);
@@ -84,6 +87,7 @@ async function work(task: Task): Promise<unknown> {
     case "cell": {
       const { runCell } = await import("../experiments/study/cell.ts");
       const own = await withSubjectFiles(registry, [task.policy]);
+      limitHeapGrowth(scenarioOperationCount(task.scenario));
       return guarded(() => runCell(task, own));
     }
     case "compare": {

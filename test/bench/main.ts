@@ -13,6 +13,7 @@ import { throughputFigures } from "./throughput.ts";
 import { largeFigures } from "./large.ts";
 import { figures, repeat, row } from "./measure.ts";
 import { nodeFigures } from "./node.ts";
+import { operationFigures } from "./operations.ts";
 import { panning } from "./page.ts";
 import { policyFigures } from "./policies.ts";
 import { primitives } from "./primitives.ts";
@@ -101,6 +102,7 @@ else if (process.argv[2] === "check") {
 } else if (process.argv[2] === "trace") await tracing(print);
 else if (process.argv[2] === "page") await panning(print);
 else if (process.argv[2] === "campaign") await campaigns(print);
+else if (process.argv[2] === "operations") operationFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "study") studies(print);
 else if (process.argv[2] === "reality") await realityFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "planted")
@@ -139,6 +141,7 @@ else {
     "check",
     "shrink",
     "campaign",
+    "operations",
     "study",
     "page",
   ]) {

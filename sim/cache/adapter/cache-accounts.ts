@@ -10,6 +10,7 @@ import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";
 import type { Holdings } from "../monitors/holdings.ts";
 import { evicts, type Keeping, refuses } from "./cache-settings.ts";
 import { corrupts } from "./uses.ts";
+import { planOperationCount } from "../../engine/plan/arrivals.ts";
 
 /** The answer of a node that has not read its disk yet. */
 export const STARTING = "starting";
@@ -297,7 +298,7 @@ export function gaugesOf(cache: Cache, plan: Plan, hasTakenOver = false, stats =
   // The writes of an application are not in the plan.
   if (failover === undefined || plan.application !== undefined) return gauges;
   // Nobody can lose more than clients have written.
-  const max = plan.operations.length * WRITES_PER_OPERATION_MAX;
+  const max = planOperationCount(plan) * WRITES_PER_OPERATION_MAX;
   return [...gauges, { name: "writes lost in failovers", level: failover.writesLost, max }];
 }
 

@@ -13,8 +13,10 @@ import { isRedisOperation } from "../workload/redis-input.ts";
 const names = new WeakMap<Plan["operations"], readonly string[]>();
 
 /** The name of each kind of operation in a plan. Every start of a node asks for them several times. */
-function namesIn({ operations }: Plan): readonly string[] {
-  return memoized(names, operations, () => [...new Set(operations.map(({ f }) => f))]);
+function namesIn({ operations, traffic }: Plan): readonly string[] {
+  return memoized(names, operations, () => [
+    ...new Set([...operations.map(({ f }) => f), ...Object.keys(traffic?.mix ?? {})]),
+  ]);
 }
 
 /** Whether clients do more than read and write single keys. */

@@ -32,6 +32,7 @@ import { spreadOverZones } from "../../engine/check/invariants/spread-over-zones
 import { singleFlight } from "./single-flight.ts";
 import { replicationFactor } from "../../engine/check/invariants/replication-factor.ts";
 import { statisticsAddUp } from "../../engine/check/invariants/statistics-add-up.ts";
+import { onKeySample } from "../../engine/check/key-sample.ts";
 
 /** Saved plans and scenarios name it. */
 const noEarlyFailures: Invariant = {
@@ -43,19 +44,21 @@ const noEarlyFailures: Invariant = {
 
 /** All invariants of the cache. To add one, write its file and name it here. */
 export const invariants: readonly Invariant[] = [
-  judgingHits(linearizable),
-  judgingHits(regular),
-  readYourWrites,
-  monotonicReads,
-  monotonicWrites,
-  writesFollowReads,
-  noThinAir,
-  noResurrection,
-  createNoExpiredHit({ copies: "near" }),
-  judgingHits(acknowledgedWritesSurvive),
+  ...[
+    judgingHits(linearizable),
+    judgingHits(regular),
+    readYourWrites,
+    monotonicReads,
+    monotonicWrites,
+    writesFollowReads,
+    noThinAir,
+    noResurrection,
+    createNoExpiredHit({ copies: "near" }),
+    judgingHits(acknowledgedWritesSurvive),
+  ].map(onKeySample),
   hotKeysSurvive,
-  unlessEvicted(replicasConverge),
-  unlessEvicted(replicationFactor),
+  unlessEvicted(onKeySample(replicasConverge)),
+  unlessEvicted(onKeySample(replicationFactor)),
   spreadOverZones,
   membersAgree,
   singleFlight,

@@ -38,7 +38,7 @@ export function countingHolders(
       set(operation, value, ttlMs) {
         const { epoch } = kit.membership;
         const setting = node.set(operation, value, ttlMs);
-        if (!keys.has(operation.key)) return setting;
+        if (plan.traffic === undefined && !keys.has(operation.key)) return setting;
         return onResult(setting, () => {
           if (incarnations.some(({ membership }) => membership.isFlushed(operation.key, epoch))) return;
           const count = holdersOf(incarnations, operation, value);

@@ -29,6 +29,7 @@ export function problemsOf(operations: readonly PlanOperation[]): readonly Opera
 }
 
 function problemsIn({ f, input = null }: PlanOperation): Omit<OperationProblem, "index">[] {
+  if (f === "get" && input === null) return [];
   if (!Object.hasOwn(SCHEMAS, f) && !isApiOperation(f)) {
     const names = [...Object.keys(INPUTS), ...API_NAMES, ...Object.keys(REDIS_INPUTS)];
     const message = `expected ${oneOf("operations of the cache", names)}, got ${shown(f)}${didYouMean(f, names)}`;
@@ -56,6 +57,7 @@ export const cacheWorkload: Workload = {
   audit: "get",
   standalone: ["edge"],
   draw: drawOperation,
+  drawsLazily: true,
   durabilityProbe: {
     write(operation) {
       const value = Object.hasOwn(INPUTS, operation.f) ? inputOf(operation).value : undefined;

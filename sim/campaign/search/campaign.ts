@@ -20,6 +20,8 @@ import { tallyError } from "./tally.ts";
 import { createQueue, type Queue } from "./queue.ts";
 import { createWatchdog, type SlowRun, type Watchdog } from "./watchdog.ts";
 import { startWorkers } from "./worker-pool.ts";
+import { scenarioOperationCount } from "../../engine/plan/arrivals.ts";
+import { partlyDone } from "../../engine/threads/control.ts";
 
 export interface CampaignOptions {
   readonly jobs: readonly Job[];
@@ -78,6 +80,8 @@ export interface CampaignOptions {
 export interface CampaignProgress {
   readonly seedsDone: number;
   readonly seedsTotal: number;
+  /** The shares of their virtual time that the unfinished runs have done, added up. */
+  readonly seedsPartlyDone?: number;
   readonly violatingSeeds: number;
   readonly elapsedMs: number;
   /** The job of the latest batch. */
@@ -87,6 +91,13 @@ export interface CampaignProgress {
 const PROGRESS_EVERY_MS = 100;
 const CHECKPOINT_EVERY_MS = 10_000;
 export const RUN_LIMIT_MS = 60_000;
+const RUN_LIMIT_MS_PER_OPERATION = 5;
+
+/** The default CPU time limit grows with a run, so that only a run that hangs reaches it. */
+export function defaultRunLimitMs(operationCount: number): number {
+  return Math.max(RUN_LIMIT_MS, RUN_LIMIT_MS_PER_OPERATION * operationCount);
+}
+
 /**
  * If the process is killed, results that workers have not handed over are lost. This is short compared with
  * the time between checkpoints.
@@ -128,7 +139,11 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
   });
   const batches = schedule ?? batchesOf(jobs, slice, slotCount);
   const queue = createQueue({ batches, jobs, seeds: slice, ledger });
-  const watchdog = createWatchdog(control, slotCount, options.runLimitMs ?? RUN_LIMIT_MS);
+  const watchdog = createWatchdog<Job>(
+    control,
+    slotCount,
+    options.runLimitMs ?? (({ scenario }) => defaultRunLimitMs(scenarioOperationCount(scenario))),
+  );
   const stopper = createStopper(() => {
     queue.close();
     control.requestStop();
@@ -157,6 +172,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
     const running = control.allProgress();
     options.onProgress?.({
       seedsDone: seedsDone(),
+      seedsPartlyDone: partlyDone(control, slotCount),
       seedsTotal: jobs.reduce((sum, job) => sum + countSeeds(job.seeds ?? slice), 0),
       violatingSeeds:
         ledger.violatingSeeds + running.reduce((total, { violatingCount }) => total + violatingCount, 0),

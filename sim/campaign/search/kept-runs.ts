@@ -4,9 +4,10 @@ import { RunawayError } from "../../engine/kernel/kernel.ts";
 import type { KeptRun } from "../../engine/regressions/run-kept.ts";
 import { LOOK_EVERY_MS } from "../../engine/threads/run-limit.ts";
 import { isDeath, performAll } from "../../engine/threads/worker-threads.ts";
-import { RUN_LIMIT_MS } from "./campaign.ts";
+import { defaultRunLimitMs } from "./campaign.ts";
 import { createWatchdog } from "./watchdog.ts";
 import type { WorkerPool } from "./worker-pool.ts";
+import { planOperationCount } from "../../engine/plan/arrivals.ts";
 
 export interface KeptRunOptions {
   readonly workers: WorkerPool;
@@ -20,11 +21,15 @@ export interface KeptRunOptions {
 /** @returns for each plan its run, or the error that ended it, or undefined if the signal came first */
 export async function runKeptPlans(
   plans: readonly Plan[],
-  { workers, limitMs = RUN_LIMIT_MS, signal, onProgress }: KeptRunOptions,
+  { workers, limitMs, signal, onProgress }: KeptRunOptions,
 ): Promise<readonly (KeptRun | Error | undefined)[]> {
   if (plans.length === 0) return [];
   const { control, slotCount } = workers;
-  const watchdog = createWatchdog<Plan>(control, slotCount, limitMs);
+  const watchdog = createWatchdog<Plan>(
+    control,
+    slotCount,
+    limitMs ?? ((plan) => defaultRunLimitMs(planOperationCount(plan))),
+  );
   let doneCount = 0;
   onProgress(0);
   const timer = setInterval(() => {

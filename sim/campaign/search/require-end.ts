@@ -2,7 +2,7 @@ import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
-import { RUN_LIMIT_MS } from "./campaign.ts";
+import { defaultRunLimitMs } from "./campaign.ts";
 import {
   overrunAdvice,
   overrunSummary,
@@ -12,6 +12,7 @@ import {
 import { isDeath, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import type { Experiment } from "../explain/experiment.ts";
 import { type KeptTask, startWorkers } from "./worker-pool.ts";
+import { planOperationCount } from "../../engine/plan/arrivals.ts";
 
 export interface RequireEndOptions {
   /** The time limit of the run, in CPU time. Default: one minute. */
@@ -53,7 +54,7 @@ export async function withTrialThread<Result>(
 export async function requireEndIn(
   thread: TrialThread,
   plan: Plan,
-  { limitMs = RUN_LIMIT_MS, signal }: RequireEndOptions,
+  { limitMs = defaultRunLimitMs(planOperationCount(plan)), signal }: RequireEndOptions,
 ): Promise<void> {
   let limit: RunLimit | undefined;
   try {

@@ -29,6 +29,7 @@ import { GUIDED } from "../../engine/plan/strategy.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { withProgramNovelty } from "./guided/program-novelty.ts";
 import { needsSteps, runsPrograms } from "../../engine/contract/program-steps.ts";
+import { shortenedForRerun } from "../../engine/plan/draw/long-run.ts";
 
 /** Runs some seeds of a job one after the other. An error that a run throws is a result of its seed. */
 export async function runBatch(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
@@ -153,6 +154,15 @@ async function passedEarly(context: BatchContext, plan: Plan): Promise<Outcome |
 async function runSeedTwice(context: BatchContext, seed: number): Promise<Done | "stopped"> {
   const { registry, job } = context;
   try {
+    const scenario = shortenedForRerun(job.scenario);
+    if (scenario !== null) {
+      const short = planOf(registry, { ...job, scenario, onDropped: undefined }, seed);
+      const isAborted = (): boolean => context.control.isStopRequested();
+      const twice = await runTwice(short, { ...optionsFor(registry, short), isAborted });
+      const rerun = tallyRerun(seed, twice.mismatch);
+      const done = await runSeed(context, seed);
+      return done === "stopped" ? done : { ...done, tally: mergeTallies(done.tally, rerun) };
+    }
     const plan = planOf(registry, job, seed);
     const { first, second, mismatch } = await runTwice(plan, watched(context, plan, 2));
     const tally =

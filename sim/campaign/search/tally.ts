@@ -25,6 +25,7 @@ import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-cov
 import type { ToldStory } from "./diagnosis.ts";
 import { type FaultCounts, mergeFaults, mergeRaces, type RaceCounts } from "./trial-tally.ts";
 import { compareTexts } from "../../engine/kernel/collections.ts";
+import { hasSkippedMonitors } from "../../engine/plan/draw/long-run.ts";
 
 /**
  * The results of many seeds of one job, in a few numbers and examples. Its size does not depend on the number
@@ -98,6 +99,11 @@ export interface OperationCounts {
   readonly unasked?: number | undefined;
   /** The number of runs in which clients did nothing before the final reads. Left out if there are none. */
   readonly quietRuns?: number | undefined;
+  /** Added up over the runs that checked only a sample of their keys: the keys in it, and the others. */
+  readonly sampledKeys?: number | undefined;
+  readonly uncheckedKeys?: number | undefined;
+  /** The number of long measurements that had only the basic monitors. Left out if there are none. */
+  readonly longRuns?: number | undefined;
   /** The number of runs in which some operation had to succeed after the faults. Left out if there are none. */
   readonly progressRuns?: number | undefined;
   /** Those of them in which a fault lasted meanwhile, outside the quorum. */
@@ -170,6 +176,11 @@ export function tallyOutcome(
     operations: {
       ...statistics.operations,
       ...(isQuiet(plan) && { quietRuns: 1 }),
+      ...(plan.keySample !== undefined && {
+        sampledKeys: plan.keySample.keys.length,
+        uncheckedKeys: plan.keySample.of - plan.keySample.keys.length,
+      }),
+      ...(hasSkippedMonitors(plan) && { longRuns: 1 }),
       ...(isDemanded && { progressRuns: 1, ...(record.progress?.kept && { keptFaultRuns: 1 }) }),
     },
     eventCount: statistics.eventCount,
@@ -364,7 +375,17 @@ function byIdentity(a: ProblemKind<unknown>, b: ProblemKind<unknown>): number {
 }
 
 function addOperations(a: OperationCounts, b: OperationCounts): OperationCounts {
-  const optional = (["unasked", "quietRuns", "progressRuns", "keptFaultRuns"] as const)
+  const optional = (
+    [
+      "unasked",
+      "quietRuns",
+      "sampledKeys",
+      "uncheckedKeys",
+      "longRuns",
+      "progressRuns",
+      "keptFaultRuns",
+    ] as const
+  )
     .map((name) => [name, (a[name] ?? 0) + (b[name] ?? 0)] as const)
     .filter(([, sum]) => sum > 0);
   return {

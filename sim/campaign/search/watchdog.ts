@@ -58,11 +58,11 @@ interface Watched<Work> {
 /** After this part of the limit, the watchdog can predict whether a run will exceed it. */
 const EARLY = 1 / 3;
 
-/** @param limitMs the CPU time of a run at most */
+/** @param limit the CPU time of a run at most, in milliseconds */
 export function createWatchdog<Work = Job>(
   control: Control,
   slotCount: number,
-  limitMs: number,
+  limit: number | ((job: Work) => number),
   now?: () => Times,
 ): Watchdog<Work> {
   const watched = new Map<number, Watched<Work>>();
@@ -87,6 +87,7 @@ export function createWatchdog<Work = Job>(
         state.spent = addTimes(state.spent, spent);
         const { cpuMs } = state.spent;
         const share = Math.min(1, control.share(slot));
+        const limitMs = typeof limit === "number" ? limit : limit(state.job);
         const overrun = overrunOf(state.spent, limitMs);
         if (overrun !== null) {
           state.reason = tooLong(overrun, limitMs, share);

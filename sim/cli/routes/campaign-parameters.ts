@@ -15,7 +15,7 @@ export const tag = repeatable(text("TAG", "Only scenarios with this tag"));
 
 export const workers = parsed(wholeNumber(1, 256), "N", "Worker threads (one per core)");
 
-export const runLimit = parsed(parseTimeBudget, "TIME", "CPU time limit of one run (60s)");
+export const runLimit = parsed(parseTimeBudget, "TIME", "CPU time limit of one run (60s or more)");
 
 /** Selects what a campaign tests. */
 export const whichSubjects = {

@@ -43,16 +43,47 @@ export interface AuditLedger {
 
 type Entries = Mutable<OddOperation>;
 
+const UNPACKED_MAX = 2000;
+
+/** 0 if the name does not end with a digit. */
+function digitBit(name: string): number {
+  const digit = name.charCodeAt(name.length - 1) - "0".charCodeAt(0);
+  return digit >= 0 && digit <= 9 ? 1 << digit : 0;
+}
+
+function isPacked(packed: ReadonlyMap<string, number>, name: string): boolean {
+  return packed.size > 0 && ((packed.get(name.slice(0, -1)) ?? 0) & digitBit(name)) !== 0;
+}
+
+/** Systems number their operations, so ten complete ones can share an entry. */
+function pack(entries: Map<string, Entries | null>, packed: Map<string, number>): void {
+  for (const [name, odd] of entries) {
+    if (odd !== null || digitBit(name) === 0) continue;
+    const stem = name.slice(0, -1);
+    packed.set(stem, (packed.get(stem) ?? 0) | digitBit(name));
+    entries.delete(name);
+  }
+}
+
 export function createAuditLedger(): AuditLedger {
   const incarnations = byIncarnation(() => ({
     /** By operation; null if it is complete. */
     entries: new Map<string, Entries | null>(),
+    /** Complete operations that have left `entries`. By their name without its last digit: a bit for each such digit. */
+    packed: new Map<string, number>(),
+    packsAtSize: UNPACKED_MAX,
   }));
 
   return {
     note(event) {
-      const { entries } = incarnations.of(event.machine, event.incarnation);
-      entries.set(event.operation, next(entries.get(event.operation), event));
+      const own = incarnations.of(event.machine, event.incarnation);
+      const { entries, packed } = own;
+      const { operation } = event;
+      const known = entries.get(operation);
+      entries.set(operation, next(known === undefined && isPacked(packed, operation) ? null : known, event));
+      if (entries.size < own.packsAtSize) return;
+      pack(entries, packed);
+      own.packsAtSize = 2 * entries.size + UNPACKED_MAX;
     },
     incarnations: () =>
       incarnations.all.map(({ machine, incarnation, entries }) => ({

@@ -51,6 +51,7 @@ type AnyOperation = Omit<PlanOperation, "f"> & FormerFields & { f?: string | und
  * and win.
  */
 function presentOperation(given: AnyOperation): PlanOperation {
+  if (given.f !== undefined && !Object.keys(given).some(isFormerName)) return { ...given, f: given.f };
   // This does not copy the properties that `withFormerNames` has added, because they only repeat the others.
   const { kind, value, ttlMs, loadMs, waitForOthersMs, input, f = "", ...others } = { ...given };
   const fields = Object.entries({ value, ttlMs, loadMs, waitForOthersMs }).filter(
@@ -80,11 +81,21 @@ export function formerPath(path: readonly (string | number)[], plan: Plan): read
  */
 export function withFormerNames(plan: Plan): Plan {
   const names = isSubjectFile(plan.system) ? callNames : registerNames;
-  return {
-    ...plan,
-    operations: plan.operations.map((operation) => Object.defineProperties({ ...operation }, names)),
-  };
+  // The operations of a user's system may have secrets, and those are hidden only in plain objects.
+  const inherits = names === registerNames && plan.operations.length > OWN_NAMES_MAX;
+  const inherited = inherits ? Object.defineProperties({}, names) : null;
+  const named = (operation: PlanOperation): PlanOperation =>
+    inherited === null
+      ? Object.defineProperties({ ...operation }, names)
+      : Object.assign(Object.create(inherited) as object, operation);
+  return { ...plan, operations: plan.operations.map(named) };
 }
+
+/**
+ * Defining the names on each operation is slow, so the operations of larger plans inherit them. Those of smaller plans stay plain
+ * objects, because tests compare them with literals, and `assert.deepStrictEqual` also compares prototypes.
+ */
+const OWN_NAMES_MAX = 10_000;
 
 const callNames = { kind: formerName("kind", () => "call") };
 const registerNames = {

@@ -11,6 +11,7 @@ import { releaseSchema } from "./release.ts";
 import { trialsSchema } from "./trials.ts";
 import { applicationSchema } from "./application.ts";
 import { originSchema } from "../world/origin/origin-settings.ts";
+import { KEYS_MAX, trafficSchema } from "./traffic.ts";
 
 /**
  * A plan says exactly what happens in a run: the cluster, every operation and every fault. It also has the
@@ -188,7 +189,11 @@ export const planSchema = z.strictObject({
   protocol: name.optional(),
   /** How long the system may take to answer an operation, with any result. */
   deadlineMs: millis.min(1),
-  operations: z.array(planOperationSchema).max(1_000_000),
+  operations: z.array(planOperationSchema).max(1_200_000),
+  /** Further operations, which the run draws when they are due. A client sends its listed operations after them. */
+  traffic: trafficSchema.optional(),
+  /** Consistency is checked only on these keys, out of `of`. Default: on all. */
+  keySample: z.strictObject({ keys: z.array(text).min(1).max(KEYS_MAX), of: z.int().min(1) }).optional(),
   /** With this, operations have no times: each pair of them is tried in all of its orders. */
   trials: trialsSchema.optional(),
   faults: z.array(faultSchema).max(100_000),
@@ -295,8 +300,12 @@ export function certainFaults({
 }
 
 /** Whether clients do nothing before the final reads. */
-export function isQuiet({ operations, phases }: Pick<Plan, "operations" | "phases">): boolean {
-  return operations.every(({ atMs }) => atMs >= phases.settleMs);
+export function isQuiet({
+  operations,
+  traffic,
+  phases,
+}: Pick<Plan, "operations" | "traffic" | "phases">): boolean {
+  return traffic === undefined && operations.every(({ atMs }) => atMs >= phases.settleMs);
 }
 
 /** The plan with phases that end at its own times, for runs that measure a system or go through its orders. */

@@ -81,6 +81,8 @@ export interface Workload {
   readonly machines?: readonly string[];
   /** Chooses an operation. Pure: everything random comes from the turn. */
   draw(turn: Turn): Asked;
+  /** True if `draw` may be called during the run, so that a long plan can have `traffic` in place of a list. */
+  readonly drawsLazily?: boolean;
   /**
    * What a client of a healed quorum must get done, one operation after the other, on a key of its own. Each is repeated until it
    * succeeds. Without this, only the final reads show progress.

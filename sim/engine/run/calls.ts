@@ -91,6 +91,8 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
   const lateAnswersUs = new Map<string, number>();
   /** By client. Each has at most one open operation. */
   const open: (OpenOperation | null)[] = plan.clients.map(() => null);
+  /** The other open operations, in the order of their calls. */
+  const overlapping = new Set<OpenOperation>();
   const side = workload.clients?.(plan.operations, () => kernel.nowUs) ?? plainClientSide;
   const home = new Map(plan.clients.map((client) => [client.id, client.machine]));
 
@@ -132,7 +134,6 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
     machine = chooseMachine(planned.client),
     session = planned.client,
   ): void {
-    const client = place ?? open.length;
     const callUs = kernel.nowUs;
     const node = machine === null ? null : servers.node(machine);
     const { cause } = kernel;
@@ -172,7 +173,8 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
           if (servers.areOutside) notedLate();
           return;
         }
-        open[client] = null;
+        if (place === null) overlapping.delete(operation);
+        else open[place] = null;
         kernel.cancel(givesUp);
         if (kernel.isTracing) {
           kernel.trace("client.return", machine, { id: planned.id, ...side.traceAnswer(answer) });
@@ -182,7 +184,8 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
         done(answer, recorded);
       },
     };
-    open[client] = operation;
+    if (place === null) overlapping.add(operation);
+    else open[place] = operation;
     /** The client has given up, but the machine does not know this and still performs the operation. */
     function notedLate(): void {
       if (recorded !== null) recorded.takenUs = kernel.nowUs;
@@ -211,19 +214,20 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
 
   const records: CallRecords = {
     machineCrashed(machine) {
-      for (const operation of open) {
+      for (const operation of [...open, ...overlapping]) {
         if (operation?.machine === machine) operation.settle(unanswered("crashed"));
       }
       side.machineCrashed(machine);
     },
     hasEnded: (operation) => finished.some(({ id }) => id === operation),
     history() {
-      for (const operation of open) {
+      for (const operation of [...open, ...overlapping]) {
         if (operation === null) continue;
         const { planned, machine, callUs } = operation;
         record(planned, machine, callUs, Number.POSITIVE_INFINITY, unanswered("open"), operation);
       }
       open.fill(null);
+      overlapping.clear();
       return finished.sort((a, b) => a.callUs - b.callUs || compareTexts(a.id, b.id));
     },
     lateAnswersUs,

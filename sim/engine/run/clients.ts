@@ -4,6 +4,7 @@ import { REFUSED } from "../contract/history.ts";
 import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
 import type { OperationAnswer, Workload } from "../contract/workload.ts";
 import type { Driver, Sent } from "../contract/host.ts";
+import { drawTraffic } from "../plan/draw/draw-traffic.ts";
 import { type CallRecords, createCalls, type Servers } from "./calls.ts";
 import { createMeasuredCalls, type Measuring } from "./measured-calls.ts";
 import type { OriginRecord } from "../contract/application.ts";
@@ -134,8 +135,14 @@ export function createClients(
     insist(client, planned, (id) => ({ ...planned, id }), { untilUs }, done);
   }
 
-  function runClient(client: number, operations: readonly PlanOperation[]): void {
-    let next = 0;
+  function runClient(
+    client: number,
+    listed: readonly PlanOperation[],
+    drawn?: Iterator<PlanOperation, undefined>,
+  ): void {
+    let place = 0;
+    const take = (): PlanOperation | undefined => drawn?.next().value ?? listed[place++];
+    let next = take();
     /** The time that was left after the client's last wait, as a share of what the plan had left. */
     let pace = 1;
     function dueUs({ atMs }: PlanOperation): number {
@@ -153,15 +160,15 @@ export function createClients(
       kernel.schedule(retryUs, kernel.cause.hash, WORLD_LANE, kernel.cause, () => callOrWait(planned));
     }
     function arm(): void {
-      const isLeft = (): boolean => (operations[next]?.atMs ?? Infinity) < plan.phases.settleMs;
-      while (kernel.nowUs > released.endUs && isLeft()) next++;
-      const planned = operations[next];
+      const isLeft = (): boolean => (next?.atMs ?? Infinity) < plan.phases.settleMs;
+      while (kernel.nowUs > released.endUs && isLeft()) next = take();
+      const planned = next;
       if (planned === undefined || planned.atMs >= released.untilMs) {
         busyCount--;
         if (planned !== undefined) held.push(resume);
         return;
       }
-      next++;
+      next = take();
       const earliestUs =
         planned.afterMs === undefined ? 0 : kernel.nowUs + Math.round(planned.afterMs * 1000);
       upcoming[client] = at(Math.max(dueUs(planned), earliestUs), planned, () => callOrWait(planned));
@@ -184,10 +191,12 @@ export function createClients(
       application?.start();
       const byClient = new Map<string, PlanOperation[]>(plan.clients.map((client) => [client.id, []]));
       for (const operation of plan.operations) byClient.get(operation.client)?.push(operation);
+      const traffic = drawTraffic(plan, workload);
       plan.clients.forEach(({ id }, client) => {
         runClient(
           client,
           (byClient.get(id) ?? []).sort((a, b) => a.atMs - b.atMs),
+          traffic.get(id),
         );
       });
     },

@@ -36,6 +36,7 @@ import { createWindowMeter, type WindowMeter } from "./window-meter.ts";
 import { ReportCollector } from "./report-collector.ts";
 import { createDraw } from "../kernel/draw.ts";
 import { createOrigin } from "../world/origin/origin.ts";
+import { planOperationCount } from "../plan/arrivals.ts";
 
 /** What is observed of the machines while a run goes on. */
 export interface Observations {
@@ -84,6 +85,7 @@ export interface Simulation extends PlanKernel {
 }
 
 const EVENTS_MAX = 50_000_000;
+const EVENTS_PER_OPERATION_MAX = 200;
 
 /** No machine has started when this returns. */
 export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
@@ -256,7 +258,7 @@ function buildKernel(plan: Plan, options: RunOptions, host: Host | undefined): P
     trace: options.trace,
     tripwire,
     quiescence: host?.quiescence,
-    eventsMax: options.eventsMax ?? EVENTS_MAX,
+    eventsMax: options.eventsMax ?? Math.max(EVENTS_MAX, EVENTS_PER_OPERATION_MAX * planOperationCount(plan)),
     isAborted: options.isAborted,
   });
   return { kernel, tripwire, planChooser: usual };

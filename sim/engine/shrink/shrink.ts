@@ -20,6 +20,7 @@ import { simplifyWorld, usualSettings } from "./simplify-world.ts";
 import { matching, runTrial, type TrialRunner } from "./trial.ts";
 import { weakenFaults } from "./weaken-faults.ts";
 import { type Mismatch, runToItsEnd, runTwice, type Twice } from "../trace/determinism.ts";
+import { withTrafficListed } from "../plan/draw/draw-traffic.ts";
 
 /**
  * Reduces a failing plan to a small one that fails in the same way. It removes parts of the plan (see {@link
@@ -104,7 +105,7 @@ export async function shrink(
   const isThorough = options.isThorough === true || systemOf(registry, plan).host === undefined;
   const startedMs = performance.now();
   const elapsed = (): number => performance.now() - startedMs;
-  const { regression: _, ...given } = plan;
+  const { regression: _, ...given } = withTrafficListed(plan, systemOf(registry, plan).workload);
   const first = await believe(given, options);
   if (first.kind !== "ran") return first;
   const { outcome } = first;

@@ -71,3 +71,12 @@ export function openControl(buffer: SharedArrayBuffer): Control {
       Array.from({ length: slotCount }, (_, slot) => progress(slot)).filter((shown) => shown !== null),
   };
 }
+
+/** The shares of their virtual time that the unfinished runs have done, added up. */
+export function partlyDone(control: Control, slotCount: number): number {
+  let sum = 0;
+  for (let slot = 0; slot < slotCount; slot++) {
+    if (control.progress(slot) !== null) sum += Math.min(1, control.share(slot));
+  }
+  return sum;
+}

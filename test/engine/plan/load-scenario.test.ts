@@ -319,7 +319,7 @@ describe("what does not fit together", () => {
     [
       "too many operations",
       "workload: { operations: 300000 }\n",
-      "s.yaml:3:25 workload.operations: expected at most 225000 for each of 4 clients, got 300000",
+      "s.yaml:3:25 workload.operations: expected at most 275000 for each of 4 clients, got 300000",
     ],
     [
       "a mix of nothing",

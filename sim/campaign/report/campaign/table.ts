@@ -127,7 +127,7 @@ function verdictCell(row: CampaignRow, findings: readonly Finding[], { style }: 
 /** What the checks did not get to see. */
 function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { width, style }: Page): string[] {
   const { operations, seedCount, behaviour } = tally;
-  const { total, unasked = 0, quietRuns = 0 } = operations;
+  const { total, unasked = 0, quietRuns = 0, sampledKeys = 0, uncheckedKeys = 0, longRuns = 0 } = operations;
   const texts: string[] = [];
   const [untested] = untestedReasons(tally);
   const isReported = findings.some(({ kind }) => kind === "untested");
@@ -148,6 +148,16 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
         "first. The checks saw less: make the phases longer",
     );
   }
+  if (sampledKeys > 0) {
+    const sum = seedCount > 1 ? ", added up over the runs" : "";
+    texts.push(
+      `Consistency was checked on a sample: ${count(sampledKeys)} of ${count(sampledKeys + uncheckedKeys)} keys${sum}`,
+    );
+  }
+  if (longRuns > 0)
+    texts.push(
+      `${counted(longRuns, "long run")} had only the basic monitors, and determinism was checked with fewer operations. For all checks, set monitors: all`,
+    );
   if (quietRuns > 0) {
     const where = quietRuns === seedCount ? "" : `In ${count(quietRuns)} of ${counted(seedCount, "run")} `;
     const nobody = where === "" ? "Nobody" : "nobody";

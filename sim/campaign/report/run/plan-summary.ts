@@ -22,6 +22,7 @@ import type { Page } from "../text/page.ts";
 import { count, counted, exactSpan, intervals, percent } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
 import { hanging, wrapPhrases } from "../text/wrap.ts";
+import { planOperationCount } from "../../../engine/plan/arrivals.ts";
 
 const MACHINES_SHOWN_MAX = 9;
 
@@ -43,7 +44,10 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
     [
       "clients",
       [
-        `${count(clients.length)} with ${counted(operations.length, "operation")};`,
+        `${count(clients.length)} with ${plan.traffic === undefined ? "" : "about "}${counted(planOperationCount(plan), "operation")};`,
+        ...(plan.keySample === undefined
+          ? []
+          : [`${count(plan.keySample.keys.length)} of ${count(plan.keySample.of)} keys are checked;`]),
         ...(protocol === CALLS ? [] : [`they speak ${visible(protocol)} to a server on their machine;`]),
         ...(isQuiet(plan)
           ? [

@@ -126,6 +126,11 @@ const tally = z.strictObject({
       .describe("Further ones of the plans, which the clients did not come to before the runs ended."),
     progressRuns: count.optional().describe("Runs in which some operation had to succeed after the faults."),
     keptFaultRuns: count.optional().describe("Those of them in which a fault lasted outside the quorum."),
+    sampledKeys: count
+      .optional()
+      .describe("Keys that were checked, added up over the runs that checked only a sample."),
+    uncheckedKeys: count.optional().describe("The other keys of those runs."),
+    longRuns: count.optional().describe("Long measurements, which had only the basic monitors."),
     quietRuns: count.optional().describe("Runs in which nobody asked for anything before the final reads."),
   }),
   eventCount: count,

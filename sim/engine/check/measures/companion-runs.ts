@@ -9,6 +9,7 @@ import type { RunOptions } from "../../run/run-options.ts";
 import type { Measure } from "./measure.ts";
 import { countLosses, probedPlan } from "./write-probes.ts";
 import { dueUsOf } from "./workload-operations.ts";
+import { withTrafficListed } from "../../plan/draw/draw-traffic.ts";
 
 /** Adds the results of the companion runs that the measures need to an outcome. */
 export async function withCompanionRuns(
@@ -22,7 +23,7 @@ export async function withCompanionRuns(
   return {
     ...outcome,
     ...(probed !== null && { probedWrites: countLosses(await run(probed, options)) }),
-    ...(needs("idle") && { idle: (await run(idlePlan(outcome.plan), options)).statistics.window }),
+    ...(needs("idle") && { idle: (await run(idlePlan(outcome.plan, system), options)).statistics.window }),
   };
 }
 
@@ -34,13 +35,14 @@ function withoutApplication(outcome: Outcome): Outcome {
     const { id, client, kind, key, input } = call;
     return { id, client: client.replace(/\+\d+$/, ""), atMs: dueUsOf(call) / 1000, f: kind, key, input };
   });
-  return { ...outcome, plan: { ...plan, operations } };
+  return { ...outcome, plan: { ...plan, operations, traffic: undefined } };
 }
 
 /** A few operations come first, because a policy may start its background work only when it has data. */
 const IDLE = { operations: 100, lastsMs: 30_000 };
 
-function idlePlan(plan: Plan): Plan {
+function idlePlan(given: Plan, { workload }: RunOptions["system"]): Plan {
+  const plan = withTrafficListed(given, workload, { operations: IDLE.operations });
   const { healMs, settleMs, endMs: fromMs } = plan.phases;
   const endMs = fromMs + IDLE.lastsMs;
   return {

@@ -20,6 +20,7 @@ import type { Outcome } from "../../run/outcome.ts";
 import { byKey } from "../by-key.ts";
 import { acknowledgedWritesSurvive } from "../invariants/acknowledged-writes-survive.ts";
 import { dueUsOf, isGet, systemOperations } from "./workload-operations.ts";
+import { withTrafficListed } from "../../plan/draw/draw-traffic.ts";
 
 const PREFIX = "probe:";
 const OVERWRITE = "overwrite/";
@@ -30,12 +31,15 @@ const PROBES_MAX = 2000;
 const READ_BACK = { msPerKey: 2, limitMs: 5000 };
 
 /** Null if the system has no probes, or the run has no writes. */
-export function probedPlan({ plan, record }: Outcome, system: System): Plan | null {
+export function probedPlan({ plan: given, record }: Outcome, system: System): Plan | null {
   const { durabilityProbe, audit: read } = system.workload;
   if (durabilityProbe === undefined || read === null) return null;
+  const plan = withTrafficListed(given, system.workload, { untilMs: given.measuredFromMs ?? 0 });
   const planned = new Map(plan.operations.map((each) => [each.id, each]));
-  const plannedOf = ({ id }: Operation): PlanOperation => planned.get(id) as PlanOperation;
-  const attempts = systemOperations(record).filter(({ id, error }) => planned.has(id) && error !== REFUSED);
+  const plannedOf = (operation: Operation): PlanOperation => planned.get(operation.id) ?? asDrawn(operation);
+  const attempts = systemOperations(record).filter(
+    ({ id, error }) => (given.traffic !== undefined || planned.has(id)) && error !== REFUSED,
+  );
   const writeOf = (operation: Operation): Asked | null => durabilityProbe.write(plannedOf(operation));
   const writes = attempts.filter((each) => writeOf(each) !== null);
   if (writes.length === 0) return null;
@@ -104,6 +108,12 @@ export function probedPlan({ plan, record }: Outcome, system: System): Plan | nu
     keys,
     read,
   );
+}
+
+/** An operation of the plan's traffic, which only the history has kept. */
+function asDrawn(operation: Operation): PlanOperation {
+  const { id, kind, f = kind, key, input } = operation;
+  return { id, client: id.slice(0, id.indexOf("#")), atMs: dueUsOf(operation) / 1000, f, key, input };
 }
 
 /** Enough to find any order of three replicas among five machines. In a larger cluster, often only the primary is the same. */

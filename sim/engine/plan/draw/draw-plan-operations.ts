@@ -1,4 +1,4 @@
-import { arrivalsMs } from "./arrivals.ts";
+import { arrivalsOf, dueTimesOf } from "../arrivals.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
 import type { PlanOperation } from "../../contract/plan.ts";
@@ -21,14 +21,12 @@ export function drawOperations(
   const { workload } = scenario;
   const operations: PlanOperation[] = [];
   const pickKey = createKeyPicker(workload.popularity, workload.keys.length);
-  const clients = Array.from({ length: workload.clients }, (_, i) => {
-    const id = `c${i + 1}`;
-    return { id, draw: draw.at("client").at(id) };
-  });
+  const clients = clientsOf(workload.clients, draw);
   if (workload.rate !== undefined) {
+    const dueTimesMs = dueTimesOf(arrivalsOf(scenario, workload.rate));
     return clients
       .flatMap((client, place) =>
-        Array.from(arrivalsMs(scenario, place, client.draw), (atMs, index) => ({ client, index, atMs })),
+        Array.from(dueTimesMs(place, client.draw), (atMs, index) => ({ client, index, atMs })),
       )
       .sort((a, b) => a.atMs - b.atMs)
       .map(({ client, index, atMs }, row) =>
@@ -51,8 +49,19 @@ interface Client {
   readonly draw: Draw;
 }
 
-function drawOperation(
-  words: Scenario["workload"],
+export function clientsOf(count: number, draw: Draw): Client[] {
+  return Array.from({ length: count }, (_, i) => {
+    const id = `c${i + 1}`;
+    return { id, draw: draw.at("client").at(id) };
+  });
+}
+
+/** The fields of the workload that the engine reads. The system reads others. */
+type Words = Pick<Scenario["workload"], "keys" | "deadlineMs" | "impatient"> &
+  Partial<Pick<Scenario["workload"], "beginsMs" | "warmUpMs" | "think">>;
+
+export function drawOperation(
+  words: Words,
   asked: Workload,
   client: Client,
   rounds: readonly Round[],
@@ -97,7 +106,7 @@ function drawOperation(
  * time after their previous answer.
  */
 function drawTime(
-  { think, beginsMs = 0 }: Scenario["workload"],
+  { think, beginsMs = 0 }: Words,
   draw: Draw,
   { startMs, lengthMs }: Round,
   recorded: TraceRow | undefined,
@@ -109,10 +118,7 @@ function drawTime(
 }
 
 /** Mostly a small part of the usual time, so that some end at each step of the protocol. */
-function drawDeadline(
-  { deadlineMs, impatient }: Scenario["workload"],
-  draw: Draw,
-): Pick<PlanOperation, "deadlineMs"> {
+function drawDeadline({ deadlineMs, impatient }: Words, draw: Draw): Pick<PlanOperation, "deadlineMs"> {
   if (impatient === 0 || draw.uniform("is impatient") >= impatient) return {};
   const share = draw.between("patience", 0, 1);
   return { deadlineMs: Math.max(1, wholeMicros(deadlineMs * share * share * share * share)) };

@@ -19,6 +19,8 @@ import { drawOperations } from "./draw-plan-operations.ts";
 import { drawTraceExcerpt } from "./draw-plan-recorded.ts";
 import { drawRounds } from "./draw-plan-rounds.ts";
 import { smallWorldOf } from "./draw-plan-world.ts";
+import { trafficOf } from "./draw-traffic.ts";
+import { drawKeySample, skipsCostlyMonitors } from "./long-run.ts";
 import { withLeaderAt } from "./leader-placement.ts";
 import { windowStartMs, withClientsAfterBoot } from "./measurement-window.ts";
 import { createPlaces, machinesAt } from "../../world/network/places.ts";
@@ -133,9 +135,11 @@ function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
     machine: hosts[i % served] as string,
   }));
   const stretch = drawTraceExcerpt(scenario, draw.at("trace"));
-  const operations = drawOperations(scenario, actions, rounds, stretch, asks);
+  const traffic = trafficOf(scenario, actionSeed, asks);
+  const operations = traffic === undefined ? drawOperations(scenario, actions, rounds, stretch, asks) : [];
   const keys = asks.isKeyed ? (stretch?.keys ?? workload.keys) : workload.keys.slice(0, 1);
-  const audit = drawAudit(asks.audit === null ? [] : keys, asks.audit ?? "", {
+  const keySample = drawKeySample(scenario, keys, draw.at("key-sample"));
+  const audit = drawAudit(asks.audit === null ? [] : (keySample?.keys ?? keys), asks.audit ?? "", {
     machines: lastMembers,
     auditorsMax: CLIENTS_MAX - clients.length,
     deadlineMs: workload.deadlineMs,
@@ -182,6 +186,8 @@ function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
     ...(isSpoken && { protocol }),
     deadlineMs: workload.deadlineMs,
     operations: [...operations, ...audit.operations],
+    ...(traffic !== undefined && { traffic }),
+    ...(keySample !== undefined && { keySample }),
     faults: drawFaults(scenario, {
       seed,
       draw: actions,
@@ -245,7 +251,9 @@ function drawProgress(scenario: Scenario, invariants: readonly string[], draw: D
 /** A short campaign has all monitors in every run. A long one finds more bugs by running more seeds. */
 const ALL_MONITORS = { upToSeed: 10, share: 1 / 8 };
 
-function hasAllMonitors({ monitors, worlds }: Scenario, seed: number, draw: Draw): boolean {
+function hasAllMonitors(scenario: Scenario, seed: number, draw: Draw): boolean {
+  const { monitors, worlds } = scenario;
+  if (skipsCostlyMonitors(scenario)) return false;
   if (monitors === "all" || (monitors === undefined && worlds === "small")) return true;
   return seed <= ALL_MONITORS.upToSeed || draw.uniform("monitors") < ALL_MONITORS.share;
 }

@@ -60,6 +60,9 @@ export function withLeaderAt(plan: Plan, place: string | undefined, system: Plac
         ? fault
         : { ...fault, leader: { ...fault.leader, key: names.get(fault.leader.key) ?? fault.leader.key } },
     ),
+    ...(plan.keySample !== undefined && {
+      keySample: { ...plan.keySample, keys: plan.keySample.keys.map((key) => names.get(key) ?? key) },
+    }),
     operations: [
       ...firstReads.values(),
       ...plan.operations.map((each) => ({ ...each, key: names.get(each.key) as string })),

@@ -26,6 +26,9 @@ import { type ContentProblem, shown } from "./load-problem.ts";
 import { checkChanges } from "./load-changes-check.ts";
 import { checkReplication, checkTransport, checkTtlMode } from "./load-cluster-check.ts";
 import { checkWhen } from "./load-when-check.ts";
+import { OPERATIONS_MAX } from "../../contract/traffic.ts";
+import { arrivalCount } from "../arrivals.ts";
+import { namesFrom } from "../scenario/scenario-names.ts";
 
 /**
  * Finds problems in a plan whose fields are valid on their own. People and shrinking edit plans, so this
@@ -46,6 +49,7 @@ export function checkPlan(plan: Plan, known: KnownNames): ContentProblem[] {
     ...checkOrigin(plan),
     ...checkClients(plan),
     ...checkOperations(plan, known),
+    ...checkTraffic(plan),
     ...checkFaults(plan, known),
     ...checkReleases(plan),
     ...Object.keys(plan.detours ?? {}).flatMap((name) =>
@@ -162,6 +166,21 @@ function checkOperations({ operations, clients, phases, system }: Plan, known: K
     ...found,
     ...asked.map(({ index, path, ...problem }) => ({ ...problem, path: ["operations", index, ...path] })),
   ];
+}
+
+function checkTraffic({ traffic, clients, phases }: Plan): ContentProblem[] {
+  if (traffic === undefined) return [];
+  const found: ContentProblem[] = [];
+  const at = (field: string, message: string): void => void found.push(problem(["traffic", field], message));
+  const count = arrivalCount(traffic);
+  if (count > OPERATIONS_MAX)
+    at("rate", `expected at most ${OPERATIONS_MAX} operations in a run, got ${count}`);
+  if (traffic.untilMs > phases.settleMs)
+    at("untilMs", `expected at most phases.settleMs (${phases.settleMs}), got ${traffic.untilMs}`);
+  const ids = new Set(clients.map(({ id }) => id));
+  const missing = namesFrom(traffic.clients, "c").find((id) => !ids.has(id));
+  if (missing !== undefined) at("clients", `the plan has no client ${missing}`);
+  return found;
 }
 
 export function checkFault(plan: Plan, fault: Fault, index: number): ContentProblem[] {

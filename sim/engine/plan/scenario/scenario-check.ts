@@ -27,10 +27,12 @@ import type { ScenarioTrace } from "./scenario-trace.ts";
 import { MACHINES_MAX } from "./scenario-cluster.ts";
 import { aimsAtLeader } from "../../world/faults/leader-faults.ts";
 import { type FaultSpec, windowOf } from "./scenario-faults.ts";
-import { MIX_NAMES, MODEL_DEADLINE_MS, OPERATIONS_MAX } from "./scenario-workload.ts";
+import { MIX_NAMES, MODEL_DEADLINE_MS } from "./scenario-workload.ts";
 import { isMeasurement, minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
 import { regionNames, roundTripMs } from "./scenario-regions.ts";
 import { checkOrigin } from "./scenario-check-origin.ts";
+import { OPERATIONS_MAX } from "../../contract/traffic.ts";
+import { arrivalCount, arrivalsOf } from "../arrivals.ts";
 
 /**
  * Finds problems in a scenario whose fields are valid on their own: limits that depend on other fields,
@@ -152,8 +154,9 @@ function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
   return found;
 }
 
-function checkRate({ workload, phases, measure }: Scenario): ContentProblem[] {
-  const { rate, clients, operations, beginsMs = 0, warmUpMs = 0 } = workload;
+function checkRate(scenario: Scenario): ContentProblem[] {
+  const { workload, measure } = scenario;
+  const { rate, clients, operations } = workload;
   if (rate === undefined) return [];
   const conflicts = {
     gap: workload.gap !== undefined,
@@ -165,8 +168,13 @@ function checkRate({ workload, phases, measure }: Scenario): ContentProblem[] {
   const messages = Object.entries(conflicts).flatMap(([field, isGiven]) =>
     isGiven ? `rate and ${field} both decide when operations are sent: take one of them out` : [],
   );
-  const activeMs = phases.safetyMs + phases.settleMs / 2 - beginsMs + warmUpMs;
-  const count = Math.round((rate.perSecond * activeMs) / 1000);
+  const arrivals = arrivalsOf(scenario, rate);
+  const late = rate.changes?.find(({ atMs }) => atMs >= arrivals.untilMs);
+  if (late !== undefined)
+    messages.push(
+      `the step at ${durationText(late.atMs)} has no effect, because arrivals end at ${durationText(arrivals.untilMs)}: lengthen phases.safety`,
+    );
+  const count = arrivalCount({ ...arrivals, operations: Infinity });
   if (count > OPERATIONS_MAX && clients * operations >= OPERATIONS_MAX)
     messages.push(
       `expected at most ${OPERATIONS_MAX} operations in a run, got ${count}: lower the rate, or shorten the phases`,

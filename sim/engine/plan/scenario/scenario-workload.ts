@@ -13,6 +13,8 @@ import { checkedBy } from "./checked-text.ts";
 import { nameList, namesFrom } from "./scenario-names.ts";
 import { scenarioTrace, type ScenarioTrace } from "./scenario-trace.ts";
 import { TWITTER_CLUSTERS, type TwitterCluster } from "./twitter-clusters.ts";
+import { KEYS_MAX, OPERATIONS_MAX } from "../../contract/traffic.ts";
+import { scenarioRate } from "./scenario-rate.ts";
 
 const uniform = z.strictObject({ kind: z.literal("uniform") });
 
@@ -29,7 +31,7 @@ const zipf = z.strictObject({
 
 const hot = z.strictObject({
   kind: z.literal("hot"),
-  keys: z.int().min(1).max(10_000).default(1).describe("How many keys, the first of the list, are hot."),
+  keys: z.int().min(1).max(KEYS_MAX).default(1).describe("How many keys, the first of the list, are hot."),
   share: share.describe(
     "Share of the operations on the hot keys; the others are spread over the other keys.",
   ),
@@ -68,9 +70,7 @@ function profileProblem(name: string): Mistake | null {
   };
 }
 
-const KEYS_MAX = 10_000;
 const CLIENTS_MAX = 9000;
-export const OPERATIONS_MAX = 900_000;
 const VALUE_LENGTH_MAX = 10_000;
 /** The least deadline of the operation `model`. */
 export const MODEL_DEADLINE_MS = 300_000;
@@ -138,17 +138,6 @@ const ttl = z.strictObject({
     .describe("Share of those that end just when the clients act at once, so that reads meet the expiry."),
 });
 
-const RATE = /^\s*(\d+(?:\.\d+)?)\s*(k?)\s*(?:(?:ops)?\s*\/\s*s)?\s*$/;
-const RATE_EXPECTED = "expected operations per second, above 0, such as 200/s or 1.5k/s";
-
-const rate = z.union([z.number(), z.string()], { error: RATE_EXPECTED }).transform((given, context) => {
-  const [, digits, thousands] = RATE.exec(String(given)) ?? [];
-  const perSecond = Number(digits) * (thousands === "k" ? 1000 : 1);
-  if (perSecond > 0) return perSecond;
-  context.issues.push({ code: "custom", message: RATE_EXPECTED, input: given });
-  return z.NEVER;
-});
-
 const OPERATIONS_USUAL = 25;
 const BURSTS_USUAL = 0.3;
 
@@ -162,10 +151,10 @@ export const scenarioWorkload = z
     operations: countBetween(0, OPERATIONS_MAX)
       .optional()
       .describe("How many operations each client does. Default: 25, or with `rate`, as many as arrive."),
-    rate: rate
+    rate: scenarioRate
       .optional()
       .describe(
-        "Operations per second of all clients together, such as 200/s. They arrive whether or not earlier ones have ended (an open loop), until the middle of the settle phase.",
+        "Operations per second of all clients together, such as 200/s, or a list of steps. They arrive whether or not earlier ones have ended (an open loop), until the middle of the settle phase.",
       ),
     arrivals: z
       .enum(["poisson", "even"])
@@ -257,7 +246,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
       input.operations ??
       (input.rate === undefined || trace !== undefined ? OPERATIONS_USUAL : OPERATIONS_MAX),
     ...(input.rate !== undefined && {
-      rate: { perSecond: input.rate, arrivals: input.arrivals ?? "poisson" },
+      rate: { ...input.rate, arrivals: input.arrivals ?? "poisson" },
     }),
     ...(input.from !== undefined && { from: input.from }),
     keys: namesFrom(input.keys, "k"),

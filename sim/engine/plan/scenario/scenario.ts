@@ -186,7 +186,7 @@ export const scenarioSchema = z
       .enum(["sampled", "all"])
       .optional()
       .describe(
-        "sampled: the system's expensive monitors run in seeds up to 10, and in one of eight later seeds. " +
+        "sampled: the system's expensive monitors run in seeds up to 10, and in one of eight later seeds, but not in long measurements. " +
           "Default: all in small worlds, otherwise sampled.",
       ),
     timing: z

@@ -1,0 +1,55 @@
+/** Decides which checks a run samples to save time. A search for bugs keeps all checks, however many operations it has. */
+import type { Plan } from "../../contract/plan.ts";
+import type { Draw } from "../../kernel/draw.ts";
+import { planOperationCount, scenarioOperationCount } from "../arrivals.ts";
+import { isMeasurement, type Scenario } from "../scenario/scenario.ts";
+
+const LONG_FROM_OPERATIONS = 20_000;
+const RERUN_OPERATIONS = 1000;
+/** Up to this many keys, all are checked. The final reads cost one operation for each key and machine. */
+const ALL_KEYS_MAX = { measurement: 1000, other: 10_000 };
+const SAMPLE = { popular: 25, others: 225 };
+
+function isLongMeasurement(scenario: Scenario): boolean {
+  return isMeasurement(scenario) && scenarioOperationCount(scenario) >= LONG_FROM_OPERATIONS;
+}
+
+export function skipsCostlyMonitors(scenario: Scenario): boolean {
+  return scenario.monitors !== "all" && isLongMeasurement(scenario);
+}
+
+/** The scenario with which a long measurement is checked for determinism. Null if the whole run is repeated. */
+export function shortenedForRerun(scenario: Scenario): Scenario | null {
+  if (!skipsCostlyMonitors(scenario)) return null;
+  const { workload } = scenario;
+  return {
+    ...scenario,
+    workload: { ...workload, operations: Math.ceil(RERUN_OPERATIONS / workload.clients) },
+  };
+}
+
+export function hasSkippedMonitors(plan: Plan): boolean {
+  return (
+    plan.measurement !== undefined &&
+    plan.monitors === "basic" &&
+    planOperationCount(plan) >= LONG_FROM_OPERATIONS
+  );
+}
+
+function samplesKeys(scenario: Scenario, keyCount: number): boolean {
+  if (keyCount > ALL_KEYS_MAX.other && scenario.workload.trace === undefined) return true;
+  if (keyCount <= ALL_KEYS_MAX.measurement || scenario.monitors === "all") return false;
+  return scenario.workload.rate !== undefined || isLongMeasurement(scenario);
+}
+
+/** The first keys, which are the most popular, and one from each equal part of the others. Undefined if all keys are checked. */
+export function drawKeySample(scenario: Scenario, keys: readonly string[], draw: Draw): Plan["keySample"] {
+  if (!samplesKeys(scenario, keys.length)) return undefined;
+  const startOf = (part: number): number =>
+    SAMPLE.popular + Math.floor((part * (keys.length - SAMPLE.popular)) / SAMPLE.others);
+  const others = Array.from(
+    { length: SAMPLE.others },
+    (_, part) => keys[draw.at(part).int("key", startOf(part), startOf(part + 1) - 1)] as string,
+  );
+  return { keys: [...keys.slice(0, SAMPLE.popular), ...others], of: keys.length };
+}

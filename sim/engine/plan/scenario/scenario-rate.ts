@@ -1,0 +1,60 @@
+/** `workload.rate`: one rate, or a list of steps and ramps. */
+import { z } from "zod";
+import { type Rate, RATE_CHANGES_MAX } from "../../contract/traffic.ts";
+import { duration } from "../../world/quantities/quantity.ts";
+import { durationText } from "../../world/quantities/quantity-text.ts";
+
+const RATE = /^\s*(\d+(?:\.\d+)?)\s*(k?)\s*(?:(?:ops)?\s*\/\s*s)?\s*$/;
+const EXPECTED = "expected operations per second, above 0, such as 200/s or 1.5k/s";
+const EXPECTED_STEPS = "expected steps such as [{ rate: 200/s }, { at: 60s, rate: 1k/s, ramp: 10s }]";
+
+/** NaN if the text is not a rate. */
+function perSecondOf(given: number | string): number {
+  const [, digits, thousands] = RATE.exec(String(given)) ?? [];
+  return Number(digits) * (thousands === "k" ? 1000 : 1);
+}
+
+const step = z.strictObject({
+  at: duration.optional().describe("When the rate begins to change, from the start of the run. Default: 0s."),
+  rate: z.union([z.number(), z.string()]).describe("The new rate. 0 pauses the arrivals."),
+  ramp: duration.optional().describe("How long the linear change takes. Default: 0s."),
+});
+
+export const scenarioRate = z
+  .union([z.number(), z.string(), z.array(step).min(1).max(RATE_CHANGES_MAX)], {
+    error: ({ input }) => (typeof input === "object" && input !== null ? EXPECTED_STEPS : EXPECTED),
+  })
+  .transform((given, context): Omit<Rate, "arrivals"> => {
+    const reject = (message: string, input: unknown, path: (string | number)[] = []): void =>
+      void context.issues.push({ code: "custom", message, input, path });
+    if (!Array.isArray(given)) {
+      if (!(perSecondOf(given) > 0)) reject(EXPECTED, given);
+      return { perSecond: perSecondOf(given) };
+    }
+    const changes = given.map(({ at = 0, rate, ramp = 0 }) => ({
+      atMs: at,
+      perSecond: perSecondOf(rate),
+      rampMs: ramp,
+    }));
+    for (const [index, { atMs, perSecond }] of changes.entries()) {
+      if (!Number.isFinite(perSecond))
+        reject("expected operations per second, such as 0, 200/s or 1.5k/s", given[index]?.rate, [
+          index,
+          "rate",
+        ]);
+      const before = changes[index - 1];
+      if (before !== undefined && (atMs < before.atMs + before.rampMs || given[index]?.at === undefined)) {
+        const earliest = durationText(before.atMs + before.rampMs);
+        reject(`expected a time from ${earliest} on, when the step before is complete`, given[index]?.at, [
+          index,
+          "at",
+        ]);
+      }
+    }
+    if (changes.every(({ perSecond }) => perSecond === 0))
+      reject("expected a step with a rate above 0", given);
+    const [first, ...later] = changes;
+    return first?.atMs === 0 && first.rampMs === 0
+      ? { perSecond: first.perSecond, changes: later }
+      : { perSecond: 0, changes };
+  });

@@ -1,0 +1,141 @@
+import { expect, test } from "vitest";
+import { cacheSystem } from "../../../sim/cache/cache.ts";
+import { invariantByName, invariants } from "../../../sim/cache/invariants/index.ts";
+import { defaultRunLimitMs } from "../../../sim/campaign/search/campaign.ts";
+import { progressBar } from "../../../sim/cli/progress.ts";
+import { createAuditLedger } from "../../../sim/engine/contract/audit-ledger.ts";
+import { type AnyPlan, presentPlan, withFormerNames } from "../../../sim/engine/contract/former-plan.ts";
+import { type Plan, type PlanOperation, planSchema } from "../../../sim/engine/contract/plan.ts";
+import type { Traffic } from "../../../sim/engine/contract/traffic.ts";
+import { planOperationCount } from "../../../sim/engine/plan/arrivals.ts";
+import { withTrafficListed } from "../../../sim/engine/plan/draw/draw-traffic.ts";
+import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
+import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
+import { namesOf } from "../../../sim/engine/registry/registry.ts";
+import { crash, measuring, planWith, runChecked } from "../check/measures/measured-run.ts";
+
+const known = namesOf({ systems: [cacheSystem], invariants });
+
+/** The arrivals in each second from 1 s to 11 s. */
+function arrivalsBySecond(workload: object): number[] {
+  const { operations } = planWith("abd", { workload });
+  return Array.from(
+    { length: 10 },
+    (_, i) => operations.filter(({ atMs }) => Math.floor(atMs / 1000) === i + 1).length,
+  );
+}
+
+test("even arrivals follow steps, pauses and ramps of the rate", () => {
+  const rate = [
+    { rate: 10 },
+    { at: "3s", rate: 0 },
+    { at: "4s", rate: "60/s", ramp: "3s" },
+    { at: "8s", rate: 20, ramp: "2s" },
+  ];
+  expect(arrivalsBySecond({ rate, arrivals: "even" })).toEqual([10, 10, 0, 10, 30, 50, 60, 50, 30, 20]);
+});
+
+test("Poisson arrivals follow a ramp that starts before the clients do", () => {
+  for (const [index, count] of arrivalsBySecond({ rate: [{ rate: 440, ramp: "11s" }] }).entries()) {
+    const mean = 40 * (index + 1.5);
+    expect(Math.abs(count - mean)).toBeLessThan(3.5 * Math.sqrt(mean));
+  }
+});
+
+test.each([
+  ["rate: [{ at: 2s, rate: 5, ramp: 2s }, { at: 3s, rate: 9 }]", "from 4s on"],
+  ["rate: [{ rate: 5 }, { rate: 9 }]", "when the step before is complete"],
+  ["rate: [{ rate: fast }]", "operations per second"],
+  ["rate: [{ rate: 0 }]", "a rate above 0"],
+  ["rate: [{ rate: 5 }, { at: 1h, rate: 9 }]", "has no effect"],
+  ["rate: [{ rate: 5 }, { at: 1s, rate: 900k/s }]", "at most 1100000 operations"],
+  ["keys: 100001", "100000"],
+])("the workload { %s } is rejected", (workload, message) => {
+  expect(loadScenario(`name: x\nstory: x\nworkload: { ${workload} }`, "x.yaml", known)).toMatchObject({
+    problems: [{ message: expect.stringContaining(message) }],
+  });
+});
+
+test("the plan of a million operations on 100,000 keys is small and valid", () => {
+  const plan = planWith("abd", { cluster: { machines: 3 }, workload: { rate: "100k/s", keys: 100_000 } });
+  expect(planOperationCount(plan)).toBe(1_000_000 + 3 * 250);
+  expect(new Set(plan.keySample?.keys).size).toBe(250);
+  expect(JSON.stringify(plan).length).toBeLessThan(100_000);
+  expect(checkPlan(planSchema.parse(JSON.parse(JSON.stringify(plan))), known)).toEqual([]);
+  expect(defaultRunLimitMs(planOperationCount(plan))).toBeGreaterThan(3_600_000);
+});
+
+test("traffic that is drawn during the run gives the same run and measures as a list", async () => {
+  const workload = {
+    rate: [{ rate: 30 }, { at: "9s", rate: "50k/s" }],
+    ttl: { lasts: "1s..9s" },
+    popularity: { kind: "zipf", exponent: 1 },
+  };
+  const faults = [crash("n1", 2, 3)];
+  const listed = planWith("naive", { workload: { ...workload, operations: 15 }, faults });
+  const long = planWith("naive", { workload, faults });
+  const lazy: Plan = { ...long, traffic: { ...(long.traffic as Traffic), operations: 15 } };
+  expect(withTrafficListed(lazy, cacheSystem.workload).operations).toEqual(listed.operations);
+  async function resultsOf(plan: Plan): Promise<unknown[]> {
+    const { digest, record } = await runChecked(plan);
+    const measure = await measuring(plan);
+    return [digest, record.history, await measure("lost-writes"), await measure("idle-messages")];
+  }
+  expect(await resultsOf(lazy)).toEqual(await resultsOf(listed));
+});
+
+test("monitors: all keeps every check in a long measurement", () => {
+  const fields = { cluster: { machines: 3 }, workload: { rate: "10k/s", keys: 1001 } };
+  expect(planWith("abd", fields)).toMatchObject({ monitors: "basic", keySample: { of: 1001 } });
+  const { monitors, keySample } = planWith("abd", { ...fields, monitors: "all" });
+  expect([monitors, keySample]).toEqual([undefined, undefined]);
+});
+
+test("a wrong read is reported for the keys of the sample only", async () => {
+  const plan = planWith("abd", { workload: { rate: 2 } });
+  const { record, violations } = await runChecked({ ...plan, keySample: { keys: ["k2"], of: 3 } });
+  expect(violations).toEqual([]);
+  const history = record.history.map((each) =>
+    each.kind === "get" ? { ...each, value: "never written" } : each,
+  );
+  expect(invariantByName("no-thin-air")?.check({ ...record, history })).toMatchObject([{ key: "k2" }]);
+});
+
+test("the audit ledger finds a second end thousands of operations later", () => {
+  const ledger = createAuditLedger();
+  const note = (number: number, edge: "start" | "end"): void =>
+    ledger.note({ atUs: 0, machine: "n1", incarnation: 1, type: edge, operation: `n1.${number}`, edge });
+  for (let number = 1; number <= 5000; number++) {
+    note(number, "start");
+    if (number !== 12) note(number, "end");
+  }
+  note(17, "end");
+  expect(ledger.incarnations()[0]?.odd).toMatchObject([
+    { operation: "n1.12", starts: 1, ends: 0 },
+    { operation: "n1.17", starts: 1, ends: 2 },
+  ]);
+});
+
+test("the operations of a large plan can be read and changed by their former names", () => {
+  const set: PlanOperation = {
+    id: "c1#1",
+    client: "c1",
+    atMs: 0,
+    f: "set",
+    key: "k1",
+    input: { value: "a" },
+  };
+  const plan: AnyPlan = withFormerNames({
+    ...planWith("abd", {}),
+    operations: Array.from({ length: 10_001 }, () => set),
+  });
+  Object.assign(plan.operations[0] as object, { value: "b" });
+  expect([plan.operations[1]?.kind, plan.operations[1]?.value]).toEqual(["set", "a"]);
+  expect(presentPlan(plan).operations.slice(0, 2)).toEqual([{ ...set, input: { value: "b" } }, set]);
+});
+
+test("the progress bar moves within long runs, and is hidden for short ones", () => {
+  const progress = { seedsDone: 1, seedsPartlyDone: 0.5, seedsTotal: 2 };
+  expect(progressBar({ ...progress, elapsedMs: 60_000 })).toBe("[###############-----] 75% ");
+  expect(progressBar({ ...progress, elapsedMs: 100 })).toBe("");
+});
