@@ -199,7 +199,7 @@ describe("what is wrong with a field", () => {
       (plan) => Object.assign(plan, { choises: {} }),
       [
         '"choises"',
-        'choises: unknown key: expected releases, disk, cpu, protocol, trials, forgettingMax, changes, swarm, detours, measuredFromMs, startupMs, progress, clockSkewMs, clockDriftPpm, timing, thresholds, monitors, rules, choices, otherChoices, strategy or regression; did you mean "choices"?',
+        'choises: unknown key: expected releases, disk, cpu, origin, application, protocol, traffic, keySample, trials, forgettingMax, changes, swarm, detours, measurement, overBudget, measuredFromMs, startupMs, progress, clockSkewMs, clockDriftPpm, timing, thresholds, monitors, rules, choices, otherChoices, strategy or regression; did you mean "choices"?',
       ],
     ],
     [
@@ -231,7 +231,7 @@ describe("what is wrong with a field", () => {
     [
       "a key of a fault",
       fault({ machin: "n1" }),
-      ['"machin"', "faults[0].machin: unknown key: expected when, keepsDisk or keepsKernel"],
+      ['"machin"', "faults[0].machin: unknown key: expected when, leader, keepsDisk or keepsKernel"],
     ],
     [
       "an unknown kind of fault",
