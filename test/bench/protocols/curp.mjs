@@ -144,7 +144,7 @@ function createNode(kit, bug) {
     state = { ...newest, term, index: newest.index + 1 };
     const writes = voters.flatMap((voter) => voter.witnessed);
     // These writes commute, so any order will do.
-    for (const key of [...new Set(writes.map((write) => write.key))].sort()) {
+    for (const key of [...new Set(writes.map((write) => write.key))].sort((a, b) => (a < b ? -1 : 1))) {
       const rivals = writes.filter((write) => write.key === key);
       const winner = rivals.find((a) => rivals.filter((b) => idOf(a) === idOf(b)).length >= replayQuorum);
       if (winner) state = execute(state, winner, { trimsSession: bug === "replay-trims-sessions" });
