@@ -58,7 +58,9 @@ async function exploreStudies(
       }
       const onProgress = (done: number, planned: number): void =>
         status.show(visible(`${study.name}: ${done} of ${planned} runs`));
-      const report = await explore(study, { pool, onProgress, signal: interrupt.signal });
+      const onSearchProgress = (done: number, planned: number): void =>
+        status.show(visible(`${study.name}: ${done} of ${planned} safe loads`));
+      const report = await explore(study, { pool, onProgress, onSearchProgress, signal: interrupt.signal });
       status.clear();
       printLines(stdout, renderStudy(report, file, pageFor(stdout, env)));
       if (report.rows.some(({ failed }) => failed.count > 0)) exitCode = EXIT.violation;
@@ -109,8 +111,9 @@ async function withRecordings(study: Study, file: string, recordings: RecordingR
   return { ...study, conditions };
 }
 
-function withFlags(study: Study, { seeds, precision }: ExploreFlags): Study {
-  return { ...study, seeds: seeds ?? study.seeds, precision: precision ?? study.precision };
+function withFlags(study: Study, { seeds, precision, quick }: ExploreFlags): Study {
+  const base = quick ? { ...study, seeds: 2, safeLoad: undefined } : study;
+  return { ...base, seeds: seeds ?? base.seeds, precision: precision ?? study.precision };
 }
 
 export default toAction(exploreStudies);

@@ -1,8 +1,8 @@
 import { access, constants, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { studyCsv, studyJson, studyMarkdown } from "../../experiments/report/study/exports.ts";
-import { chartFile } from "../../experiments/report/study/draw-chart.ts";
-import { plotsOf } from "../../experiments/report/study/plots.ts";
+import { chartFile } from "../../campaign/report/html/charts/draw-chart.ts";
+import { linkedTimePlotsOf, plotsOf } from "../../experiments/report/study/plots.ts";
 import { seriesOf } from "../../experiments/report/study/series.ts";
 import { studyPage } from "../../experiments/report/study/page.ts";
 import { type Plan, withFixedPhases } from "../../engine/contract/plan.ts";
@@ -57,7 +57,8 @@ export async function writeStudyReports(
   };
   const write = (extension: string, text: string): Promise<boolean> =>
     writeText(`${study.name}.${extension}`, text);
-  for (const plot of seriesOf(report).flatMap(plotsOf)) {
+  const timePlots = report.conditions.flatMap((condition) => linkedTimePlotsOf(report, condition));
+  for (const plot of [...seriesOf(report).flatMap(plotsOf), ...timePlots]) {
     await writeText(`${study.name}-plots/${plot.file}`, chartFile(plot));
   }
   await write("md", studyMarkdown(report, studyFile));

@@ -8,6 +8,7 @@ import {
   unsupportedOperations,
   workloadOperations,
 } from "../../engine/check/measures/workload-operations.ts";
+import { countOverTime, type TimeCounts } from "../../engine/check/measures/timeline.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import { withFixedPhases } from "../../engine/contract/plan.ts";
@@ -46,6 +47,8 @@ export interface SeedResult {
   /** The broken invariants. Promised ones come first. */
   readonly broken: readonly BrokenInvariant[];
   readonly curves: Curves;
+  /** Missing if the run could not be finished. */
+  readonly timeCounts?: TimeCounts;
   /** The operations that the policy rejected as not supported. */
   readonly unsupported?: readonly string[];
   readonly isOverBudget?: boolean;
@@ -139,6 +142,7 @@ async function runSeed(
         .map((each) => ({ name: each, isPromised: promised.has(each) && !ended.has(each) }))
         .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
       curves: curvesOf(outcome),
+      timeCounts: countOverTime(outcome.record),
       unsupported: unsupportedOperations(outcome.record),
       isOverBudget: plan.overBudget !== undefined,
       dropReasons: [...dropReasons],

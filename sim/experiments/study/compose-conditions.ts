@@ -102,7 +102,14 @@ type Entry = readonly [name: string, part: unknown];
 type Fields = Readonly<Record<string, unknown>>;
 
 /** The fields of a scenario that settings may change, apart from those of `cluster`. */
-const BESIDE_CLUSTER: ReadonlySet<unknown> = new Set(["timing", "thresholds", "cpu", "disk"]);
+const BESIDE_CLUSTER: ReadonlySet<unknown> = new Set([
+  "timing",
+  "thresholds",
+  "cpu",
+  "disk",
+  "origin",
+  "application",
+]);
 
 /** Applies settings to a scenario. Fields that they do not mention stay the same. */
 function set(scenario: Fields, part: unknown): Fields {

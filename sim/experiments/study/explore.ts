@@ -6,10 +6,19 @@ import { performAll, type WorkerThreads } from "../../engine/threads/worker-thre
 import { createSampler, type Estimate, withFailures, worstShare } from "./statistics.ts";
 import type { Promised } from "./promised.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import { type Candidate, type Condition, conditionName, scenarioName, type Study } from "./study.ts";
+import {
+  type Candidate,
+  type Condition,
+  conditionName,
+  scenarioName,
+  scenariosOf,
+  type Study,
+} from "./study.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { arrivalsOf } from "./arrivals.ts";
 import { latencyByRegion } from "./regions.ts";
+import { timelineOf } from "../../engine/check/measures/timeline.ts";
+import { type SafeLoadOptions, searchSafeLoads, type SearchContext } from "./safe-load.ts";
 import type { Sweep } from "./sweep.ts";
 import { areWithinError, cpuModelOf } from "./model-error.ts";
 import type { BrokenTally, StudyRow } from "./study-row.ts";
@@ -31,6 +40,8 @@ export interface StudyReport {
   readonly conditions: readonly string[];
   readonly measures: readonly string[];
   readonly sweeps?: readonly Sweep[];
+  /** How the safe loads of the rows were searched for. */
+  readonly safeLoad?: SafeLoadOptions;
   /** By condition, and within each condition by candidate. */
   readonly rows: readonly StudyRow[];
   readonly precision: ReachedPrecision | null;
@@ -59,6 +70,8 @@ export interface ExploreOptions {
   readonly pool: WorkerThreads<CellTask, CellResult>;
   /** Called from time to time with the number of finished runs, and of those planned so far. */
   readonly onProgress?: ((done: number, planned: number) => void) | undefined;
+  /** The same for the safe-load searches, which follow the runs. */
+  readonly onSearchProgress?: SearchContext["onProgress"];
   /** Ends the study with the seeds that every policy has finished. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -76,7 +89,7 @@ export class NothingToReportError extends Error {
  */
 export async function explore(
   study: Study,
-  { pool, onProgress, signal }: ExploreOptions,
+  { pool, onProgress, onSearchProgress, signal }: ExploreOptions,
 ): Promise<StudyReport> {
   const cells = study.conditions.flatMap((condition) =>
     study.candidates.map((candidate) => ({
@@ -117,8 +130,37 @@ export async function explore(
     const isInterrupted = wholeCount < tasks.length;
     if (seeds < SEEDS_MIN) throw new NothingToReportError("no seed was run with every policy");
     const report = reportOf(study, cells, measures, seeds, isInterrupted);
-    if (isInterrupted || seeds >= study.seeds || report.precision?.isReached === true) return report;
+    if (isInterrupted) return report;
+    if (seeds >= study.seeds || report.precision?.isReached === true) {
+      return withSafeLoads(study, report, { pool, signal, onProgress: onSearchProgress });
+    }
   }
+}
+
+async function withSafeLoads(
+  study: Study,
+  report: StudyReport,
+  context: SearchContext,
+): Promise<StudyReport> {
+  const { safeLoad: options } = study;
+  if (options === undefined) return report;
+  const scenarios = scenariosOf(study);
+  const searched = report.rows.filter(({ condition }) => options.under?.includes(condition) ?? true);
+  const subjects = searched.map(({ ranAs: { policy, under } }) => ({
+    policy,
+    scenario: scenarios.get(under) as Scenario,
+  }));
+  const results = await searchSafeLoads(subjects, options, context);
+  const rows = report.rows.map((row) => {
+    const safeLoad = results[searched.indexOf(row)];
+    return safeLoad === undefined ? row : { ...row, safeLoad };
+  });
+  return {
+    ...report,
+    rows,
+    safeLoad: options,
+    isInterrupted: searched.some((_, index) => results[index] === undefined),
+  };
 }
 
 function seedGroups(first: number, last: number): [number, number][] {
@@ -212,6 +254,7 @@ function reportOf(
       arrivals: arrivalsOf(scenario),
       ...tallyFaults(cell.runs),
       curves: addCurves(cell.runs.map(({ curves }) => curves)),
+      timeline: timelineOf(cell.runs.flatMap(({ timeCounts }) => timeCounts ?? [])),
       durationMs: phases.safetyMs + phases.settleMs,
       ...(regions.length > 0 && { regions }),
       readMs: latencies(figures(cell, names.indexOf("read-p50"))),

@@ -25,6 +25,7 @@ import {
   candidateName,
   CELLS_MAX,
   type Condition,
+  conditionName,
   isAbout,
   namesOf,
   ONLY,
@@ -34,6 +35,8 @@ import {
   type StudyInput,
   studySchema,
 } from "./study.ts";
+import { checkScenario } from "../../engine/plan/scenario/scenario-check.ts";
+import { atRate } from "./safe-load.ts";
 import { measuresOf, type Sweep, sweepOf } from "./sweep.ts";
 
 export const studyFile: FileKind = {
@@ -83,6 +86,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     ...checkPolicies(input, policies, known, replication),
     ...(baseline === undefined ? checkBaseline(input, candidates) : []),
     ...checkMeasures({ ...input, measures: wanted }, conditions),
+    ...checkSafeLoad(input, conditions, known),
     ...bounds.findings,
     ...(input.precision === 0 ? [problem(["precision"], "expected more than 0%")] : []),
   ];
@@ -102,6 +106,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       candidates,
       conditions,
       ...(sweeps.length > 0 && { sweeps }),
+      ...(input.safeLoad !== undefined && { safeLoad: input.safeLoad }),
       measures: [...needed],
       baseline: (baseline as Candidate).name,
       seeds,
@@ -137,6 +142,34 @@ function checkPolicies(
     }
   }
   return found;
+}
+
+function checkSafeLoad(
+  { safeLoad }: StudyInput,
+  conditions: readonly Condition[],
+  known: KnownNames,
+): ContentProblem[] {
+  if (safeLoad === undefined) return [];
+  const names = conditions.map(conditionName);
+  const { under = names, to } = safeLoad;
+  const unknown = under.flatMap((name, index) =>
+    checkName(["safeLoad", "under", index], "conditions", name, names),
+  );
+  if (unknown.length > 0) return unknown;
+  const searched = conditions.filter((condition) => under.includes(conditionName(condition)));
+  for (const [name, scenario] of scenariosOf({ conditions: searched })) {
+    if ((scenario.workload.rate?.perSecond ?? 0) === 0) {
+      return [
+        problem(
+          ["safeLoad"],
+          `the search varies workload.rate, which "${name}" does not start with: add a rate`,
+        ),
+      ];
+    }
+    const [tooHigh] = checkScenario(atRate(scenario, to), known);
+    if (tooHigh !== undefined) return [problem(["safeLoad", "to"], tooHigh.message)];
+  }
+  return [];
 }
 
 function checkBaseline({ baseline = "" }: StudyInput, candidates: readonly Candidate[]): ContentProblem[] {

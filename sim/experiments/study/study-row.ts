@@ -1,3 +1,5 @@
+import type { Timeline } from "../../engine/check/measures/timeline.ts";
+import type { SafeLoad } from "./safe-load.ts";
 import type { Arrivals } from "./arrivals.ts";
 import type { Curves } from "./cell.ts";
 import type { Estimate } from "./statistics.ts";
@@ -35,6 +37,10 @@ export interface StudyRow {
   readonly curves: Curves;
   /** The time that `curves` cover. Older reports lack it. */
   readonly durationMs?: number;
+  /** Older reports lack it. */
+  readonly timeline?: Timeline;
+  /** Only if the study searched for it under this condition. */
+  readonly safeLoad?: SafeLoad;
   /** Only if the network has regions. */
   readonly regions?: readonly RegionLatency[];
   /** Milliseconds at {@link LATENCY_QUANTILES}. Null if there was no operation, or if the quantile falls among the failures. */

@@ -3,6 +3,7 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { nameSchema } from "../../engine/contract/plan.ts";
 import { share } from "../../engine/world/quantities/quantity.ts";
 import type { Bound } from "../../engine/check/measures/bounds.ts";
+import { type SafeLoadOptions, safeLoadSchema } from "./safe-load.ts";
 import { type Sweep, sweepSchema } from "./sweep.ts";
 
 /**
@@ -37,11 +38,11 @@ export const studySchema = z.strictObject({
       "For policies of the list: values of their parameters, of which every combination is compared.",
     ),
   settings: axis.describe(
-    "Ways to set the system, to choose from, by name: `timing`, `thresholds`, `cpu`, `disk` and fields of a scenario's `cluster`. Every policy " +
+    "Ways to set the system, to choose from, by name: `timing`, `thresholds`, `cpu`, `disk`, `origin`, `application` and fields of a scenario's `cluster`. Every policy " +
       "is compared with each of them.",
   ),
   clusters: axis.describe(
-    "Clusters by name, each as a scenario's `cluster`, with `timing`, `thresholds`, `cpu` and `disk` besides; fields that are not there " +
+    "Clusters by name, each as a scenario's `cluster`, with `timing`, `thresholds`, `cpu`, `disk`, `origin` and `application` besides; fields that are not there " +
       "are those of `scenario`.",
   ),
   networks: axis.describe("Networks by name, each as a scenario's `network`. Default: that of `scenario`."),
@@ -53,6 +54,11 @@ export const studySchema = z.strictObject({
     .record(nameSchema, sweepSchema)
     .optional()
     .describe("Series of conditions by name, each with its plots."),
+  safeLoad: safeLoadSchema
+    .optional()
+    .describe(
+      "Searches for the highest rate that each policy sustains, and the highest from which it recovers after the faults.",
+    ),
   measures: z
     .array(z.string().min(1).max(64))
     .min(1)
@@ -120,6 +126,7 @@ export interface Study {
   readonly candidates: readonly Candidate[];
   readonly conditions: readonly Condition[];
   readonly sweeps?: readonly Sweep[];
+  readonly safeLoad?: SafeLoadOptions | undefined;
   readonly measures: readonly string[];
   /** The name of a candidate. */
   readonly baseline: string;

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { knownNames, registry } from "../../../sim/cli/known.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
-import { chartFile } from "../../../sim/experiments/report/study/draw-chart.ts";
+import { chartFile } from "../../../sim/campaign/report/html/charts/draw-chart.ts";
 import { studyCsv } from "../../../sim/experiments/report/study/exports.ts";
 import { plotsOf } from "../../../sim/experiments/report/study/plots.ts";
-import { scaleOf } from "../../../sim/experiments/report/study/scale.ts";
+import { scaleOf } from "../../../sim/campaign/report/html/charts/scale.ts";
 import { saturationTexts, seriesOf, tablesOf } from "../../../sim/experiments/report/study/series.ts";
 import { runCell } from "../../../sim/experiments/study/cell.ts";
 import { explore } from "../../../sim/experiments/study/explore.ts";

@@ -4,6 +4,7 @@ import { withHostPaths } from "../../../engine/files/container.ts";
 import { outputText } from "../../../engine/files/output.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
+import { runChartsSection } from "./charts/run-charts.ts";
 import { pagePayload, type PageOptions } from "./page-payload.ts";
 import { skeleton } from "./skeleton.ts";
 
@@ -26,5 +27,5 @@ export function htmlPage(replay: Replay, options: PageOptions): string {
       ];
   const data = outputText(JSON.stringify(pagePayload(shown, { ...options, facts, explanation })));
   const payload = gzipSync(withHostPaths(data), { level: 9 }).toString("base64");
-  return skeleton(`${scenario}, ${policy}, seed ${seed}`, payload);
+  return skeleton(`${scenario}, ${policy}, seed ${seed}`, payload, runChartsSection(shown.outcome.record));
 }

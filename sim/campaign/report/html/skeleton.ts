@@ -1,11 +1,13 @@
+import { CHARTS_PAGE_STYLE } from "./charts/draw-chart.ts";
 import { escapeHtml, wholePage } from "./document.ts";
 
 /**
  * The page of a run before its script runs. The script fills the elements with ids.
  *
  * @param payload in Base64, which needs no escaping
+ * @param charts the HTML of the section with charts over time
  */
-export function skeleton(title: string, payload: string): string {
+export function skeleton(title: string, payload: string, charts = ""): string {
   const body = `<a class="skip" href="#diagram">Skip to the diagram</a>
 <header id="top">
   <div class="name"><p class="brand">cache-sim</p><h1 id="name">${escapeHtml(title)}</h1></div>
@@ -59,6 +61,7 @@ export function skeleton(title: string, payload: string): string {
     </div>
     <details id="keys-help"><summary>Keyboard and mouse</summary><dl id="key-list"></dl></details>
   </section>
+  ${charts}
   <section class="card" aria-labelledby="order-title">
     <div class="bar"><h2 id="order-title">Linearization of one key</h2><div class="tools"><label>Key <select id="order-key"></select></label></div></div>
     <div id="order" tabindex="0" role="region" aria-labelledby="order-title"></div>
@@ -74,5 +77,5 @@ export function skeleton(title: string, payload: string): string {
 </main>
 <script type="text/plain" id="payload">${payload}</script>
 `;
-  return wholePage({ title, script: "run" }, body);
+  return wholePage({ title, script: "run", style: CHARTS_PAGE_STYLE }, body);
 }

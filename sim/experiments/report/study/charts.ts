@@ -1,19 +1,22 @@
 import { AGE_BINS, type Curves, TIME_BINS } from "../../study/cell.ts";
 import { LATENCY_QUANTILES, type StudyReport } from "../../study/explore.ts";
 import type { StudyRow } from "../../study/study-row.ts";
-import { type Chart, chartFigure } from "./draw-chart.ts";
+import { type Chart, chartFigure } from "../../../campaign/report/html/charts/draw-chart.ts";
+import { timePlotsOf } from "./plots.ts";
 import { percent } from "./figures.ts";
 
 /** The charts of one condition. */
 export function chartsOf(report: StudyReport, condition: string): string {
   const rows = report.rows.filter((row) => row.condition === condition);
   return [
+    ...timePlotsOf(report, condition),
     latencyChart("Latency of reads", rows, ({ readMs }) => readMs),
     latencyChart("Latency of writes", rows, ({ writeMs }) => writeMs),
     visibilityChart(rows),
     shareDuringRun("Answered operations during the run", rows, "called", "answered", "answered operations"),
     shareDuringRun("Stale hits during the run", rows, "found", "foundStale", "stale hits"),
   ]
+    .filter(({ lines }) => lines.some(({ points }) => points.some((point) => point !== null)))
     .map(chartFigure)
     .join("\n");
 }

@@ -4,7 +4,8 @@ import type { StudyRow } from "../../study/study-row.ts";
 import { differenceWithInterval, withInterval } from "./figures.ts";
 import { measuresUnder, withoutEmptyColumns } from "./filled-columns.ts";
 import { OUTSIDE, promiseTexts } from "./promises.ts";
-import { plotsOf } from "./plots.ts";
+import { safeLoadTables } from "./safe-loads.ts";
+import { linkedTimePlotsOf, type Plot, plotsOf } from "./plots.ts";
 import { seriesOf, tablesOf } from "./series.ts";
 import { withFailures } from "../../study/statistics.ts";
 import { answerOf } from "./answer.ts";
@@ -25,6 +26,7 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
     const aligns = columns.map((name) => (report.measures.includes(name) ? "---:" : "---"));
     return [columns, aligns, ...rows].map(line);
   };
+  const image = ({ yLabel, file }: Plot): string[] => [`![${yLabel}](${report.name}-plots/${file})`, ""];
   const tables = report.conditions.flatMap((condition) => [
     `## ${condition === "all" ? "Results" : condition}`,
     "",
@@ -33,11 +35,12 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
       report.rows.filter((row) => row.condition === condition).map((row) => markdownCells(report, row)),
     ),
     "",
+    ...linkedTimePlotsOf(report, condition).flatMap(image),
   ]);
   const plotted = seriesOf(report).flatMap((series) => [
     `## ${series.name}`,
     "",
-    ...plotsOf(series).flatMap(({ yLabel, file }) => [`![${yLabel}](${report.name}-plots/${file})`, ""]),
+    ...plotsOf(series).flatMap(image),
     ...tablesOf(series).flatMap(({ title, head, rows }) => [
       `${title}:`,
       "",
@@ -74,6 +77,17 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
     report.story,
     "",
     ...list([], basisOf(report)),
+    ...safeLoadTables(report).flatMap((each) => [
+      `## ${each.title}`,
+      "",
+      ...table(
+        each.head,
+        each.rows.map((row) => [...row]),
+      ),
+      "",
+      each.notes.join(" "),
+      "",
+    ]),
     `## ${title}`,
     "",
     ...promiseTable,

@@ -5,7 +5,8 @@ import type { StudyRow } from "../../study/study-row.ts";
 import { escapeHtml, htmlDocument } from "../../../campaign/report/html/document.ts";
 import { type HtmlCell, type HtmlColumn, htmlTable, nameHtml } from "../../../campaign/report/html/table.ts";
 import { chartsOf } from "./charts.ts";
-import { CHART_STYLE, chartFigure } from "./draw-chart.ts";
+import { CHARTS_PAGE_STYLE, chartFigure } from "../../../campaign/report/html/charts/draw-chart.ts";
+import { type SafeLoadTable, safeLoadTables } from "./safe-loads.ts";
 import { plotsOf } from "./plots.ts";
 import { type Series, seriesOf, tablesOf } from "./series.ts";
 import { differenceWithInterval, withInterval } from "./figures.ts";
@@ -37,7 +38,7 @@ export function studyPage(report: StudyReport, shown: ShownRuns): string {
     data: dataOf(report, conducts),
     main: `<p>${escapeHtml(report.story)}</p>
 ${answerSection(answerOf(report, conducts), basisOf(report))}
-${promisesSection(conducts)}
+${safeLoadTables(report).map(safeLoadSection).join("")}${promisesSection(conducts)}
 ${seriesOf(report).map(seriesSection).join("\n")}${conclusions === "" ? "" : `<section class="card"><h2>Conclusions</h2>${conclusions}</section>`}
 ${frontSection(report)}
 ${report.conditions.map((condition) => conditionSection(report, condition)).join("\n")}
@@ -69,6 +70,12 @@ function seriesSection(series: Series): string {
   return `<section class="card series"><h2>${escapeHtml(series.name)}</h2>
 <div class="charts">${plotsOf(series).map(chartFigure).join("\n")}</div>
 <details><summary>Figures</summary>${tables.join("\n")}</details></section>`;
+}
+
+function safeLoadSection({ title, head, rows, notes }: SafeLoadTable): string {
+  const columns = head.map((text): HtmlColumn => ({ title: text, kind: "text" }));
+  const table = htmlTable({ label: title, columns, rows: rows.map((row) => row.map(escapeHtml)) });
+  return `<section class="card"><h2>${escapeHtml(title)}</h2>${table}<p class="quiet">${escapeHtml(notes.join(" "))}</p></section>`;
 }
 
 function frontSection({ measures, conditions }: StudyReport): string {
@@ -192,14 +199,8 @@ const STYLE = `
 .summary{margin-top:10px;padding-left:20px;display:grid;gap:4px}
 @media (min-width:641px){.sortable td .quiet{display:block;font-size:12px}.sortable td,.sortable th{padding:4px 7px}.sortable td,.sortable thead th{white-space:normal}.sortable thead button{text-align:left}.sortable td.text{min-width:110px}}
 section.card>h2+*{margin-top:8px}.card>.scroll+.quiet{margin-top:8px}
-.charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,480px),1fr));gap:16px}
-.chart{margin:0}.chart>svg,#front svg{width:100%;height:auto;display:block}
-figcaption{font-weight:600;font-size:13px}
-.chart text,#front text{fill:var(--soft);font-size:11px}#front text{font-size:12px}
-#front svg{max-width:900px}#front ol{margin:4px 0 8px;padding-left:28px;font-size:13px;columns:auto 320px}
-@media (max-width:640px){.chart text{font-size:16px}}
-.grid{stroke:var(--line);fill:none}.band{fill:var(--fault)}
-${CHART_STYLE}
-.keys{list-style:none;display:flex;flex-wrap:wrap;gap:4px 16px;font-size:12px}.key{width:24px;height:8px;margin-right:6px;vertical-align:middle}
+${CHARTS_PAGE_STYLE}
+#front svg{width:100%;height:auto;display:block;max-width:900px}#front text{fill:var(--soft);font-size:12px}
+#front ol{margin:4px 0 8px;padding-left:28px;font-size:13px;columns:auto 320px}
 .dot{fill:var(--accent)}.dot.off{fill:var(--soft)}.bar-line{stroke:var(--soft)}
 .front-line{fill:none;stroke:var(--accent);stroke-dasharray:4 4;opacity:.6}#front text.policy{fill:var(--ink);font-weight:600}`;

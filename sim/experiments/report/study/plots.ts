@@ -1,7 +1,9 @@
-/** The plots of a series: lines if its points are numbers or a measure is on both axes, otherwise bars. */
-import type { Chart, Point } from "./draw-chart.ts";
+/** The plots that are also written as files. A series has lines if its points are numbers or a measure is on both axes, otherwise bars. */
+import type { Chart, Point } from "../../../campaign/report/html/charts/draw-chart.ts";
+import { timeCharts } from "../../../campaign/report/html/charts/time-charts.ts";
+import type { StudyReport } from "../../study/explore.ts";
 import { measured } from "./figures.ts";
-import { scaleOf } from "./scale.ts";
+import { scaleOf } from "../../../campaign/report/html/charts/scale.ts";
 import { modelsText, type Series } from "./series.ts";
 
 export interface Plot extends Chart {
@@ -14,6 +16,26 @@ const FILLED = 0.8;
 
 export function plotsOf(series: Series): Plot[] {
   return series.plots.map(({ x, y }) => plotOf(series, y, x));
+}
+
+/** The plots over time of one condition. Older reports have none. */
+export function timePlotsOf({ rows }: StudyReport, condition: string): Plot[] {
+  const timelines = rows
+    .filter((row) => row.condition === condition)
+    .flatMap(({ policy, timeline }) => (timeline === undefined ? [] : { name: policy, timeline }));
+  return timeCharts(timelines).map((chart) => ({
+    ...chart,
+    file: fileName([condition, chart.id, "over-time"]),
+  }));
+}
+
+/** The plots over time that Markdown shows. The many points of a sweep have theirs only on the page. */
+export function linkedTimePlotsOf(report: StudyReport, condition: string): Plot[] {
+  return report.sweeps === undefined ? timePlotsOf(report, condition) : [];
+}
+
+function fileName(words: readonly string[]): string {
+  return `${words.join("-").replaceAll(/[^\p{L}\p{N}_.]+/gu, "-")}.svg`;
 }
 
 function plotOf(series: Series, y: string, x: string | undefined): Plot {
@@ -51,10 +73,7 @@ function plotOf(series: Series, y: string, x: string | undefined): Plot {
   }
 
   return {
-    file: `${[name, y, x ?? []]
-      .flat()
-      .join("-")
-      .replaceAll(/[^\p{L}\p{N}_.]+/gu, "-")}.svg`,
+    file: fileName([name, y, x ?? []].flat()),
     title: `${y}${modelsText(series, y)} by ${x ?? label}${x === undefined ? "" : modelsText(series, x)}`,
     xLabel: across === null ? label : `${across.label}; ${label}: ${points[0]} to ${points.at(-1)}`,
     yLabel: up.label,

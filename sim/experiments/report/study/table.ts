@@ -10,6 +10,7 @@ import { difference, extremeOf, measured, modelText, valueText, withInterval } f
 import { measuresUnder } from "./filled-columns.ts";
 import { OUTSIDE, type PromiseTexts, promiseTexts } from "./promises.ts";
 import { type Series, seriesOf, tablesOf } from "./series.ts";
+import { safeLoadTables } from "./safe-loads.ts";
 import { answerOf } from "./answer.ts";
 import { basisOf, summaryOf } from "./summary.ts";
 import { brokenRunOf, replayOf } from "./violations.ts";
@@ -43,6 +44,12 @@ export function renderStudy(report: StudyReport, studyFile: string, page: Page):
     ...wrap(legend(report), page.width).map(style.faint),
     "",
     ...seriesOf(report).flatMap((series) => seriesLines(series, page)),
+    ...safeLoadTables(report).flatMap(({ title, head, rows, notes }) => [
+      style.strong(visible(title)),
+      ...alignedLines([head, ...rows].map((row) => row.map((text) => visible(text)))),
+      ...notes.flatMap(wrapped).map(style.faint),
+      "",
+    ]),
     ...summaryOf(report, conducts).flatMap(wrapped),
     ...broken.flatMap((run) => [
       "",

@@ -1,5 +1,5 @@
 /** The axis of a measure in a plot, with its unit. */
-import { measureByName } from "../../../engine/check/measures/index.ts";
+import { measureByName } from "../../../../engine/check/measures/index.ts";
 import type { Ticks } from "./draw-chart.ts";
 
 export interface Scale {
@@ -14,8 +14,12 @@ const LINEAR_SPREAD_MAX = 30;
 const STEPS_MAX = 6;
 
 /** A linear axis begins at zero. */
-export function scaleOf(measure: string, values: readonly number[], mayBeLog: boolean): Scale {
-  const { unit = "" } = measureByName(measure) ?? {};
+export function scaleOf(
+  measure: string,
+  values: readonly number[],
+  mayBeLog: boolean,
+  unit: string = measureByName(measure)?.unit ?? "",
+): Scale {
   const [factor, unitText] = unit === "share" ? [100, "%"] : [1, unit === measure ? "per operation" : unit];
   const [least, most] = [Math.min(...values), Math.max(0, ...values)];
   const isLog = mayBeLog && least > 0 && most > least * LINEAR_SPREAD_MAX;
@@ -34,7 +38,7 @@ export function scaleOf(measure: string, values: readonly number[], mayBeLog: bo
 }
 
 /** 1, 2 or 5 times a power of ten, not below. */
-function roundStep(width: number): number {
+export function roundStep(width: number): number {
   const power = 10 ** Math.floor(Math.log10(width));
   return ([1, 2, 5].find((each) => each * power >= width) ?? 10) * power;
 }

@@ -1,5 +1,5 @@
 /** Draws a chart as SVG, for a page or as a file. All coordinates of a `Chart` go from 0 to 1. */
-import { escapeHtml } from "../../../campaign/report/html/document.ts";
+import { escapeHtml } from "../document.ts";
 
 /** `low` and `high` are the ends of the interval of y. `text` is shown on hover. */
 export type Point = readonly [x: number, y: number, mark?: { low: number; high: number; text: string }];
@@ -16,6 +16,8 @@ export interface Chart {
   readonly barWidth?: number;
   /** Along x, how strongly to shade: where faults were. */
   readonly bands?: readonly number[];
+  /** Labelled horizontal lines, such as a capacity. */
+  readonly limits?: Ticks;
   readonly xTicks: Ticks;
   readonly yTicks: Ticks;
 }
@@ -41,10 +43,20 @@ function lookStyle(look: number): string {
   return `.look-${look}{color:hsl(${HUES[look % HUES.length] ?? 0} 60% 50%);stroke:currentColor;stroke-dasharray:${dashes}}`;
 }
 
-export const CHART_STYLE = `.x{text-anchor:middle}.y{text-anchor:end;dominant-baseline:middle}
-.line{fill:none;stroke-width:2}
+const CHART_STYLE = `.x{text-anchor:middle}.y{text-anchor:end;dominant-baseline:middle}
+.line{fill:none;stroke-width:2}.limit{stroke:#888;stroke-dasharray:2 3}
 ${Array.from({ length: LOOKS }, (_, look) => lookStyle(look)).join("\n")}
 g.point{fill:currentColor;stroke-dasharray:none}.point rect{fill-opacity:.65}`;
+
+/** For a page that has `chartFigure`s in an element of the class `charts`. */
+export const CHARTS_PAGE_STYLE = `.charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,480px),1fr));gap:16px}
+.chart{margin:0}.chart>svg{width:100%;height:auto;display:block}
+.chart figcaption{font-weight:600;font-size:13px}
+.chart text{fill:var(--soft);font-size:11px}
+@media (max-width:640px){.chart text{font-size:16px}}
+.grid{stroke:var(--line);fill:none}.band{fill:var(--fault)}
+${CHART_STYLE}
+.chart .keys{list-style:none;display:flex;flex-wrap:wrap;gap:4px 16px;font-size:12px}.chart .key{width:24px;height:8px;margin-right:6px;vertical-align:middle}`;
 
 const x = (share: number): string => (LEFT + share * INNER_WIDTH).toFixed(1);
 const y = (share: number): string => (HEIGHT - BOTTOM - share * (HEIGHT - BOTTOM - TOP)).toFixed(1);
@@ -57,7 +69,7 @@ export function chartFigure(chart: Chart): string {
   );
   return `<figure class="chart">
 <figcaption>${escapeHtml(title)}</figcaption>
-<svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${escapeHtml(`${title}: ${yLabel} by ${xLabel}. The table has the figures.`)}">
+<svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${escapeHtml(`${title}: ${yLabel} by ${xLabel}.`)}">
 ${drawing(chart)}
 </svg>
 <ul class="keys">${keys.join("")}</ul>
@@ -76,7 +88,7 @@ export function chartFile(chart: Chart): string {
   const height = top + LINE;
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}">
 <title>${escapeHtml(chart.title)}</title>
-<style>text{font:12px sans-serif;fill:#333}.grid{stroke:#ddd}${CHART_STYLE}</style>
+<style>text{font:12px sans-serif;fill:#333}.grid{stroke:#ddd}.band{fill:#f6dfc0}${CHART_STYLE}</style>
 <rect width="100%" height="100%" fill="#fff"/>
 ${drawing(chart)}
 ${keys.join("")}
@@ -90,7 +102,16 @@ function key({ barWidth }: Chart, index: number): string {
     : `<g class="point look-${index % LOOKS}"><rect width="24" height="8"/></g>`;
 }
 
-function drawing({ xLabel, yLabel, lines, barWidth, bands = [], xTicks, yTicks }: Chart): string {
+function drawing({
+  xLabel,
+  yLabel,
+  lines,
+  barWidth,
+  bands = [],
+  limits = [],
+  xTicks,
+  yTicks,
+}: Chart): string {
   const shades = bands.map((strength, bin) =>
     strength === 0
       ? ""
@@ -99,6 +120,10 @@ function drawing({ xLabel, yLabel, lines, barWidth, bands = [], xTicks, yTicks }
   const grid = yTicks.map(
     ([at, text]) =>
       `<path class="grid" d="M${LEFT} ${y(at)}H${WIDTH - RIGHT}"/><text class="y" x="${LEFT - 6}" y="${y(at)}">${escapeHtml(text)}</text>`,
+  );
+  const rules = limits.map(
+    ([at, text]) =>
+      `<path class="limit" d="M${LEFT} ${y(at)}H${WIDTH - RIGHT}"/><text class="y" x="${WIDTH - RIGHT}" y="${y(at)}" dy="-8">${escapeHtml(text)}</text>`,
   );
   const feet = xTicks.map(
     ([at, text]) => `<text class="x" x="${x(at)}" y="${HEIGHT - BOTTOM + 20}">${escapeHtml(text)}</text>`,
@@ -115,7 +140,7 @@ function drawing({ xLabel, yLabel, lines, barWidth, bands = [], xTicks, yTicks }
     );
     return `<path class="line ${look}" d="${steps.join("")}"><title>${escapeHtml(name)}</title></path>${marks}`;
   });
-  return `${[...shades, ...grid, ...feet, ...curves].join("")}
+  return `${[...shades, ...grid, ...rules, ...feet, ...curves].join("")}
 <text x="8" y="16">${escapeHtml(yLabel)}</text><text class="x" x="${x(0.5)}" y="${HEIGHT - 6}">${escapeHtml(xLabel)}</text>`;
 }
 

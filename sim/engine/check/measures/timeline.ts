@@ -1,0 +1,132 @@
+/** Goodput, latency, hit ratio and origin load over time, for one run or averaged over several. */
+import type { RunRecord } from "../../contract/invariant.ts";
+import { sumOf } from "../../kernel/collections.ts";
+import { originCapacity } from "../../world/origin/origin-settings.ts";
+import {
+  dueUsOf,
+  isAnswered,
+  isHit,
+  isRead,
+  receivedUsOf,
+  workloadOperations,
+} from "./workload-operations.ts";
+
+/** One run, divided into intervals of equal length from time 0. An operation counts where it was due. */
+export interface TimeCounts {
+  readonly intervalMs: number;
+  readonly intervals: readonly IntervalCounts[];
+  /** Queries per second. Only with an origin. */
+  readonly originCapacity?: number;
+}
+
+interface IntervalCounts {
+  /** How much of the interval lies in the measurement window. */
+  readonly measuredMs: number;
+  readonly hasFault: boolean;
+  due: number;
+  succeeded: number;
+  reads: number;
+  hits: number;
+  originQueries: number;
+  /** The number of successes by their latency in milliseconds, rounded to two significant digits. */
+  readonly latencies: Map<number, number>;
+}
+
+/** A value for each interval, or null where nothing was measured. */
+export type TimeValues = readonly (number | "failed" | null)[];
+
+export interface Timeline {
+  readonly intervalMs: number;
+  /** The share of runs with a fault in each interval. */
+  readonly faults: readonly number[];
+  /** Successes per second. */
+  readonly goodput: TimeValues;
+  /** Failures rank above every success. */
+  readonly p50Ms: TimeValues;
+  readonly p99Ms: TimeValues;
+  /** Of the reads that were due, so that failing all misses does not raise it to 100%. */
+  readonly hitRatio: TimeValues;
+  /** Queries per second. Only with an origin. */
+  readonly origin?: { readonly load: TimeValues; readonly capacity: number };
+}
+
+export const INTERVALS_MAX = 40;
+
+export function countOverTime(record: RunRecord, intervalCount = INTERVALS_MAX): TimeCounts {
+  const { phases, faults, origin, measuredFromMs = 0 } = record.plan;
+  const intervalMs = phases.settleMs / intervalCount;
+  const operations = workloadOperations(record);
+  const lastDueUs = operations.reduce((last, each) => Math.max(last, dueUsOf(each)), 0);
+  const intervals = Array.from({ length: intervalCount }, (_, index): IntervalCounts => {
+    const [fromMs, toMs] = [index * intervalMs, (index + 1) * intervalMs];
+    return {
+      measuredMs: Math.max(0, Math.min(toMs, lastDueUs / 1000) - Math.max(fromMs, measuredFromMs)),
+      hasFault: faults.some(({ startMs, endMs }) => startMs < toMs && (endMs > fromMs || startMs >= fromMs)),
+      due: 0,
+      succeeded: 0,
+      reads: 0,
+      hits: 0,
+      originQueries: 0,
+      latencies: new Map(),
+    };
+  });
+  const intervalAt = (us: number): IntervalCounts | undefined =>
+    intervals[Math.floor(us / 1000 / intervalMs)];
+  for (const operation of operations) {
+    const interval = intervalAt(dueUsOf(operation));
+    if (interval === undefined) continue;
+    interval.due++;
+    if (isRead(operation)) interval.reads++;
+    if (!isAnswered(operation)) continue;
+    interval.succeeded++;
+    if (isRead(operation) && isHit(operation)) interval.hits++;
+    const latencyMs = Number(((receivedUsOf(operation) - dueUsOf(operation)) / 1000).toPrecision(2));
+    interval.latencies.set(latencyMs, (interval.latencies.get(latencyMs) ?? 0) + 1);
+  }
+  for (const us of record.origin?.arrivalsUs ?? []) {
+    const interval = intervalAt(us);
+    if (interval !== undefined && us >= measuredFromMs * 1000 && us <= lastDueUs) interval.originQueries++;
+  }
+  return { intervalMs, intervals, ...(origin !== undefined && { originCapacity: originCapacity(origin) }) };
+}
+
+/** Pools runs of the same scenario. */
+export function timelineOf(runs: readonly TimeCounts[]): Timeline {
+  const { intervalMs = 0, intervals = [], originCapacity: capacity } = runs[0] ?? {};
+  const pooled = intervals.map((_, index) => runs.flatMap((run) => run.intervals[index] ?? []));
+  const perSecond = (count: "succeeded" | "originQueries"): TimeValues =>
+    pooled.map((all) => {
+      const measuredMs = sumOf(all, (each) => each.measuredMs);
+      // A sliver at the edge of the window gives no reliable rate.
+      if (measuredMs < (all.length * intervalMs) / 2) return null;
+      return ratio(1000 * sumOf(all, (each) => each[count]), measuredMs);
+    });
+  return {
+    intervalMs,
+    faults: pooled.map((all) => all.filter(({ hasFault }) => hasFault).length / all.length),
+    goodput: perSecond("succeeded"),
+    p50Ms: pooled.map((all) => latencyAt(all, 0.5)),
+    p99Ms: pooled.map((all) => latencyAt(all, 0.99)),
+    hitRatio: pooled.map((all) =>
+      ratio(
+        sumOf(all, ({ hits }) => hits),
+        sumOf(all, ({ reads }) => reads),
+      ),
+    ),
+    ...(capacity !== undefined && { origin: { load: perSecond("originQueries"), capacity } }),
+  };
+}
+
+function ratio(part: number, whole: number): number | null {
+  return whole === 0 ? null : Number((part / whole).toPrecision(4));
+}
+
+function latencyAt(intervals: readonly IntervalCounts[], quantile: number): TimeValues[number] {
+  let rank = Math.ceil(quantile * sumOf(intervals, ({ due }) => due));
+  if (rank === 0) return null;
+  for (const [ms, count] of intervals.flatMap(({ latencies }) => [...latencies]).sort(([a], [b]) => a - b)) {
+    rank -= count;
+    if (rank <= 0) return ms;
+  }
+  return "failed";
+}

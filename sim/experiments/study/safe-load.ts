@@ -1,0 +1,158 @@
+/**
+ * Searches for the highest request rate that a policy sustains without faults, and the highest from which it recovers after
+ * them. Between the two, the system looks healthy until a fault makes it collapse.
+ */
+import { z } from "zod";
+import { memoized } from "../../engine/kernel/collections.ts";
+import { scenarioRate } from "../../engine/plan/scenario/scenario-rate.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
+import { share } from "../../engine/world/quantities/quantity.ts";
+import type { CellResult, CellTask, SeedResult } from "./cell.ts";
+
+const rateSchema = scenarioRate
+  .refine((rate) => !("changes" in rate), "expected a single rate, such as 200/s")
+  .transform(({ perSecond }) => perSecond);
+
+export const safeLoadSchema = z
+  .strictObject({
+    from: rateSchema.describe("The lowest rate to try."),
+    to: rateSchema.describe("The highest rate to try."),
+    precision: share
+      .refine((value) => value >= 0.001, "expected at least 0.1%")
+      .default(0.1)
+      .describe("The search ends when a rate that failed is at most this much above one that passed."),
+    availability: share
+      .default(0.99)
+      .describe("The availability without faults at which a rate counts as sustained."),
+    seeds: z
+      .number()
+      .int()
+      .min(1)
+      .max(1000)
+      .default(3)
+      .describe("A rate passes only if it does with so many seeds."),
+    under: z
+      .array(z.string().min(1).max(400))
+      .min(1)
+      .max(100)
+      .optional()
+      .describe("The conditions to search, as the report names them. Default: all."),
+  })
+  .refine(({ from, to }) => from < to, { path: ["to"], error: "expected a higher rate than `from`" });
+
+export type SafeLoadOptions = z.infer<typeof safeLoadSchema>;
+
+/** The limit lies between these rates, in requests per second. */
+export interface RateLimit {
+  /** The highest rate that passed. Null if none did. */
+  readonly passed: number | null;
+  /** The lowest rate that failed. Null if none did. */
+  readonly failed: number | null;
+  /** Why the search ended early. */
+  readonly problem?: string;
+}
+
+export interface SafeLoad {
+  readonly sustained: RateLimit;
+  /** Never above `sustained`. Null if the condition has no faults. */
+  readonly safe: RateLimit | null;
+}
+
+type Verdict = boolean | { readonly problem: string };
+type Subject = Pick<CellTask, "scenario" | "policy">;
+
+export interface SearchContext {
+  readonly pool: WorkerThreads<CellTask, CellResult>;
+  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: ((done: number, planned: number) => void) | undefined;
+}
+
+/** The results are in the order of the subjects. They are missing for searches that the signal stopped. */
+export function searchSafeLoads(
+  subjects: readonly Subject[],
+  options: SafeLoadOptions,
+  { pool, signal, onProgress }: SearchContext,
+): Promise<(SafeLoad | undefined)[]> {
+  /** Conditions that differ only in their faults share this search. */
+  const sustainedBySubject = new Map<string, Promise<RateLimit>>();
+  let doneCount = 0;
+
+  async function tryRate({ scenario, policy }: Subject, rate: number): Promise<Verdict> {
+    const recovery = scenario.origin === undefined ? "recovery" : "time-to-recover";
+    const measure = scenario.faults.length === 0 ? "availability" : recovery;
+    const task = { kind: "cell", scenario: atRate(scenario, rate), policy, measures: [measure] } as const;
+    for (let seed = 1; seed <= options.seeds; seed++) {
+      const { runs } = await pool.perform({ ...task, firstSeed: seed, lastSeed: seed }, signal);
+      const verdict = verdictOf(runs[0] as SeedResult, measure, options.availability);
+      if (verdict === false) return false;
+      if (verdict !== true) return { problem: `at ${rate}/s with seed ${seed}, ${verdict.problem}` };
+    }
+    return true;
+  }
+
+  async function searchSafe(subject: Subject, sustained: RateLimit): Promise<RateLimit> {
+    if (sustained.passed === null) return sustained;
+    const verdict = await tryRate(subject, sustained.passed);
+    if (verdict === true) return sustained;
+    return bisectRate({ ...options, to: sustained.passed }, async (rate) =>
+      rate === sustained.passed ? verdict : tryRate(subject, rate),
+    );
+  }
+
+  onProgress?.(0, subjects.length);
+  return performAll(subjects, pool, signal, async (subject) => {
+    const calm = { policy: subject.policy, scenario: { ...subject.scenario, faults: [] } };
+    const sustained = await memoized(sustainedBySubject, JSON.stringify(calm), () =>
+      bisectRate(options, (rate) => tryRate(calm, rate)),
+    );
+    const safe = subject.scenario.faults.length === 0 ? null : await searchSafe(subject, sustained);
+    onProgress?.(++doneCount, subjects.length);
+    return { sustained, safe };
+  });
+}
+
+function verdictOf({ figures: [figure], error }: SeedResult, measure: string, availability: number): Verdict {
+  if (error !== null) return { problem: error };
+  if (figure?.kind === "ratio" && figure.whole > 0) return figure.part / figure.whole >= availability;
+  if (figure?.kind === "value" && figure.isEndless === true) return false;
+  if (figure?.kind === "value" && figure.value !== null) return true;
+  return { problem: `the run has no evidence for ${measure}` };
+}
+
+/** Bisects on a logarithmic scale. Assumes that all rates below a passing one pass too. */
+export async function bisectRate(
+  { from, to, precision }: Pick<SafeLoadOptions, "from" | "to" | "precision">,
+  tryRate: (rate: number) => Promise<Verdict>,
+): Promise<RateLimit> {
+  let passed: number | null = null;
+  let failed: number | null = null;
+  while (passed !== to && failed !== from) {
+    const low: number = passed ?? from;
+    const high: number = failed ?? to;
+    const middle = Number(Math.sqrt(low * high).toPrecision(precision < 0.02 ? 5 : 3));
+    const isNarrow = high <= low * (1 + precision);
+    if (isNarrow && passed !== null && failed !== null) break;
+    // The ends are tried last, and only if needed: the highest rate is the most expensive run.
+    const rate: number = isNarrow ? (passed === null ? from : to) : middle;
+    const verdict = await tryRate(rate);
+    if (verdict === true) passed = rate;
+    else if (verdict === false) failed = rate;
+    else return { passed, failed, ...verdict };
+  }
+  return { passed, failed };
+}
+
+/** Sets the first rate of a scenario. Later rates keep their proportion to it. */
+export function atRate(scenario: Scenario, perSecond: number): Scenario {
+  const { rate } = scenario.workload;
+  if (rate === undefined) throw new RangeError(`the scenario "${scenario.name}" has no workload.rate`);
+  const changes = rate.changes?.map((change) => ({
+    ...change,
+    perSecond: (change.perSecond * perSecond) / rate.perSecond,
+  }));
+  return {
+    ...scenario,
+    workload: { ...scenario.workload, rate: { ...rate, perSecond, ...(changes && { changes }) } },
+  };
+}
