@@ -22,7 +22,7 @@ describe("cache-sim explore", () => {
       expect(two.stdout.replaceAll("two/", "one/")).toBe(one.stdout);
       const formats = ["csv", "html", "json", "md"].map((extension) => `small.${extension}`);
       for (const out of ["one", "two"]) {
-        expect(readdirSync(join(cwd, out)).sort()).toEqual(["small-runs", ...formats].sort());
+        expect(readdirSync(join(cwd, out)).sort()).toEqual(["small-plots", "small-runs", ...formats].sort());
         // Pages of an earlier study go, and nothing else.
         const pages = readdirSync(join(cwd, out, "small-runs")).filter((name) => name !== "mine.html");
         expect(pages).toEqual([expect.stringMatching(/^naive-all-seed-\d\.html$/)]);

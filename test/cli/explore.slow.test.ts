@@ -119,7 +119,7 @@ describe("explore", () => {
     const { code, stderr } = await cli(["explore", ...flags, "--out", "out"], { cwd });
     expect(code).toBe(2);
     expect(linesOf(stderr)).toEqual(files.map((file) => `cannot write out/${file}: the disk is full`));
-    expect(readdirSync(join(cwd, "out")).sort()).toEqual(files.toSorted());
+    expect(readdirSync(join(cwd, "out")).sort()).toEqual(["small-plots", ...files].sort());
   });
 });
 

@@ -18,7 +18,7 @@ test("a study that is stopped by Ctrl-C, keeps the seeds that it has", async () 
   expect(code).toBe(130);
   expect(stdout).toMatch(/^Interrupted: this is what \d[\d,]* seeds gave/m);
   const formats = ["csv", "html", "json", "md"].map((extension) => `small.${extension}`);
-  expect(readdirSync(join(cwd, "out")).filter((file) => file !== "small-runs")).toEqual(formats);
+  expect(readdirSync(join(cwd, "out")).filter((file) => !/-(runs|plots)$/.test(file))).toEqual(formats);
   expect(readFileSync(join(cwd, "out", "small.md"), "utf8")).toMatch(/^- Interrupted: /m);
   const part = reportIn(join(cwd, "out"));
   expect(part).toMatchObject({ isInterrupted: true });
