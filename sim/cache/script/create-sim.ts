@@ -14,6 +14,7 @@ import { nodeHandle } from "./node-handle.ts";
 import type { ScriptCalls } from "./script-calls.ts";
 import type { ScriptCluster } from "./script-cluster.ts";
 import type { LinkOptions, Sim } from "./sim.ts";
+import { createScriptOrigin } from "./script-origin.ts";
 
 export interface ScriptRun {
   readonly simulation: Simulation;
@@ -98,6 +99,7 @@ export function createSim({ simulation, loop, faults, cluster, calls }: ScriptRu
       if (typeof key !== "string") throw new RangeError(`sim.leader: expected a key, got ${shown(key)}`);
       return cluster.leader(key);
     },
+    origin: createScriptOrigin(world.origin, loop, calls),
     now,
     random: () => loop.random(),
     clock: virtualClock(loop),

@@ -33,6 +33,8 @@ export interface SimulateOptions extends ScriptLimits {
   readonly transport?: "messages" | "connections" | undefined;
   /** The latency and loss of the network, written as in a scenario. */
   readonly network?: ScenarioInput["network"];
+  /** The database behind the cache, written as in a scenario. The script queries it through `sim.origin`. */
+  readonly origin?: ScenarioInput["origin"];
   /** How far apart nodes assume their wall clocks to be. Default: 0. */
   readonly clockSkewMs?: number | undefined;
   /** Options of `createCache` for every node. */
@@ -59,6 +61,7 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   durability: true,
   transport: true,
   network: true,
+  origin: true,
   clockSkewMs: true,
   cache: true,
   scenario: true,
@@ -160,7 +163,7 @@ async function withPolicy(registry: Registry, policy: string | Policy): Promise<
 }
 
 function scenarioFor(options: SimulateOptions, registry: Registry): Scenario {
-  const { nodes, spares, replication, durability, transport, network } = options;
+  const { nodes, spares, replication, durability, transport, network, origin } = options;
   const base = options.scenario === undefined ? undefined : scenarioOf(options.scenario, registry);
   const inherited = nodes === undefined ? base?.cluster : undefined;
   const cluster = {
@@ -173,7 +176,7 @@ function scenarioFor(options: SimulateOptions, registry: Registry): Scenario {
   };
   let own: Scenario;
   try {
-    own = scenarioOf({ name: "script", story: "A script.", cluster, network }, registry);
+    own = scenarioOf({ name: "script", story: "A script.", cluster, network, origin }, registry);
   } catch (error) {
     // The user wrote options, so positions and field names of a scenario file would mislead.
     const message = (error as Error).message
@@ -191,12 +194,20 @@ function scenarioFor(options: SimulateOptions, registry: Registry): Scenario {
     budget,
     swarm,
     disk,
+    origin: own.origin ?? base.origin,
     network: network === undefined ? base.network : own.network,
   };
 }
 
 function scriptPlan(drawn: Plan, { clockSkewMs, cache }: SimulateOptions, invariants: string[]): Plan {
-  const { progress: _progress, detours: _detours, ...rest } = drawn;
+  const {
+    progress: _progress,
+    detours: _detours,
+    application: _application,
+    measurement: _measurement,
+    measuredFromMs: _from,
+    ...rest
+  } = drawn;
   const plan: Plan = {
     ...rest,
     ...(clockSkewMs !== undefined && { clockSkewMs }),

@@ -8,6 +8,24 @@ export interface LinkOptions {
   readonly oneWay?: boolean | undefined;
 }
 
+export interface QueryOptions {
+  /** Gives up the query. The origin's setting `abandoned` decides whether its work goes on. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Queries reject with an error whose `code` is `origin-overloaded` or `origin-down`. */
+export interface SimOrigin {
+  /** Returns a copy of the value that the key had when the origin began to serve the query. */
+  readonly get: <T = unknown>(key: string, options?: QueryOptions) => Promise<T | undefined>;
+  /** Commits when the query ends. */
+  readonly set: (key: string, value: unknown, options?: QueryOptions) => Promise<void>;
+  readonly delete: (key: string, options?: QueryOptions) => Promise<void>;
+  /** The committed data, for setup and assertions. Using it takes no time and no capacity. */
+  readonly data: Map<string, unknown>;
+  /** How many queries have been sent so far, and how many are being served or waiting now. */
+  stats(): { readonly queries: number; readonly running: number; readonly queued: number };
+}
+
 export interface Sim {
   readonly seed: number;
   /** The names of all nodes. */
@@ -24,6 +42,8 @@ export interface Sim {
    * @throws Error if the policy has no leaders, or the key has none now
    */
   leader(key: string): string;
+  /** The database behind the cache. Needs the option `origin`. */
+  readonly origin: SimOrigin;
 
   /** Milliseconds of virtual time since the nodes were started. */
   now(): number;

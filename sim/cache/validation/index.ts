@@ -8,6 +8,8 @@ import { pbsModels, ymmrAsPrinted, publishedCells } from "./pbs-models.ts";
 import { validatePlacement } from "./placement.ts";
 import { validateAvailability } from "./quorum-availability.ts";
 import type { ValidationTable } from "./tables.ts";
+import { validateMetastable } from "./metastable.ts";
+import { validateQueueing } from "./queueing.ts";
 
 /** A part of the validation, as data that can be sent to a worker thread. */
 export interface ValidationPart {
@@ -48,6 +50,10 @@ export async function validate(
       return validatePlacement(system);
     case "lost-writes":
       return validateLostWrites(system);
+    case "queueing":
+      return validateQueueing(system);
+    case "metastable":
+      return validateMetastable(system);
   }
 }
 

@@ -9,6 +9,8 @@ export const validationTables = [
   "fan-out",
   "placement",
   "lost-writes",
+  "queueing",
+  "metastable",
 ] as const;
 export type ValidationTable = (typeof validationTables)[number];
 

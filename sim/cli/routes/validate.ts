@@ -12,7 +12,8 @@ export const validate = {
   usage: ["[TABLE...] [FLAGS]"],
   intro: `Reproduces published numbers with the cache in the simulator, and prints both
 side by side: probabilistically bounded staleness, k-staleness, the availability
-of quorums, the tail latency of fan-outs, placement and lost writes.`,
+of quorums, the tail latency of fan-outs, placement, lost writes, queueing at
+the database behind the cache, and a metastable failure.`,
   outro: `TABLES
   ${validationTables.join(", ")}
 

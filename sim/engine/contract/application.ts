@@ -41,9 +41,9 @@ export function backoffMsBefore(retry: number, { backoffMs, backoffMsMax }: Retr
 
 /** How long a request lasts if every attempt times out. */
 export function requestMsMax({ timeoutMs, retries }: ApplicationSettings): number {
+  if (retries === undefined) return timeoutMs;
   let ms = timeoutMs;
-  for (let retry = 1; retries !== undefined && retry <= retries.count; retry++)
-    ms += backoffMsBefore(retry, retries) + timeoutMs;
+  for (let retry = 1; retry <= retries.count; retry++) ms += backoffMsBefore(retry, retries) + timeoutMs;
   return ms;
 }
 

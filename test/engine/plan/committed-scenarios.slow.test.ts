@@ -49,7 +49,9 @@ test("the main stories are there", () => {
   );
 });
 
-const cacheKinds = faultKinds.filter(({ needsPrograms }) => needsPrograms !== true);
+const cacheKinds = faultKinds.filter(
+  ({ needsPrograms, needsOrigin }) => needsPrograms !== true && needsOrigin !== true,
+);
 
 test.each([
   ["everything.yaml", cacheKinds.filter(({ needsConnections }) => needsConnections !== true)],

@@ -23,6 +23,8 @@ export const LEFT_OUT: readonly string[] = [
   "rate",
   "arrivals",
   "leader",
+  "origin",
+  "application",
   "sides",
 ];
 

@@ -78,7 +78,7 @@ export function readOutage(outcome: Outcome): Figure {
   return outageAfterCrash(outcome, isRead);
 }
 
-/** The same of all operations other than gets. */
+/** The same of all operations other than reads. */
 export function writeOutage(outcome: Outcome): Figure {
   return outageAfterCrash(outcome, (operation) => !isRead(operation));
 }

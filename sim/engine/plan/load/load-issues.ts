@@ -54,7 +54,8 @@ function likeliestBranch({ errors, message }: z.core.$ZodIssueInvalidUnion): Iss
   const inside = errors.find((branch) => branch.every((inner) => inner.path.length > 0));
   if (inside !== undefined) return inside;
   if (message !== "Invalid input") return null;
-  const isOfType = (branch: Issue[]): boolean => branch.every((inner) => inner.code !== "invalid_type");
+  const isOfType = (branch: Issue[]): boolean =>
+    branch.every((inner) => inner.code !== "invalid_type" || inner.path.length > 0);
   return errors.find(isOfType) ?? errors[0] ?? null;
 }
 

@@ -5,7 +5,7 @@ import { checkLatency } from "./scenario-check-latency.ts";
 import type { Scenario } from "./scenario.ts";
 
 const NO_ORIGIN = "needs an origin: add one, such as origin: { concurrency: 10, serviceTime: 10ms }";
-const REQUESTS: readonly string[] = ["get", "set", "delete"];
+const REQUESTS: ReadonlySet<string> = new Set(["get", "set", "delete"]);
 
 /** Finds settings that need an origin and have none, or that an origin would leave without effect. */
 export function checkOrigin({ origin, application, workload, faults, measure }: Scenario): ContentProblem[] {
@@ -39,7 +39,7 @@ export function checkOrigin({ origin, application, workload, faults, measure }: 
       "getOrLoad needs an embedded cache: remove workload.protocol, or use cache-aside",
     );
   for (const [name, weight = 0] of Object.entries(workload.mix)) {
-    if (weight === 0 || REQUESTS.includes(name)) continue;
+    if (weight === 0 || REQUESTS.has(name)) continue;
     const hint = name === "getOrLoad" ? ": use get, and application: { reads: getOrLoad }" : "";
     at(["workload", "mix", name], `with an origin, requests are get, set or delete${hint}`);
   }

@@ -11,7 +11,7 @@ export const scenarioOrigin = z
       .prefault(10)
       .describe("How many queries the origin serves at once."),
     serviceTime: z
-      .union([duration.transform((ms) => ({ kind: "constant" as const, ms })), scenarioLatency])
+      .union([scenarioLatency, duration.transform((ms) => ({ kind: "constant" as const, ms }))])
       .prefault("10ms")
       .describe(
         "How long a query takes without waiting: a duration, or a distribution as in network.latency.",
@@ -66,7 +66,7 @@ export const scenarioApplication = z
     retries: retries.optional().describe("Default: none."),
     ttl: duration.optional().describe("The time to live of cached values. Default: they do not expire."),
     warm: z
-      .union([z.boolean(), count])
+      .union([z.boolean(), count], { error: "expected true, false or a number of keys" })
       .optional()
       .describe(
         "Fills the cache before the first request: true for all keys, or a number of the most popular ones.",

@@ -17,7 +17,7 @@ export function createOriginData(): OriginData {
   /** Values of version 0 have no entry. */
   const versions = new Map<string, number>();
   return {
-    commit: (key, atUs) => void pushTo(commitsUs, key, atUs),
+    commit: (key, atUs) => pushTo(commitsUs, key, atUs),
     read(key, value) {
       const version = commitsUs.get(key)?.length;
       if (version !== undefined) versions.set(value, version);

@@ -91,12 +91,17 @@ describe("measures", () => {
     expect(measured("read-ok-p99", calm500, outcome(["c1 get - 0..8"]))).toBe(8);
   });
 
-  test("a write is every operation but a get, and the measures say so", () => {
-    const others = outcome(["c1 get - 0..1", "c1 getOrLoad a 2..9", "c1 touch 10..12! ttl=100"]);
+  test("a write is every operation but get and getOrLoad, and the measures say so", () => {
+    const others = outcome([
+      "c1 get - 0..1",
+      "c2 getOrLoad z 0..1",
+      "c1 set a 2..9",
+      "c1 touch 10..12! ttl=100",
+    ]);
     expect(measured("write-p50", others)).toBe(7);
     expect(measured("write-availability", others)).toBe(1 / 2);
     const ofWrites = measures.filter(({ name }) => name.startsWith("write-"));
-    expect(ofWrites.filter(({ summary }) => !summary.includes("operations other than gets"))).toEqual([]);
+    expect(ofWrites.filter(({ summary }) => !summary.includes("operations other than reads"))).toEqual([]);
   });
 
   test("availability is counted over all, by kind, in faults and by side of a partition", () => {

@@ -1,0 +1,86 @@
+/** The origin as a script sees it: a key-value database whose queries queue and take time. */
+import { optionsGiven } from "../../engine/plan/given.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
+import type { Origin, OriginFailure } from "../../engine/world/origin/origin.ts";
+import type { ScriptCalls } from "./script-calls.ts";
+import type { QueryOptions, SimOrigin } from "./sim.ts";
+
+const REASONS: Readonly<Record<OriginFailure, string>> = {
+  "origin-down": "the origin is down",
+  "origin-overloaded": "the origin's queue is full",
+};
+
+interface Work {
+  readonly onStart?: () => void;
+  readonly commit?: () => void;
+}
+
+export function createScriptOrigin(
+  given: Origin | undefined,
+  loop: ScriptLoop,
+  calls: ScriptCalls,
+): SimOrigin {
+  const data = new Map<string, unknown>();
+
+  function origin(): Origin {
+    if (given !== undefined) return given;
+    throw new RangeError(
+      'sim.origin: pass an origin to simulate(), such as origin: { concurrency: 10, serviceTime: "10ms" }',
+    );
+  }
+
+  function query(
+    name: "get" | "set" | "delete",
+    key: string,
+    options: QueryOptions | undefined,
+    { commit, ...work }: Work,
+  ): Promise<void> {
+    const method = `sim.origin.${name}`;
+    calls.requireOpen(method);
+    if (typeof key !== "string") throw new RangeError(`${method}: expected a key, got ${shown(key)}`);
+    const { signal } = optionsGiven(method, options, { signal: true });
+    signal?.throwIfAborted();
+    const id = `script#${origin().arrivalsUs.length + 1}`;
+    const step = loop.begin(`${method}(${shown(key)})`, handle[name]);
+    return new Promise((resolve, reject) => {
+      const abandon = origin().submit({
+        id,
+        ...work,
+        onEnd(failure) {
+          signal?.removeEventListener("abort", abort);
+          loop.end(step);
+          if (loop.isOver) return;
+          if (failure !== null)
+            return reject(Object.assign(new Error(`${step.what}: ${REASONS[failure]}`), { code: failure }));
+          commit?.();
+          resolve();
+        },
+      });
+      function abort(): void {
+        abandon();
+        loop.end(step);
+        reject(signal?.reason as Error);
+      }
+      signal?.addEventListener("abort", abort, { once: true });
+    });
+  }
+
+  const handle: SimOrigin = {
+    data,
+    async get<T>(key: string, options?: QueryOptions) {
+      let value: unknown;
+      await query("get", key, options, { onStart: () => (value = data.get(key)) });
+      return structuredClone(value) as T | undefined;
+    },
+    async set(key, value, options) {
+      const copy = structuredClone(value);
+      await query("set", key, options, { commit: () => data.set(key, copy) });
+    },
+    async delete(key, options) {
+      await query("delete", key, options, { commit: () => data.delete(key) });
+    },
+    stats: () => ({ queries: origin().arrivalsUs.length, ...origin().levels() }),
+  };
+  return handle;
+}

@@ -1,0 +1,23 @@
+import { expect, test } from "vitest";
+import { cacheSystem } from "../../../sim/cache/cache.ts";
+import { steadyState, validateQueueing } from "../../../sim/cache/validation/queueing.ts";
+import { validateMetastable } from "../../../sim/cache/validation/metastable.ts";
+
+test("the queueing formulas agree with the closed forms for small queues", () => {
+  expect(steadyState({ servers: 1, load: 0.5 }).responseMs).toBeCloseTo(10 / (1 - 0.5));
+  expect(steadyState({ servers: 2, load: 0.5 }).responseMs).toBeCloseTo(10 / (1 - 0.25));
+  expect(steadyState({ servers: 2, load: 0.5, queueMax: 0 }).rejectedShare).toBeCloseTo(0.5 / (1 + 1 + 0.5));
+});
+
+test.each([
+  ["queueing", validateQueueing],
+  ["metastable", validateMetastable],
+])(
+  "every row of the validation table %s agrees",
+  async (_table, validate) => {
+    expect(await validate(cacheSystem)).toMatchObject(
+      Array.from({ length: 7 }, () => ({ verdict: "agrees" })),
+    );
+  },
+  300_000,
+);
