@@ -149,12 +149,12 @@ describe("what is wrong with a field is one line: where, what was expected, what
     [
       "an unknown key at the top",
       "fault: []\n",
-      's.yaml:3:1 fault: unknown key: expected tags, cluster, network, disk, cpu, workload, faults, changes, budget, detours, swarm, phases, weight, worlds, monitors, timing, thresholds, invariants, strategy, measure, expect or policies; did you mean "faults"?',
+      's.yaml:3:1 fault: unknown key: expected tags, cluster, network, disk, cpu, origin, application, workload, faults, changes, budget, detours, swarm, phases, weight, worlds, monitors, timing, thresholds, invariants, strategy, measure, expect or policies; did you mean "faults"?',
     ],
     [
       "an unknown key of one kind of fault",
       "faults:\n  - kind: slow\n    facter: 10\n",
-      's.yaml:5:5 faults[0].facter: unknown key: expected count, lasts, between, when, factor or among; did you mean "factor"?',
+      's.yaml:5:5 faults[0].facter: unknown key: expected count, at, lasts, between, when, factor or among; did you mean "factor"?',
     ],
     [
       "a field of another kind of latency",
