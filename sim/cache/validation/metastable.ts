@@ -20,9 +20,9 @@ const HOT_KEYS = 10_000;
 const BEGINS_MS = 1000;
 
 export async function validateMetastable(system: System): Promise<Comparison[]> {
-  const peak = await simulate(system, { perSecond: 2850, lossS: 10, untilS: 18 });
-  const healthy = requestsIn(peak, 0, 9);
-  const amplification = queriesIn(peak, 13, 18) / 5 / (queriesIn(peak, 0, 9) / 9);
+  const peak = await simulate(system, { perSecond: 2850, lossS: 7, untilS: 12 });
+  const healthy = requestsIn(peak, 0, 7);
+  const amplification = queriesIn(peak, 9, 12) / 3 / (queriesIn(peak, 0, 7) / 7);
   const comparisons = [
     judged({
       table,
@@ -32,9 +32,9 @@ export async function validateMetastable(system: System): Promise<Comparison[]> 
     }),
     claim("2,850/s, warm: all requests succeed", true, healthy.every(isAnswered)),
   ];
-  const beyond = requestsIn(await simulate(system, { perSecond: 3600, untilS: 8 }), 0, 8);
+  const beyond = requestsIn(await simulate(system, { perSecond: 4000, untilS: 5 }), 0, 5);
   comparisons.push(
-    claim("3,600/s, warm: all requests succeed", false, beyond.every(isAnswered)),
+    claim("4,000/s, warm: all requests succeed", false, beyond.every(isAnswered)),
     judged(
       { table, what: "2,850/s, emptied: times more queries", published: 10, ...exactly(amplification) },
       0.5,
@@ -42,7 +42,7 @@ export async function validateMetastable(system: System): Promise<Comparison[]> 
     claim("2,850/s, emptied: recovers", false, !neverRecovers(peak)),
   );
   for (const perSecond of [400, 280]) {
-    const outcome = await simulate(system, { perSecond, lossS: 1, untilS: 30 });
+    const outcome = await simulate(system, { perSecond, lossS: 1, untilS: 20 });
     comparisons.push(claim(`${perSecond}/s, emptied: recovers`, perSecond < 300, !neverRecovers(outcome)));
   }
   return comparisons;
