@@ -88,7 +88,12 @@ async function work(task: Task): Promise<unknown> {
       const { runCell } = await import("../experiments/study/cell.ts");
       const own = await withSubjectFiles(registry, [task.policy]);
       limitHeapGrowth(scenarioOperationCount(task.scenario));
-      return guarded(() => runCell(task, own));
+      const slot = (await import("tinypool")).workerId - 1;
+      const onProgress = (doneCount: number, share: number): void => {
+        control.show(slot, { seed: task.firstSeed + doneCount, doneCount, violatingCount: 0 });
+        control.showShare(slot, share);
+      };
+      return guarded(() => runCell(task, own, onProgress)).finally(() => control.clear(slot));
     }
     case "compare": {
       const { bothPlans, runBoth } = await import("../experiments/compare/both-plans.ts");

@@ -36,6 +36,7 @@ const KNOWN: Readonly<Record<string, string>> = {
     "weak, and by the invariant; it says where that was defined",
   "sim/engine/kernel/guard.ts alarm": "set while events run",
   "sim/engine/kernel/guard.ts substitutes": "null again after each run of a script",
+  "sim/engine/check/key-sample.ts sampled": "weak, and by the record of one run",
   "sim/engine/kernel/guards.ts guards": "does the same whoever made it",
   "sim/engine/kernel/guards.ts guardedModules": "as above",
   "sim/engine/kernel/guards.ts modulesSeen": "as above",

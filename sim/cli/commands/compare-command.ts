@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { presentSubjects } from "../../engine/contract/subject-text.ts";
 import { isFile, subjectIn } from "../../experiments/compare/build.ts";
-import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
+import { defaultRunLimitMs } from "../../campaign/search/campaign.ts";
 import { type Builds, bothPlans } from "../../experiments/compare/both-plans.ts";
 import { compareAll, type CompareTask, tallyDifferences } from "../../experiments/compare/compare-all.ts";
 import { type Difference, DIFFERENCE_KINDS } from "../../experiments/compare/difference.ts";
@@ -29,6 +29,7 @@ import type { Page } from "../../campaign/report/text/page.ts";
 import { replayWithinRoom } from "../watch-replay.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { prepareCampaign } from "./prepare-campaign.ts";
+import { scenarioOperationCount } from "../../engine/plan/arrivals.ts";
 
 /** For all scenarios, under all policies. */
 const SEEDS_OF_ALL: SeedRange = { first: 1, last: 1 };
@@ -66,7 +67,9 @@ async function compareBuilds(
       threads,
       seeds,
       buildsOf,
-      limitMs: flags.runLimit ?? RUN_LIMIT_MS,
+      limitMs:
+        flags.runLimit ??
+        defaultRunLimitMs(Math.max(...jobs.map(({ scenario }) => scenarioOperationCount(scenario)))),
       signal: interrupt.signal,
       onProgress: (done, total) => status.show(`${done} of ${total} runs compared`),
     });

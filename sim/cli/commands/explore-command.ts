@@ -19,6 +19,7 @@ import { readStudy, studyPath } from "../study-files.ts";
 import { UsageError } from "../usage-error.ts";
 import { registryFor } from "../user-subjects.ts";
 import { writeStudyReports } from "./study-reports.ts";
+import { showStudyProgress } from "./study-progress.ts";
 
 /** Runs each study, prints its results, and writes them to the folder of `--out`. */
 async function exploreStudies(
@@ -56,11 +57,10 @@ async function exploreStudies(
         printLines(stderr, [`interrupted after ${index} of ${studies.length} studies`]);
         break;
       }
-      const onProgress = (done: number, planned: number): void =>
-        status.show(visible(`${study.name}: ${done} of ${planned} runs`));
-      const onSearchProgress = (done: number, planned: number): void =>
-        status.show(visible(`${study.name}: ${done} of ${planned} safe loads`));
-      const report = await explore(study, { pool, onProgress, onSearchProgress, signal: interrupt.signal });
+      const { stop, ...listeners } = showStudyProgress(pool, (text) =>
+        status.show(visible(`${study.name}: ${text}`)),
+      );
+      const report = await explore(study, { pool, ...listeners, signal: interrupt.signal }).finally(stop);
       status.clear();
       printLines(stdout, renderStudy(report, file, pageFor(stdout, env)));
       if (report.rows.some(({ failed }) => failed.count > 0)) exitCode = EXIT.violation;

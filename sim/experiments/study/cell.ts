@@ -20,6 +20,7 @@ import type { System } from "../../engine/contract/system.ts";
 import { type Promised, promisedBy } from "./promised.ts";
 import { type RegionSamples, samplesByRegion } from "./regions.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
+import { asHistogram } from "../../engine/check/measures/histogram.ts";
 
 /** A scenario under a policy, with some seeds. A worker runs one at a time. */
 export interface CellTask {
@@ -82,12 +83,20 @@ export interface Curves {
 export const AGE_BINS = 16;
 export const TIME_BINS = 40;
 
-/** Runs all seeds of the task, one after the other. */
-export async function runCell(task: CellTask, registry: Registry): Promise<CellResult> {
+/**
+ * Runs all seeds of the task, one after the other.
+ *
+ * @param onProgress receives the number of finished runs, and the share of its virtual time that the current run has done
+ */
+export async function runCell(
+  task: CellTask,
+  registry: Registry,
+  onProgress?: (doneCount: number, share: number) => void,
+): Promise<CellResult> {
   const judged = judgedBy(task, registry);
   const runs: SeedResult[] = [];
   for (let seed = task.firstSeed; seed <= task.lastSeed; seed++)
-    runs.push(await runSeed(task, registry, judged, seed));
+    runs.push(await runSeed(task, registry, judged, seed, (share) => onProgress?.(runs.length, share)));
   return { promises: judged.promises, runs };
 }
 
@@ -115,6 +124,7 @@ async function runSeed(
   registry: Registry,
   { system, checked, promises }: Judged,
   seed: number,
+  onShare: (share: number) => void,
 ): Promise<SeedResult> {
   /** Every policy must keep the unconditional invariants. */
   const promised = new Set([
@@ -127,7 +137,14 @@ async function runSeed(
   );
   try {
     const outcome = await withCompanionRuns(
-      await run(plan, { system, invariants: checked }),
+      await run(plan, {
+        system,
+        invariants: checked,
+        isAborted(nowUs) {
+          onShare(nowUs / (1000 * plan.phases.endMs));
+          return false;
+        },
+      }),
       measures.flatMap((name) => measureByName(name) ?? []),
       { system },
     );
@@ -170,7 +187,7 @@ function figuresOf(outcome: Outcome, names: readonly string[]): Figure[] {
     const measure = measureByName(name);
     if (measure === undefined) throw new RangeError(`no measure is called "${name}"`);
     if (measure.isEndless?.(outcome) === true) return { kind: "value", value: null, isEndless: true };
-    return memoized(known, measure.figure, () => measure.figure(outcome));
+    return memoized(known, measure.figure, () => asHistogram(measure.figure(outcome)));
   });
 }
 

@@ -1,4 +1,4 @@
-import { type Figure, type Measure, quantileOf } from "../../engine/check/measures/measure.ts";
+import { type Figure, type Measure, quantilesOf } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { type CellResult, type CellTask, type Curves, NOTHING, type SeedResult } from "./cell.ts";
 import { type BoundVerdict, type CostDifference, searchCheapest } from "./cheapest.ts";
@@ -22,6 +22,7 @@ import { type SafeLoadOptions, searchSafeLoads, type SearchContext } from "./saf
 import type { Sweep } from "./sweep.ts";
 import { areWithinError, cpuModelOf } from "./model-error.ts";
 import type { BrokenTally, StudyRow } from "./study-row.ts";
+import { sampledChecksOf } from "../../engine/plan/draw/long-run.ts";
 
 /**
  * The result of a study. It depends only on the study and not on the number of workers, unless the study was
@@ -105,6 +106,7 @@ export async function explore(
     const next =
       study.precision === null ? study.seeds : Math.min(study.seeds, Math.max(FIRST_ROUND, 2 * seeds));
     let done = cells.length * seeds;
+    onProgress?.(done, cells.length * next);
     // The tasks are ordered by seed, so that at any time all cells have run about the same seeds.
     const tasks = seedGroups(seeds + 1, next).flatMap(([firstSeed, lastSeed]) =>
       cells.map(({ condition, candidate: { policy, setting } }): CellTask => {
@@ -252,6 +254,7 @@ function reportOf(
       failed: tallyFailed(cell.runs),
       ...(unsupported.length > 0 && { unsupported }),
       arrivals: arrivalsOf(scenario),
+      ...(sampledChecksOf(scenario).length > 0 && { sampledChecks: sampledChecksOf(scenario) }),
       ...tallyFaults(cell.runs),
       curves: addCurves(cell.runs.map(({ curves }) => curves)),
       timeline: timelineOf(cell.runs.flatMap(({ timeCounts }) => timeCounts ?? [])),
@@ -345,11 +348,7 @@ function addCurves(all: readonly Curves[]): Curves {
 }
 
 function latencies(figures: readonly Figure[]): (number | null)[] {
-  const all = figures.flatMap((figure) => (figure.kind === "samples" ? figure.values : []));
-  all.sort((a, b) => a - b);
-  return LATENCY_QUANTILES.map((quantile) => quantileOf(all, quantile)).map((ms) =>
-    ms === Infinity ? null : ms,
-  );
+  return quantilesOf(figures, LATENCY_QUANTILES).map((ms) => (ms === Infinity ? null : ms));
 }
 
 /**

@@ -4,6 +4,7 @@ import { measureByName } from "../../engine/check/measures/index.ts";
 import { readLatency, writeLatency } from "../../engine/check/measures/availability.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
+import { asHistogram } from "../../engine/check/measures/histogram.ts";
 
 /** Of one run. */
 export interface RegionSamples {
@@ -29,7 +30,7 @@ export function samplesByRegion(outcome: Outcome): RegionSamples[] {
       machines.includes(remote?.home ?? machine),
     );
     const part = { ...outcome, record: { ...record, history } };
-    return { region, reads: readLatency(part), writes: writeLatency(part) };
+    return { region, reads: asHistogram(readLatency(part)), writes: asHistogram(writeLatency(part)) };
   });
 }
 

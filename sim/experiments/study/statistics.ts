@@ -1,4 +1,11 @@
-import { type Figure, estimate, type Measure } from "../../engine/check/measures/measure.ts";
+import {
+  type Figure,
+  estimate,
+  type Measure,
+  pooledSamples,
+  rankOf,
+  sampleCount,
+} from "../../engine/check/measures/measure.ts";
 import { memoized, sumOf } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { SEEDS_MAX } from "./study.ts";
@@ -142,7 +149,7 @@ export interface Sampler {
 
 /** Whether all samples may be below the quantile, with a probability of more than 2.5%. */
 function hasTooFew({ quantile = 0.5 }: Measure, figures: readonly Figure[]): boolean {
-  const count = figures.reduce((sum, each) => sum + (each.kind === "samples" ? each.values.length : 0), 0);
+  const count = figures.reduce((sum, each) => sum + sampleCount(each), 0);
   return count > 0 && count * Math.log(quantile) > Math.log(TAIL);
 }
 
@@ -177,20 +184,18 @@ function weighQuantile(
   quantile: number,
   figures: readonly Figure[],
 ): (weights: Uint16Array) => number | null {
-  const all = figures.flatMap((figure, run) =>
-    figure.kind === "samples" ? figure.values.map((value) => ({ value, run })) : [],
-  );
-  all.sort((a, b) => a.value - b.value);
-  const sizes = figures.map((figure) => (figure.kind === "samples" ? figure.values.length : 0));
+  const all = pooledSamples(figures);
+  const sizes = figures.map(sampleCount);
+  const counts = Uint32Array.from(all, ({ count }) => count);
   const runs = Uint32Array.from(all, ({ run }) => run);
   return (weights) => {
     let total = 0;
     for (const [run, weight] of weights.entries()) total += weight * (sizes[run] ?? 0);
     if (total === 0) return null;
-    const rank = Math.max(1, Math.ceil(quantile * total - 1e-9));
+    const rank = rankOf(quantile, total);
     let seen = 0;
     for (let index = 0; index < runs.length; index++) {
-      seen += weights[runs[index] as number] as number;
+      seen += (weights[runs[index] as number] as number) * (counts[index] as number);
       if (seen >= rank) return all[index]?.value ?? null;
     }
     return all.at(-1)?.value ?? null;

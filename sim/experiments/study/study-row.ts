@@ -30,6 +30,8 @@ export interface StudyRow {
   readonly unsupported?: readonly string[];
   /** Older reports lack it. */
   readonly arrivals?: Arrivals;
+  /** How the checks of long runs were reduced, in a phrase each. Left out if they were complete. */
+  readonly sampledChecks?: readonly string[];
   /** The number of runs with more faults than the fault budget allows. Left out if there are none. */
   readonly overBudgetCount?: number;
   /** The number of runs that lack a fault which the study asks for, by reason. Left out if there are none. */

@@ -8,7 +8,12 @@ export type Figure =
   /** So much of so much: `part` of `whole`. Runs together: the sums. */
   | { readonly kind: "ratio"; readonly part: number; readonly whole: number }
   /** Single values of equal weight, rising; `Infinity` for a failed operation. Runs together: all of them, of which quantiles are taken. */
-  | { readonly kind: "samples"; readonly values: readonly number[] }
+  | {
+      readonly kind: "samples";
+      readonly values: readonly number[];
+      /** Only in the histograms of studies: how many samples each value stands for. */
+      readonly counts?: readonly number[];
+    }
   /**
    * One value, or null when the run says nothing of it. Runs together: the mean of those that do. Studies set
    * `isEndless` if there is no value because what is measured never ended.
@@ -72,21 +77,50 @@ export function estimate({ quantile = 0.5, unit }: Measure, figures: readonly Fi
   const scale = unit === "per thousand" ? 1000 : 1;
   let part = 0;
   let whole = 0;
-  const all: number[] = [];
   for (const figure of figures) {
     if (figure.kind === "ratio") {
       part += figure.part;
       whole += figure.whole;
-    } else if (figure.kind === "samples") {
-      for (const each of figure.values) all.push(each);
-    } else if (figure.value !== null) {
+    } else if (figure.kind === "value" && figure.value !== null) {
       part += figure.value;
       whole++;
     }
   }
-  all.sort((a, b) => a - b);
-  if (all.length > 0) return quantileOf(all, quantile);
-  return whole === 0 ? null : (part / whole) * scale;
+  return quantilesOf(figures, [quantile])[0] ?? (whole === 0 ? null : (part / whole) * scale);
+}
+
+export function sampleCount(figure: Figure): number {
+  if (figure.kind !== "samples") return 0;
+  return figure.counts?.reduce((sum, count) => sum + count, 0) ?? figure.values.length;
+}
+
+/** The samples of all figures, rising, each with the index of its figure. */
+export function pooledSamples(figures: readonly Figure[]): { value: number; count: number; run: number }[] {
+  return figures
+    .flatMap((figure, run) =>
+      figure.kind === "samples"
+        ? figure.values.map((each, index) => ({ value: each, count: figure.counts?.[index] ?? 1, run }))
+        : [],
+    )
+    .sort((a, b) => a.value - b.value);
+}
+
+/** Quantiles of the samples of all figures together, as `quantileOf` defines them. */
+export function quantilesOf(figures: readonly Figure[], quantiles: readonly number[]): (number | null)[] {
+  const [first] = figures;
+  if (figures.length === 1 && first?.kind === "samples" && first.counts === undefined)
+    return quantiles.map((quantile) => quantileOf(first.values, quantile));
+  const all = pooledSamples(figures);
+  const total = all.reduce((sum, { count }) => sum + count, 0);
+  return quantiles.map((quantile) => {
+    let left = rankOf(quantile, total);
+    return all.find(({ count }) => (left -= count) <= 0)?.value ?? null;
+  });
+}
+
+/** Counted from 1. */
+export function rankOf(quantile: number, count: number): number {
+  return Math.min(count, Math.max(1, Math.ceil(quantile * count - 1e-9)));
 }
 
 /**
@@ -96,6 +130,5 @@ export function estimate({ quantile = 0.5, unit }: Measure, figures: readonly Fi
  * @param sorted rising
  */
 export function quantileOf(sorted: readonly number[], quantile: number): number | null {
-  const rank = Math.max(1, Math.ceil(quantile * sorted.length - 1e-9));
-  return sorted[Math.min(rank, sorted.length) - 1] ?? null;
+  return sorted[rankOf(quantile, sorted.length) - 1] ?? null;
 }

@@ -42,6 +42,19 @@ function samplesKeys(scenario: Scenario, keyCount: number): boolean {
   return scenario.workload.rate !== undefined || isLongMeasurement(scenario);
 }
 
+/** How the checks of a scenario are reduced, in phrases for reports. */
+export function sampledChecksOf(scenario: Scenario): string[] {
+  const { keys, trace } = scenario.workload;
+  // Each seed takes another part of a trace, with its own number of keys.
+  const condition = trace === undefined ? "" : ` where a run had over ${ALL_KEYS_MAX.measurement}`;
+  return [
+    ...(samplesKeys(scenario, trace === undefined ? keys.length : Infinity)
+      ? [`consistency was checked on a sample of ${SAMPLE.popular + SAMPLE.others} keys${condition}`]
+      : []),
+    ...(skipsCostlyMonitors(scenario) ? ["only the basic monitors ran"] : []),
+  ];
+}
+
 /** The first keys, which are the most popular, and one from each equal part of the others. Undefined if all keys are checked. */
 export function drawKeySample(scenario: Scenario, keys: readonly string[], draw: Draw): Plan["keySample"] {
   if (!samplesKeys(scenario, keys.length)) return undefined;

@@ -10,7 +10,13 @@ import { saturationTexts, seriesOf } from "./series.ts";
 
 /** How the figures were measured, and how far they can be relied on. Reports show this right below the answer. */
 export function basisOf(report: StudyReport): string[] {
-  return [...interruptedText(report), ...arrivalTexts(report), ...faultTexts(report), ...fewSeeds(report)];
+  return [
+    ...interruptedText(report),
+    ...arrivalTexts(report),
+    ...faultTexts(report),
+    ...samplingTexts(report),
+    ...fewSeeds(report),
+  ];
 }
 
 const FROM_DUE_TIME = "latency and deadlines count from the time when an operation was due";
@@ -32,6 +38,11 @@ function arrivalTexts({ rows }: StudyReport): string[] {
     );
     return `${name}${own.length === rows.length ? "" : ` (${[...places].join("; ")})`}: ${meaning}.`;
   });
+}
+
+function samplingTexts({ rows }: StudyReport): string[] {
+  const phrases = [...new Set(rows.flatMap(({ sampledChecks = [] }) => sampledChecks))];
+  return phrases.length === 0 ? [] : [`In large runs, ${phrases.join(", and ")}.`];
 }
 
 function faultTexts({ rows, seeds }: StudyReport): string[] {
