@@ -16,7 +16,7 @@ export interface KnownIncarnation {
 }
 
 interface Request {
-  /** The incarnation of the sender, counted from 1. */
+  /** The incarnation of the sender. It grows with each restart, and may be derived from the time. */
   readonly incarnation: number;
   readonly request: number;
 }

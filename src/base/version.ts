@@ -10,7 +10,7 @@ export interface Version {
   readonly counter: number;
   /** The coordinator of the write. */
   readonly node: string;
-  /** Which incarnation of the coordinator, counted from 1. */
+  /** The incarnation of the coordinator. It grows with each restart, and may be derived from the time. */
   readonly incarnation: number;
   /** Present when it was not written by a set or a delete but follows from the one that is named before. */
   readonly revision?: Revision | undefined;

@@ -36,7 +36,10 @@ export interface PolicyKit {
   /** The other nodes that the transport knew when this one started. `state` has the present ones. */
   readonly peers: readonly string[];
   readonly incarnation: number;
-  /** True if an earlier incarnation of this node confirmed writes that this one does not know. */
+  /**
+   * True if the node knows at its start that it has lost confirmed writes: it was started with `start: "rejoin"`, or its write-ahead log
+   * is damaged. Without a log, a node cannot tell a restart from its first start, so false does not mean that nothing was lost.
+   */
   readonly hasForgotten: boolean;
   /** A value for each parameter of the policy. */
   readonly parameters: PolicyParameters;

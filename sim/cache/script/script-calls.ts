@@ -38,6 +38,8 @@ export class ScriptCalls {
   private readonly loop: ScriptLoop;
   /** A client has one open call at a time, so concurrent calls get different clients. */
   private readonly clients: { readonly id: string; callCount: number; isBusy: boolean }[] = [];
+  /** Makes the reads after the script, so that a counterexample does not pass them off as calls of the script. */
+  private readonly finalReader = { id: "final", callCount: 0, isBusy: false };
   private readonly open = new Map<Operation, (settled: Settled) => void>();
 
   constructor(simulation: Simulation, loop: ScriptLoop) {
@@ -74,7 +76,7 @@ export class ScriptCalls {
   send(request: CallRequest, done: (settled: Settled) => void): void {
     const { kernel, world } = this.simulation;
     const { machine, namespace, method, args, target } = request;
-    let client = this.clients.find(({ isBusy }) => !isBusy);
+    let client = this.loop.isOver ? this.finalReader : this.clients.find(({ isBusy }) => !isBusy);
     if (client === undefined)
       this.clients.push((client = { id: `c${this.clients.length + 1}`, callCount: 0, isBusy: false }));
     client.isBusy = true;
