@@ -235,6 +235,7 @@ describe("checks of calls", () => {
       expect(violations.map(({ invariant }) => invariant)).toEqual(
         expect.arrayContaining(["linearizable", "acknowledged-writes-survive"]),
       );
+      expect(violations.flatMap(({ operations }) => operations.map(({ id }) => id))).toContain("final#1");
     },
   );
 

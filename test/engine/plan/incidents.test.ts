@@ -1,14 +1,15 @@
 import { expect, test } from "vitest";
 import { drawPlan, loadPlan, run } from "../../../sim/cli/entries/index.ts";
 
-const scenario = (faults: object[], more = {}) => ({
-  name: "incident",
-  story: "A known incident.",
-  cluster: { machines: 3, durability: "journal" },
-  workload: { clients: 2, operations: 20, keys: 1 },
-  faults,
-  ...more,
-});
+const scenario = (faults: object[], more = {}) =>
+  ({
+    name: "incident",
+    story: "A known incident.",
+    cluster: { machines: 3, durability: "journal" },
+    workload: { clients: 2, operations: 20, keys: 1 },
+    faults,
+    ...more,
+  }) as Parameters<typeof drawPlan>[0];
 
 test("faults with `at` and named machines are the same in every seed", () => {
   const incident = scenario([

@@ -6,7 +6,7 @@ import { createPlaces, type Zones } from "../../../sim/engine/world/network/plac
 import { worldHarness } from "../../support/world-harness.ts";
 
 type Fault = ReturnType<typeof partition.draw>;
-type Shape = Fault["shape"];
+type Shape = Exclude<Fault["shape"], "sides">;
 
 function machinesOf(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `n${i + 1}`);
