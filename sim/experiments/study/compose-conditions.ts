@@ -52,7 +52,9 @@ export function composeConditions(
         ...(faultsPart !== undefined && { faults: faultsPart }),
         ...(workloadPart !== undefined && { workload: merged(scenario["workload"], workloadPart) }),
       };
-      const composed = layers.reduce<Fields>((sofar, { changes }) => changed(sofar, changes), unswept);
+      const composed = withoutUnusedDisks(
+        layers.reduce<Fields>((sofar, { changes }) => changed(sofar, changes), unswept),
+      );
       const parsed = scenarioSchema.safeParse(composed);
       const wrong = parsed.success
         ? checkScenario(parsed.data, known)
@@ -95,6 +97,18 @@ function sweptBy(sweeps: StudyInput["sweeps"]): Swept[] {
 function changed(scenario: Fields, changes: Fields): Fields {
   const sections = Object.entries(changes).map(([name, part]) => [name, mergedSection(scenario, name, part)]);
   return { ...scenario, ...Object.fromEntries(sections) };
+}
+
+/**
+ * Lets a study compare memory with a journal under the same faults. Where `durability: memory` is stated, `disk: kept` keeps
+ * nothing. Where it is only the default, the journal was probably forgotten, and that stays an error.
+ */
+function withoutUnusedDisks(scenario: Fields): Fields {
+  const { cluster, faults } = scenario;
+  if (!isMapping(cluster) || cluster["durability"] !== "memory" || !Array.isArray(faults)) return scenario;
+  const withoutDisk = (fault: unknown): unknown =>
+    isMapping(fault) && fault["disk"] === "kept" ? { ...fault, disk: "lost" } : fault;
+  return { ...scenario, faults: faults.map(withoutDisk) };
 }
 
 type Entry = readonly [name: string, part: unknown];

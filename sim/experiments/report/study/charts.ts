@@ -76,7 +76,10 @@ function shareDuringRun(
   what: string,
 ): Chart {
   const faulty = rows[0]?.curves.faulty ?? [];
-  const durationMs = rows[0]?.durationMs;
+  // The timeline includes the time that a run with an origin adds for its last requests.
+  const { timeline, durationMs: plannedMs } = rows[0] ?? {};
+  const durationMs =
+    timeline?.origin === undefined ? plannedMs : timeline.intervalMs * timeline.faults.length;
   const timeText = (share: number): string =>
     durationMs === undefined ? percent(share) : String(Number(((share * durationMs) / 1000).toPrecision(3)));
   const most = Math.max(1, ...faulty);

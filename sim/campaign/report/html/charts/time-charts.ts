@@ -99,9 +99,13 @@ function timeChart(
     lines: timelines.map(({ name, timeline }) => ({
       name,
       points: valuesOf(timeline).map((value, index) =>
-        value === null
+        // An interval without a goodput lies mostly outside the window, and has too few operations to plot.
+        value === null || timeline.goodput[index] === null
           ? null
-          : [((index + 0.5) * timeline.intervalMs) / 1000 / durationS, value === "failed" ? 1 : height * scale.place(value)],
+          : [
+              ((index + 0.5) * timeline.intervalMs) / 1000 / durationS,
+              value === "failed" ? 1 : height * scale.place(value),
+            ],
       ),
     })),
     bands: faults,
