@@ -52,7 +52,9 @@ test.each(readdirSync(folder).filter((file) => file.endsWith(".yaml")))(
     const honest = defined(study.candidates.at(-1));
     const first = defined(study.conditions[0]);
     // The cheats have no calibrated CPU costs.
-    const { cpu: _cpu, ...scenario } = defined(first.scenarios.get(honest.setting));
+    const { cpu: _cpu, application, ...others } = defined(first.scenarios.get(honest.setting));
+    // A policy that rejects all writes cannot be warmed, so all start empty.
+    const scenario = { ...others, ...(application && { application: { ...application, warm: false } }) };
     const report = await explore(
       {
         ...study,
