@@ -303,6 +303,13 @@ export interface PolicyNode {
   readonly groupsLed?: () => number;
   /** Null unless this node believes that it leads the key. Otherwise a number that is higher for each later leader. `sim.leader` reads it. */
   readonly termLed?: (key: string) => number | null;
+  /**
+   * The policy's own variables, such as its view and commit number, for the simulator's `explain`, `replay --state` and HTML report.
+   * Values are JSON data, maps or sets. It is called after each event of a recorded run, and must not change anything.
+   */
+  readonly variables?: () => Readonly<Record<string, unknown>>;
+  /** Like `variables`, for a policy that keeps its data outside `kit.store`: this node's copy of a key, or null if it has none. */
+  readonly copyOf?: (key: string) => unknown;
   /** For how long a node may serve reads alone after the others have left its epoch. A flush waits so long. Default: 0. */
   readonly leaseMs?: number;
 }

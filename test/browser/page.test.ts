@@ -83,6 +83,7 @@ describeInBrowser("the page, from a file", () => {
 
   test("a click on an event shows its payload, its causes and the state of its machine", async () => {
     const { page } = await browser.open(html);
+    await page.selectOption("#axis", "time");
     await page.click("#zoom-all");
     await drawn(page);
     const set = eventOf("client.call", "c1#1");
@@ -164,6 +165,7 @@ describeInBrowser("the page, from a file", () => {
     // A thin line between two pixels has the colour of neither: with four for one it covers some whole.
     const scale = 4;
     const { page } = await browser.open(html, { scale });
+    await page.selectOption("#axis", "time");
     await page.click("#zoom-all");
     await drawn(page);
     const { layout, x } = await placesIn(page);
@@ -289,6 +291,7 @@ describeInBrowser("the page, from a file", () => {
     async () => {
       const { html: withCurve, explanation, payload: explained } = await explainedSplitPage();
       const { page } = await browser.open(withCurve, { scale: 4 });
+      await page.selectOption("#axis", "time");
       await page.click("#zoom-all");
       await drawn(page);
       const { layout, x } = await placesIn(page, explained);

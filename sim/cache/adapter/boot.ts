@@ -6,6 +6,7 @@ import {
   DEFAULT_LIMITS,
   type Disk,
   type Policy,
+  type PolicyNode,
 } from "../../../src/index.ts";
 import type { ClusterCache } from "../../../src/cluster/member.ts";
 import { createValues } from "../../../src/storage/store/serializer.ts";
@@ -53,11 +54,13 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const { witness, journal } = watches;
   const ending = createEnding(machine, plan.cluster.transport === "connections");
   const files = sharedFiles(plan, machine);
-  const given = optionsOf(incarnation, watches, ending, files);
+  let policyNode: PolicyNode | undefined;
+  const observed: Policy = { ...watches.policy, create: (kit) => (policyNode = watches.policy.create(kit)) };
+  const given = optionsOf(incarnation, observed, watches, ending, files);
   const { options, contents, metered } = withLargeStore(
     incarnation,
     given,
-    contentsOf(incarnation, watches, ending, given),
+    contentsOf(incarnation, watches, ending, given, () => policyNode),
   );
   const performerFor = createPerformers(machine, plan, policy, {
     // Other releases may know only those of the computer.
@@ -109,6 +112,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
 
 function optionsOf(
   incarnation: Incarnation,
+  policy: Policy,
   watches: Watches,
   ending: Ending,
   files: ReturnType<typeof sharedFiles>,
@@ -120,7 +124,7 @@ function optionsOf(
   return {
     transport: plan.monitors === "basic" ? network : withInnerFrames(network),
     clock: machine.clock,
-    policy: watches.policy,
+    policy,
     members: membersOf(plan, membersAtFirst(plan)),
     policyOptions: parameters,
     replication: plan.cluster.replication,
@@ -149,6 +153,7 @@ function contentsOf(
   watches: Watches,
   ending: Ending,
   options: CacheOptions,
+  policyNode: Contents["policyNode"],
 ): Contents {
   const { plan, policy, ttlMode, graceMs, nowMs } = incarnation;
   const { changes, gauges, leftovers, cutOff } = watches;
@@ -171,6 +176,7 @@ function contentsOf(
     leftovers,
     end: (cache) => ending.end(cache),
     cutOff,
+    policyNode,
   };
 }
 

@@ -12,6 +12,7 @@ import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { isFull, STARTING, talliesOf, talliesOfServer, talliesWithoutAnswers } from "./cache-accounts.ts";
 import { administer } from "./cache-members.ts";
 import { createSnapshots } from "./cache-snapshot.ts";
+import type { PolicyNode } from "../../../src/policies/policy.ts";
 import { serverCountsOf } from "./redis-operations.ts";
 import { countsOthers, mayPeekAlone, sendsSeveralCommands } from "./uses.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
@@ -30,6 +31,7 @@ export interface Contents {
   readonly leftovers: (cache: Cache) => Gauge[];
   readonly end: (cache: Cache) => Promise<void>;
   readonly cutOff: () => void;
+  readonly policyNode: () => PolicyNode | undefined;
 }
 
 /** A node that takes a while to start, and refuses requests until then. */
@@ -97,7 +99,7 @@ function talliesIn(cache: Cache, plan: Plan): Tally[] {
 /** @param present returns null while the cache has not started */
 export function nodeOf(
   plan: Plan,
-  { members, changes, replicas, gauges, leftovers, end, cutOff }: Contents,
+  { members, changes, replicas, gauges, leftovers, end, cutOff, policyNode }: Contents,
   present: () => Cache | null,
   perform: SystemNode["perform"],
 ): SystemNode {
@@ -122,6 +124,6 @@ export function nodeOf(
     leftovers: () => ask(leftovers, []),
     leave: () => ask<Promise<void> | null>(end, null),
     cutOff,
-    snapshot: createSnapshots(() => present()?.getStateSnapshot() ?? null),
+    snapshot: createSnapshots(() => present()?.getStateSnapshot() ?? null, policyNode, plan),
   };
 }

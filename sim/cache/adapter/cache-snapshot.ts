@@ -1,5 +1,10 @@
 import { isKeyed } from "immutable";
 import { type CacheRecord, type CacheState, formatVersion, type Version } from "../../../src/index.ts";
+import type { PolicyNode } from "../../../src/policies/policy.ts";
+import { briefData } from "../../campaign/explain/brief-data.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { storedKeyOf } from "./protocols.ts";
+import { valueText } from "./cache-words.ts";
 import type { Snapshot } from "../../engine/contract/system-node.ts";
 
 /**
@@ -7,18 +12,81 @@ import type { Snapshot } from "../../engine/contract/system-node.ts";
  * it, and recorded states share the parts that they have in common.
  *
  * @param read returns the present state, or null before there is one
+ * @param policyNode returns the running policy, whose variables are mutable and therefore copied
  * @returns a function to call after every event
  */
-export function createSnapshots(read: () => CacheState | null): () => Snapshot | null {
+export function createSnapshots(
+  read: () => CacheState | null,
+  policyNode: () => PolicyNode | undefined,
+  plan: Plan,
+): () => Snapshot | null {
   // A part that occurs in many states is described once, so that descriptions share parts like the states do.
   const described = new WeakMap<object, unknown>();
-  let last: { readonly state: CacheState; readonly snapshot: Snapshot } | null = null;
+  let last: { readonly state: CacheState; readonly json: string | null; readonly snapshot: Snapshot } | null =
+    null;
+  let keys: string[] | undefined;
+  let exposed: Exposed = {};
   return () => {
     const state = read();
     if (state === null) return null;
-    if (last?.state !== state) last = { state, snapshot: { describe: () => describe(state, described) } };
-    return last.snapshot;
+    keys ??= [...new Set(plan.operations.map(({ key }) => storedKeyOf(plan, key)))].slice(0, COPIED_KEYS_MAX);
+    const json = exposedJson(policyNode(), keys);
+    if (last?.state === state && last.json === json) return last.snapshot;
+    if (json !== null && json !== last?.json) exposed = JSON.parse(json) as Exposed;
+    const { variables, copies } = exposed;
+    const snapshot: Snapshot = {
+      describe: () =>
+        json === null
+          ? describe(state, described)
+          : {
+              ...(variables && { policy: variables }),
+              ...(copies && { copies }),
+              ...(describe(state, described) as object),
+            },
+      copyOf(key) {
+        const stored = storedKeyOf(plan, key);
+        if (copies === undefined) return copyText(state.records.get(stored));
+        return Object.hasOwn(copies, stored) ? briefData(copies[stored]) : null;
+      },
+      variables,
+    };
+    last = { state, json, snapshot };
+    return snapshot;
   };
+}
+
+/** The failing key is known only after the run, so `copyOf` is called for all keys after each event. */
+const COPIED_KEYS_MAX = 100;
+
+/** The results of a policy's `variables` and `copyOf`. */
+type Exposed = Partial<Record<"variables" | "copies", Readonly<Record<string, unknown>>>>;
+
+/** An error is shown in place of the variables. Throwing it would make a recorded run differ from the run that failed. */
+function exposedJson(node: PolicyNode | undefined, keys: readonly string[]): string | null {
+  if (node?.variables === undefined && node?.copyOf === undefined) return null;
+  try {
+    const copies = node.copyOf && new Map(keys.map((key) => [key, node.copyOf?.(key) ?? undefined]));
+    return JSON.stringify(
+      { variables: node.variables && { ...node.variables() }, copies },
+      (_name, value: unknown) => {
+        if (value instanceof Map) return Object.fromEntries(value) as unknown;
+        if (value instanceof Set) return [...value] as unknown;
+        return typeof value === "bigint" || (typeof value === "number" && !Number.isFinite(value))
+          ? String(value)
+          : value;
+      },
+    );
+  } catch (error) {
+    return JSON.stringify({ variables: { error: `variables() or copyOf() failed: ${String(error)}` } });
+  }
+}
+
+const VALUE_LENGTH_MAX = 40;
+
+function copyText(record: CacheRecord | undefined): string | null {
+  if (record === undefined) return null;
+  const value = record.value === null ? "deleted" : valueText(record.value);
+  return `${value.length > VALUE_LENGTH_MAX ? `${value.slice(0, VALUE_LENGTH_MAX)}…` : value} (${formatVersion(record.version)})`;
 }
 
 /**

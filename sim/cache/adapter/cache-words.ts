@@ -1,5 +1,6 @@
 import type { Message } from "../../../src/base/messages.ts";
 import type { SystemEvent } from "../../engine/contract/system.ts";
+import { briefData } from "../../campaign/explain/brief-data.ts";
 import { counted } from "../../engine/check/wording.ts";
 
 /**
@@ -69,14 +70,17 @@ const MESSAGES: Readonly<Record<Message["type"], Words>> = {
       : "the answer that it has noted it",
   forget: ({ held }) =>
     `the word that every owner has noted the end of ${listedKeys(held)}, which may be forgotten`,
-  policy: ({ kind, key, record }) =>
-    `the step "${String(kind)}" of its policy for ${String(key)}` +
-    (record === null || record === undefined ? "" : `, with ${recordText(record)}`),
-  "policy-reply": ({ record }) =>
-    record === null || record === undefined
-      ? "the answer to a step of its policy"
-      : `the answer to a step of its policy, with ${recordText(record)}`,
+  policy: ({ kind, key, body, record }) =>
+    `"${String(kind)}"${key === "" ? "" : ` for ${String(key)}`}${contentText(body, record)}`,
+  "policy-reply": ({ body, record }) => `the reply${contentText(body, record)}`,
 };
+
+/** The body and the record of a policy's own message. */
+function contentText(body: unknown = null, record: unknown = null): string {
+  return (
+    (body === null ? "" : ` ${briefData(body)}`) + (record === null ? "" : `, with ${recordText(record)}`)
+  );
+}
 
 const EVENTS: Readonly<Record<string, Words>> = {
   "cache.get.hit": ({ source }) =>
@@ -111,11 +115,11 @@ function listedKeys(entries: unknown): string {
 function recordText(record: unknown): string {
   if (typeof record !== "object" || record === null) return "nothing";
   const { key, value } = record as Data;
-  return value === null ? `that ${String(key)} is deleted` : `${String(key)} = ${plain(value)}`;
+  return value === null ? `that ${String(key)} is deleted` : `${String(key)} = ${valueText(value)}`;
 }
 
 /** Values are JSON texts. */
-function plain(value: unknown): string {
+export function valueText(value: unknown): string {
   return String(value).replace(/^"([\w:.-]*)"$/, "$1");
 }
 

@@ -1,5 +1,8 @@
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { type DataFlow, isAfterTimer } from "./data-flow.ts";
+import type { ReplicaChange } from "./replica-changes.ts";
 
 /** A step of the explanation. */
 export interface StoryStep {
@@ -13,6 +16,11 @@ export interface StoryStep {
   readonly data: unknown;
   /** For the end of an operation: the other machines that had received one of its messages by then. */
   readonly reached: readonly string[] | null;
+  /** Set if the step belongs to the data flow. `DataFlow` describes the roles. */
+  readonly role?: "decisive" | "input" | "cause";
+  readonly isAfterTimer?: boolean;
+  /** What the step changed on its machine. A change without an event is a step of the kind `state.change`. */
+  readonly changes?: readonly ReplicaChange[];
 }
 
 /**
@@ -26,11 +34,13 @@ export interface StoryStep {
  * them.
  *
  * @param alsoNecessary operations that the failure needs, although the certificate does not contain them
+ * @param flow adds the changes of the replicas, and their causes
  */
 export function causalPast(
   events: readonly TraceEvent[],
   violation: Violation,
   alsoNecessary: readonly string[] = [],
+  flow?: DataFlow,
 ): StoryStep[] {
   const own = new Set([...ownActivities(events, violation), ...alsoNecessary]);
   const last = events.findLast(({ kind, activity }) => kind === "client.return" && own.has(activity));
@@ -46,7 +56,44 @@ export function causalPast(
     const event = events[index];
     if (event !== undefined && event.kind !== "client.call" && event.cause >= 0) wanted.add(event.cause);
   }
-  return [...wanted].sort((a, b) => a - b).flatMap((index) => stepOf(events, index) ?? []);
+  const indexes = [...new Set([...wanted, ...(flow?.causes ?? [])])].sort((a, b) => a - b);
+  const steps = indexes.flatMap((index) => stepOf(events, index) ?? []);
+  return flow === undefined ? steps : withChanges(steps, events, flow);
+}
+
+function withChanges(
+  steps: readonly StoryStep[],
+  events: readonly TraceEvent[],
+  flow: DataFlow,
+): StoryStep[] {
+  const changesAt = groupBy(flow.changes, ({ event, isSilent }) => (isSilent ? null : event));
+  const recorded = steps.map((step): StoryStep => {
+    const event = events[step.event];
+    if (event === undefined || !flow.causes.has(step.event)) return step;
+    const changes = changesAt.get(step.event);
+    return {
+      ...step,
+      role: flow.decisive.has(step.event) ? "decisive" : flow.inputs.has(step.event) ? "input" : "cause",
+      isAfterTimer: isAfterTimer(events, event),
+      ...(changes !== undefined && { changes }),
+    };
+  });
+  const silent = flow.changes
+    .filter(({ isSilent, isInitial }) => isSilent && !isInitial)
+    .map((change): StoryStep => {
+      const { event, timeUs, machine, activity } = change;
+      return {
+        event,
+        timeUs,
+        machine,
+        kind: "state.change",
+        activity,
+        data: null,
+        reached: null,
+        changes: [change],
+      };
+    });
+  return [...recorded, ...silent].sort((a, b) => a.event - b.event);
 }
 
 /** Events of the world, such as faults, belong to no operation and may have influenced anything. */

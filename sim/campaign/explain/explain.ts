@@ -5,9 +5,14 @@ import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
-import { CallRecording, createRecording } from "../../engine/trace/recording.ts";
+import { CallRecording, createRecording, teeSinks } from "../../engine/trace/recording.ts";
 import { type CallStory, callStory } from "./calls/call-story.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
+import { createStateRecording } from "../../engine/trace/state-recording.ts";
+import { choiceEffect } from "./choice-effect.ts";
+import { dataFlow } from "./data-flow.ts";
+import { incarnationNames } from "./incarnation-names.ts";
+import type { ReplicaChange } from "./replica-changes.ts";
 import { type Experiment, type ExperimentRunner, runExperiment } from "./experiment.ts";
 import { type PlanPart, necessaryParts } from "./necessary-parts.ts";
 import { type NoReturn, noReturn } from "./no-return.ts";
@@ -27,6 +32,10 @@ export interface FailureExplanation {
   readonly fingerprint: Fingerprint;
   /** The events that led to the violation, in time order. */
   readonly story: readonly StoryStep[];
+  /** How the violation's key and the policy's variables changed on each replica. */
+  readonly replicaChanges?: readonly ReplicaChange[];
+  /** Short names such as `n4@2`, by incarnation number. */
+  readonly incarnations?: Readonly<Record<string, string>>;
   /** For Node.js programs: the calls that match the violation. Reports show them in place of `story`. */
   readonly callStory?: CallStory;
   readonly noReturn: NoReturn;
@@ -78,14 +87,17 @@ export async function explain(
   const taken: TakenChoice[] = [];
   const { events, ...recording } = createRecording();
   const callRecording = new CallRecording(events);
+  const stateRecording = createStateRecording(given.cluster.machines);
   const startedMs = performance.now();
   const outcome = await run(given, {
     ...optionsFor(registry, given),
     isAborted,
-    trace: recording,
+    trace: teeSinks(recording, stateRecording),
+    states: stateRecording.watch,
     calls: callRecording,
     chooser: notingChoices(taken, () => events.length),
   });
+  stateRecording.finish();
   const { plan } = outcome;
   const limitMs = limitMsAfter(performance.now() - startedMs);
   const violation = outcome.violations.find(isMeant);
@@ -114,14 +126,22 @@ export async function explain(
   const necessary = parts.flatMap(({ part, index, isNecessary }) =>
     part === "operation" && isNecessary ? (plan.operations[index]?.id ?? []) : [],
   );
+  const flow = dataFlow(events, stateRecording.states, violation, necessary);
+  const identities = Object.keys(plan.choices ?? {});
   const explanation: FailureExplanation = {
     plan,
     violation,
     fingerprint,
-    story: causalPast(events, violation, necessary),
+    story: causalPast(events, violation, necessary, flow),
+    replicaChanges: flow.changes,
+    incarnations: incarnationNames(events),
     noReturn: found,
     jumpEvent: jumpEventOf(events, found),
-    parts,
+    parts: parts.map((part) => {
+      if (part.part !== "choice" || !part.isNecessary) return part;
+      const choice = taken.find(({ identity }) => identity === identities[part.index]);
+      return choice === undefined ? part : { ...part, effect: choiceEffect(events, choice) };
+    }),
   };
   const { calls, lostWrites = [], uncaught = [], hideSecrets } = callRecording.result;
   if (hideSecrets === undefined) return explanation;

@@ -1,5 +1,6 @@
 import type { Plan } from "../../engine/contract/plan.ts";
 import { without } from "../../engine/kernel/collections.ts";
+import type { ChoiceEffect } from "./choice-effect.ts";
 
 /** A part of the plan that can be removed alone, and whether the failure needs it. */
 export interface PlanPart {
@@ -8,6 +9,8 @@ export interface PlanPart {
   readonly index: number;
   /** True if the plan passes without this part. */
   readonly isNecessary: boolean;
+  /** For a necessary choice: what it did in the failing run. */
+  readonly effect?: ChoiceEffect;
 }
 
 /**

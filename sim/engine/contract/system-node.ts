@@ -14,6 +14,10 @@ export interface Snapshot {
    * run.
    */
   describe(): unknown;
+  /** The machine's copy of a key as text, such as `a (3.n1@1)`, or null if it has none. Explanations follow its changes. */
+  copyOf?(key: string): string | null;
+  /** Protocol variables as JSON data. Explanations follow their changes too. */
+  readonly variables?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** What the system runs on a machine during one incarnation. */

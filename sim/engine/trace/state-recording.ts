@@ -23,6 +23,20 @@ export interface States {
   after(machine: string, event: number): Snapshot | null;
   /** When the state of a machine changed, in the order of the events. */
   changes(machine: string): readonly StateChange[];
+  /** The state changes of all machines in order, each with the kernel step that made it. */
+  readonly transitions?: readonly StateTransition[];
+}
+
+export interface StateTransition extends StateChange {
+  readonly machine: string;
+  readonly step: RecordedStep;
+}
+
+/** A kernel step with the events that it recorded. A timer may change a state and record none. */
+interface RecordedStep {
+  readonly timeUs: number;
+  readonly activity: string;
+  readonly events: number[];
 }
 
 export interface StateChange {
@@ -36,6 +50,8 @@ export function createStateRecording(machines: readonly string[]): StateRecordin
   const changes = new Map<string, StateChange[]>(machines.map((machine) => [machine, []]));
   /** The machines whose code may have run since the states were last read. */
   let touched: string[] = [];
+  const transitions: StateTransition[] = [];
+  let step: RecordedStep = { timeUs: 0, activity: "", events: [] };
   let lastEvent = -1;
   let look: StateOf = () => null;
 
@@ -52,6 +68,7 @@ export function createStateRecording(machines: readonly string[]): StateRecordin
       if ((last?.snapshot ?? null) === snapshot) continue;
       if (last?.event === lastEvent) known.pop();
       known.push({ event: lastEvent, snapshot });
+      transitions.push({ event: lastEvent, snapshot, machine, step });
     }
   }
 
@@ -62,15 +79,18 @@ export function createStateRecording(machines: readonly string[]): StateRecordin
     event({ index, machine }: TraceEvent) {
       sample();
       lastEvent = index;
+      step.events.push(index);
       touch(machine);
     },
-    step({ lane }: Step) {
+    step({ lane, timeUs, activity }: Step) {
       sample();
+      step = { timeUs, activity, events: [] };
       touched = [];
       touch(machineAt(lane));
     },
     finish: sample,
     states: {
+      transitions,
       after(machine, event) {
         const known = changes.get(machine) ?? [];
         return known[countWhile(known, (change) => change.event <= event) - 1]?.snapshot ?? null;

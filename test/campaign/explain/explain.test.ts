@@ -62,16 +62,16 @@ describe("why a plan fails", () => {
   test("names the choices made by hand that it cannot do without, and not the one that changes nothing", () => {
     const choices = explanation.parts.filter(({ part }) => part === "choice");
     expect(choices.map(({ isNecessary }) => isNecessary)).toEqual([true, true, false]);
-    expect(text).toContain("  choice made by hand: net/n2>n3/delay c2#6 0 = 0.5\n");
-    expect(text).toContain("  choice made by hand: net/n1>n2/corrupt c2#7 0 = 0.9\n");
-    expect(text).not.toContain("net/n3>n1/delay c9#1 0 =");
+    expect(text).toContain("  choice: the 1st message from n2 to n3 (#10) takes 1050.484 ms\n");
+    expect(text).toContain("  choice: the 2nd message from n1 to n2 (#18) is damaged\n");
+    expect(text.match(/^ {2}choice: /gm)).toHaveLength(2);
     expect(explanationOf(explanation, describeCacheEvent).necessary).toEqual({
       faults: [0, 1],
       operations: [0, 1],
       changes: [],
       others: [
-        "choice made by hand: net/n2>n3/delay c2#6 0 = 0.5",
-        "choice made by hand: net/n1>n2/corrupt c2#7 0 = 0.9",
+        "choice: the 1st message from n2 to n3 (#10) takes 1050.484 ms",
+        "choice: the 2nd message from n1 to n2 (#18) is damaged",
       ],
     });
   });

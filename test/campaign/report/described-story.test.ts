@@ -68,3 +68,15 @@ test.each([
     `with one choice: ${words}. `,
   );
 });
+
+test("a long explanation keeps an early message of a rare kind", () => {
+  const story = Array.from({ length: 200 }, (_, event): StoryStep => ({
+    ...lost(event, ""),
+    kind: "net.deliver",
+    role: "cause",
+    data: { from: "n1", message: { kind: event === 0 ? "recovery" : "prepare", event } },
+  }));
+  const { steps, leftOut } = describeStory(story, cachePlan(), () => "a message");
+  expect(leftOut).toBeGreaterThan(0);
+  expect(steps[0]?.step.event).toBe(0);
+});

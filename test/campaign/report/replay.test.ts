@@ -121,7 +121,7 @@ describe("a plan in short", () => {
     const lines = renderPlan(plan, plainPage);
     expect(lines[0]).toBe("toy, policy central, seed 1");
     expect(lines).toContain("faults    20.000 to 100.000 ms  partition one-way: n1 > n2 n3");
-    expect(lines).toContain("         300.000 to 400.500 ms  crash machine n2");
+    expect(lines).toContain("         300.000 to 400.500 ms  crash machine n2 (disk lost, synced data too)");
     expect(lines.at(-1)).toContain("slow machine n3 factor 10");
     expect(lines.join("\n")).toContain("lognormal, median 2 ms, p99 20 ms");
     expect(renderPlan(toyPlan(), plainPage)).toContain("faults   none");
@@ -261,7 +261,7 @@ describe("the log around a violation", () => {
   test("is in time order, each machine in a column of its own", () => {
     const lines = renderEvents(events.slice(3, 5), ["n1", "n2"], plainPage);
     expect(lines).toEqual([
-      " 6.000  #3  fault begins: crash machine n2",
+      " 6.000  #3  fault begins: crash machine n2 (disk lost, synced data too)",
       "10.000  #4    n2 undefined asks: set k",
     ]);
   });

@@ -113,10 +113,10 @@ test("a machine that is catching up restarts again, and a fault waits for a stat
 
 test("words say for what a fault waits", () => {
   expect(faultText(crashOf("n2", { sends: ["store-reply", "policy-reply"], number: 3 }))).toBe(
-    "crash machine n2, once n2 has sent store-reply or policy-reply 3 times, for 300 ms",
+    "crash machine n2 (disk lost, synced data too), once n2 has sent store-reply or policy-reply 3 times, for 300 ms",
   );
   expect(faultText(crashOf("n2", { reaches: ["caught-up"] }))).toBe(
-    "crash machine n2, once n2 has reached caught-up, for 300 ms",
+    "crash machine n2 (disk lost, synced data too), once n2 has reached caught-up, for 300 ms",
   );
 });
 

@@ -8,6 +8,8 @@ import type { Plan } from "../../../engine/contract/plan.ts";
 import { planText } from "../../../engine/plan/plan-text.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { faultKind } from "../../../engine/world/faults/index.ts";
+import { dataFlow } from "../../explain/data-flow.ts";
+import { incarnationNames } from "../../explain/incarnation-names.ts";
 import { failuresFirst, requestText, resultText } from "../run/certificate.ts";
 import { violationEvent } from "../run/event-log.ts";
 import type { Explanation } from "../run/explanation.ts";
@@ -45,6 +47,8 @@ export interface PageOptions {
 }
 
 const VIOLATIONS_MAX = 100;
+/** Following the data of a violation takes a pass over all states. */
+const FOLLOWED_MAX = 5;
 const REQUEST_LENGTH_MAX = 100;
 
 /** Everything that the page of a run shows. */
@@ -91,7 +95,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     changes,
     absences: pageAbsences(plan, changes, record.endUs),
     events: eventColumns(hasKeys ? events : events.map(withoutKey), machines),
-    violations: shown.map((violation) => ({
+    violations: shown.map((violation, place) => ({
       invariant: violation.invariant,
       key: hasKeys ? violation.key : null,
       summary: violation.summary,
@@ -101,10 +105,12 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
       event: violationEvent(replay, violation),
       expected: options.whyExpected(violation),
       story: pageStory(replay, violation, shown),
+      decisive: place < FOLLOWED_MAX ? [...dataFlow(events, states, violation).decisive] : [],
     })),
     violationCount: violations.length,
     brokenCount: violations.filter((violation) => options.whyExpected(violation) === null).length,
     programs,
+    incarnations: incarnationNames(events),
     keys: hasKeys ? keyHistories(outcome, places) : [],
     states: statePatches(machines, states),
     explanation:

@@ -47,6 +47,7 @@ export function skeleton(title: string, payload: string, charts = ""): string {
         <label>Machine <select id="filter-machine"></select></label>
         <label>Key <select id="filter-key"></select></label>
         <label>Kind <select id="filter-kind"></select></label>
+        <label>Axis <select id="axis"><option value="time">time</option><option value="order">event order</option></select></label>
         <span class="group"><button id="zoom-in" type="button" aria-label="Zoom in">+</button><button id="zoom-out" type="button" aria-label="Zoom out">−</button><button id="zoom-all" type="button">All</button></span>
       </div>
     </div>

@@ -103,6 +103,8 @@ ul.notes{padding-left:18px;color:var(--soft);font-size:13.5px}
 .story li>:last-child,.parts li{overflow-wrap:anywhere}
 .parts{list-style:none;display:grid;gap:3px}
 .parts button{min-height:26px;padding:1px 10px;margin-right:6px}
+#replicas td{padding:2px 6px;white-space:normal;overflow-wrap:anywhere}
+#replicas button{min-height:24px;padding:0 8px;white-space:nowrap}
 table.narrow{width:auto}
 .changes{list-style:none;display:grid;gap:3px;font-family:ui-monospace,SFMono-Regular,Menlo,Consolas,monospace;font-size:12.5px}
 .changes li{padding:3px 8px;background:var(--raised);border-radius:6px;overflow-wrap:anywhere}

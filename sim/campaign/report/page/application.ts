@@ -1,3 +1,4 @@
+import { focusOf } from "./axis.ts";
 import { createCallsView } from "./calls/calls-view.ts";
 import type { PageStory } from "./calls/payload.ts";
 import type { Select, Target } from "./calls/rows.ts";
@@ -61,7 +62,7 @@ export function startApplication(model: RunModel): void {
     const own = payload.operations.findIndex(({ id }) => id === model.activity(event));
     const chosen = lit ?? (selection.lit.size > 1 ? selection.lit : new Set(own < 0 ? [] : [own]));
     show({ ...selection, event, call: null, chain: chainTo(model, event), lit: chosen });
-    timeline.reveal(model.timeUs[event] ?? 0, model.machine[event] ?? -1);
+    timeline.reveal(model.timeUs[event] ?? 0, model.machine[event] ?? -1, event);
   }
 
   function selectTarget(target: Target): void {
@@ -110,6 +111,7 @@ export function startApplication(model: RunModel): void {
     const to = Math.max(...proof.map(({ callUs, returnUs }) => returnUs ?? callUs));
     if (proof.length > 0) timeline.show(from - (to - from) * 0.12, to + (to - from) * 0.12);
     if (event !== null) select(event, new Set(operations));
+    timeline.focusOn(focusOf(model, violation));
     if (key !== null) orders.show(key);
     if (story !== null) lookAtStory(story);
   }

@@ -1,7 +1,9 @@
-import { dot } from "./draw-label.ts";
+import { CHARACTER, dot, shortened } from "./draw-label.ts";
 import type { Context, Scene } from "./scene.ts";
 import type { Arrow } from "./arrow.ts";
 import { isCallShown } from "./selection.ts";
+import { MACHINE_ROW } from "./layout.ts";
+import { messageKind } from "./message-kind.ts";
 import { xOf } from "./view.ts";
 
 /** Stroking a path takes more than twice as long when it has twice as many lines. */
@@ -19,12 +21,75 @@ export function drawArrows(context: Context, scene: Scene): number {
   context.fillStyle = colours.message;
   context.globalAlpha = shown.length > LINES_MAX / 2 ? 0.55 : 0.9;
   if (scene.selection.story !== null) context.globalAlpha /= 2;
+  const isFocused = scene.axis.kind === "order" && scene.focus.size > 0;
+  const opacity = isFocused ? 0.3 : 1;
+  context.globalAlpha *= opacity;
   drawLines(context, scene, shown);
   if (hasHeads) drawHeads(context, scene, shown);
-  context.globalAlpha = 1;
+  context.globalAlpha = opacity;
   const broken = thinned(lost, scene, 1);
   drawLost(context, scene, broken);
+  context.globalAlpha = 1;
+  if (isFocused) {
+    context.strokeStyle = colours.soft;
+    context.fillStyle = colours.soft;
+    drawPlainArrows(
+      context,
+      scene,
+      [...delivered, ...lost].filter(({ end }) => scene.focus.has(end)),
+    );
+  }
   return shown.length + broken.length;
+}
+
+/** With more messages in view, only those of the counterexample are labelled. */
+const LABELS_MAX = 60;
+const LABEL_HEIGHT = 12;
+
+/** Writes each message's kind on its arrow, wherever that covers no other label. */
+export function drawArrowLabels(context: Context, scene: Scene): void {
+  const { model, view, layout, colours, focus } = scene;
+  const { delivered, lost } = seenArrows(scene);
+  const seen = [...delivered, ...lost].filter(({ call }) => call === undefined);
+  const own = seen
+    .filter(({ end }) => focus.has(end))
+    .slice(-LABELS_MAX)
+    .reverse();
+  const others = seen.length > LABELS_MAX ? [] : seen.filter(({ end }) => !focus.has(end));
+  const taken: { x: number; y: number; width: number }[] = [];
+  context.save();
+  context.textAlign = "center";
+  context.strokeStyle = colours.panel;
+  context.lineJoin = "round";
+  context.lineWidth = 3;
+  for (const { send, end, from, to, startUs, endUs, fate } of [...own, ...others]) {
+    const text = shortened(messageKind(model.data(send)["message"]), 24);
+    const width = (text.length + 1) * CHARACTER;
+    const [x1, x2, y1, y2] = [
+      xOf(view, startUs),
+      xOf(view, endUs),
+      layout.machineY(from),
+      layout.machineY(to),
+    ];
+    if (text === "" || from === to || x2 - x1 < 3) continue;
+    // Labels stand just below a lane, because the numbers of the story stand above it.
+    const place = Array.from(
+      { length: Math.abs(to - from) },
+      (_, lane) => Math.min(y1, y2) + lane * MACHINE_ROW,
+    )
+      .flatMap((laneY) => [laneY + 2 * LABEL_HEIGHT + 1, laneY + LABEL_HEIGHT])
+      .filter((y) => fate !== "lost" || (y - y1) / (y2 - y1) < LOST_SHARE - 0.15)
+      .map((y) => ({ x: x1 + ((x2 - x1) * (y - y1)) / (y2 - y1), y, width }))
+      .find(({ x, y }) =>
+        taken.every((other) => other.y !== y || Math.abs(other.x - x) > (other.width + width) / 2),
+      );
+    if (place === undefined) continue;
+    taken.push(place);
+    context.fillStyle = fate === "lost" ? colours.lost : focus.has(end) ? colours.ink : colours.soft;
+    context.strokeText(text, place.x, place.y);
+    context.fillText(text, place.x, place.y);
+  }
+  context.restore();
 }
 
 /** Draws all of a few arrows, in the context's colour unless they are lost. */

@@ -58,7 +58,10 @@ export function drawOdds(context: Context, { model, layout, view, colours, top }
 }
 
 /** A line through everything where it was decided. */
-export function drawNoReturn(context: Context, { model, layout, view, colours, top, bottom }: Scene): void {
+export function drawNoReturn(
+  context: Context,
+  { model, axis, layout, view, colours, top, bottom }: Scene,
+): void {
   const atUs = model.payload.explanation?.noReturn?.atUs;
   if (atUs === undefined || atUs < view.fromUs || atUs > view.toUs) return;
   const x = xOf(view, atUs);
@@ -72,7 +75,7 @@ export function drawNoReturn(context: Context, { model, layout, view, colours, t
   context.setLineDash([]);
   context.lineWidth = 1;
   if (layout.oddsHeight === 0) return;
-  const text = `point of no return, ${momentText(atUs, Math.min(1000, rulerStepUs(view, 96)))}`;
+  const text = `point of no return, ${momentText(axis.timeAt(atUs), axis.kind === "order" ? 1 : Math.min(1000, rulerStepUs(view, 96)))}`;
   const isRight = x > (view.left + view.right) / 2;
   context.textAlign = isRight ? "right" : "left";
   context.fillStyle = colours.bad;

@@ -1,6 +1,6 @@
 import { drawCalls } from "./calls/draw-calls.ts";
 import type { Target } from "./calls/rows.ts";
-import { drawArrows, drawChain } from "./draw-arrows.ts";
+import { drawArrowLabels, drawArrows, drawChain } from "./draw-arrows.ts";
 import { drawBands, drawBandWords, drawFaults, drawMarks } from "./draw-bands.ts";
 import { drawOperations } from "./draw-bars.ts";
 import { CHARACTER, dot, linesOf } from "./draw-label.ts";
@@ -37,6 +37,7 @@ export function drawScene(context: Context, scene: Scene): number {
   drawBandWords(context, scene);
   shapes += drawMarks(context, scene);
   drawChain(context, scene);
+  drawArrowLabels(context, scene);
   if (scene.model.payload.programs === null) drawStory(context, scene);
   else drawCalls(context, scene);
   context.restore();
@@ -67,28 +68,39 @@ function drawGround(context: Context, { model, layout, view, colours, top, botto
   context.lineWidth = 1;
 }
 
-function drawRuler(context: Context, { view, layout, colours, model, top: above, bottom }: Scene): void {
-  const top = above + layout.oddsHeight;
+/** Round times. By event order, the times of events that lie far enough apart. */
+function ticksOf({ view, model, axis }: Scene): (readonly [position: number, text: string])[] {
   const step = rulerStepUs(view, 96);
+  const last = Math.min(model.payload.endUs, view.toUs);
+  const ticks: [number, string][] = [];
+  for (let at = Math.max(0, Math.ceil(view.fromUs / step) * step); at <= last; at += step) {
+    if (axis.kind === "order") at = model.timeUs[countUpTo(model.timeUs, at - 1)] ?? Infinity;
+    if (at <= last) ticks.push([at, momentText(axis.timeAt(at), axis.kind === "order" ? 1 : step)]);
+  }
+  return ticks;
+}
+
+function drawRuler(context: Context, scene: Scene): void {
+  const { view, layout, colours, top: above, bottom } = scene;
+  const top = above + layout.oddsHeight;
+  const ticks = ticksOf(scene);
   context.fillStyle = colours.panel;
   context.fillRect(0, top, view.right + 8, RULER);
   context.strokeStyle = colours.line;
   context.beginPath();
   context.moveTo(0, top + RULER - 0.5);
   context.lineTo(view.right + 8, top + RULER - 0.5);
-  const first = Math.max(0, Math.ceil(view.fromUs / step) * step);
-  const last = Math.min(model.payload.endUs, view.toUs);
   context.fillStyle = colours.soft;
-  for (let us = first; us <= last; us += step) {
+  for (const [us, text] of ticks) {
     const x = Math.round(xOf(view, us)) + 0.5;
     context.moveTo(x, top + RULER - 6);
     context.lineTo(x, top + RULER);
-    context.fillText(momentText(us, step), x + 4, top + RULER / 2 - 1);
+    context.fillText(text, x + 4, top + RULER / 2 - 1);
   }
   context.stroke();
   context.globalAlpha = 0.5;
   context.beginPath();
-  for (let us = first; us <= last; us += step) {
+  for (const [us] of ticks) {
     const x = Math.round(xOf(view, us)) + 0.5;
     context.moveTo(x, top + RULER);
     context.lineTo(x, bottom);

@@ -1,5 +1,5 @@
 import { actionButton, byId, copyButton, element, fill, milliseconds } from "./dom.ts";
-import type { PageExplanation, PageOdds } from "./payload.ts";
+import type { PageExplanation, PageOdds, ReplicaTable } from "./payload.ts";
 import { countUpTo, type RunModel } from "./run-model.ts";
 
 /** Why the run fails, if somebody has found out. */
@@ -19,6 +19,7 @@ export function showExplanation(model: RunModel, select: (event: number) => void
     element(
       "div",
       {},
+      ...replicaView(explanation.replicas ?? null, go),
       element("h3", {}, "What it needs"),
       partList(model, explanation, go),
       element("h3", {}, "When it was decided"),
@@ -52,6 +53,32 @@ function storyList(
   });
   const rest = element("li", { class: "quiet" }, `${storyLeftOut} less important steps left out`);
   return element("ol", { class: "story", id: "story" }, ...items, storyLeftOut > 0 && rest);
+}
+
+function replicaView(table: ReplicaTable | null, select: (event: number) => void): Node[] {
+  if (table === null) return [];
+  const titles = ["Event", ...table.machines].map((title) => element("th", { scope: "col" }, title));
+  const rows = table.rows.map(({ event, label, timeUs, machine, text }) =>
+    element(
+      "tr",
+      {},
+      element(
+        "td",
+        {},
+        actionButton(() => select(event), { title: `${milliseconds(timeUs)} ms` }, label),
+      ),
+      ...table.machines.map((each) => element("td", {}, each === machine ? text : "")),
+    ),
+  );
+  return [
+    element("h3", {}, table.title),
+    element(
+      "table",
+      { id: "replicas" },
+      element("thead", {}, element("tr", {}, ...titles)),
+      element("tbody", {}, ...rows),
+    ),
+  ];
 }
 
 function partList(

@@ -39,6 +39,8 @@ export interface PagePayload {
   readonly keys: readonly KeyHistory[];
   readonly states: PageStates;
   readonly explanation: PageExplanation | null;
+  /** Short names such as `n4@2`, by incarnation number. */
+  readonly incarnations?: Readonly<Record<string, string>>;
   readonly programs: PagePrograms | null;
 }
 
@@ -127,6 +129,8 @@ export interface PageViolation {
   /** Why it is none to fail for; null when it is one. */
   readonly expected: string | null;
   readonly story: PageStory | null;
+  /** The events that last changed the key on the nodes that responded, with their causes. */
+  readonly decisive?: readonly number[];
 }
 
 /** One key's operations, and in which order they may have happened. */
@@ -164,6 +168,7 @@ export interface PageExplanation {
   readonly violation: number | null;
   readonly story: readonly { readonly text: string; readonly event: number }[];
   readonly storyLeftOut: number;
+  readonly replicas?: ReplicaTable | null;
   readonly odds: readonly PageOdds[];
   readonly decision: string;
   readonly noReturn: { readonly atUs: number; readonly event: number | null } | null;
@@ -181,4 +186,18 @@ export interface PageOdds {
   readonly fromUs: number | null;
   readonly runs: number;
   readonly failures: number;
+}
+
+/** How a key and a policy's variables changed on each replica. */
+export interface ReplicaTable {
+  readonly title: string;
+  readonly machines: readonly string[];
+  readonly rows: readonly {
+    readonly event: number;
+    /** `#12`, or `#12+` for a change after that event that has no event of its own. */
+    readonly label: string;
+    readonly timeUs: number;
+    readonly machine: string;
+    readonly text: string;
+  }[];
 }

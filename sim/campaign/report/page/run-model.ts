@@ -2,6 +2,7 @@ import type { Arrow } from "./arrow.ts";
 import { callArrows } from "./calls/call-arrows.ts";
 import type { PageAbsence, PageOperation, PagePayload } from "./payload.ts";
 import { programText } from "./program-text.ts";
+import { shortIncarnations } from "./short-incarnations.ts";
 
 /** The run as the views want it: events by place, messages as arrows, what belongs to whom. */
 export interface RunModel {
@@ -71,7 +72,8 @@ export function createRunModel(payload: PagePayload): RunModel {
       (a, b) => a.startUs - b.startUs,
     ),
     outages: outagesOf(model),
-    text: (event) => told.get(event) ?? textOf(kind(event), data(event)),
+    text: (event) =>
+      shortIncarnations(told.get(event) ?? textOf(kind(event), data(event)), payload.incarnations),
   };
 }
 

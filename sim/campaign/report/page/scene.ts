@@ -1,3 +1,4 @@
+import type { Axis } from "./axis.ts";
 import type { Layout } from "./layout.ts";
 import type { Colours } from "./palette.ts";
 import type { RunModel } from "./run-model.ts";
@@ -6,7 +7,11 @@ import type { View } from "./view.ts";
 
 /** Everything that a drawing depends on. */
 export interface Scene {
+  /** The model of the axis. */
   readonly model: RunModel;
+  readonly axis: Axis;
+  /** The events of the chosen counterexample. */
+  readonly focus: ReadonlySet<number>;
   readonly layout: Layout;
   readonly view: View;
   readonly colours: Colours;

@@ -1,3 +1,4 @@
+import { type Axis, isHiddenByTime, orderAxis, timeAxis } from "./axis.ts";
 import type { Select } from "./calls/rows.ts";
 import { byId } from "./dom.ts";
 import { drawScene, targetNear } from "./draw.ts";
@@ -18,7 +19,9 @@ export interface Timeline {
   pan(share: number): void;
   show(fromUs: number, toUs: number): void;
   /** Moves and zooms as little as it takes to see a machine at a time. */
-  reveal(us: number, machine: number): void;
+  reveal(us: number, machine: number, event?: number): void;
+  /** Chooses the axis for a counterexample, unless the reader has chosen one. By event order, it also shows all its events. */
+  focusOn(events: ReadonlySet<number>): void;
   readonly view: View;
 }
 
@@ -29,11 +32,19 @@ export interface TimelineState {
   readonly isFiltered: boolean;
 }
 
-export function createTimeline(model: RunModel, state: () => TimelineState, onSelect: Select): Timeline {
+export function createTimeline(run: RunModel, state: () => TimelineState, onSelect: Select): Timeline {
   const canvas = byId("diagram", HTMLCanvasElement);
   const overview = byId("overview", HTMLCanvasElement);
   const scroller = byId("scroller", HTMLElement);
-  const { endUs } = model.payload;
+  const axisList = byId("axis", HTMLSelectElement);
+  // The calls of programs lie between events, so they have no place in the event order.
+  const hasOrder = run.payload.programs === null;
+  if (!hasOrder) axisList.closest("label")?.remove();
+  let axis = timeAxis(run);
+  let chosenKind: Axis["kind"] | null = null;
+  let focus: ReadonlySet<number> = new Set();
+  let model = run;
+  let { endUs } = model.payload;
   let layout: Layout = createLayout(model.payload, canvas.clientWidth);
   let view: View = { fromUs: -endUs * 0.02, toUs: endUs * 1.02, left: layout.gutter, right: 800 };
   let isAsked = false;
@@ -43,7 +54,7 @@ export function createTimeline(model: RunModel, state: () => TimelineState, onSe
 
   function scene(): Scene {
     const [top, bottom] = [scroller.scrollTop, scroller.scrollTop + scroller.clientHeight];
-    return { model, layout, view, colours, top, bottom, ...state() };
+    return { model, axis, focus, layout, view, colours, top, bottom, ...state() };
   }
 
   function redraw(): void {
@@ -59,8 +70,8 @@ export function createTimeline(model: RunModel, state: () => TimelineState, onSe
     view = { ...view, left: layout.gutter, right: width - 10 };
     const context = fit(canvas, width, layout.height);
     const drawn = scene();
-    canvas.dataset["fromUs"] = String(view.fromUs);
-    canvas.dataset["toUs"] = String(view.toUs);
+    canvas.dataset["fromUs"] = String(axis.timeAt(view.fromUs));
+    canvas.dataset["toUs"] = String(axis.timeAt(view.toUs));
     canvas.dataset["shapes"] = String(drawScene(context, drawn));
     const stripWidth = overview.clientWidth;
     if (bins.length !== Math.max(1, Math.floor(stripWidth / 2))) bins = countBins(model, stripWidth);
@@ -71,6 +82,27 @@ export function createTimeline(model: RunModel, state: () => TimelineState, onSe
     view = next;
     redraw();
   }
+
+  function show(fromUs: number, toUs: number): void {
+    look(showing(view, axis.positionOf(fromUs), axis.positionOf(toUs), endUs));
+  }
+
+  /** Keeps the same part of the run in view. */
+  function setAxis(kind: Axis["kind"]): void {
+    if (kind === "time" && axis.kind === "time") return;
+    const [fromUs, toUs] = [axis.timeAt(view.fromUs), axis.timeAt(view.toUs)];
+    axis = kind === "time" ? timeAxis(run) : orderAxis(run, focus);
+    ({ model } = axis);
+    ({ endUs } = model.payload);
+    bins = countBins(model, overview.clientWidth);
+    axisList.value = kind;
+    show(fromUs, toUs + 1);
+  }
+
+  axisList.addEventListener("change", () => {
+    chosenKind = axisList.value === "order" ? "order" : "time";
+    setAxis(chosenKind);
+  });
 
   function select(x: number, y: number): void {
     const near = targetNear(scene(), x, y);
@@ -152,8 +184,17 @@ export function createTimeline(model: RunModel, state: () => TimelineState, onSe
     },
     zoom: (factor) => look(zoomed(view, factor, (view.left + view.right) / 2, endUs)),
     pan: (share) => look(panned(view, share * (view.right - view.left), endUs)),
-    show: (fromUs, toUs) => look(showing(view, fromUs, toUs, endUs)),
-    reveal(us, machine) {
+    show,
+    focusOn(events) {
+      focus = events;
+      setAxis(chosenKind ?? (hasOrder && isHiddenByTime(run, focus) ? "order" : "time"));
+      if (axis.kind === "time" || focus.size === 0) return;
+      const positions = [...focus].map((event) => model.timeUs[event] ?? 0);
+      const [from, to] = [positions[0] ?? 0, positions.at(-1) ?? 0];
+      look(showing(view, from - (to - from) * 0.03, to + (to - from) * 0.05, endUs));
+    },
+    reveal(timeUs, machine, event = -1) {
+      const us = model.timeUs[event] ?? axis.positionOf(timeUs);
       const air = (view.toUs - view.fromUs) * 0.08;
       const isSeen = us > usAt(view, view.left) + air && us < usAt(view, view.right) - air;
       const half = (view.toUs - view.fromUs) / 2;

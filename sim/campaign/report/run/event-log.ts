@@ -4,6 +4,7 @@ import { expiryAllowanceUs } from "../../../engine/check/operation-times.ts";
 import { wrongOperation } from "../../../engine/check/wrong-operation.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { eventText } from "./event-text.ts";
+import { type IncarnationNames, shortIncarnations } from "../page/short-incarnations.ts";
 import type { Page } from "../text/page.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { cut, visible } from "../text/visible.ts";
@@ -27,6 +28,7 @@ export function renderEvents(
   machines: readonly string[],
   { style, width }: Page,
   textLengthMin = TEXT_LENGTH_MIN,
+  incarnations?: IncarnationNames,
 ): string[] {
   const lanes = new Map(machines.map((machine, index) => [machine, Math.min(index, LANES_MAX)]));
   const last = events.at(-1);
@@ -37,7 +39,7 @@ export function renderEvents(
     if (kind === "client.call") asked.set(activity, (data as { kind: string }).kind);
     const place = `${instant(timeUs).padStart(timeWidth)}  ${`#${index}`.padStart(indexWidth)}  `;
     const who = machine === null ? "" : `${"  ".repeat(lanes.get(machine) ?? 0)}${visible(machine)} `;
-    const what = eventText({ kind, data }, asked.get(activity));
+    const what = shortIncarnations(eventText({ kind, data }, asked.get(activity)), incarnations);
     const room = Math.max(textLengthMin, width - place.length - who.length);
     return style.faint(place) + emphasis(kind, style)(who + cut(what, room));
   });
@@ -121,12 +123,20 @@ function endUsOf({ data }: TraceEvent): number {
  * At most `eventsMax` of the events, the most relevant ones: what clients saw and what happened to machines, then
  * messages that arrived or were lost, then the machines' own journals, then sends. Of the kind for which there is
  * no longer room, the first and the last ones.
+ *
+ * @param decisive events that rank with those of clients, whatever their kind
  */
-export function mostRelevant(events: readonly TraceEvent[], eventsMax: number): TraceEvent[] {
+export function mostRelevant(
+  events: readonly TraceEvent[],
+  eventsMax: number,
+  decisive?: ReadonlySet<number>,
+): TraceEvent[] {
   let room = eventsMax;
   const kept = new Set<TraceEvent>();
   for (const rank of [0, 1, 2, 3]) {
-    const members = events.filter(({ kind }) => rankOf(kind) === rank);
+    const members = events.filter(
+      ({ kind, index }) => (decisive?.has(index) === true ? 0 : rankOf(kind)) === rank,
+    );
     const head = members.length <= room ? members.length : Math.ceil(room / 2);
     const tail = members.length <= room ? 0 : Math.floor(room / 2);
     for (const event of members.slice(0, head)) kept.add(event);

@@ -5,6 +5,7 @@ import { renderCallStory } from "../calls/render-calls.ts";
 import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
 import type { Page } from "../text/page.ts";
+import { renderReplicaTable, replicaTable } from "./replica-table.ts";
 import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { describeStory } from "./render-story.ts";
@@ -38,6 +39,10 @@ export function renderExplanation(
           ...storyLines(explanation, describe, page),
         ]
       : renderCallStory(callStory, page)),
+    ...renderReplicaTable(
+      replicaTable(violation.key, explanation.replicaChanges, explanation.incarnations),
+      page,
+    ),
     "",
     style.strong("When it was decided: how often it fails if all later choices are redrawn"),
     ...noReturnLines(explanation, describe, page),
@@ -53,11 +58,11 @@ export function explainProgressText(runsDone: number): string {
 }
 
 function storyLines(
-  { story, plan }: FailureExplanation,
+  { story, plan, incarnations }: FailureExplanation,
   describe: DescribeEvent,
   { style, width }: Page,
 ): string[] {
-  const { steps, leftOut } = describeStory(story, plan, describe);
+  const { steps, leftOut } = describeStory(story, plan, describe, incarnations);
   const numberWidth = String(steps.length).length;
   const timeWidth = Math.max(0, ...steps.map(({ step }) => instant(step.timeUs).length));
   const eventWidth = Math.max(0, ...steps.map(({ step }) => String(step.event).length)) + 1;

@@ -3,6 +3,8 @@ import type { FailureExplanation } from "../../explain/explain.ts";
 import type { CallStory } from "../../explain/calls/call-story.ts";
 import { lineText } from "../calls/call-text.ts";
 import { describeCalls } from "../calls/described-calls.ts";
+import type { ReplicaTable } from "../page/payload.ts";
+import { replicaTable } from "./replica-table.ts";
 import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { describeStory } from "./render-story.ts";
@@ -16,6 +18,8 @@ export interface Explanation {
   readonly story: readonly { readonly text: string; readonly event: number; readonly call?: number }[];
   /** How many less important steps the story leaves out. */
   readonly storyLeftOut: number;
+  /** How the key and the variables of the policy changed on each replica. */
+  readonly replicas?: ReplicaTable | null;
   /**
    * How likely the failure is if all choices from `fromUs` on (microseconds of virtual time) are drawn anew; null for
    * the run as it is. In the order of time.
@@ -54,7 +58,7 @@ function callSteps(story: CallStory): Explanation["story"] {
 /** @param describe how the system under test words its own messages and journal entries */
 export function explanationOf(explained: FailureExplanation, describe: DescribeEvent): Explanation {
   const { plan, violation, noReturn, jumpEvent, parts } = explained;
-  const { steps, leftOut } = describeStory(explained.story, plan, describe);
+  const { steps, leftOut } = describeStory(explained.story, plan, describe, explained.incarnations);
   const placesOf = (part: FailureExplanation["parts"][number]["part"]): number[] =>
     parts.flatMap((each) => (each.part === part && each.isNecessary ? [each.index] : []));
   return {
@@ -62,6 +66,7 @@ export function explanationOf(explained: FailureExplanation, describe: DescribeE
     key: violation.key,
     story: steps.map(({ step, text }) => ({ text, event: step.event })),
     storyLeftOut: leftOut,
+    replicas: replicaTable(violation.key, explained.replicaChanges, explained.incarnations),
     ...(explained.callStory !== undefined && { story: callSteps(explained.callStory), storyLeftOut: 0 }),
     odds: noReturn.odds.map(({ fromUs, runs, failures }) => ({
       fromUs: fromUs === Number.POSITIVE_INFINITY ? null : fromUs,

@@ -2,11 +2,12 @@ import { changeOf, nameOf } from "../../../engine/contract/members.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { PlanPart } from "../../explain/necessary-parts.ts";
 import { plannedText } from "./certificate.ts";
+import { choiceText } from "./choice-text.ts";
 import { faultText } from "./plan-summary.ts";
 import { showsKeys } from "./without-keys.ts";
 
 /** A part of a plan in a line; empty when the plan does not have it. */
-export function partText({ part, index }: Pick<PlanPart, "part" | "index">, plan: Plan): string {
+export function partText({ part, index, effect }: PlanPart, plan: Plan): string {
   switch (part) {
     case "fault": {
       const fault = plan.faults[index];
@@ -19,7 +20,9 @@ export function partText({ part, index }: Pick<PlanPart, "part" | "index">, plan
     case "detour":
       return entryText("detour", plan.detours, index);
     case "choice":
-      return entryText("choice made by hand", plan.choices, index);
+      return effect === undefined
+        ? entryText("choice", plan.choices, index)
+        : `choice: ${choiceText(effect)}`;
     case "operation": {
       const operation = plan.operations[index];
       if (operation === undefined) return "";

@@ -5,7 +5,7 @@ import { changeOf, nameOf, membersAtFirst } from "../../../engine/contract/membe
 import { CALLS, isQuiet, type Plan } from "../../../engine/contract/plan.ts";
 import { runsPrograms } from "../../../engine/contract/program-steps.ts";
 import { runName } from "../../../engine/contract/subject.ts";
-import type { Fault } from "../../../engine/world/faults/index.ts";
+import { type Fault, faultKind } from "../../../engine/world/faults/index.ts";
 import {
   type AimedFault,
   BUSIEST,
@@ -205,7 +205,7 @@ function quantityText(name: string, value: number): string {
   return name === "ppm" ? `${value} ppm` : `${name} ${value}`;
 }
 
-/** A fault without its times: "partition halves: n1 n2 | n3", "crash machine n3". */
+/** A fault without its times: "partition halves: n1 n2 | n3", "crash machine n3 (disk kept)". */
 export function faultText(fault: { readonly kind: string }): string {
   const { leader } = fault as Fault;
   if (leader !== undefined)
@@ -216,12 +216,21 @@ export function faultText(fault: { readonly kind: string }): string {
   if (kind === "partition") {
     return visible(partitionText(fault as Extract<Fault, { kind: "partition" }>) + condition);
   }
-  const fields = Object.entries(rest).map(([name, value]) => {
+  // A plan omits the default, which is the most destructive setting.
+  const settings = canLoseDisk(kind) ? { ...rest, keepsDisk: rest["keepsDisk"] === true } : rest;
+  const fields = Object.entries(settings).map(([name, value]) => {
     if (name === "keepsKernel") return value === true ? "(process killed)" : "(machine stopped)";
-    if (name === "keepsDisk") return value === true ? "disk kept" : "disk lost";
+    if (name === "keepsDisk") return value === true ? "(disk kept)" : "(disk lost, synced data too)";
+    if (typeof value === "number" && /Ms$|^share$/.test(name))
+      return `${name.replace(/Ms$/, "")} ${quantityText(name, value)}`;
     return `${name} ${Array.isArray(value) ? names(value.map(itemText)) : String(value)}`;
   });
+  if (kind === "power-loss") fields.push("(synced data kept)");
   return visibleAtMost([kind, ...fields].join(" "), 200) + visible(condition);
+}
+
+function canLoseDisk(kind: string): boolean {
+  return "disk" in (faultKind(kind)?.specShape ?? {});
 }
 
 /** "crash (shop-2), up to 300 ms, when shop sends POST /charges". Only the trace knows the machine. */

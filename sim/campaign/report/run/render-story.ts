@@ -5,10 +5,15 @@ import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
 import { requestText } from "./certificate.ts";
 import { eventText } from "./event-text.ts";
+import { type IncarnationNames, shortIncarnations } from "../page/short-incarnations.ts";
+import { messageKind } from "../page/message-kind.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 
 /** Nobody reads a longer explanation. */
 const STEPS_MAX = 25;
+/** Changes of the replicas and their causes may lengthen it up to this. */
+const DATA_STEPS_MAX = 70;
+const EXAMPLES_PER_KIND = 2;
 
 /** A step of the explanation in plain words. */
 export interface DescribedStep {
@@ -28,16 +33,51 @@ export function describeStory(
   story: readonly StoryStep[],
   plan: Plan,
   describe: DescribeEvent,
+  incarnations?: IncarnationNames,
 ): DescribedStory {
   const requests = requestsOf(plan, story);
   const described = withoutRepeats(
     story.flatMap((step) => {
-      const text = stepText(step, requests, describe);
-      return text === null ? [] : [{ step, text }];
+      const text = withChangesText(step, plan, requests, describe);
+      return text === null ? [] : [{ step, text: shortIncarnations(text, incarnations) }];
     }),
   );
   const steps = described.length <= STEPS_MAX ? described : mostImportant(described);
   return { steps, leftOut: described.length - steps.length };
+}
+
+/** A step with the timer that started it, and with what it changed on its machine. */
+function withChangesText(
+  step: StoryStep,
+  plan: Plan,
+  requests: Requests,
+  describe: DescribeEvent,
+): string | null {
+  const { machine, kind, isAfterTimer = false, changes = [] } = step;
+  const results = changes
+    .filter(({ isDown }) => !isDown)
+    .map(({ copy, variables }) =>
+      [
+        ...(copy === undefined ? [] : [`holds ${copy ?? "no copy"}`]),
+        ...(variables.length === 0 ? [] : [`has ${variables.join(" ")}`]),
+      ].join(" and "),
+    );
+  const result = results.length === 0 ? "" : ` → ${machine} ${results.join(", then ")}`;
+  const action =
+    kind === "state.change"
+      ? null
+      : kind === "net.send" && (isAfterTimer || result !== "")
+        ? describeStep(step, plan, describe)
+        : stepText(step, requests, describe);
+  if (action === null)
+    return result === "" ? null : `${machine} runs a timer or deferred work (${activityText(step)})${result}`;
+  // With CPU costs, a node also acts late because it is busy.
+  return `${isAfterTimer && plan.cpu === undefined ? "on a timer, " : ""}${action}${result}`;
+}
+
+/** The label of a round of background work ends in a hash, which tells a reader nothing. */
+function activityText({ activity }: StoryStep): string {
+  return activity.replace(/^(.+?)(?:\/boot)?~\d+\.[\da-f]+$/, "background work of $1");
 }
 
 /** One step in plain words. Null if it explains nothing. */
@@ -45,7 +85,9 @@ export function describeStep(step: StoryStep, plan: Plan, describe: DescribeEven
   if (step.kind !== "net.send") return stepText(step, requestsOf(plan, [step]), describe);
   const { to, message } = dataOf(step);
   const words = describe({ kind: "message", data: message });
-  return words === null ? null : `${step.machine ?? ""} sends to ${String(to)} ${words} (${step.activity})`;
+  return words === null
+    ? null
+    : `${step.machine ?? ""} sends to ${String(to)} ${words} (${activityText(step)})`;
 }
 
 /** Two arrivals of a message may be the very reason of a failure, so both keep their places. */
@@ -55,11 +97,12 @@ const ARRIVALS_SHOWN_MAX = 2;
 function withoutRepeats(described: readonly DescribedStep[]): DescribedStep[] {
   const nameOf = ({ step, text }: DescribedStep): string =>
     step.kind === "net.deliver" ? text + JSON.stringify(dataOf(step)["message"]) : text;
-  const isMessage = ({ kind }: StoryStep): boolean => kind === "net.drop" || kind === "net.deliver";
+  const isMessage = ({ kind, role }: StoryStep): boolean =>
+    role !== "decisive" && role !== "input" && (kind === "net.drop" || kind === "net.deliver");
   const repeats = groupBy(described, (each) => (isMessage(each.step) ? nameOf(each) : null));
   return described.flatMap((each) => {
     const same = repeats.get(nameOf(each));
-    if (same === undefined) return [each];
+    if (same === undefined || !isMessage(each.step)) return [each];
     if (each.step.kind === "net.deliver" && same.length <= ARRIVALS_SHOWN_MAX) return [each];
     if (same[0] !== each) return [];
     const last = same.at(-1)?.step;
@@ -72,19 +115,41 @@ function withoutRepeats(described: readonly DescribedStep[]): DescribedStep[] {
 }
 
 function mostImportant(described: readonly DescribedStep[]): DescribedStep[] {
+  const followsData = described.some(({ step }) => step.role !== undefined);
+  // A rare exchange, such as a recovery, must not be crowded out by later routine messages.
+  const byKind = groupBy(
+    described
+      .map(({ step }) => step)
+      .filter(({ kind, role }) => kind === "net.deliver" && role !== undefined),
+    (step) => messageKind(dataOf(step)["message"]),
+  );
+  const examples = new Set([...byKind.values()].flatMap((steps) => steps.slice(-EXAMPLES_PER_KIND)));
+  const rank = (step: StoryStep): number => Math.min(rankOf(step), examples.has(step) ? 2 : Infinity);
   const ranked = [...described.entries()].sort(
-    ([a, { step: first }], [b, { step: second }]) => rankOf(first.kind) - rankOf(second.kind) || b - a,
+    ([a, { step: first }], [b, { step: second }]) => rank(first) - rank(second) || b - a,
   );
   return ranked
-    .slice(0, STEPS_MAX)
+    .slice(0, followsData ? DATA_STEPS_MAX : STEPS_MAX)
+    .filter(([, { step }], place) => place < STEPS_MAX || rankOf(step) < ROUTINE)
     .sort(([a], [b]) => a - b)
     .map(([, each]) => each);
 }
 
-function rankOf(kind: string): number {
+/** Steps from this rank on only fill a short explanation. */
+const ROUTINE = 7;
+
+/** The lowest rank is kept first. */
+function rankOf({ kind, role, changes, isAfterTimer, timeUs }: StoryStep): number {
+  if (kind === "machine.boot" && timeUs === 0) return ROUTINE;
+  if (/^disk\.(append|sync|replace)$/.test(kind) && changes === undefined && isAfterTimer !== true)
+    return ROUTINE + 1;
+  if (role === "decisive") return 1;
   if (kind.startsWith("client.")) return 0;
-  if (/^(fault|machine|operator|process|disk)\./.test(kind)) return 1;
-  return kind === "net.drop" ? 2 : 3;
+  if (/^(fault|machine|operator|process)\.|^disk\.(?!append|sync|replace)/.test(kind)) return 2;
+  if (role === "input") return 3;
+  if (changes !== undefined) return changes.some(({ copy }) => copy !== undefined) ? 3 : 4;
+  if (kind === "net.drop") return 6;
+  return role === "cause" ? 5 : ROUTINE;
 }
 
 type Requests = ReadonlyMap<string, string>;
@@ -100,7 +165,8 @@ function requestsOf({ operations }: Plan, story: readonly StoryStep[]): Requests
 
 /** A step in plain words. Null if it explains nothing. */
 function stepText(step: StoryStep, requests: Requests, describe: DescribeEvent): string | null {
-  const { kind, machine, activity } = step;
+  const { kind, machine } = step;
+  const activity = activityText(step);
   const data = dataOf(step);
   const who = machine === null ? "" : `${machine} `;
   const from = String(data["from"]);

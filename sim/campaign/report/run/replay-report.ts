@@ -7,6 +7,9 @@ import type { RunStatistics } from "../../../engine/run/outcome.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
+import { dataFlow } from "../../explain/data-flow.ts";
+import { incarnationNames } from "../../explain/incarnation-names.ts";
+import { renderReplicaTable, replicaTable } from "./replica-table.ts";
 import { renderStoryOf } from "../calls/render-calls.ts";
 import { shownViolation, showsKeys, withoutKey } from "./without-keys.ts";
 import { failuresFirst, renderViolation, renderWarning } from "./certificate.ts";
@@ -78,7 +81,13 @@ export function renderReplay(
     ...handSetLines(outcome.choices, page),
     ...waitedLines(replay, page),
     // For programs, the story of their calls takes the place of the events around the violation.
-    ...logLines(events, replay.calls.length > 0 ? undefined : shown[0], plan.cluster.machines, log, page),
+    ...logLines(
+      { ...replay, events },
+      replay.calls.length > 0 ? undefined : shown[0],
+      plan.cluster.machines,
+      log,
+      page,
+    ),
   ];
 }
 
@@ -141,7 +150,7 @@ export function renderUnfinished(error: unknown, page: Page): string[] {
 }
 
 function logLines(
-  events: Replay["events"],
+  { events, states }: Replay,
   violation: Violation | undefined,
   machines: readonly string[],
   log: LogKind,
@@ -153,8 +162,15 @@ function logLines(
     return ["", title, ...renderEvents(events, machines, page, WHOLE_TEXT_LENGTH_MIN)];
   }
   if (log === "none" || violation === undefined) return [];
-  const around = eventsAround(events, violation);
-  const shown = mostRelevant(around, LOG_EVENTS_MAX);
+  const flow = dataFlow(events, states, violation);
+  const decisive = flow.decisive.size > 0 ? flow.decisive : flow.inputs;
+  const incarnations = incarnationNames(events);
+  const ofOperations = new Set(eventsAround(events, violation));
+  const changing = new Set(flow.changes.flatMap(({ event, isSilent }) => (isSilent ? [] : [event])));
+  const around = events.filter(
+    (event) => ofOperations.has(event) || changing.has(event.index) || decisive.has(event.index),
+  );
+  const shown = mostRelevant(around, LOG_EVENTS_MAX, decisive);
   const leftOut = around.length - shown.length;
   const ofThese = leftOut > 0 ? `${counted(leftOut, "event")} of these operations and ` : "";
   const about = visible(
@@ -163,9 +179,10 @@ function logLines(
   const title = `Event log around the violation (${about}), times in ms`;
   const others = events.length - around.length;
   return [
+    ...renderReplicaTable(replicaTable(violation.key, flow.changes, incarnations), page),
     "",
     style.strong(title),
-    ...renderEvents(shown, machines, page),
+    ...renderEvents(shown, machines, page, undefined, incarnations),
     style.faint(`${ofThese}${counted(others, "other event")} left out; --log all shows every one`),
   ];
 }

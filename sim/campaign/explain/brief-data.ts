@@ -1,0 +1,25 @@
+import { counted } from "../../engine/check/wording.ts";
+
+const LENGTH_MAX = 170;
+
+/** JSON data for one line, such as `{view=2 log=[3 items]}`. Deep parts are summarized first, so that the outer fields stay. */
+export function briefData(data: unknown): string {
+  let text = "";
+  for (const depth of [4, 3, 2, 1]) {
+    text = textOf(data, depth);
+    if (text.length <= LENGTH_MAX) return text;
+  }
+  return `${text.slice(0, LENGTH_MAX)}…`;
+}
+
+function textOf(data: unknown, depth: number): string {
+  if (typeof data === "string" && /^[^\s,=]+$/.test(data)) return data;
+  if (typeof data !== "object" || data === null) return JSON.stringify(data) ?? "unset";
+  if (Array.isArray(data)) {
+    if (depth === 0 && data.length > 0) return `[${counted(data.length, "item")}]`;
+    return `[${data.map((item) => textOf(item, depth - 1)).join(", ")}]`;
+  }
+  if (depth === 0) return "{…}";
+  const fields = Object.entries(data).map(([name, value]) => `${name}=${textOf(value, depth - 1)}`);
+  return `{${fields.join(" ")}}`;
+}

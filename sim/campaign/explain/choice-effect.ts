@@ -1,0 +1,51 @@
+import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
+import { valueAt } from "../../engine/plan/load/load-issues.ts";
+import type { TakenChoice } from "./taken-choices.ts";
+
+/** A choice, with the result that the trace shows. */
+export interface ChoiceEffect extends Pick<TakenChoice, "site" | "timeUs" | "quantile"> {
+  readonly message?: {
+    readonly event: number;
+    readonly from: string;
+    readonly to: string;
+    /** Counts the messages on this link from 1. */
+    readonly number: number;
+    /** How long each copy took to arrive. Empty if none arrived. */
+    readonly delaysUs: readonly number[];
+    readonly isDamaged: boolean;
+  };
+  /** How long the disk took to sync. */
+  readonly syncUs?: number;
+}
+
+export function choiceEffect(
+  events: readonly TraceEvent[],
+  { site, timeUs, quantile, eventCount, activity }: TakenChoice,
+): ChoiceEffect {
+  const choice = { site, timeUs, quantile };
+  const isOnLink = ({ kind, machine, data }: TraceEvent): boolean =>
+    kind === "net.send" && site.startsWith(`net/${machine}>${String(valueAt(data, ["to"]))}/`);
+  const sends = events.slice(0, eventCount).filter(isOnLink);
+  const send = sends.at(-1);
+  if (send?.timeUs !== timeUs || send.activity !== activity) {
+    const sync = events.find(
+      ({ kind, machine, cause }) =>
+        kind === "disk.sync" && cause === eventCount - 1 && site === `disk/${machine}/latency`,
+    );
+    return sync === undefined ? choice : { ...choice, syncUs: sync.timeUs - timeUs };
+  }
+  const journey = new Set([send.index]);
+  const delaysUs: number[] = [];
+  let isDamaged = false;
+  for (const event of events.slice(send.index)) {
+    if (!journey.has(event.cause)) continue;
+    if (event.kind === "net.hold" || event.kind === "net.corrupt") journey.add(event.index);
+    if (event.kind === "net.corrupt") isDamaged = true;
+    if (event.kind === "net.deliver") delaysUs.push(event.timeUs - timeUs);
+  }
+  const to = String(valueAt(send.data, ["to"]));
+  return {
+    ...choice,
+    message: { event: send.index, from: send.machine ?? "", to, number: sends.length, delaysUs, isDamaged },
+  };
+}

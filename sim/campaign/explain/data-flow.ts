@@ -1,0 +1,150 @@
+/**
+ * Follows the data of a violation. A read is not caused by the write whose value it returns: only the replica's state connects them.
+ * So the events of the failing operations alone miss an overwrite by a retry, a repair or a new leader.
+ */
+import type { Violation } from "../../engine/contract/invariant.ts";
+import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
+import { valueAt } from "../../engine/plan/load/load-issues.ts";
+import type { States } from "../../engine/trace/state-recording.ts";
+import { type ReplicaChange, replicaChanges } from "./replica-changes.ts";
+
+export interface DataFlow {
+  /** The changes while the operations ran, and each replica's last ones before that. */
+  readonly changes: readonly ReplicaChange[];
+  /** The events that made these changes or the responses, with their causes. */
+  readonly causes: ReadonlySet<number>;
+  /** The messages that the responses rest on, such as the acknowledgements of a quorum or the votes for a leader. */
+  readonly inputs: ReadonlySet<number>;
+  /** The events that last changed the key on the nodes that responded, with their nearest causes. */
+  readonly decisive: ReadonlySet<number>;
+}
+
+/** Two nodes may exchange messages for a whole run, each caused by the one before. */
+const HOPS_MAX = 4;
+/** A long counterexample would otherwise make every write decisive. */
+const RESPONSES_MAX = 3;
+
+/** @param alsoNecessary operations that the failure needs, although the counterexample does not contain them */
+export function dataFlow(
+  events: readonly TraceEvent[],
+  states: States,
+  { key, operations }: Violation,
+  alsoNecessary: readonly string[] = [],
+): DataFlow {
+  const ids = new Set(operations.map(({ id }) => id));
+  const responses = events.filter(({ kind, activity }) => kind === "client.return" && ids.has(activity));
+  const start =
+    events.find(({ activity }) => ids.has(activity) || alsoNecessary.includes(activity))?.index ?? 0;
+  const end = responses.at(-1)?.index ?? events.length;
+  const all = replicaChanges(events, states, key).filter(({ event }) => event < end);
+  const relevant = new Set(
+    all
+      .filter(({ isDown, copy, variables }) => !isDown && (typeof copy === "string" || variables.length > 0))
+      .map(({ machine }) => machine),
+  );
+  const lastEarlier = stillInEffect(all.filter(({ event }) => event < start));
+  const changes = all.filter(
+    (change) => relevant.has(change.machine) && (change.event >= start || lastEarlier.has(change)),
+  );
+  const causesOfChange = (change: ReplicaChange | undefined): TraceEvent[] =>
+    change === undefined || change.isInitial ? [] : originOf(events, change);
+
+  const reads = responses.filter(({ activity }) =>
+    operations.some(({ id, kind }) => id === activity && kind === "get"),
+  );
+  const readers = (reads.length > 0 ? reads : responses).slice(-RESPONSES_MAX).flatMap((response) => {
+    // A coordinator may respond with the copy of the replica whose reply it has just received.
+    const reply = nearestCauses(events, response.index).find(
+      ({ kind, machine }) => kind === "net.send" && machine !== response.machine,
+    );
+    return reply === undefined ? [response] : [response, reply];
+  });
+  const inputs = [
+    ...readers.flatMap(({ machine, index }) => lastInputs(events.slice(start, index), machine)),
+    ...responses.slice(-RESPONSES_MAX).flatMap(({ machine, index, activity }) =>
+      lastInputs(
+        events.slice(start, index).filter((event) => event.activity === activity),
+        machine,
+      ),
+    ),
+  ];
+  const decisive = changes.some(({ copy }) => typeof copy === "string")
+    ? readers.flatMap(({ machine, index }) =>
+        causesOfChange(
+          changes.findLast(
+            (change) => change.machine === machine && change.event < index && change.copy !== undefined,
+          ),
+        ),
+      )
+    : [];
+  const causes = [
+    ...changes.flatMap(causesOfChange),
+    ...inputs.flatMap(({ index }) => nearestCauses(events, index)),
+  ];
+  if (causes.length > 0) causes.push(...responses.flatMap(({ index }) => nearestCauses(events, index)));
+  return {
+    changes,
+    causes: new Set(causes.map(({ index }) => index)),
+    inputs: new Set(inputs.map(({ index }) => index)),
+    decisive: new Set(decisive.map(({ index }) => index)),
+  };
+}
+
+/** The last change of each replica's copy, and of each of its variables. */
+function stillInEffect(changes: readonly ReplicaChange[]): Set<ReplicaChange> {
+  const last = new Map<string, ReplicaChange>();
+  for (const change of changes) {
+    const { machine, copy, isDown, variables } = change;
+    if (copy !== undefined || isDown) last.set(machine, change);
+    for (const variable of variables) last.set(`${machine} ${variable.split("=")[0]}`, change);
+  }
+  return new Set(last.values());
+}
+
+/** The last protocol message of each kind that a node received from each peer. These are the best evidence if a policy does not expose its data. */
+function lastInputs(events: readonly TraceEvent[], machine: string | null): TraceEvent[] {
+  const lastOfKind = new Map<string, TraceEvent>();
+  for (const event of events) {
+    if (event.kind !== "net.deliver" || event.machine !== machine) continue;
+    const kind = valueAt(event.data, ["message", "kind"]) ?? replyType(event);
+    if (typeof kind === "string") lastOfKind.set(`${String(valueAt(event.data, ["from"]))} ${kind}`, event);
+  }
+  return [...lastOfKind.values()];
+}
+
+/** Replies to a policy's requests have no kind of their own. */
+function replyType({ data }: TraceEvent): string | undefined {
+  return valueAt(data, ["message", "type"]) === "policy-reply" ? "policy-reply" : undefined;
+}
+
+function originOf(
+  events: readonly TraceEvent[],
+  { event, isSilent, machine, activity, timeUs }: ReplicaChange,
+): TraceEvent[] {
+  if (isSilent) {
+    // Deferred work, such as a node's message to itself, continues an event of the same moment.
+    for (let index = event; events[index]?.timeUs === timeUs; index--) {
+      if (events[index]?.machine === machine && events[index]?.activity === activity)
+        return nearestCauses(events, index);
+    }
+    return [];
+  }
+  return nearestCauses(events, event);
+}
+
+/** An event and its causes, latest first, back to a client's call, a boot or a timer. */
+function nearestCauses(events: readonly TraceEvent[], index: number): TraceEvent[] {
+  const chain: TraceEvent[] = [];
+  let hops = 0;
+  for (let event = events[index]; event !== undefined; event = events[event.cause]) {
+    if (event.kind === "net.deliver" && ++hops > HOPS_MAX) break;
+    chain.push(event);
+    if (event.kind === "client.call" || event.kind === "machine.boot" || isAfterTimer(events, event)) break;
+  }
+  return chain;
+}
+
+/** Timers leave no event. They show as a node that acts later than the event that made it act. */
+export function isAfterTimer(events: readonly TraceEvent[], { kind, cause, timeUs }: TraceEvent): boolean {
+  return (kind === "net.send" || kind === "disk.append") && (events[cause]?.timeUs ?? timeUs) < timeUs;
+}
