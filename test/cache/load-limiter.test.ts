@@ -22,7 +22,7 @@ function start(limits: Partial<Limits>) {
     load: (key: string, options = {}) =>
       cache.getOrLoad(key, query, options).catch((error: unknown) => error),
     /** Ends the running queries, and returns their keys. */
-    async finish() {
+    finish: async () => {
       await cluster.pass(10);
       const keys = [...running.keys()];
       for (const end of running.values()) end();
@@ -34,12 +34,12 @@ function start(limits: Partial<Limits>) {
 
 test("loads beyond the limit wait in order, and those beyond the queue are shed", async () => {
   const { cache, load, finish, shed } = start({ loadsMax: 2, queuedLoadsMax: 3 });
-  const calls = [..."abcdeac"].map((key) => load(key));
+  const calls = "abcdeac".split("").map((key) => load(key));
   const error = await cluster.await(load("f", { pauseMs: 60_000 }));
   expect(error).toBeInstanceOf(LoadShedError);
   expect(error).toMatchObject({ code: "load-shed" });
   expect([await finish(), await finish(), await finish()]).toEqual([["a", "b"], ["c", "d"], ["e"]]);
-  expect(await cluster.await(Promise.all(calls))).toEqual([..."abcdeac"]);
+  expect(await cluster.await(Promise.all(calls))).toEqual("abcdeac".split(""));
   expect(shed).toEqual(["f queue-full"]);
   expect(cache.getStats().loading).toMatchObject({ loads: 5, shed: 1, loadErrors: 0 });
   void load("f", { pauseMs: 60_000 });
