@@ -1,3 +1,4 @@
+import { createApplication } from "../application/application.ts";
 import type { OperationProblem, Workload } from "../../engine/contract/workload.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { findingsOf } from "../../engine/plan/load/load-issues.ts";
@@ -53,7 +54,7 @@ function problemsIn({ f, input = null }: PlanOperation): Omit<OperationProblem, 
 /** What the clients of the cache do. */
 export const cacheWorkload: Workload = {
   isKeyed: true,
-  isCache: true,
+  createApplication,
   audit: "get",
   standalone: ["edge"],
   draw: drawOperation,

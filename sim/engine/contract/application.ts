@@ -1,4 +1,4 @@
-/** The application that uses a cache in front of an origin: its settings in a plan, and what a run records of it. */
+/** The application that uses the system in front of an origin: its settings in a plan, and what a run records of it. */
 import { z } from "zod";
 import { millis, positiveMillis, probability } from "../world/faults/fault-kind.ts";
 import type { Operation } from "./history.ts";
@@ -47,7 +47,7 @@ export function requestMsMax({ timeoutMs, retries }: ApplicationSettings): numbe
   return ms;
 }
 
-/** A request to the application, from its due time to the end of its last attempt. A read has a `value` only if it was a cache hit. */
+/** A request to the application, from its due time to the end of its last attempt. A read has a `value` only if it was a hit. */
 export interface ApplicationRequest extends Operation {
   readonly attempts: number;
   /** For how long the origin had had a newer value than this read returned, when the read was due. 0 if it had none. */

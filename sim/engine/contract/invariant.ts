@@ -149,7 +149,7 @@ export interface RunRecord extends Partial<ProgramReports> {
   /** With `progress`, this has the times at which the phases really ended, all operations that were called, and the kept fault. */
   readonly plan: Plan;
   readonly history: History;
-  /** Only if the plan has an application. The history then has its cache calls. */
+  /** Only if the plan has an application. The history then has its calls to the system. */
   readonly origin?: OriginRecord | undefined;
   readonly progress?: Progress | undefined;
   /** False when all operations are about one thing, so that their keys say nothing. */

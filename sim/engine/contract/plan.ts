@@ -177,9 +177,9 @@ export const planSchema = z.strictObject({
   /** The CPU time that machines need. Default: none. */
   cpu: cpuCostsSchema.optional(),
   network: networkSchema,
-  /** The database behind the cache. */
+  /** The database behind the system under test. */
   origin: originSchema.optional(),
-  /** With this, the operations before the final reads are requests to an application, which calls the cache and the origin. */
+  /** With this, the operations before the final reads are requests to an application, which calls the system and the origin. */
   application: applicationSchema.optional(),
   clients: z.array(z.strictObject({ id: clientName, machine: name })).max(CLIENTS_MAX),
   /**

@@ -1,4 +1,7 @@
 import type { Draw } from "../kernel/draw.ts";
+import type { Kernel } from "../kernel/kernel.ts";
+import type { World } from "../world/world.ts";
+import type { OriginRecord } from "./application.ts";
 import type { Data, Operation, RegisterView, ResultKind } from "./history.ts";
 import type { Load } from "./invariant.ts";
 import type { Plan, PlanOperation } from "./plan.ts";
@@ -30,7 +33,7 @@ export interface OperationAnswer {
   readonly loaded?: string | undefined;
 }
 
-/** A cache call of an application. The loader of a getOrLoad calls `load`, which queries the origin from a machine. */
+/** A call from an application to the system. The loader of a getOrLoad calls `load`, which queries the origin from a machine. */
 export interface LoadingOperation extends PlanOperation {
   load?: (machine: string) => Promise<void>;
 }
@@ -75,8 +78,8 @@ export interface Workload {
   readonly audit: string | null;
   /** Operations that test something of their own, and never use the cluster or the policy of the run. */
   readonly standalone?: readonly string[];
-  /** True if an application can put the system in front of an origin: it has get, set, delete and getOrLoad. */
-  readonly isCache?: boolean;
+  /** Only for a system that can stand in front of an origin. Returns undefined if the plan has no application. */
+  createApplication?(kernel: Kernel, plan: Plan, world: World, call: MeasuredCall): Application | undefined;
   /** The machines that clients call. Default: all members. */
   readonly machines?: readonly string[];
   /** Chooses an operation. Pure: everything random comes from the turn. */
@@ -154,4 +157,21 @@ export interface ClientSide {
   ): RegisterView & Pick<Operation, "output">;
   /** The calls of the clients' loaders. */
   loads(): readonly Load[];
+}
+
+/** Sends an operation that is due now. */
+export type MeasuredCall = (
+  planned: PlanOperation,
+  done: (answer: OperationAnswer, recorded: Operation) => void,
+) => void;
+
+/** Turns the operations of a plan into calls to the system and queries to the origin. */
+export interface Application {
+  start(): void;
+  /** Begins a request that is due now, and calls `done` when it has its response. */
+  readonly request: (planned: PlanOperation, done: () => void) => void;
+  /** Whether no request and no call to the system is open. */
+  isIdle(): boolean;
+  machineCrashed(machine: string): void;
+  record(): OriginRecord;
 }

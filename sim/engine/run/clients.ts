@@ -8,7 +8,6 @@ import { drawTraffic } from "../plan/draw/draw-traffic.ts";
 import { type CallRecords, createCalls, type Servers } from "./calls.ts";
 import { createMeasuredCalls, type Measuring } from "./measured-calls.ts";
 import type { OriginRecord } from "../contract/application.ts";
-import { createApplication } from "./application/application.ts";
 
 /** How often a waiting client looks for a machine that is up. */
 const RETRY_US = 100_000;
@@ -65,7 +64,8 @@ export function createClients(
   const calls = createCalls(kernel, plan, workload, servers);
   const { call, chooseMachine, grantedUs, records } = calls;
   const callSystem = measuring && createMeasuredCalls(kernel, plan, calls, measuring);
-  const application = measuring && callSystem && createApplication(kernel, plan, measuring.world, callSystem);
+  const application =
+    measuring && callSystem && workload.createApplication?.(kernel, plan, measuring.world, callSystem);
   const callMeasured = application?.request ?? callSystem;
   /** By client: the start of its next operation. */
   const upcoming: Scheduled[] = [];

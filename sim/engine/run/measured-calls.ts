@@ -7,7 +7,7 @@ import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import { type Calls, CLIENT_PATIENCE_MS, type Recorded } from "./calls.ts";
 import type { WindowMeter } from "./window-meter.ts";
-import type { OperationAnswer } from "../contract/workload.ts";
+import type { MeasuredCall, OperationAnswer } from "../contract/workload.ts";
 
 export interface Measuring {
   readonly world: BuiltWorld;
@@ -17,9 +17,6 @@ export interface Measuring {
 }
 
 type Done = (answer: OperationAnswer, recorded: Recorded) => void;
-
-/** Sends an operation that is due now. */
-export type MeasuredCall = (planned: PlanOperation, done: Done) => void;
 
 const NO_RESPONSE: OperationAnswer = { result: "indeterminate", error: "deadline" };
 

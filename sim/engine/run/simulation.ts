@@ -95,9 +95,12 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
       `${plan.scenario}: "cpu" does not apply to Node.js programs or real processes; take it out, or use the fault slow-cpu`,
     );
   }
-  if (plan.application !== undefined && (system.host !== undefined || system.workload.isCache !== true)) {
+  if (
+    plan.application !== undefined &&
+    (system.host !== undefined || system.workload.createApplication === undefined)
+  ) {
     throw new RangeError(
-      `${plan.scenario}: "origin" applies only to a simulated cache, not to other systems or real processes; take it out`,
+      `${plan.scenario}: "origin" does not apply to your own systems or to real processes; take it out`,
     );
   }
   const host = system.host?.(plan, options.calls, options);

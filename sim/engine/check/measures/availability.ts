@@ -96,10 +96,13 @@ function answeredOf(operations: readonly Operation[]): Figure {
 
 /** The share of answered reads that found a value. */
 export function hitRatio({ record }: Outcome): Figure {
-  const answered = workloadOperations(record).filter(
-    (operation) => isRead(operation) && isAnswered(operation),
+  const reads = workloadOperations(record).filter(isRead);
+  const answered = reads.filter(isAnswered);
+  // With an origin, it is the misses that fail under overload. Leaving them out would raise the ratio during a collapse.
+  return ratio(
+    answered.filter(isHit).length,
+    (record.plan.application === undefined ? answered : reads).length,
   );
-  return ratio(answered.filter(isHit).length, answered.length);
 }
 
 /** Milliseconds from the due time to the response. A failure is `Infinity`, so it ranks above every success. */

@@ -27,7 +27,7 @@ export async function withCompanionRuns(
   };
 }
 
-/** The same outcome, as if the cache calls of its application had been planned. Those are the writes that the cache can lose. */
+/** The same outcome, as if the calls of its application had been planned. Those are the writes that the system can lose. */
 function withoutApplication(outcome: Outcome): Outcome {
   const { application, ...plan } = outcome.plan;
   if (application === undefined) return outcome;

@@ -99,7 +99,12 @@ const DEFINITIONS: readonly Definition[] = [
     minoritySideAvailability,
     ["operations", "partitions"],
   ),
-  share("hit-ratio", "Share of answered reads that found a value in the cache.", hitRatio, READS),
+  share(
+    "hit-ratio",
+    "Share of answered reads that found a value. With an origin, of all reads.",
+    hitRatio,
+    READS,
+  ),
   {
     name: "stale-hits",
     summary: "Share of hits whose value had certainly been replaced before the read was called.",

@@ -30,7 +30,7 @@ export function isRead({ kind }: Operation): boolean {
   return kind === "get" || kind === "getOrLoad";
 }
 
-/** Whether a successful read found its value in the cache. */
+/** Whether a successful read found a stored value. */
 export function isHit({ kind, value, found = null, isLoaded }: Operation): boolean {
   return kind === "get" ? value !== null : kind === "getOrLoad" && found !== null && isLoaded !== true;
 }

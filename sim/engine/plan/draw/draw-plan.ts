@@ -110,7 +110,7 @@ function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
   const { hooks, workload: asks, protocols = {} } = system;
   const isRelative = cluster.ttlMode === "relative";
   const healMs = phases.safetyMs;
-  // The last request arrives in the middle of the settle phase. It must end before the final reads, and so must its last cache call.
+  // The last request arrives in the middle of the settle phase. It must end before the final reads, and so must its last call to the system.
   const lastRequestMs =
     scenario.origin === undefined ? 0 : requestMsMax(applicationOf(scenario)) + 2 * workload.deadlineMs;
   const settleMs = wholeMicros(healMs + Math.max(phases.settleMs, phases.settleMs / 2 + lastRequestMs));

@@ -36,7 +36,7 @@ export function checkOrigin({ origin, application, workload, faults, measure }: 
   if (reads === "getOrLoad" && workload.protocol !== undefined)
     at(
       ["application", "reads"],
-      "getOrLoad needs an embedded cache: remove workload.protocol, or use cache-aside",
+      "getOrLoad needs clients that are embedded in the nodes: remove workload.protocol, or use `cache-aside`",
     );
   for (const [name, weight = 0] of Object.entries(workload.mix)) {
     if (weight === 0 || REQUESTS.has(name)) continue;

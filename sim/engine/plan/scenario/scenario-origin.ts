@@ -26,7 +26,7 @@ export const scenarioOrigin = z
       ),
   })
   .describe(
-    "The database behind the cache. With an origin, the workload's operations are requests to an application.",
+    "The database behind the system under test. With an origin, the workload's operations are requests to an application.",
   );
 
 const BACKOFF_MS_MAX = 10_000;
@@ -58,7 +58,7 @@ export const scenarioApplication = z
     reads: applicationSchema.shape.reads
       .optional()
       .describe(
-        "cache-aside (the default): get, and after a miss query the origin and set. getOrLoad: the cache node queries the origin. direct: there is no cache.",
+        "cache-aside (the default): get, and after a miss query the origin and set. getOrLoad: the node queries the origin. direct: every read goes to the origin.",
       ),
     timeout: duration
       .optional()
@@ -69,9 +69,9 @@ export const scenarioApplication = z
       .union([z.boolean(), count], { error: "expected true, false or a number of keys" })
       .optional()
       .describe(
-        "Fills the cache before the first request: true for all keys, or a number of the most popular ones.",
+        "Stores values before the first request: true for all keys, or a number of the most popular ones.",
       ),
   })
   .describe(
-    "How clients use the cache and the origin. A write goes to the origin, and then deletes the cached key.",
+    "How clients use the system and the origin. A write goes to the origin, and then deletes the cached key.",
   );

@@ -138,7 +138,7 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
   readonly needsConnections?: boolean;
   /** Whether it affects only Node.js programs. */
   readonly needsPrograms?: boolean;
-  /** Whether it affects only the database behind the cache. */
+  /** Whether it affects only the database behind the system under test. */
   readonly needsOrigin?: boolean;
   /** What the fault does to a clock, if it affects one. */
   clockFault?(fault: Fault): ClockFault;

@@ -1,4 +1,4 @@
-/** Faults of the database behind the cache. */
+/** Faults of the database behind the system under test. */
 import { z } from "zod";
 import { factorRange } from "../quantities/quantity.ts";
 import { defineFault } from "./define-fault.ts";

@@ -3,7 +3,7 @@ import { latencySampler, latencySchema } from "../network/latency.ts";
 
 export const ORIGIN_CONCURRENCY_MAX = 100_000;
 
-/** The database behind a cache, as a plan describes it. */
+/** The database behind the system under test, as a plan describes it. */
 export const originSchema = z.strictObject({
   /** How many queries it serves at once. */
   concurrency: z.int().min(1).max(ORIGIN_CONCURRENCY_MAX),

@@ -1,4 +1,4 @@
-/** The database behind a cache: a first-in, first-out queue in front of a fixed number of workers. Its callers keep the data. */
+/** The database behind the system under test: a first-in, first-out queue in front of a fixed number of workers. Its callers keep the data. */
 import type { Cause } from "../../kernel/cause.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";

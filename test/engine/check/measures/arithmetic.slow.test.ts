@@ -586,6 +586,15 @@ describe("an origin", () => {
     await expectMeasures(plan, { availability: 1, "hit-ratio": 0.79, "time-to-recover": 0 });
   });
 
+  test("lowers the hit ratio by the misses that time out", async () => {
+    // The first 28 of 100 reads come before the crash. No later query ends within the timeout, so nothing is stored again.
+    const plan = originPlan(10, {
+      faults: [crash("n1", 3.75, 4.95)],
+      application: { warm: true, timeout: "5ms" },
+    });
+    await expectMeasures(plan, { availability: 0.28, "hit-ratio": 0.28 });
+  });
+
   describe("that is written at 6 s", () => {
     function withWrite(plan: Plan): Plan {
       const write = { f: "set", input: { value: "new" } };

@@ -1,5 +1,5 @@
 /** The steps of one attempt of a request, for each way to use a cache. */
-import type { ApplicationSettings } from "../../contract/application.ts";
+import type { ApplicationSettings } from "../../engine/contract/application.ts";
 
 /** What a cache call returned. A read has `hit` if the cache had a value, and `loaded` if the value came from a loader. */
 export interface CacheResponse {

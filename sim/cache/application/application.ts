@@ -2,31 +2,20 @@
  * The application between the clients, the cache and the origin. It turns each operation of the workload into attempts with a timeout.
  * Its cache calls go into the history, where the checkers judge them. Its requests are recorded apart, for the measures.
  */
-import { type ApplicationRequest, type OriginRecord, requestMsMax } from "../../contract/application.ts";
-import type { Plan, PlanOperation } from "../../contract/plan.ts";
-import type { LoadingOperation } from "../../contract/workload.ts";
-import { backgroundCause, operationCause } from "../../kernel/cause.ts";
-import { memoized, type Mutable } from "../../kernel/collections.ts";
-import { createDraw } from "../../kernel/draw.ts";
-import { type Kernel, WORLD_LANE } from "../../kernel/kernel.ts";
-import type { Origin } from "../../world/origin/origin.ts";
-import type { World } from "../../world/world.ts";
-import type { MeasuredCall } from "../measured-calls.ts";
+import { type ApplicationRequest, requestMsMax } from "../../engine/contract/application.ts";
+import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
+import type { Application, LoadingOperation, MeasuredCall } from "../../engine/contract/workload.ts";
+import { backgroundCause, operationCause } from "../../engine/kernel/cause.ts";
+import { memoized, type Mutable } from "../../engine/kernel/collections.ts";
+import { createDraw } from "../../engine/kernel/draw.ts";
+import { type Kernel, WORLD_LANE } from "../../engine/kernel/kernel.ts";
+import type { Origin } from "../../engine/world/origin/origin.ts";
+import type { World } from "../../engine/world/world.ts";
 import { ACCESS_PATTERNS, type Attempt, type CacheResponse } from "./access-patterns.ts";
 import { createNodeLoads } from "./node-loads.ts";
 import { createOriginData } from "./origin-data.ts";
 import { createRetryPolicy, type RetryPolicy } from "./retry-policy.ts";
 import { warmCache } from "./warm-cache.ts";
-
-export interface Application {
-  start(): void;
-  /** Begins a request that is due now, and calls `done` when it has its response. */
-  readonly request: (planned: PlanOperation, done: () => void) => void;
-  /** Whether no request and no cache call is open. */
-  isIdle(): boolean;
-  machineCrashed(machine: string): void;
-  record(): OriginRecord;
-}
 
 type OpenRequest = Mutable<ApplicationRequest>;
 

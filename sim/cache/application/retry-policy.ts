@@ -1,5 +1,5 @@
-import { backoffMsBefore, type Retries } from "../../contract/application.ts";
-import type { Draw } from "../../kernel/draw.ts";
+import { backoffMsBefore, type Retries } from "../../engine/contract/application.ts";
+import type { Draw } from "../../engine/kernel/draw.ts";
 
 /** The budget is a token bucket of this size, which is full at first. */
 const BURST = 10;

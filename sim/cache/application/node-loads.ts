@@ -1,7 +1,7 @@
 /** Queries that loaders send from cache nodes. A load outlives the request that began it, and ends with its node. */
-import { memoized } from "../../kernel/collections.ts";
-import type { Origin, Query } from "../../world/origin/origin.ts";
-import type { World } from "../../world/world.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
+import type { Origin, Query } from "../../engine/world/origin/origin.ts";
+import type { World } from "../../engine/world/world.ts";
 
 export interface NodeLoads {
   load(machine: string, query: Omit<Query, "onEnd">): Promise<void>;

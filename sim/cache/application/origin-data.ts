@@ -2,7 +2,7 @@
  * The data in the origin. Only versions matter: a key begins at version 0, and each write adds one. The cache's checkers need unique
  * values, so each read of the origin yields a value of its own, and this module remembers which version that value stands for.
  */
-import { pushTo } from "../../kernel/collections.ts";
+import { pushTo } from "../../engine/kernel/collections.ts";
 
 export interface OriginData {
   commit(key: string, atUs: number): void;

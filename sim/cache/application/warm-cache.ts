@@ -1,12 +1,12 @@
 /** Fills the cache before the first request, with ordinary writes that bypass the origin. */
-import type { ApplicationSettings } from "../../contract/application.ts";
-import type { Plan } from "../../contract/plan.ts";
-import { backgroundCause, operationCause } from "../../kernel/cause.ts";
-import { createDraw } from "../../kernel/draw.ts";
-import { type Kernel, WORLD_LANE } from "../../kernel/kernel.ts";
-import { durationText } from "../../world/quantities/quantity-text.ts";
-import { firstFaultUs } from "../first-fault.ts";
-import type { MeasuredCall } from "../measured-calls.ts";
+import type { ApplicationSettings } from "../../engine/contract/application.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { backgroundCause, operationCause } from "../../engine/kernel/cause.ts";
+import { createDraw } from "../../engine/kernel/draw.ts";
+import { type Kernel, WORLD_LANE } from "../../engine/kernel/kernel.ts";
+import { durationText } from "../../engine/world/quantities/quantity-text.ts";
+import { firstFaultUs } from "../../engine/run/first-fault.ts";
+import type { MeasuredCall } from "../../engine/contract/workload.ts";
 
 /** The writes are spread over this part of the time before the first request. Machines boot before it, and catch up after it. */
 const PERIOD = { from: 0.25, length: 0.5 };
