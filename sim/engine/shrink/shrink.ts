@@ -62,7 +62,7 @@ export interface Shrunk {
   readonly fingerprint: Fingerprint;
   /** As the shrunk plan shows it. */
   readonly violation: Violation;
-  /** The plan before shrinking. */
+  /** The plan before shrinking, with all its operations listed. */
   readonly original: Plan;
   readonly counts: AttemptCounts;
   /**
@@ -105,7 +105,8 @@ export async function shrink(
   const isThorough = options.isThorough === true || systemOf(registry, plan).host === undefined;
   const startedMs = performance.now();
   const elapsed = (): number => performance.now() - startedMs;
-  const { regression: _, ...given } = withTrafficListed(plan, systemOf(registry, plan).workload);
+  const original = withTrafficListed(plan, systemOf(registry, plan).workload);
+  const { regression: _, ...given } = original;
   const first = await believe(given, options);
   if (first.kind !== "ran") return first;
   const { outcome } = first;
@@ -161,7 +162,7 @@ export async function shrink(
     plan: last === null ? attempts.plan : withAppliedChoices(last.outcome),
     fingerprint,
     violation: proof,
-    original: plan,
+    original,
     counts: { ...attempts.counts },
     ended,
     ...(!isThorough && plan.trials === undefined && { isQuick: true }),
