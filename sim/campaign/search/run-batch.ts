@@ -29,7 +29,7 @@ import { GUIDED } from "../../engine/plan/strategy.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { withProgramNovelty } from "./guided/program-novelty.ts";
 import { needsSteps, runsPrograms } from "../../engine/contract/program-steps.ts";
-import { shortenedForRerun } from "../../engine/plan/draw/long-run.ts";
+import { shortenedForRerun, skipsCostlyMonitors } from "../../engine/plan/draw/long-run.ts";
 
 /** Runs some seeds of a job one after the other. An error that a run throws is a result of its seed. */
 export async function runBatch(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
@@ -204,6 +204,8 @@ async function tallyRun(context: BatchContext, seed: number, ran: Outcome): Prom
   const outcome =
     measures.length === 0 ? ran : await withCompanionRuns(ran, measures, watched(context, ran.plan, 1));
   const seen = job.scenario.strategy === GUIDED ? withProgramNovelty(outcome) : outcome;
-  const tally = tallyOutcome(seed, seen, isFailure, expectations);
+  const counted = tallyOutcome(seed, seen, isFailure, expectations);
+  const isReduced = ran.plan.monitors === "basic" && skipsCostlyMonitors(job.scenario);
+  const tally = isReduced ? { ...counted, operations: { ...counted.operations, longRuns: 1 } } : counted;
   return job.reportsCode === true ? { ...tally, code: outcome.coverage?.code } : tally;
 }

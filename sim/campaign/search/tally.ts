@@ -25,7 +25,6 @@ import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-cov
 import type { ToldStory } from "./diagnosis.ts";
 import { type FaultCounts, mergeFaults, mergeRaces, type RaceCounts } from "./trial-tally.ts";
 import { compareTexts } from "../../engine/kernel/collections.ts";
-import { hasSkippedMonitors } from "../../engine/plan/draw/long-run.ts";
 
 /**
  * The results of many seeds of one job, in a few numbers and examples. Its size does not depend on the number
@@ -180,7 +179,6 @@ export function tallyOutcome(
         sampledKeys: plan.keySample.keys.length,
         uncheckedKeys: plan.keySample.of - plan.keySample.keys.length,
       }),
-      ...(hasSkippedMonitors(plan) && { longRuns: 1 }),
       ...(isDemanded && { progressRuns: 1, ...(record.progress?.kept && { keptFaultRuns: 1 }) }),
     },
     eventCount: statistics.eventCount,

@@ -9,10 +9,13 @@ import { type Plan, type PlanOperation, planSchema } from "../../../sim/engine/c
 import type { Traffic } from "../../../sim/engine/contract/traffic.ts";
 import { planOperationCount } from "../../../sim/engine/plan/arrivals.ts";
 import { withTrafficListed } from "../../../sim/engine/plan/draw/draw-traffic.ts";
+import { sampledChecksOf, shortenedForRerun } from "../../../sim/engine/plan/draw/long-run.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
 import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
 import { namesOf } from "../../../sim/engine/registry/registry.ts";
-import { crash, measuring, planWith, runChecked } from "../check/measures/measured-run.ts";
+import { planSize } from "../../../sim/engine/shrink/plan-size.ts";
+import { shrink } from "../../../sim/engine/shrink/shrink.ts";
+import { crash, measuring, planWith, runChecked, scenarioWith } from "../check/measures/measured-run.ts";
 
 const known = namesOf({ systems: [cacheSystem], invariants });
 
@@ -82,6 +85,47 @@ test("traffic that is drawn during the run gives the same run and measures as a 
     return [digest, record.history, await measure("lost-writes"), await measure("idle-messages")];
   }
   expect(await resultsOf(lazy)).toEqual(await resultsOf(listed));
+});
+
+/** A plan with traffic, cut down to a few operations for each client, and the same plan as a list. */
+function lazyAndListed(fields: object, operations: number): [Plan, Plan] {
+  const workload = { clients: 3, keys: 2, rate: [{ rate: 30 }, { at: "9s", rate: "50k/s" }] };
+  const long = planWith("naive", { ...fields, workload });
+  return [
+    { ...long, traffic: { ...(long.traffic as Traffic), operations } },
+    planWith("naive", { ...fields, workload: { ...workload, operations } }),
+  ];
+}
+
+test("traffic reaches an origin in the same way as a list", async () => {
+  const origin = { concurrency: 1, serviceTime: "20ms" };
+  const [lazy, listed] = lazyAndListed({ origin, application: { warm: true, ttl: "300ms" } }, 10);
+  const [drawn, expected] = [await runChecked(lazy), await runChecked(listed)];
+  expect(drawn.record.origin).toBeDefined();
+  expect(drawn.record.origin).toEqual(expected.record.origin);
+  expect(drawn.record.history).toEqual(expected.record.history);
+  expect(drawn.statistics.operations).toEqual(expected.statistics.operations);
+  expect([drawn.digest, drawn.violations]).toEqual([expected.digest, expected.violations]);
+});
+
+test("shrinking removes operations of traffic, and counts them in the original size", async () => {
+  const [lazy, listed] = lazyAndListed({ network: { latency: { kind: "constant", delay: "100ms" } } }, 8);
+  const result = await shrink(
+    { ...lazy, invariants: ["linearizable"] },
+    { registry: { systems: [cacheSystem], invariants }, candidatesMax: 12 },
+  );
+  if (result.kind !== "shrunk") throw new Error(`the plan was not shrunk: ${result.kind}`);
+  expect(result.plan.traffic).toBeUndefined();
+  expect(result.plan.operations.length).toBeLessThan(listed.operations.length);
+  expect(planSize(result.original).operations).toBe(listed.operations.length);
+});
+
+test("a long scenario with only bounds keeps every check, unless it sets measure: true", () => {
+  const fields = { workload: { clients: 20, operations: 1000, keys: 1001 }, expect: ["availability >= 99%"] };
+  const [bounded, measured] = [scenarioWith(fields), scenarioWith({ ...fields, measure: true })];
+  expect([sampledChecksOf(bounded), shortenedForRerun(bounded)]).toEqual([[], null]);
+  expect(sampledChecksOf(measured)).toHaveLength(2);
+  expect(shortenedForRerun(measured)?.workload.operations).toBe(50);
 });
 
 test("monitors: all keeps every check in a long measurement", () => {

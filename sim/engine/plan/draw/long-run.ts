@@ -1,7 +1,7 @@
 /** Decides which checks a run samples to save time. A search for bugs keeps all checks, however many operations it has. */
 import type { Plan } from "../../contract/plan.ts";
 import type { Draw } from "../../kernel/draw.ts";
-import { planOperationCount, scenarioOperationCount } from "../arrivals.ts";
+import { scenarioOperationCount } from "../arrivals.ts";
 import { isMeasurement, type Scenario } from "../scenario/scenario.ts";
 
 const LONG_FROM_OPERATIONS = 20_000;
@@ -10,8 +10,11 @@ const RERUN_OPERATIONS = 1000;
 const ALL_KEYS_MAX = { measurement: 1000, other: 10_000 };
 const SAMPLE = { popular: 25, others: 225 };
 
+/** Bounds in `expect` alone never reduce the checks: the scenario needs a rate, an origin or `measure: true`. */
 function isLongMeasurement(scenario: Scenario): boolean {
-  return isMeasurement(scenario) && scenarioOperationCount(scenario) >= LONG_FROM_OPERATIONS;
+  return (
+    isMeasurement({ ...scenario, expect: [] }) && scenarioOperationCount(scenario) >= LONG_FROM_OPERATIONS
+  );
 }
 
 export function skipsCostlyMonitors(scenario: Scenario): boolean {
@@ -26,14 +29,6 @@ export function shortenedForRerun(scenario: Scenario): Scenario | null {
     ...scenario,
     workload: { ...workload, operations: Math.ceil(RERUN_OPERATIONS / workload.clients) },
   };
-}
-
-export function hasSkippedMonitors(plan: Plan): boolean {
-  return (
-    plan.measurement !== undefined &&
-    plan.monitors === "basic" &&
-    planOperationCount(plan) >= LONG_FROM_OPERATIONS
-  );
 }
 
 function samplesKeys(scenario: Scenario, keyCount: number): boolean {
