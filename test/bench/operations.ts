@@ -10,30 +10,31 @@ const CLIENTS = 20;
 
 /** Each run has a process of its own. The time includes drawing, validating and checking, but not loading the library. */
 const PROGRAM = `
-  const [, library, text] = process.argv;
+  const [, library, text, monitors] = process.argv;
   const { drawPlan, loadScenario, run } = await import(library);
   const before = process.cpuUsage();
-  await run(drawPlan(loadScenario(text), { seed: 1, policy: "quorum" }));
+  const plan = drawPlan(loadScenario(text), { seed: 1, policy: "quorum" });
+  const { digest } = await run(monitors === "basic" ? { ...plan, monitors } : plan);
   const { user, system } = process.cpuUsage(before);
-  process.stdout.write(String(user + system));
+  process.stdout.write(JSON.stringify({ cpuUs: user + system, digest }));
 `;
 
-/** The scenarios use no `rate`, so that older builds can run them. */
-const CASES = {
-  "a measurement": "expect: [availability >= 99%]",
-  "a search for bugs, with all monitors": "monitors: all",
-};
+interface Cost {
+  readonly cpuUs: number;
+  readonly digest: string;
+}
 
-function microsPerOperation(build: string, count: number, more: string): number {
+/** The scenario has no `rate` and no `expect`, so that older builds draw the same workload from it. */
+function costOf(build: string, count: number, monitors: string): Cost {
   const scenario = `name: long
 story: One operation each millisecond.
 cluster: { machines: 3 }
 workload: { clients: ${CLIENTS}, operations: ${count / CLIENTS}, keys: 1000, mix: { get: 9, set: 1 } }
 phases: { safety: ${count}ms, settle: 2s }
-${more}`;
+monitors: all`;
   const library = pathToFileURL(resolve(build, "dist/bundle/sim.js")).href;
-  const words = ["--input-type=module", "--eval", PROGRAM, library, scenario];
-  return Number(execFileSync(process.execPath, words, { encoding: "utf8" })) / count;
+  const words = ["--input-type=module", "--eval", PROGRAM, library, scenario, monitors];
+  return JSON.parse(execFileSync(process.execPath, words, { encoding: "utf8" })) as Cost;
 }
 
 export function operationFigures(print: (line?: string) => void, args: string[]): void {
@@ -47,12 +48,13 @@ export function operationFigures(print: (line?: string) => void, args: string[])
   if (values.against !== undefined) requireBuild(values.against);
   print();
   print(`CPU time per operation: ${count} operations on 1,000 keys, quorum on three machines`);
-  for (const [name, more] of Object.entries(CASES)) {
-    const ownUs = microsPerOperation(".", count, more);
-    print(row(`  ${name}`, figures([ownUs]), "µs"));
+  for (const monitors of ["all", "basic"]) {
+    const own = costOf(".", count, monitors);
+    print(row(`  with ${monitors} monitors`, figures([own.cpuUs / count]), "µs"));
     if (values.against === undefined) continue;
-    const otherUs = microsPerOperation(values.against, count, more);
-    print(row("    the other build", figures([otherUs]), "µs"));
-    print(row("    ratio", figures([ownUs / otherUs]), "", 2));
+    const other = costOf(values.against, count, monitors);
+    print(row("    the other build", figures([other.cpuUs / count]), "µs"));
+    print(row("    ratio", figures([own.cpuUs / other.cpuUs]), "", 2));
+    print(`    the two runs had ${own.digest === other.digest ? "the same" : "different"} events`);
   }
 }
