@@ -37,6 +37,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/engine/kernel/guard.ts alarm": "set while events run",
   "sim/engine/kernel/guard.ts substitutes": "null again after each run of a script",
   "sim/engine/check/key-sample.ts sampled": "weak, and by the record of one run",
+  "sim/engine/contract/shared-views.ts viewsOf": "empty again after each run is judged",
   "sim/engine/kernel/guards.ts guards": "does the same whoever made it",
   "sim/engine/kernel/guards.ts guardedModules": "as above",
   "sim/engine/kernel/guards.ts modulesSeen": "as above",

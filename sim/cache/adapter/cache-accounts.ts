@@ -306,7 +306,10 @@ export function gaugesOf(cache: Cache, plan: Plan, hasTakenOver = false, stats =
 const FAST = 2;
 
 function longestIn({ latencies = {} }: Stats): number {
-  return Math.max(0, ...Object.values(latencies).map(({ maxMs }) => maxMs));
+  let longestMs = 0;
+  for (const kind in latencies)
+    longestMs = Math.max(longestMs, latencies[kind as keyof typeof latencies]?.maxMs ?? 0);
+  return longestMs;
 }
 
 /** For deletions, and for what others hold already. */

@@ -1,6 +1,6 @@
 import type { CacheRecord } from "../../../src/index.ts";
 import { compareVersions, formatVersion } from "../../../src/base/version.ts";
-import type { Vote } from "../../../src/base/witness.ts";
+import type { Insight, Vote } from "../../../src/base/witness.ts";
 import { ask, type ClusterView, votesOn } from "./cluster-view.ts";
 import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
 import { isFlushable } from "../../../src/base/key-names.ts";
@@ -13,14 +13,30 @@ import { isFlushable } from "../../../src/base/key-names.ts";
  */
 export function missedWrite({ nodes, confirmed }: ClusterView, key: string, readers: number): string | null {
   const { record, epoch = Infinity } = confirmed.get(key) ?? {};
+  if (record === undefined || !mayLack(nodes, record, readers)) return null;
   // A replica that missed the write does not know its counter, so a load after a flush may get a lower one.
   const isLoadAfterFlush = (vote: Vote): boolean =>
     vote.record?.version.node === "" && vote.epoch - epoch >= FLUSH_EPOCHS - 1 && isFlushable(key);
-  const replicas =
-    record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record) && !isLoadAfterFlush(vote));
+  const replicas = enoughOf(
+    nodes,
+    key,
+    readers,
+    (vote) => isOutdated(vote, record) && !isLoadAfterFlush(vote),
+  );
   if (!replicas) return null;
   const said = [...replicas].map(([replica, vote]) => sayVote(replica, vote));
   return `a read can miss ${formatVersion(record.version)} of "${key}", which was confirmed: ${said.join(", ")}`;
+}
+
+/** Whether at least `count` nodes hold neither the record nor a newer one. This is cheaper than collecting their votes. */
+function mayLack(nodes: ClusterView["nodes"], { key, version }: CacheRecord, count: number): boolean {
+  const question = ({ heldOf }: Insight) => heldOf?.(key);
+  let lacking = nodes.size;
+  for (const node of nodes.values()) {
+    const held = node.isUp ? ask(node, question) : null;
+    if (held !== null && compareVersions(held.version, version) >= 0 && --lacking < count) return false;
+  }
+  return true;
 }
 
 /**

@@ -1,4 +1,5 @@
-import { ask, type ClusterView, type SeenNode, votesOn } from "./cluster-view.ts";
+import type { Insight } from "../../../src/base/witness.ts";
+import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
 
 /**
  * Follows what one incarnation of a node refuses for want of room. Who holds a key has room for whatever comes to it; and for a new value
@@ -30,10 +31,16 @@ export function createRefusalWatch(
 
   /** Some replicas may be silent. They refuse nothing. */
   function hadRoom(key: string, sinceUs: number): boolean {
-    const replicas = votesOn(view.nodes, key);
-    const hasRoom = ({ node, vote: { record } }: (typeof replicas)[number]): boolean =>
-      record !== null && (record.value !== null || ((node.fullUs ?? -1) < sinceUs && !isFull(node)));
-    return replicas.length > 0 && replicas.every(hasRoom);
+    const question = ({ voteOn }: Insight) => voteOn?.(key);
+    let hasVotes = false;
+    for (const node of view.nodes.values()) {
+      const vote = node.isUp ? ask(node, question) : null;
+      if (vote === null) continue;
+      if (vote.record === null) return false;
+      if (vote.record.value === null && ((node.fullUs ?? -1) >= sinceUs || isFull(node))) return false;
+      hasVotes = true;
+    }
+    return hasVotes;
   }
 
   return {

@@ -31,8 +31,8 @@ export function checkingAnswers(policy: Policy, report: Report): Policy {
   });
 }
 
-/** Null until the replica has answered. */
-type Heard = ReadonlyMap<string, ReplyMessage | null>;
+/** By replica: its reply, or null until it has answered. This is kept for the whole run, so it omits the content of reads. */
+type Heard = Record<string, ReplyMessage | "read" | null>;
 type Note = (operation: string, heard: Heard) => void;
 
 /**
@@ -43,10 +43,13 @@ function problemOf(event: CacheEvent, heardBy: ReadonlyMap<string, Heard>): stri
   const { type, operation } = event;
   const isSuccess = type === "cache.replication.success";
   if ((!isSuccess && type !== "cache.replication.failure") || operation === null) return null;
-  const reply = heardBy.get(operation)?.get(event.nodeId);
+  const heard = heardBy.get(operation) ?? {};
+  const reply = Object.hasOwn(heard, event.nodeId) ? heard[event.nodeId] : undefined;
   if (reply === undefined) return null;
   if (reply === null) return `an answer of ${event.nodeId} for "${event.key}", and there was none`;
-  const isStored = reply.type === "store-reply" ? reply.isStored : readAnswer(reply)?.outcome === "accepts";
+  const isStored =
+    reply !== "read" &&
+    (reply.type === "store-reply" ? reply.isStored : readAnswer(reply)?.outcome === "accepts");
   return isStored === isSuccess ? null : `the opposite of what ${event.nodeId} had said of "${event.key}"`;
 }
 
@@ -58,21 +61,26 @@ export function watchAnswers(
 ): PolicyKit["gather"] {
   return (operation, options) => {
     const call = gather(operation, options);
-    const heard = new Map<string, ReplyMessage | null>(call.targets.map((node) => [node, null]));
+    const replies = new Map<string, ReplyMessage>();
+    const heard: Heard = {};
+    for (const node of call.targets) heard[node] = null;
     const onReply = call.onReply.bind(call);
     const answers = call.answers.bind(call);
     note(operation.id, heard);
 
     /** The answer that counts. Whoever has restarted has to answer again, and so have all when members change. */
     function answerOf(node: string): ReplyMessage | null {
-      const reply = heard.get(node);
-      if (reply === undefined || reply === null || reply.request !== call.request.request) return null;
+      const reply = replies.get(node);
+      if (reply === undefined || reply.request !== call.request.request) return null;
       return reply.incarnation < incarnations.latestOf(node) ? null : reply;
     }
 
     const noteReply: QuorumCall["onReply"] = (from, reply) => {
       const isFirst = call.replies[call.targets.indexOf(from)] === null;
-      if (isFirst && reply.type !== "configuration") heard.set(from, reply);
+      if (isFirst && reply.type !== "configuration") {
+        replies.set(from, reply);
+        heard[from] = reply.type === "read-reply" ? "read" : reply;
+      }
       onReply(from, reply);
     };
     const checkedAnswers: QuorumCall["answers"] = () => {

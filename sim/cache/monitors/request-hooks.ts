@@ -7,6 +7,7 @@ import { isBarrier } from "../../../src/replication/repair/barrier.ts";
 import { DEPTH_MAX } from "../../../src/base/tree-path.ts";
 import { SIZES, type Sizes } from "../../../src/base/sizes.ts";
 import type { NodeInfo } from "../../../src/base/state.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { exemptsItself, noteBarrier } from "./barrier-watch.ts";
 import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
 import { votesUninformed } from "./decisions.ts";
@@ -53,17 +54,25 @@ export interface AnswerWatch {
 /** Goes with what a node sends without being asked. */
 const UNASKED = 0;
 
+/** A value for each request. The maps are nested, because building one string key for each message is slow. */
+class ByRequest<Value> {
+  private readonly peers = new Map<string, Map<number, Value[]>>();
+
+  /** The values of one incarnation of a peer, as a sparse array by request number. */
+  of(peer: string, incarnation: number): (Value | undefined)[] {
+    const incarnations = memoized(this.peers, peer, () => new Map());
+    return memoized(incarnations, incarnation, () => []);
+  }
+}
+
 export function createAnswerWatch(self: string): AnswerWatch {
-  /** By peer and by incarnation: the numbers of its requests. */
-  const asked = new Map<string, Map<number, Set<number>>>();
+  const asked = new ByRequest<true>();
   return {
     heard(peer, { incarnation, request }) {
-      const incarnations = asked.get(peer) ?? new Map<number, Set<number>>();
-      const requests = incarnations.get(incarnation) ?? new Set<number>();
-      asked.set(peer, incarnations.set(incarnation, requests.add(request)));
+      asked.of(peer, incarnation)[request] = true;
     },
     answers(peer, { type, requester, request }) {
-      if (request === UNASKED || asked.get(peer)?.get(requester)?.has(request) === true) return null;
+      if (request === UNASKED || asked.of(peer, requester)[request] === true) return null;
       return `${self} sent a "${type}" to ${peer}, which had asked for nothing under that number in that life`;
     },
   };
@@ -111,18 +120,18 @@ export interface GivenVoteWatch {
 }
 
 export function createGivenVoteWatch(self: SeenNode): GivenVoteWatch {
-  /** By peer, incarnation and number: the key of the request, and the latest epoch in which it was sent. */
-  const requests = new Map<string, { readonly key: string; readonly epoch: number }>();
+  /** The key of each request, and the latest epoch in which it was sent. */
+  const requests = new ByRequest<{ readonly key: string; readonly epoch: number }>();
   return {
     heard(peer, request, epoch) {
       if (request.type !== "read" && request.type !== "store" && request.type !== "policy") return;
-      const name = `${peer} ${request.incarnation} ${request.request}`;
+      const known = requests.of(peer, request.incarnation);
       const key = request.type === "store" ? request.record.key : request.key;
-      requests.set(name, { key, epoch: Math.max(epoch, requests.get(name)?.epoch ?? 0) });
+      known[request.request] = { key, epoch: Math.max(epoch, known[request.request]?.epoch ?? 0) };
     },
     answers(peer, reply) {
       const kind = voteIn(reply);
-      const asked = kind === null ? undefined : requests.get(`${peer} ${reply.requester} ${reply.request}`);
+      const asked = kind === null ? undefined : requests.of(peer, reply.requester)[reply.request];
       const standing = asked === undefined ? null : standingOf(self);
       if (asked === undefined || standing === null) return null;
       const { key, epoch } = asked;

@@ -12,6 +12,7 @@ import { DEFAULT_HEALTH } from "../../../src/base/observe/node-health.ts";
 import type { NodeInfo } from "../../../src/base/state.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { countIn } from "../adapter/cache-accounts.ts";
 import { nearCopiesOf, settingsOf } from "../adapter/cache-settings.ts";
 
@@ -58,6 +59,8 @@ export function createFigures(
   const isOdd = (node: NodeInfo): boolean => hasFixedOwners && !isConsistent(node, health);
   const started = new Map<string, number>();
   const longestMs = new Map<string, number>();
+  /** By event type. A newly sliced string would have to be hashed for each operation. */
+  const kinds = new Map<string, string>();
   /** It may be counted only after its entry was written. */
   let last: { readonly kind: string; readonly tookMs: number } | null = null;
 
@@ -66,10 +69,11 @@ export function createFigures(
     last = null;
     const edge = edgeOf(type);
     if (edge === "start") started.set(operation, nowMs());
-    const sinceMs = started.get(operation);
-    if (edge !== "end" || sinceMs === undefined) return;
+    const sinceMs = edge === "end" ? started.get(operation) : undefined;
+    if (sinceMs === undefined) return;
     started.delete(operation);
-    last = { kind: type.slice(0, type.lastIndexOf(".")), tookMs: nowMs() - sinceMs };
+    const kind = memoized(kinds, type, () => type.slice(0, type.lastIndexOf(".")));
+    last = { kind, tookMs: nowMs() - sinceMs };
   }
 
   /** A call with a key in a namespace waits for others before the operation begins, so it may have taken longer than reported. */

@@ -3,6 +3,7 @@ import { excusesOf } from "../contract/conditional-promises.ts";
 import type { MachineEnd, RunRecord } from "../contract/invariant.ts";
 import { latestMembers, withMembers } from "../contract/members.ts";
 import { parseSubject } from "../contract/subject-text.ts";
+import { memoized } from "../kernel/collections.ts";
 import { type History, REFUSED } from "../contract/history.ts";
 import type { Plan } from "../contract/plan.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
@@ -84,6 +85,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     pairs,
   } = phases;
   const made = withMembers(plan, latestMembers(machines));
+  const ownersByKey = new Map<string, ReturnType<RunRecord["owners"]>>();
   const history = phases.performed?.history ?? clients.history();
   const { hits, steps, triggered } = simulation.observed;
   const missedFaults = plan.faults.filter((fault, index) =>
@@ -111,7 +113,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
       isFull,
     })),
     ...(phases.times !== undefined && { progress: { demanded: clients.demanded(), ...quorum } }),
-    owners: (key) => system.owners(key, made),
+    owners: (key) => memoized(ownersByKey, key, () => system.owners(key, made)),
     ownersLost: guarantees?.faultBudget?.ownersLost?.(
       plan.cluster.replication,
       system.parametersOf?.(plan) ?? parseSubject(plan.policy, guarantees.parameters)?.parameters,

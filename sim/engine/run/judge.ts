@@ -1,4 +1,5 @@
 /** Which promises a run has broken, and which of them had ended by then. */
+import { withSharedViews } from "../contract/shared-views.ts";
 import { endedPromises, promiseEndUs } from "../contract/conditional-promises.ts";
 import type { History, Operation } from "../contract/history.ts";
 import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
@@ -14,7 +15,7 @@ export function judge(
   const { plan, history, excuses = [] } = record;
   const endedByOf = endedPromises(guarantees, new Set(excuses.map(({ probe }) => probe)));
   const isLossy = isBeyondLossBudget(plan, guarantees);
-  return invariants.flatMap((invariant): readonly Violation[] => {
+  function violationsOf(invariant: Invariant): readonly Violation[] {
     const violations = asRecorded(invariant.check(record), history);
     const isUndelivered = isLossy && invariant.dependsOnDelivery === true;
     const waivedUs = waivedFromUs(plan, invariant);
@@ -29,7 +30,8 @@ export function judge(
       if (broken.length > 0) return broken;
     }
     return violations.map((violation) => ({ ...violation, endedBy }));
-  });
+  }
+  return withSharedViews(history, () => invariants.flatMap(violationsOf));
 }
 
 /** What clients knew by then. Whatever was under way may have happened, or not. */

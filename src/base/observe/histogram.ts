@@ -10,8 +10,6 @@ export class Histogram {
   private readonly recentMax: number;
   private readonly buckets = new Float64Array(BUCKET_COUNT);
   private maxMicros = 0;
-  /** All below it are empty. */
-  private firstBucket = BUCKET_COUNT;
 
   /** @param recentMax when it has so many, all counts are halved, so that what is old fades away; never without it */
   constructor(recentMax: number = Number.POSITIVE_INFINITY) {
@@ -24,7 +22,6 @@ export class Histogram {
     this.count++;
     if (micros > this.maxMicros) this.maxMicros = micros;
     const bucket = bucketOf(micros);
-    if (bucket < this.firstBucket) this.firstBucket = bucket;
     this.buckets[bucket] = (this.buckets[bucket] as number) + 1;
     if (this.count >= this.recentMax) this.fade();
   }
@@ -35,10 +32,12 @@ export class Histogram {
    */
   quantileMs(quantile: number): number {
     const rank = Math.max(1, Math.ceil(quantile * this.count));
-    let seen = 0;
-    for (let bucket = this.firstBucket; bucket < BUCKET_COUNT; bucket++) {
-      seen += this.buckets[bucket] as number;
-      if (seen >= rank) return Math.min(highestOf(bucket), this.maxMicros) / 1000;
+    if (rank > this.count) return 0;
+    // Most callers want a high quantile, so the search starts at the longest duration.
+    let below = this.count;
+    for (let bucket = bucketOf(this.maxMicros); bucket >= 0; bucket--) {
+      below -= this.buckets[bucket] as number;
+      if (below < rank) return Math.min(highestOf(bucket), this.maxMicros) / 1000;
     }
     return 0;
   }

@@ -11,6 +11,8 @@ import { SIZES } from "../../base/sizes.ts";
 export interface PendingCalls<Call> {
   /** How many slots the ring has. */
   readonly slots: number;
+  /** How many calls are waiting. O(1). */
+  readonly size: number;
   set(request: number, call: Call): void;
   get(request: number): Call | undefined;
   delete(request: number): void;
@@ -38,6 +40,7 @@ class CallRing<Call> implements PendingCalls<Call> {
   /** Those that had to make room. */
   private readonly old = new Map<number, Call>();
   private readonly slotsMax: number;
+  private slotsUsed = 0;
 
   constructor(slotsMax: number) {
     this.slotsMax = slotsMax;
@@ -45,6 +48,10 @@ class CallRing<Call> implements PendingCalls<Call> {
 
   get slots(): number {
     return this.calls.length;
+  }
+
+  get size(): number {
+    return this.slotsUsed + this.old.size;
   }
 
   set(request: number, call: Call): void {
@@ -56,6 +63,7 @@ class CallRing<Call> implements PendingCalls<Call> {
       slot = this.slotOf(request);
     }
     if (this.isTaken(slot, request)) this.old.set(this.requests[slot] as number, this.calls[slot] as Call);
+    if (this.calls[slot] === undefined) this.slotsUsed++;
     this.requests[slot] = request;
     this.calls[slot] = call;
   }
@@ -67,8 +75,11 @@ class CallRing<Call> implements PendingCalls<Call> {
 
   delete(request: number): void {
     const slot = this.slotOf(request);
-    if (this.requests[slot] === request) this.calls[slot] = undefined;
-    else this.old.delete(request);
+    if (this.requests[slot] !== request) this.old.delete(request);
+    else if (this.calls[slot] !== undefined) {
+      this.calls[slot] = undefined;
+      this.slotsUsed--;
+    }
   }
 
   all(): Call[] {
@@ -87,6 +98,7 @@ class CallRing<Call> implements PendingCalls<Call> {
 
   clear(): void {
     this.calls.fill(undefined);
+    this.slotsUsed = 0;
     this.old.clear();
   }
 
@@ -103,6 +115,7 @@ class CallRing<Call> implements PendingCalls<Call> {
     const { calls, requests } = this;
     this.calls = calls.concat(calls).fill(undefined);
     this.requests = requests.concat(requests).fill(-1);
+    this.slotsUsed = 0;
     for (const [slot, call] of calls.entries()) {
       if (call !== undefined) this.set(requests[slot] as number, call);
     }

@@ -301,7 +301,9 @@ export function createRpc(options: RpcOptions): Rpc {
     awaits: (request) => isStopped || pending.get(request) !== undefined,
     lastRequest: 0,
     unansweredUpTo: (request, monoMs) =>
-      pending.countUpTo(request, ({ waitsUntilMs = monoMs }) => waitsUntilMs <= monoMs),
+      request === Infinity && monoMs === Infinity
+        ? pending.size
+        : pending.countUpTo(request, ({ waitsUntilMs = monoMs }) => waitsUntilMs <= monoMs),
     ask(peer, request) {
       return new Promise((resolve, reject) => {
         pending.set(request.request, {

@@ -22,6 +22,7 @@ export function checkPendingCalls(pick: RandomInt): string | null {
       calls.set(other, `again ${other}`);
       waiting.set(other, `again ${other}`);
     }
+    if (calls.size !== waiting.size) return `${waiting.size} calls were counted as ${calls.size}`;
     const found = calls.get(other);
     if (found !== waiting.get(other)) return `who waits for the answer ${other} was told as ${found}`;
   }

@@ -16,7 +16,7 @@ export const monotonicReads = defineInvariant({
   summary: "No client finds a value that is older than one it has found in the key before.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
-  check: ({ history }) => [...keySessions(history)].flatMap((key) => findReversal(key) ?? []),
+  check: ({ history }) => keySessions(history).flatMap((key) => findReversal(key) ?? []),
 });
 
 interface Seen {

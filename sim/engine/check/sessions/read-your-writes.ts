@@ -22,7 +22,7 @@ export const readYourWrites = defineInvariant({
   summary: "No client finds a value that is older than what it wrote to the key itself.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
-  check: ({ history }) => [...keySessions(history)].flatMap((key) => findStaleRead(key) ?? []),
+  check: ({ history }) => keySessions(history).flatMap((key) => findStaleRead(key) ?? []),
 });
 
 function findStaleRead({ key, sessions, writeOf }: KeySessions): Counterexample | null {

@@ -2,6 +2,7 @@ import type { History, Operation } from "../../contract/history.ts";
 import { byKey } from "../by-key.ts";
 import { compareByTime } from "../certificate.ts";
 import { effectEndUs } from "../operation-times.ts";
+import { sharedView } from "../../contract/shared-views.ts";
 import { groupBy } from "../../kernel/collections.ts";
 
 /**
@@ -20,20 +21,24 @@ export interface KeySessions {
   readonly writeOf: (value: string) => Operation | undefined;
 }
 
-export function* keySessions(history: History): Generator<KeySessions> {
-  for (const [key, operations] of byKey(history)) {
+export function keySessions(history: History): readonly KeySessions[] {
+  return sharedView(history, groupSessions);
+}
+
+function groupSessions(history: History): KeySessions[] {
+  return Array.from(byKey(history), ([key, operations]): KeySessions => {
     const writes = new Map<string, Operation>();
     const sessions = groupBy(operations, ({ client }) => client);
     for (const operation of operations) {
       const { kind, value, result } = operation;
       if (kind === "set" && result !== "fail" && value !== null) writes.set(value, operation);
     }
-    yield {
+    return {
       key,
       sessions: [...sessions.values()].map(sortedByTime),
       writeOf: (value) => writes.get(value),
     };
-  }
+  });
 }
 
 /** The operations of a run are in order already, and `sort` allocates a kilobyte even then. */

@@ -22,7 +22,7 @@ function findReversedWrites(
   describe: (earlier: Operation, later: Operation, read: Operation) => string,
 ): Counterexample[] {
   const settleUs = Math.round(plan.phases.settleMs * 1000);
-  return [...keySessions(history)].flatMap(({ key, sessions, writeOf }) => {
+  return keySessions(history).flatMap(({ key, sessions, writeOf }) => {
     const finalReads: Operation[] = [];
     for (const session of sessions) {
       for (const read of session) if (read.callUs >= settleUs && isHit(read)) finalReads.push(read);

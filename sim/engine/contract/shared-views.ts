@@ -1,0 +1,24 @@
+/**
+ * Many invariants group the same history in the same way. They share that work while one run is judged, and no longer, because a
+ * history may change between two checks.
+ */
+import type { History } from "./history.ts";
+import { memoized } from "../kernel/collections.ts";
+
+const viewsOf = new WeakMap<History, Map<unknown, unknown>>();
+
+/** The history must not change while `check` runs. */
+export function withSharedViews<Result>(history: History, check: () => Result): Result {
+  viewsOf.set(history, new Map());
+  try {
+    return check();
+  } finally {
+    viewsOf.delete(history);
+  }
+}
+
+/** Returns `derive(history)`. Within `withSharedViews`, each function is called only once. */
+export function sharedView<View>(history: History, derive: (history: History) => View): View {
+  const views = viewsOf.get(history);
+  return views === undefined ? derive(history) : (memoized(views, derive, () => derive(history)) as View);
+}
