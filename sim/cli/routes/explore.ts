@@ -25,7 +25,7 @@ EXAMPLES
     // One seed gives no confidence interval.
     seeds: parsed(wholeNumber(2, 100_000), "N", "Maximum seeds; overrides the study"),
     precision: parsed(parsePrecision, "SHARE", "Stop when all intervals are this narrow"),
-    quick: toggle("Run two seeds, and skip the safe-load search"),
+    quick: toggle("Two seeds, and no safe-load search"),
     workers,
     out: text("DIR", "Folder for the reports"),
     // Each takes some hundred kilobytes and a run with everything recorded.

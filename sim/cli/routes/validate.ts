@@ -15,7 +15,7 @@ side by side: probabilistically bounded staleness, k-staleness, the availability
 of quorums, the tail latency of fan-outs, placement, lost writes, queueing at
 the database behind the cache, and a metastable failure.`,
   outro: `TABLES
-  ${validationTables.join(", ")}
+  ${validationTables.join("\n  ")}
 
 EXAMPLES
   cache-sim validate

@@ -60,7 +60,7 @@ describe("in a scenario", () => {
     ["kind: crash-loop, disk: keep", 'faults[0].disk: expected kept or lost, got "keep"'],
     [
       "kind: pause, machine: n1",
-      "faults[0].machine: unknown key: expected count, lasts, between, when or among",
+      "faults[0].machine: unknown key: expected count, at, lasts, between, when or among",
     ],
     [
       "kind: clock-drift",
