@@ -36,6 +36,7 @@ import { loadFuzzEntry, needsFuzzEntry } from "./workload/api/fuzz-entry.ts";
 import { cacheWorkload } from "./workload/index.ts";
 import { isJoining } from "./adapter/incarnation.ts";
 import { withLeadership } from "./adapter/leadership.ts";
+import { createMessageNamer, ownKindOf } from "./adapter/message-names.ts";
 import { boot } from "./adapter/boot.ts";
 import { exchangeOf, watchMemory } from "./adapter/memory.ts";
 
@@ -100,6 +101,8 @@ export function createCacheSystem(
     describeFrame,
     messages: MESSAGE_TYPES,
     kindOf: messageTypeOf,
+    ownKindOf,
+    createMessageNamer,
     workOf: workOfFrame,
     exchangeOf,
     stateChanges: HEALTH_CHANGES,

@@ -26,12 +26,17 @@ export function progressBar({
   return `[${"#".repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, "-")}] ${Math.floor(share * 100)}% `;
 }
 
-export function progressText(progress: CampaignProgress): string {
+/** @param budgetLeftMs for a campaign that only its time budget ends */
+export function progressText(progress: CampaignProgress, budgetLeftMs?: number): string {
   const { seedsDone, seedsTotal, violatingSeeds, elapsedMs, job } = progress;
   const perSecond = seedsDone / (elapsedMs / 1000);
-  const left = leftText(progress);
+  const left = budgetLeftMs === undefined ? leftText(progress) : `, ${span(Math.max(0, budgetLeftMs))} left`;
+  const done =
+    budgetLeftMs === undefined
+      ? `${progressBar(progress)}${count(seedsDone)} of ${count(seedsTotal)}`
+      : count(seedsDone);
   return (
-    `${progressBar(progress)}${count(seedsDone)} of ${count(seedsTotal)} runs, ${rate(perSecond)}/s${left}, ` +
+    `${done} runs, ${rate(perSecond)}/s${left}, ` +
     `${count(violatingSeeds)} with violations; ${visible(`${job.scenario.name} ${subjectName(job.policy)}`)}`
   );
 }

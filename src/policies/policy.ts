@@ -125,6 +125,20 @@ export interface PolicyCard {
    * meets. Default: all.
    */
   readonly reach?: readonly Reach[];
+  /**
+   * The kinds of the policy's own messages. The simulator then rejects other names in scenarios, and reports the kinds that no run
+   * has sent. Faults aim at undeclared kinds too.
+   */
+  readonly messageKinds?: readonly string[] | undefined;
+  /** Each feature defaults to true. The simulator skips the shipped scenarios that need an unsupported one. Nodes do not read this. */
+  readonly supports?: {
+    /** Nodes join and leave the cluster. */
+    readonly membershipChanges?: boolean;
+    /** A node restarts without data that it had stored: its disk is lost or damaged, or it has none. */
+    readonly diskLoss?: boolean;
+    /** Clocks jump or drift. */
+    readonly clockFaults?: boolean;
+  };
   readonly faultBudget: FaultBudget;
   /**
    * For how many round trips an operation waits at most, while no message is lost, all replicas of its key are up and hold

@@ -105,6 +105,8 @@ else if (process.argv[2] === "campaign") await campaigns(print);
 else if (process.argv[2] === "operations") operationFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "study") studies(print);
 else if (process.argv[2] === "reality") await realityFigures(print, process.argv.slice(3));
+else if (process.argv[2] === "protocols")
+  await (await import("./protocol-bugs.ts")).protocolFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "planted")
   await (await import("./planted.ts")).plantedFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "script") await scriptFigures(print);

@@ -28,6 +28,11 @@ const policySchema = z.looseObject({
     .optional(),
   promisesOf: aFunction.optional(),
   catchUpPeers: aFunction.optional(),
+  messageKinds: names.optional(),
+  supports: z
+    .strictObject({ membershipChanges: z.boolean(), diskLoss: z.boolean(), clockFaults: z.boolean() })
+    .partial()
+    .optional(),
   faultBudget: z.looseObject({
     summary: z.string().min(1).max(1000),
     ownersLost: aFunction,

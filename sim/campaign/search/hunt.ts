@@ -1,5 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { type Job, type SeedRange, SEEDS_MAX, type Shard } from "../../engine/registry/job.ts";
+import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
 import { type CampaignOptions, runCampaign } from "./campaign.ts";
 import { type CampaignDocument, documentFindings } from "./document/document.ts";
 import { type Finding, type IsExpected, rowFindings } from "./findings.ts";
@@ -36,9 +37,9 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
     rows: earlier?.rows ?? [],
     timings: { workers: 0, elapsedMs, rows: busyMs.map((ms) => ({ busyMs: ms })) },
   };
-  const claims = jobs.map(({ scenario, policy, weight = scenario.weight }) => {
+  const claims = jobs.map(({ scenario, policy, system, weight = scenario.weight }) => {
     const row = soFar.rows.find((each) => each.scenario === scenario.name && each.policy === policy);
-    return { weight, behaviour: row?.tally.behaviour };
+    return { weight, needsPolicy: isOfPolicyFile({ policy, system }), behaviour: row?.tally.behaviour };
   });
   const schedule = createSchedule(claims, (count) => seeds.take(count));
   const failures = new Set(earlier === null ? [] : documentFindings(earlier).flatMap(failureName));

@@ -31,6 +31,7 @@ export function reachableIn(
       ...named("detour", scenario.detours.share > 0 ? Object.keys(detours) : []),
       ...named("probe", Object.keys(probes)),
       ...named("message", system.messages ?? []),
+      ...(guarantees.messageKinds ?? []).map((kind) => `message/${kind}`),
       ...named("state", scenario.faults.length > 0 ? (system.stateChanges ?? []) : []),
       ...named("crash point", ambushes.length > 0 ? Object.keys(crashpoints) : []),
     ]),

@@ -1,12 +1,14 @@
 /**
  * Shares time among jobs, for a hunt or a campaign with a time budget. A job gets the more, the greater the weight of its
- * scenario is and the more behaviour its latest runs were the first to show, and none gets nothing.
+ * scenario is and the more behaviour its latest runs were the first to show. A job whose runs test nothing waits until
+ * no other is left.
  *
  * This is stride scheduling (Waldspurger and Weihl, 1995): each job has a clock that runs slower the greater its weight
  * is, and the job whose clock is furthest behind comes next.
  */
 import { countSeeds, type Job, type SeedRange, seedsPerSearch } from "../../engine/registry/job.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
+import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
 import type { Batch } from "./batches.ts";
 import { type BehaviourTally, mergeBehaviours, noBehaviour } from "./behaviour-tally.ts";
 import type { SeedResults } from "./ledger.ts";
@@ -26,6 +28,8 @@ export interface Claim {
   readonly batchSize?: number | undefined;
   /** What it has shown before. Default: nothing. */
   readonly behaviour?: BehaviourTally | undefined;
+  /** Whether a run that does not use the policy is wasted. Under a built-in policy, such a run still tests the cache. */
+  readonly needsPolicy?: boolean | undefined;
   /** Whether it runs before all others now, when so many seeds were handed out and each takes so long. Default: never. */
   readonly goesFirst?: ((takenCount: number, msPerSeed: number) => boolean) | undefined;
 }
@@ -45,7 +49,9 @@ export function sameSeeds(seeds: SeedRange, jobs: readonly Job[] = []): TakeSeed
   };
 }
 
-interface Share extends Pick<Claim, "goesFirst" | "batchSize"> {
+interface Share extends Pick<Claim, "goesFirst" | "batchSize" | "needsPolicy"> {
+  /** How many runs have tested nothing. Null once a run has tested something. */
+  wastedCount: number | null;
   readonly weight: number;
   /** The time of the runs that have ended, divided by the weight that the job had then. */
   clock: number;
@@ -75,23 +81,31 @@ const LATEST = 0.2;
 /** What counts at most, and at least, for a job that shows more than the mean, or nothing new. */
 const NOVELTY_MIN = 0.1;
 const NOVELTY_MAX = 10;
+/** One run may skip all its operations by chance. */
+const WASTED_RUNS_MAX = 3;
 
 export function createSchedule(claims: readonly Claim[], take: TakeSeeds): Schedule {
-  const shares = claims.map(({ weight, behaviour = noBehaviour, goesFirst, batchSize }, index): Share => ({
-    weight,
-    clock: ((index * GOLDEN_RATIO) % 1) / weight,
-    goesFirst,
-    batchSize,
-    takenCount: 0,
-    openCount: 0,
-    spentMs: 0,
-    behaviour,
-    newPerSecond: null,
-    msPerSeed: null,
-  }));
+  const shares = claims.map(
+    ({ weight, behaviour = noBehaviour, goesFirst, batchSize, needsPolicy }, index): Share => ({
+      needsPolicy,
+      wastedCount: 0,
+      weight,
+      clock: ((index * GOLDEN_RATIO) % 1) / weight,
+      goesFirst,
+      batchSize,
+      takenCount: 0,
+      openCount: 0,
+      spentMs: 0,
+      behaviour,
+      newPerSecond: null,
+      msPerSeed: null,
+    }),
+  );
   /** The jobs that may have seeds left. */
   let waiting = shares;
   let meanNewPerSecond = 0;
+  /** How long the latest first runs of jobs took. */
+  let firstRunMs: number | null = null;
 
   function weightOf({ weight, newPerSecond }: Share): number {
     if (newPerSecond === null || !(meanNewPerSecond > 0)) return weight;
@@ -102,14 +116,19 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds): Sched
 
   /** Where its clock will be after one more run. So jobs of greater weight begin. */
   function dueOf(share: Share): number {
+    // A hundred light jobs would all begin at once, and use up a policy's minute. Their first clocks spread them over the time of a run.
+    if (share.needsPolicy === true && share.takenCount === 0 && firstRunMs !== null)
+      return share.clock * firstRunMs;
     return share.clock + ((share.openCount + 1) * (share.msPerSeed ?? MS_PER_SEED_FIRST)) / weightOf(share);
   }
 
   return {
     next() {
       while (waiting.length > 0) {
-        const dues = waiting.map(dueOf);
-        const behind = waiting[dues.indexOf(Math.min(...dues))] as Share;
+        const useful = waiting.filter(({ wastedCount }) => (wastedCount ?? 0) < WASTED_RUNS_MAX);
+        const candidates = useful.length > 0 ? useful : waiting;
+        const dues = candidates.map(dueOf);
+        const behind = candidates[dues.indexOf(Math.min(...dues))] as Share;
         const share = waiting.find(isUrgent) ?? behind;
         const jobIndex = shares.indexOf(share);
         const seeds = take(share.batchSize ?? sizeOf(share), jobIndex);
@@ -131,6 +150,11 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds): Sched
       const ms = Math.max(1, busyMs);
       share.clock += ms / weightOf(share);
       share.openCount -= tally.seedCount;
+      const wasted = (tally.untested ?? [])
+        .filter(({ name }) => name === "skipped" || (name === "policy-unused" && share.needsPolicy === true))
+        .reduce((sum, { seedCount }) => sum + seedCount, 0);
+      share.wastedCount =
+        share.wastedCount === null || wasted < tally.seedCount ? null : share.wastedCount + wasted;
       const before = countTransitions(share.behaviour);
       share.behaviour = mergeBehaviours(share.behaviour, tally.behaviour);
       if (share.spentMs >= FAMILIAR_AFTER_MS) {
@@ -139,6 +163,7 @@ export function createSchedule(claims: readonly Claim[], take: TakeSeeds): Sched
         const rates = shares.flatMap((each) => each.newPerSecond ?? []);
         meanNewPerSecond = rates.reduce((sum, each) => sum + each, 0) / rates.length;
       }
+      if (share.spentMs === 0) firstRunMs = average(firstRunMs, ms);
       share.spentMs += ms;
       share.msPerSeed = average(share.msPerSeed, ms / tally.seedCount);
     },
@@ -181,7 +206,7 @@ export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () =
       return { weight: jobs.length, batchSize: seedsPerSearch(trials), goesFirst: () => leftMs() > restMs };
     }
     const needsAll = expectationsFor(scenario, policy).some(({ measure }) => measure.isOfRun !== true);
-    return { weight, goesFirst: needsAll ? canEnd : undefined };
+    return { weight, needsPolicy: isOfPolicyFile(job), goesFirst: needsAll ? canEnd : undefined };
   });
   return createSchedule(claims, sameSeeds(seeds, jobs));
 }

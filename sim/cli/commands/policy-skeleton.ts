@@ -4,7 +4,7 @@ export function policySkeleton(name: string): string {
  * A replication policy. These commands run it and report what breaks:
  *
  *     npx cache-sim run calm --policy ./${name}.ts
- *     npx cache-sim run --policy ./${name}.ts --seeds 1..100
+ *     npx cache-sim run --policy ./${name}.ts --time-budget 60s
  *
  * It stores each key only on its first replica, which orders the writes. It has two bugs for you to fix: a key is
  * lost with its owner, and a write that the network repeats happens twice.
@@ -23,6 +23,8 @@ export const policy: Policy = {
   // Work that the cache does: removing expired records, pings, statistics. "repair" would make all replicas of a key equal.
   background: ["expiry", "health", "statistics"],
   durability: ["memory"],
+  // Set a feature to false to skip the scenarios that need it.
+  supports: { membershipChanges: true, diskLoss: true, clockFaults: true },
   honoursDeadlines: true,
   // True if every owner that \`kit.placement\` names stores a copy of the key.
   hasFixedOwners: false,

@@ -19,6 +19,7 @@ import { namedVariants, pathFrom, registryFor, subjectPath, systemSubjects } fro
 import { type GivenReleases, releaseRemarks, withGivenReleases } from "../user-releases.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import type { PreparationFlags, Preparer } from "./prepare-in-worker.ts";
+import { selectPolicyJobs } from "./policy-jobs.ts";
 import { skippingUnchanged } from "./skip-unchanged.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
@@ -59,6 +60,8 @@ export interface PreparedCampaign {
   readonly jobs: readonly FileJob[];
   readonly registry: Registry;
   readonly invariantFiles: readonly string[];
+  /** Lines that list the scenarios which a policy skips. */
+  readonly skipped: readonly string[];
 }
 
 /**
@@ -97,7 +100,9 @@ export async function prepareCampaign(
     tags,
     usual.policies,
   );
-  const found = isUsual ? all.filter(({ scenario }) => isDefault(scenario, sets, usual)) : all;
+  const found = all.filter(({ scenario }) =>
+    isUsual ? isDefault(scenario, sets, usual) : words.length > 0 || !isNewerThanHunt(scenario, usual),
+  );
   const scenarios = withGivenReleases(
     found.map((job) => job.scenario),
     release,
@@ -129,7 +134,7 @@ export async function prepareCampaign(
   const onlyTrialsOf = ({ policy }: FileJob) => findSubject(registry.systems, policy)?.system.onlyTrials;
   const refused = drawn.find(onlyTrialsOf);
   if (refused !== undefined && !isUsual) throw new UsageError(`${refused.policy}: ${onlyTrialsOf(refused)}`);
-  const jobs = drawn
+  const possible = drawn
     .filter((job) => onlyTrialsOf(job) === undefined)
     .map((job): FileJob => {
       const tested = findSubject(registry.systems, job.policy)?.system;
@@ -142,6 +147,10 @@ export async function prepareCampaign(
         ...(reportsCode && tested.machines !== undefined && { reportsCode }),
       };
     });
+  const { jobs, skipped } = selectPolicyJobs(registry, possible, [...words, ...(usual.scenarios ?? [])]);
+  if (jobs.length === 0 && skipped.length > 0)
+    throw new UsageError([...skipped, "no scenario is left: name one to run it anyway"]);
+  printLines(stderr, skipped);
   if (formats.has("lcov") && !registry.systems.some(({ machines }) => machines !== undefined))
     throw new UsageError([
       "--output lcov: only Node.js programs have code coverage: name their machine file with --system",
@@ -201,7 +210,7 @@ export async function prepareCampaign(
         ? `${refused.policy}: nothing was searched, and ${onlyTrialsOf(refused)}`
         : "there is no scenario to run: name one, or install cache-sim again if its folder scenarios/ is missing",
     );
-  return { jobs: [...trialJobs, ...jobs], registry, invariantFiles };
+  return { jobs: [...trialJobs, ...jobs], registry, invariantFiles, skipped };
 }
 
 /** It has loaded the machine file. Null for another system. */
@@ -234,6 +243,11 @@ function isDefault(
 ): boolean {
   if (isShipped !== true) return true;
   return scenarios?.includes(name) ?? sets.some((set) => tags.includes(set));
+}
+
+/** A hunt that began before the set `protocol` existed resumes without it. */
+function isNewerThanHunt({ name, tags, isShipped }: Scenario, { scenarios }: UsualJobs): boolean {
+  return isShipped === true && tags.includes(SCENARIO_SETS.protocol) && scenarios?.includes(name) === false;
 }
 
 /** Reports a path that cannot be a folder before the first run. */

@@ -91,7 +91,8 @@ export async function printedCampaign(
             executor,
             keepsWorkers: true,
             signal: interrupt.signal,
-            onProgress: (now) => progress.show(progressText(now)),
+            onProgress: (now) =>
+              progress.show(progressText(now, flags.fillsBudget === true ? budget.leftMs() : undefined)),
             onSlowRun(slow) {
               progress.clear();
               printLines(process.stderr, [slowRunText(slow)]);
@@ -104,7 +105,7 @@ export async function printedCampaign(
             },
           });
     return {
-      report: sinceStart(withCutSurveys(report, jobs)),
+      report: sinceStart(withCutSurveys(flags.fillsBudget === true ? withSeedsRun(report) : report, jobs)),
       exitCode: interrupt.exitCode,
       wrong,
       remarks,
@@ -136,6 +137,14 @@ function searchBudgetMs(
     ]);
   }
   return leftMs;
+}
+
+/** Ends the range at the seeds that were reached, since coverage is reported by tenths of the range. */
+function withSeedsRun(report: CampaignReport): CampaignReport {
+  const reached = report.rows.map(({ tally }) =>
+    tally.behaviour.transitions.reduce((last, [, seed]) => Math.max(last, seed), tally.seedCount),
+  );
+  return { ...report, seeds: { ...report.seeds, last: Math.max(1, ...reached) } };
 }
 
 /** A search is not complete if its survey has left out operations. */

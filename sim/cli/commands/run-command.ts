@@ -1,4 +1,6 @@
-import type { SeedRange } from "../../engine/registry/job.ts";
+import { isSubjectFile } from "../../engine/contract/subject-file.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
+import { type SeedRange, SEEDS_MAX } from "../../engine/registry/job.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { type CliContext, toAction } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
@@ -12,6 +14,12 @@ function seedsIn({ seeds, seed }: GivenRunFlags): SeedRange | undefined {
   if (seeds !== undefined && seed !== undefined)
     throw new UsageError("--seed is one of --seeds: give one of them");
   return seed === undefined ? seeds : { first: seed, last: seed };
+}
+
+/** `run --policy FILE --time-budget TIME`, with nothing else that selects runs. */
+function isPolicySearch({ policy = [], tag = [], timeBudget, system, shard }: GivenRunFlags): boolean {
+  if (timeBudget === undefined || system !== undefined || shard !== undefined || tag.length > 0) return false;
+  return policy.some((each) => isSubjectFile(subjectBaseName(each)));
 }
 
 /** Loading code takes half of the time until the first row, so the workers load theirs at the same time as this thread. */
@@ -31,7 +39,10 @@ async function run(context: CliContext, given: GivenRunFlags, ...words: string[]
     return runRealScenarios(context, given, seeds, words);
   }
   requireReal(given);
-  const flags: RunFlags = { ...given, seeds: seeds ?? SEEDS_USUAL };
+  const flags: RunFlags =
+    seeds === undefined && words.every((word) => word === "*") && isPolicySearch(given)
+      ? { ...given, seeds: { first: 1, last: SEEDS_MAX }, fillsBudget: true }
+      : { ...given, seeds: seeds ?? SEEDS_USUAL };
   const executor = startWorkers(flags.workers);
   try {
     const { runScenarios } = await import("./run-scenarios.ts");

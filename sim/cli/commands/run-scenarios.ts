@@ -39,7 +39,7 @@ export async function runScenarios(
   const { process } = context;
   const { stdout, stderr } = process;
   const hasSeeds = process.argv.some((word) => /^--seeds?(?:=|$)/.test(word));
-  const { jobs, registry, invariantFiles } = await prepareCampaign(context, flags, words, {
+  const { jobs, registry, invariantFiles, skipped } = await prepareCampaign(context, flags, words, {
     hasTrials: true,
     workers: executor,
     budget,
@@ -154,7 +154,12 @@ export async function runScenarios(
   const isWritten = await writeOutputs(context, flags.output ?? [], report);
   if (flags.json) {
     const { runResult } = await import("../../campaign/report/campaign/run-result.ts");
-    const notes = [...jobs.flatMap(({ trials }) => trials?.notes ?? []), ...(ran.remarks ?? []), ...oneSeed];
+    const notes = [
+      ...skipped,
+      ...jobs.flatMap(({ trials }) => trials?.notes ?? []),
+      ...(ran.remarks ?? []),
+      ...oneSeed,
+    ];
     given.process.stdout.write(`${JSON.stringify(runResult(document, comparison, notes), null, 2)}\n`);
   }
   if (outOfTime !== null) printLines(stderr, outOfTime);
@@ -164,7 +169,8 @@ export async function runScenarios(
 }
 
 /** Printed first, so that a campaign of random seeds can be repeated even if it is interrupted. */
-function seedsText({ shard, seeds }: RunFlags, slice: SeedRange | null): string {
+function seedsText({ shard, seeds, fillsBudget }: RunFlags, slice: SeedRange | null): string {
+  if (fillsBudget === true) return `seeds from ${seeds.first}, until the time is up`;
   const textOf = ({ first, last }: SeedRange): string =>
     first === last ? `seed ${first}` : `seeds ${first}..${last}`;
   if (shard === undefined) return textOf(seeds);

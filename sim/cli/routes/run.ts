@@ -78,6 +78,8 @@ clearly more or less often.
 
 With --time-budget, all scenarios and policies share the time, and failures
 count as they come. If the time ends the campaign, the report is marked partial.
+With --policy FILE and no scenario, tag or seeds, the search uses all the time,
+mostly for faults that aim at the policy's messages.
 For a service, the time includes its preparation, the regressions and the
 stories of findings. A survey of requests that would take too long leaves out
 operations, and names them. If the time ends before anything was tested, the
@@ -173,4 +175,8 @@ ${EXIT_CODES}`,
 
 export type GivenRunFlags = FlagsOf<typeof run>;
 
-export type RunFlags = Omit<GivenRunFlags, "seeds"> & { readonly seeds: SeedRange };
+export type RunFlags = Omit<GivenRunFlags, "seeds"> & {
+  readonly seeds: SeedRange;
+  /** The time budget ends the campaign, and `seeds` is only an upper limit. */
+  readonly fillsBudget?: boolean;
+};

@@ -65,6 +65,12 @@ export interface SubjectGuarantees {
    * The hook points and kinds of messages that can occur under the subject. Default: all those of the system.
    */
   readonly reach?: readonly string[];
+  /** The kinds of the subject's own messages: see `System.ownKindOf`. Default: unknown. */
+  readonly messageKinds?: readonly string[] | undefined;
+  /** Each feature defaults to true. */
+  readonly supports?: Readonly<Partial<Record<"membershipChanges" | "diskLoss" | "clockFaults", boolean>>>;
+  /** Where the subject can keep its data. Default: in both places. */
+  readonly durability?: readonly ("memory" | "journal")[];
   /** The promises with other parameters than the default ones, if they differ. */
   readonly promisesOf?: (parameters: SubjectParameters, replication: number) => readonly string[];
 }
@@ -229,6 +235,10 @@ export interface System {
    * message, so it must be fast.
    */
   kindOf?(frame: Uint8Array): string | null;
+  /** The kind that the policy itself gave to a message, or null. Under the rule `message-kinds`, a message has both kinds. */
+  readonly ownKindOf?: (frame: Uint8Array) => string | null;
+  /** Returns a function that names each message of one run for aimed faults, or gives null for a message that they ignore. */
+  readonly createMessageNamer?: () => (from: string, to: string | null, frame: Uint8Array) => string | null;
   /** How `operations-end` counts the deadlines of a plan. Default: each from its call. */
   recoveryOf?(plan: Plan): Recovery | undefined;
   /** For calibrated CPU costs. Default: the kind of `kindOf`, without records. */

@@ -2,7 +2,7 @@ import { expectationProblem } from "../check/measures/expectations.ts";
 import { promisedUntil } from "../contract/conditional-promises.ts";
 import { drawPlan } from "../plan/draw/draw-plan.ts";
 import { type Invariant, usualNames } from "../contract/invariant.ts";
-import type { KnownNames } from "../plan/load/load-names.ts";
+import { type KnownNames, withMessages } from "../plan/load/load-names.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isInvariantFile } from "../contract/invariant-file.ts";
 import {
@@ -19,6 +19,7 @@ import { ANY_STEP } from "../world/faults/when.ts";
 import { STEP_VERBS } from "../world/moments.ts";
 import { adaptedScenario } from "./adapted-scenario.ts";
 import type { Job } from "./job.ts";
+import { isOfPolicyFile, scenarioForPolicy } from "./policy-scenarios.ts";
 import { placedScenario } from "./placed-scenario.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
 import { checkedIn, type SuspectTrial } from "../contract/trials.ts";
@@ -103,18 +104,31 @@ export function planOf(
   if (trials !== undefined) return pairPlan(trialSubjectOf(found.system, policy), trials, seed, suspect);
   const problem = subjectProblem(policy, [found.guarantees], scenario.cluster.replication);
   if (problem !== null) throw new RangeError(`${policy}: ${problem}`);
-  const adapted = adaptedScenario(scenario, found.system);
+  const isPolicyFile = isOfPolicyFile({ policy, system: found.system.name });
+  const adapted = isPolicyFile
+    ? scenarioForPolicy(scenario, found.guarantees)
+    : adaptedScenario(scenario, found.system);
   const plan = drawPlan(placedScenario(adapted, found.system), {
     seed,
     policy,
     onDropped,
-    system: withNamedSteps(found.system, scenario, registry),
+    system: isPolicyFile ? withOwnKinds(found, scenario) : withNamedSteps(found.system, scenario, registry),
     invariants: checkedIn(null, usualNames(invariantsOf(registry, found.system))).filter(
       (name) => !isInvariantFile(name),
     ),
   });
   const added = [...invariantFiles, ...usualNames(registry.alwaysChecked ?? [])];
   return { ...plan, invariants: [...new Set([...plan.invariants, ...added])] };
+}
+
+/** A policy that declares no message kinds has those that the scenario names. */
+function withOwnKinds({ system, guarantees }: FoundSubject, { faults, changes }: Job["scenario"]): System {
+  const named = [...faults, ...changes].flatMap(({ when }) => [
+    ...(when?.sends ?? []),
+    ...(when?.receives ?? []),
+  ]);
+  const own = guarantees.messageKinds ?? named.filter((name) => name !== ANY_STEP);
+  return { ...system, messages: [...new Set([...(system.messages ?? []), ...own])] };
 }
 
 /** Programs declare no steps, so they have those that the scenario names, unless the names are another system's. */
@@ -183,14 +197,17 @@ export function invariantsOf(
 
 /** The names that a user's scenario may use with a subject. Of the invariants, these are those of its system. */
 export function namesFor(registry: Registry, subject: string): KnownNames {
-  const { system } = findSubject(registry.systems, subject) ?? {};
+  const { system, guarantees } = findSubject(registry.systems, subject) ?? {};
   const invariants = system === undefined ? registry.invariants : invariantsOf(registry, system);
   const { steps: _, ...withoutSteps } = namesOf(registry);
-  return {
+  const names = {
     ...(system?.machines === undefined ? namesOf(registry) : withoutSteps),
     invariants: invariants.map(({ name }) => name),
     hasAllInvariants: true,
   };
+  if (!isOfPolicyFile({ policy: subject, system: system?.name })) return names;
+  const own = guarantees?.messageKinds;
+  return withMessages(names, own && [...own, ...(system?.messages ?? [])]);
 }
 
 /** The names that files may use. */

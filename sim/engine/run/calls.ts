@@ -29,6 +29,8 @@ export interface Servers {
    * then shows that it was before.
    */
   readonly areOutside: boolean;
+  /** Called after a client has received a successful result. */
+  succeeded?(machine: string): void;
   /** Reports an error that the system threw where it must not throw. */
   failed(machine: string, error: unknown): void;
 }
@@ -201,6 +203,7 @@ export function createCalls(kernel: Kernel, plan: Plan, workload: Workload, serv
           (answer) => {
             servers.answered?.(machine, answer);
             operation.settle(answer);
+            if (answer.result === "ok") servers.succeeded?.(machine);
           },
           (error: unknown) => {
             servers.failed(machine, error);

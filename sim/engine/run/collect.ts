@@ -174,6 +174,8 @@ export function collectBehaviour({ world, observed: { behaviour } }: Simulation)
   for (const [kind, count] of world.network.kinds) {
     if (kind !== null) behaviour.counted(`message/${kind}`, count);
   }
+  for (const [kind, count] of world.network.ownKinds)
+    behaviour.counted(`message/${kind}`, count + (world.network.kinds.get(kind) ?? 0));
   return behaviour.result();
 }
 

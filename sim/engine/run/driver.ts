@@ -1,3 +1,4 @@
+import { hasRule } from "../contract/plan.ts";
 import { needsSteps } from "../contract/program-steps.ts";
 import { describeError } from "../text/describe-error.ts";
 import { MachineStopped } from "../world/machines/hooks.ts";
@@ -27,7 +28,8 @@ export async function drive(simulation: Simulation, options: RunOptions, driver:
   try {
     const beginning = host?.begin(kernel, world);
     if (beginning !== undefined) await beginning;
-    if (system.machines !== undefined && needsSteps(plan)) aimFaults(simulation);
+    if ((system.machines !== undefined || hasRule(plan, "message-kinds")) && needsSteps(plan))
+      aimFaults(simulation);
     world.start();
     if (host?.ready !== undefined) await host.ready();
     return await driver(simulation, options);

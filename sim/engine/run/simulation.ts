@@ -167,6 +167,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
       longJourneyMs: plan.deadlineMs / 2,
       hooks: { detours: plan.detours ?? {}, untilUs: Math.round(plan.phases.healMs * 1000) },
       kindOf: (frame) => system.kindOf?.(frame) ?? null,
+      ownKindOf: hasRule(plan, "message-kinds") ? system.ownKindOf : undefined,
       origin: plan.origin && createOrigin(kernel, plan.origin, createDraw(plan.seed).at("origin")),
       syncLatency: plan.disk?.sync,
       createCpuMeter:
@@ -214,6 +215,7 @@ export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
     ...(plan.cpu !== undefined && {
       answered: (machine, answer) => world.machine(machine).cpu?.answer(answer),
     }),
+    succeeded: (machine) => world.moments.resultListener?.(machine),
     failed(machine, error) {
       if (error instanceof MachineStopped) return;
       rejections.push({ machine, message: `an operation threw ${describeError(error)}` });

@@ -57,6 +57,10 @@ interface Waiting {
 export class Moments {
   /** Hears of all steps of programs. Null if no fault needs them. */
   listener: StepListener | null = null;
+  /** Called with each frame before it leaves. A frame on a connection has no `message`. Null if no fault aims at frames. */
+  frameListener: ((from: string, frame: Uint8Array, message?: Outgoing) => void) | null = null;
+  /** Called when an operation has succeeded on a machine. Null if no fault aims at that. */
+  resultListener: ((machine: string) => void) | null = null;
   private readonly waiting = new Map<object, Waiting>();
 
   /** False if nobody waits, so that nobody needs to find out the kind of a message. */
@@ -76,11 +80,13 @@ export class Moments {
     this.waiting.delete(owner);
   }
 
-  note(machine: string, verb: StepVerb, name: string, message?: Outgoing): void {
-    this.listener?.(machine, verb, name, message);
+  /** @param ownName a second, more specific name of the same step */
+  note(machine: string, verb: StepVerb, name: string, message?: Outgoing, ownName = name): void {
+    this.listener?.(machine, verb, ownName, message);
     for (const [owner, each] of this.waiting) {
       const { step, begin } = each;
-      if ((step.machine ?? machine) !== machine || step.verb !== verb || !step.names.includes(name)) continue;
+      if ((step.machine ?? machine) !== machine || step.verb !== verb) continue;
+      if (!step.names.includes(name) && !step.names.includes(ownName)) continue;
       if (--each.timesLeft > 0) continue;
       if (begin()) this.waiting.delete(owner);
     }

@@ -66,6 +66,8 @@ export interface WorldOptions {
   readonly origin?: Origin | undefined;
   /** The kind of message in a frame. Only networks with a latency for each kind need it. */
   readonly kindOf?: KindOf | undefined;
+  /** A second, more specific kind that some messages have. */
+  readonly ownKindOf?: KindOf | undefined;
   /** The latency of a sync of the disks. */
   readonly syncLatency?: LatencyModel | undefined;
   /** Default: work takes no time. */
@@ -103,6 +105,7 @@ export function createWorld(
     hooks: hookOptions,
     origin,
     kindOf = () => null,
+    ownKindOf,
     syncLatency = DEFAULT_SYNC_LATENCY,
     hasStrictSyncs = false,
     createCpuMeter,
@@ -141,11 +144,11 @@ export function createWorld(
   );
   const byId = new Map(machines.map((machine) => [machine.id, machine]));
   const routes = new Routes(kernel, machines, networkOptions, longJourneyMs);
-  const journeys = createJourneys(networkOptions, kindOf);
+  const journeys = createJourneys(networkOptions, kindOf, ownKindOf);
   const places = createPlaces(ids, networkOptions.zones);
   const outOfUse = new Set(unused);
   let worldSockets: WorldSockets | null = null;
-  const network = createNetwork(kernel, routes, journeys, describeFrame, kindOf, moments);
+  const network = createNetwork(kernel, routes, journeys, describeFrame, kindOf, moments, ownKindOf);
 
   function sockets(): WorldSockets {
     return (worldSockets ??= new WorldSockets(kernel, routes, journeys, places));

@@ -133,6 +133,15 @@ describe("the findings of a campaign", () => {
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(72);
   });
 
+  test("list each kind of counterexample of a user's policy with its own command", () => {
+    const stale = { ...problem("linearizable", 1, "A stale value"), shape: ["get ok"], seed: 3 };
+    const lost = { ...problem("linearizable", 1, "A lost write"), shape: ["get ok, a miss"], seed: 8 };
+    const findings = rowFindings(row("./mine.ts", [stale, lost]), () => false);
+    expect(renderFindings(findings, command, page(80)).join("\n")).toMatch(
+      /with 2 different counterexamples[^]*A stale value\n.*mine.ts 3\n.*A lost write\n.*mine.ts 8/,
+    );
+  });
+
   test("are nothing when nothing was found", () => {
     expect(renderFindings([], command, page(80))).toEqual([]);
   });

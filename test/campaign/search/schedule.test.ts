@@ -105,3 +105,34 @@ test("each job gets each of its seeds once, in their order, and then the schedul
   const all = Array.from({ length: 300 }, (_, index) => 11 + index);
   expect(taken).toEqual([all, all]);
 });
+
+test.each([
+  { reason: "skipped", needsPolicy: false, runsBefore: 3 },
+  { reason: "policy-unused", needsPolicy: true, runsBefore: 3 },
+  { reason: "policy-unused", needsPolicy: false, runsBefore: 20 },
+])(
+  "a heavy job whose runs are $reason gets $runsBefore runs before a useful job ends",
+  ({ reason, needsPolicy, runsBefore }) => {
+    const schedule = createSchedule(
+      [
+        { weight: 150, needsPolicy, batchSize: 1 },
+        { weight: 1, batchSize: 1 },
+      ],
+      sameSeeds({ first: 1, last: 20 }),
+    );
+    const order: number[] = [];
+    for (let batch = schedule.next().value; batch !== undefined; batch = schedule.next().value) {
+      const { jobIndex, seeds } = batch;
+      const untested = jobIndex === 0 ? [{ name: reason, seedCount: 1, seed: seeds.first, example: "" }] : [];
+      schedule.add(jobIndex, {
+        seeds,
+        tally: { ...emptyTally, seedCount: 1, untested },
+        busyMs: 20,
+        failedSeeds: [],
+      });
+      order.push(jobIndex);
+    }
+    expect(order.lastIndexOf(1) + 1).toBe(20 + runsBefore);
+    expect(order).toHaveLength(40);
+  },
+);

@@ -1,7 +1,8 @@
 import { sumOf } from "../../../engine/kernel/collections.ts";
+import { isOfPolicyFile } from "../../../engine/registry/policy-scenarios.ts";
 import { countErrors } from "../../search/tally.ts";
 import type { CampaignReport, StoppedBy } from "../../search/ledger.ts";
-import { type FindingGroup, groupFindings } from "../../search/finding-groups.ts";
+import { type FindingGroup, groupFindings, groupFingerprints } from "../../search/finding-groups.ts";
 import type { Finding } from "../../search/findings.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { KeptPlan } from "../../search/document/document.ts";
@@ -95,9 +96,12 @@ export function renderFailures(
 ): string[] {
   const { style } = page;
   if (failures.length === 0) return [];
+  const otherCount = sumOf(failures, (group) => otherCounterexamples(group).length);
+  const kinds =
+    otherCount === 0 ? "" : `, with ${count(failures.length + otherCount)} different counterexamples`;
   return [
     "",
-    style.bad(counted(failures.length, "UNEXPECTED problem")),
+    style.bad(counted(failures.length, "UNEXPECTED problem") + kinds),
     ...failures.flatMap((group) => [
       "",
       style.bad(visible(groupTitle(group))) + style.faint(visible(`  ${groupSeeds(group)}`)),
@@ -106,7 +110,32 @@ export function renderFailures(
       ...othersLines(group, page),
       ...divergenceLines(group.finding, page),
       INDENT + style.command(replayCommand(group.finding)),
+      ...otherCounterexampleLines(group, replayCommand, page),
     ]),
+  ];
+}
+
+/** A new policy often has several bugs that break the same guarantee. Their fingerprints may tell them apart. */
+function otherCounterexamples({ finding, findings }: FindingGroup): FindingGroup[] {
+  if (finding.kind !== "violation" || !isOfPolicyFile(finding)) return [];
+  return groupFingerprints(findings.filter(({ name }) => name === finding.name))
+    .filter((other) => !other.findings.includes(finding))
+    .sort((a, b) => b.seedCount - a.seedCount);
+}
+
+const COUNTEREXAMPLES_MAX = 8;
+
+function otherCounterexampleLines(group: FindingGroup, replayCommand: ReplayCommand, page: Page): string[] {
+  const others = otherCounterexamples(group);
+  const restCount = others.length - COUNTEREXAMPLES_MAX;
+  return [
+    ...others
+      .slice(0, COUNTEREXAMPLES_MAX)
+      .flatMap(({ finding, seedCount }) => [
+        ...paragraph(`Possibly another bug, in ${counted(seedCount, "seed")}: ${finding.summary}`, page),
+        INDENT + page.style.command(replayCommand(finding)),
+      ]),
+    ...(restCount > 0 ? paragraph(`--output json=FILE has ${count(restCount)} more`, page) : []),
   ];
 }
 

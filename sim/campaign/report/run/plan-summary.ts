@@ -12,6 +12,7 @@ import {
   isNamed,
   RARE,
   REQUEST,
+  RESULT,
   UNUSUAL,
 } from "../../../engine/world/faults/aimed.ts";
 import { withLeader } from "../../../engine/world/faults/leader-faults.ts";
@@ -254,13 +255,19 @@ function aimedText({
     cut: "cut of the link",
   }[effect as string];
   const own = machine === undefined || target.startsWith(`${machine} `) ? "" : ` (${machine})`;
-  const whose = { self: own, receiver: ` of the receiver${own}`, replicas: " of all replicas" }[on];
+  const whose = {
+    self: own,
+    receiver: ` of the receiver${own}`,
+    replicas: " of all replicas",
+    busiest: ` of the busiest machine${own}`,
+  }[on];
   const length = effect === "lose" ? "" : `, up to ${exactSpan(lastsMs)},`;
   const unnamed =
     {
       [RARE]: "at a rare step",
       [BUSIEST]: "at the busiest machine",
       [UNUSUAL]: "at unusual steps",
+      [RESULT]: "after successful operations",
       [REQUEST]: "at unusual requests",
     }[target] ?? "at any step";
   const step = isNamed(target) ? `when ${target}` : unnamed;

@@ -3,11 +3,12 @@ import { wholeMicros } from "../../world/quantities/quantity-text.ts";
 import { releaseOf } from "../../world/machines/release.ts";
 import { lastingMembers, membersAtFirst, membersAtLast, movesMachines } from "../../contract/members.ts";
 import { CLIENTS_MAX, type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../contract/plan.ts";
-import { suitsReplication } from "../../contract/subject-text.ts";
+import { isSubjectFile } from "../../contract/subject-file.ts";
+import { subjectBaseName, suitsReplication } from "../../contract/subject-text.ts";
 import { drawStrategy, GUIDED } from "../strategy.ts";
 import { partsOf } from "../vary/varied-seed.ts";
 import { drawVaried } from "../vary/vary-plan.ts";
-import { isMeasurement, minorityOf, type Scenario } from "../scenario/scenario.ts";
+import { isMeasurement, minorityOf, type Scenario, SCENARIO_SETS } from "../scenario/scenario.ts";
 import { withRegionLinks } from "../scenario/scenario-regions.ts";
 import { stepNamesOf, type System } from "../../contract/system.ts";
 import type { Fault } from "../../world/faults/index.ts";
@@ -58,6 +59,7 @@ type DrawnSystem = Pick<
   | "rulesOf"
   | "machines"
   | "primaries"
+  | "ownKindOf"
 > &
   Partial<Pick<System, "policies" | "owners">>;
 
@@ -83,7 +85,16 @@ export function drawPlan(scenario: Scenario, choice: PlanChoice): Plan {
       (rule) =>
         !(rule === "await-startup" || rule === "after-first-start") || scenario.phases.begin !== "at-boot",
     );
+  if (usesMessageKinds(scenario, choice)) return { ...plan, rules: [...(rules ?? []), "message-kinds"] };
   return rules === undefined ? plan : { ...plan, rules };
+}
+
+/** Under a built-in policy, the scenarios for services keep their aimed faults off, so that their seeds give the same runs as ever. */
+function usesMessageKinds({ faults, tags }: Scenario, { system, policy }: PlanChoice): boolean {
+  if (system.ownKindOf === undefined) return false;
+  if (isSubjectFile(subjectBaseName(policy))) return true;
+  const isForServices = tags.includes(SCENARIO_SETS.dense) || tags.includes(SCENARIO_SETS.replicas);
+  return !isForServices && faults.some(({ kind }) => kind === "aimed");
 }
 
 function drawByStrategy(scenario: Scenario, choice: PlanChoice): Plan {

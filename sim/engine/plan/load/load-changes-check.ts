@@ -8,7 +8,7 @@ import type { Plan } from "../../contract/plan.ts";
 import { minorityOf, type Scenario } from "../scenario/scenario.ts";
 
 /** Finds problems in the changes of members of a plan. */
-export function checkChanges(plan: Plan, steps: StepNames | undefined): ContentProblem[] {
+export function checkChanges(plan: Plan, steps: Partial<StepNames> | undefined): ContentProblem[] {
   const { changes = [], phases } = plan;
   const late = changes.flatMap(({ atMs }, index): ContentProblem[] => {
     if (atMs <= phases.healMs) return [];
@@ -29,7 +29,7 @@ export function checkChanges(plan: Plan, steps: StepNames | undefined): ContentP
 /** The same for a scenario. */
 export function checkScenarioChanges(
   { cluster, changes, phases }: Scenario,
-  steps: StepNames | undefined,
+  steps: Partial<StepNames> | undefined,
 ): ContentProblem[] {
   const late = changes.flatMap(({ at, meanwhile }, index): ContentProblem[] => {
     if (meanwhile !== undefined && index === 0) {

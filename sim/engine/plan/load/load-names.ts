@@ -25,9 +25,9 @@ export interface KnownNames {
   readonly crashpoints?: readonly string[];
   readonly detours?: readonly string[];
   readonly processes?: readonly string[];
-  readonly messages?: readonly string[];
+  readonly messages?: readonly string[] | undefined;
   /** What a fault can wait for. */
-  readonly steps?: StepNames;
+  readonly steps?: Partial<StepNames>;
   readonly timings?: readonly string[];
   readonly thresholds?: readonly string[];
   readonly protocols?: readonly string[];
@@ -42,8 +42,18 @@ export interface KnownNames {
  * states and invariants.
  */
 export function withoutOwn<Names extends Partial<KnownNames>>(known: Names): Names {
-  const { steps: _steps, crashpoints: _crashpoints, ...others } = known;
+  const { steps: _steps, messages: _messages, crashpoints: _crashpoints, ...others } = known;
   return { hasAllInvariants: false, ...others } as Names;
+}
+
+/** Replaces the message kinds. With undefined, any name is accepted as one. */
+export function withMessages(known: KnownNames, messages: readonly string[] | undefined): KnownNames {
+  const { sends: _sends, receives: _receives, ...others } = known.steps ?? {};
+  return {
+    ...known,
+    messages,
+    steps: { ...others, ...(messages && { sends: messages, receives: messages }) },
+  };
 }
 
 /** Checks a name, and suggests another one if it is unknown. */

@@ -3,7 +3,7 @@ import { PRESENT } from "../../world/machines/release.ts";
 import { membersAtFirst } from "../../contract/members.ts";
 import { isSubjectFile, systemFileOf } from "../../contract/subject-file.ts";
 import { subjectBaseName } from "../../contract/subject-text.ts";
-import { certainFaults, clusterOf, type Plan } from "../../contract/plan.ts";
+import { certainFaults, clusterOf, hasRule, type Plan } from "../../contract/plan.ts";
 import { minorityOf } from "../scenario/scenario.ts";
 import type { Outage } from "../../world/faults/fault-kind.ts";
 import { checkHook, checkHookNames, checkProtocol } from "./load-settings-check.ts";
@@ -18,6 +18,7 @@ import {
   firstWith,
   type KnownNames,
   problem,
+  withMessages,
   withoutOwn,
 } from "./load-names.ts";
 import { checkPlaces, checkWorld } from "./load-network-check.ts";
@@ -34,7 +35,10 @@ import { namesFrom } from "../scenario/scenario-names.ts";
  * Finds problems in a plan whose fields are valid on their own. People and shrinking edit plans, so this
  * checks everything that a run relies on, and no other code does.
  */
-export function checkPlan(plan: Plan, known: KnownNames): ContentProblem[] {
+export function checkPlan(plan: Plan, given: KnownNames): ContentProblem[] {
+  // A user's policy has message kinds of its own, and its file is not loaded yet.
+  const hasOwnKinds = hasRule(plan, "message-kinds") && isSubjectFile(subjectBaseName(plan.policy));
+  const known = hasOwnKinds ? withMessages(given, undefined) : given;
   return [
     ...checkSystem(plan, known),
     ...checkSubject(["policy"], plan.policy, known, plan.cluster.replication),

@@ -26,7 +26,7 @@ export function checkWhen(
   path: Path,
   { kind, when }: Waiting<When>,
   machines: readonly string[],
-  known: StepNames | undefined,
+  known: Partial<StepNames> | undefined,
 ): ContentProblem[] {
   if (when === undefined) return [];
   const here = [...path, "when"];
@@ -50,7 +50,7 @@ export function checkWhenSpec(
   path: Path,
   { kind, when, lasts }: Waiting<WhenSpec> & { readonly lasts: Range },
   windowMs: number,
-  known: StepNames | undefined,
+  known: Partial<StepNames> | undefined,
 ): ContentProblem[] {
   if (when === undefined) return [];
   const here = [...path, "when"];
@@ -74,20 +74,21 @@ function checkKind(path: Path, kind: string): ContentProblem[] {
 export function checkSteps(
   path: Path,
   when: Awaited | WhenSpec,
-  known: StepNames | undefined,
+  known: Partial<StepNames> | undefined,
 ): ContentProblem[] {
   if (STEP_VERBS.every((verb) => when[verb] === undefined)) {
-    const example = known?.sends[0] ?? ANY_STEP;
+    const example = known?.sends?.[0] ?? ANY_STEP;
     return [problem(path, `names no step: expected ${STEP_VERBS.join(", ")}, such as sends: ${example}`)];
   }
   if (known === undefined) return [];
   return STEP_VERBS.flatMap((verb) => {
     const names = when[verb];
-    if (names === undefined) return [];
+    const expected = known[verb];
+    if (names === undefined || expected === undefined) return [];
     return names.flatMap((name, index) =>
       name === ANY_STEP
         ? []
-        : checkName([...path, verb, ...(names.length > 1 ? [index] : [])], WHAT[verb], name, known[verb]),
+        : checkName([...path, verb, ...(names.length > 1 ? [index] : [])], WHAT[verb], name, expected),
     );
   });
 }

@@ -281,6 +281,7 @@ export const SCENARIO_SETS = {
   general: "general",
   dense: "dense",
   replicas: "replicas",
+  protocol: "protocol",
   features: "features",
   fuzz: "fuzz",
 } as const;

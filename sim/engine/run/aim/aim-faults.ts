@@ -1,7 +1,18 @@
-/** Follows the steps of programs, and carries out the faults that aim at them. */
-import { ANSWER, type Hit, HIT_FEATURE, type StepKind, watchFeature } from "../../contract/program-steps.ts";
+/** Follows the steps of programs or the messages of a policy, and carries out the faults that aim at them. */
+import {
+  ANSWER,
+  CLIENT_RESULT,
+  type Hit,
+  HIT_FEATURE,
+  type StepKind,
+  watchFeature,
+} from "../../contract/program-steps.ts";
+import { countEach } from "../../kernel/collections.ts";
 import { hasRule } from "../../contract/plan.ts";
-import { isNamed, SAMPLED } from "../../world/faults/aimed.ts";
+import { stepNamesOf } from "../../contract/system.ts";
+import type { Outgoing } from "../../world/moments.ts";
+import { createCrashPermit } from "./crash-permit.ts";
+import { isNamed, ON_MESSAGE, SAMPLED } from "../../world/faults/aimed.ts";
 import { stepOf } from "../../world/faults/when.ts";
 import { GONE } from "../../world/disks/file-tree.ts";
 import type { Simulation } from "../simulation.ts";
@@ -12,6 +23,9 @@ import { createTargetMatcher } from "./target-matcher.ts";
 /** A name may contain a value that nobody has recognized, and a program may print anything. Neither may displace all other steps. */
 const KINDS_MAX = { sends: 200, reaches: 40 };
 
+/** How many of the latest messages decide which machine is the busiest. */
+const LATEST_MESSAGES = 60;
+
 export function aimFaults(simulation: Simulation): void {
   const { plan, system, kernel, world, observed } = simulation;
   const { behaviour, hits, steps: kinds } = observed;
@@ -21,47 +35,89 @@ export function aimFaults(simulation: Simulation): void {
   );
   const named = new Set(aims.map(({ fault }) => fault.target).filter(isNamed));
   const awaited = plan.faults.flatMap(({ when }) => (when && stepOf(when)) ?? []);
+  const nameOf = system.createMessageNamer?.();
+  const mayCrash = nameOf && createCrashPermit(simulation);
+  const senders: string[] = [];
+  const builtIn = new Set(Object.values(stepNamesOf([system])).flat());
   // No list of names can tell a misspelt one, so the campaign reports those that never came.
   for (const name of [...named, ...awaited.flatMap(({ names }) => names)])
-    behaviour.happened(watchFeature("step", name, false));
+    if (named.has(name) || !builtIn.has(name)) behaviour.happened(watchFeature("step", name, false));
 
   const routine = aims.some(({ fault }) => SAMPLED.includes(fault.target)) ? createRoutine() : null;
   if (hasRule(plan, "file-steps")) noteFileSteps(simulation);
 
   world.moments.listener = (machine, verb, what, message) => {
-    const { nowUs } = kernel;
-    if (nowUs >= plan.phases.healMs * 1000) return;
+    if (kernel.nowUs >= plan.phases.healMs * 1000) return;
     if (awaited.some((step) => step.machine === machine && step.verb === verb && step.names.includes(what)))
       behaviour.happened(watchFeature("step", what, true));
     // Whatever a program does about a message shows in its next step.
-    if (verb === "receives" || aims.length === 0) return;
-    const name = `${machine.replace(/-\d+$/, "")} ${verb} ${what}`;
+    if (verb !== "receives" && aims.length > 0 && nameOf === undefined) aim(machine, verb, what, message);
+  };
+  if (nameOf !== undefined && aims.length > 0) {
+    world.moments.resultListener = (machine) => {
+      if (kernel.nowUs < plan.phases.healMs * 1000) aim(machine, "sends", CLIENT_RESULT, undefined);
+    };
+    world.moments.frameListener = (machine, frame, message) => {
+      if (kernel.nowUs >= plan.phases.healMs * 1000) return;
+      const what = nameOf(machine, message?.receiver?.() ?? null, frame);
+      if (what === null) return;
+      behaviour.sent(what);
+      aim(machine, "sends", what, message);
+    };
+  }
+
+  function aim(
+    machine: string,
+    verb: "sends" | "reaches",
+    what: string,
+    message: Outgoing | undefined,
+  ): void {
+    const { nowUs } = kernel;
+    // All nodes run the same policy, as the instances of a service run the same program.
+    const name = `${nameOf === undefined ? machine.replace(/-\d+$/, "") : "node"} ${verb} ${what}`;
     let kind = kinds.get(name);
     if (kind === undefined) {
-      const effects = possibleEffects(system.machines?.services.includes(machine) === true, message);
+      const effects = possibleEffects(system.machines?.services.includes(machine) ?? true, message);
       if (effects.length === 0 || (room[verb]-- <= 0 && !named.has(name))) return;
       const clients = system.machines?.clients;
       const isOfClients =
         machine === clients ||
+        what === CLIENT_RESULT ||
         (what.startsWith(ANSWER) && kinds.has(`${clients} sends ${what.slice(ANSWER.length)}`));
       kinds.set(name, (kind = { name, effects, isOfClients, timesUs: [] }));
       behaviour.happened(`${HIT_FEATURE}/${name}`);
     }
     kind.timesUs.push(nowUs);
+    if (verb === "sends" && kind.isOfClients !== true && kind.effects.includes("crash"))
+      senders.push(machine);
     const isUnusual = routine?.(`${machine} ${name}`, nowUs);
     for (const { fault, index, sees } of aims) {
       const [startUs, endUs] = [Math.round(fault.startMs * 1000), Math.round(fault.endMs * 1000)];
       if (nowUs < startUs || nowUs >= endUs) continue;
       if (fault.on === "receiver" && victimsOf(simulation, fault, { machine, message }).length === 0)
         continue;
-      if (!sees(kind, nowUs, isUnusual, machine)) continue;
+      const isOfNode =
+        nameOf !== undefined && named.size > 0 && fault.target === `${machine} ${verb} ${what}`;
+      if (!sees(isOfNode ? { ...kind, name: fault.target } : kind, nowUs, isUnusual, machine)) continue;
+      const untilUs = Math.min(endUs, nowUs + Math.round(fault.lastsMs * 1000));
+      const isOnBusiest = fault.on === "busiest" && !ON_MESSAGE.includes(fault.effect);
+      const injection = {
+        machine: isOnBusiest ? (busiestOf(senders) ?? machine) : machine,
+        message,
+        untilUs,
+      };
+      if (mayCrash?.(fault, injection) === false) continue;
       hits.push(hitOf(index, kind, startUs));
       behaviour.happened(`${HIT_FEATURE}${fault.effect}/${name}`);
-      if (named.has(name)) behaviour.happened(watchFeature("step", name, true));
-      const untilUs = Math.min(endUs, nowUs + Math.round(fault.lastsMs * 1000));
-      carryOut(simulation, { ...fault, target: name }, { machine, message, untilUs });
+      if (isOfNode || named.has(name))
+        behaviour.happened(watchFeature("step", isOfNode ? fault.target : name, true));
+      carryOut(simulation, { ...fault, target: name }, injection);
     }
-  };
+  }
+}
+
+function busiestOf(senders: readonly string[]): string | undefined {
+  return [...countEach(senders.slice(-LATEST_MESSAGES))].sort(([, a], [, b]) => b - a)[0]?.[0];
 }
 
 /** A power cut right after one of these may undo it. A program reports its syncs itself. */

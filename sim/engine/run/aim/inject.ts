@@ -32,14 +32,15 @@ export function carryOut(simulation: Simulation, fault: AimedFault, injection: I
   );
 }
 
-/** The machines that the fault would hit at this step. None if its receiver is one of those that never fail. */
+/** The machines that the fault would hit at this step. None if its receiver is one of those that never fail. For `busiest`, pass that machine. */
 export function victimsOf(
-  { system }: Simulation,
+  { system, plan }: Simulation,
   { effect, on = "self" }: AimedFault,
   { machine, message }: Pick<Injection, "machine" | "message">,
 ): readonly string[] {
-  if (on === "self" || ON_MESSAGE.includes(effect)) return [machine];
-  const { services = [], replicas = [] } = system.machines ?? {};
+  if (on === "self" || on === "busiest" || ON_MESSAGE.includes(effect)) return [machine];
+  const { machines } = plan.cluster;
+  const { services, replicas = [] } = system.machines ?? { services: machines, replicas: [machines] };
   if (on === "replicas") return replicas.find((group) => group.includes(machine)) ?? [machine];
   const receiver = message?.receiver?.();
   return services.filter((each) => each === receiver);

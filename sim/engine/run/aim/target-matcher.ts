@@ -6,13 +6,15 @@
  * whichever step comes next that has hardly happened yet. `each` goes through the kinds from seed to seed. `internal` is
  * `any` without the messages of clients and the answers to them. `unusual` is a share of the steps that break the
  * routine of their machine: see `routine.ts`. `request` is a share of those that are requests of programs, one at a time.
- * `busiest` is a request of the machine that sends the most, which finds a leader without knowing what that is.
+ * `busiest` is a request of the machine that sends the most, which finds a leader without knowing what that is. `result` is a share
+ * of the successful operations of cache nodes.
  */
-import { ANSWER, type StepKind } from "../../contract/program-steps.ts";
+import { ANSWER, CLIENT_RESULT, type StepKind } from "../../contract/program-steps.ts";
 import { createDraw } from "../../kernel/draw.ts";
 import {
   type AimedFault,
   BUSIEST,
+  CRASHING,
   EACH,
   type Effect,
   INTERNAL,
@@ -20,6 +22,7 @@ import {
   ON_MESSAGE,
   RARE,
   REQUEST,
+  RESULT,
   UNUSUAL,
 } from "../../world/faults/aimed.ts";
 
@@ -31,7 +34,7 @@ const RARE_COUNT_MAX = 3;
 const PATIENCE = 0.3;
 
 /** A hit may bring about the next at once, as a crash at a step of the start does. And each start costs much CPU time. */
-const hitsMax = (effect: Effect): number => (["crash", "power-cut", "terminate"].includes(effect) ? 4 : 100);
+const hitsMax = (effect: Effect): number => (CRASHING.includes(effect) ? 4 : 100);
 
 const GOLDEN_RATIO = 1.618_033_988_75;
 
@@ -96,11 +99,23 @@ function createRequestMatcher({ effect, pick = 0, share = 1, lastsMs }: AimedFau
   };
 }
 
+/** Whatever a client has been told must survive from that moment on. Hits follow the system's progress, however long its failovers take. */
+function createResultMatcher({ effect, pick = 0, share = 1 }: AimedFault): Matcher {
+  const draw = createDraw(pick);
+  let [count, hitsLeft] = [0, hitsMax(effect)];
+  return ({ name, effects }) =>
+    name.endsWith(CLIENT_RESULT) &&
+    effects.includes(effect) &&
+    draw.at(count++).uniform("hit") < share &&
+    hitsLeft-- > 0;
+}
+
 export function createTargetMatcher(fault: AimedFault, kinds: ReadonlyMap<string, StepKind>): Matcher {
   const { target, effect, pick = 0, number, persists = false, startMs, endMs } = fault;
   if (target === BUSIEST) return createBusiestMatcher(fault);
   if (target === UNUSUAL) return createUnusualMatcher(fault);
   if (target === REQUEST) return createRequestMatcher(fault);
+  if (target === RESULT) return createResultMatcher(fault);
   let left = number;
   let chosen: StepKind | undefined;
   let chosenUs = 0;
@@ -128,7 +143,7 @@ export function createTargetMatcher(fault: AimedFault, kinds: ReadonlyMap<string
   }
 
   return (kind, nowUs) => {
-    if (hit !== undefined) return kind === hit && --hitsLeft > 0;
+    if (hit !== undefined) return kind.name === hit.name && --hitsLeft > 0;
     if (kind.effects.includes(effect) && isTarget(kind, nowUs) && --left === 0) hit = kind;
     return kind === hit;
   };

@@ -22,6 +22,8 @@ export interface BehaviourRecorder {
   booted(machine: string, incarnation: number): void;
   crashed(machine: string): void;
   noted(machine: string, note: SystemNote): void;
+  /** A message of this kind was sent in the present state. */
+  sent(kind: string): void;
   result(): Behaviour;
 }
 
@@ -156,6 +158,7 @@ export function createBehaviour(): BehaviourRecorder {
       if (hasChanged) rehash(state);
       noteTransition(before, type);
     },
+    sent: (kind) => noteTransition(cluster, kind),
     result: () => ({
       features: [...features].sort(),
       counts: [...counts].sort(([a], [b]) => (a < b ? -1 : 1)),

@@ -27,8 +27,8 @@ export type Effect = (typeof EFFECTS)[number];
 /** A scenario has to name the others. */
 const USUAL: Effect[] = ["lose", "delay", "overlap", "crash", "power-cut", "pause", "isolate", "stall"];
 
-/** Whom an effect on a machine hits: the machine of the step, the receiver of its message, or all that run its program. */
-const VICTIMS = ["self", "receiver", "replicas"] as const;
+/** Whom an effect on a machine hits: the machine of the step, the receiver of its message, all that run its program, or the main sender of late. */
+const VICTIMS = ["self", "receiver", "replicas", "busiest"] as const;
 export type Victim = (typeof VICTIMS)[number];
 
 /** The effects that act on the message of the step, and so have no victim to choose. */
@@ -43,6 +43,9 @@ export const ON_MESSAGE: readonly Effect[] = [
   "cut",
 ];
 
+/** The effects that end the process of their victim. */
+export const CRASHING: readonly Effect[] = ["crash", "power-cut", "terminate"];
+
 /** The targets that the run resolves: see `sim/engine/run/aim/target-matcher.ts`. */
 export const ANY = "any";
 export const EACH = "each";
@@ -51,9 +54,10 @@ export const RARE = "rare";
 export const BUSIEST = "busiest";
 export const UNUSUAL = "unusual";
 export const REQUEST = "request";
+export const RESULT = "result";
 
 /** The targets of which a fault hits a share. */
-export const SAMPLED: readonly unknown[] = [UNUSUAL, REQUEST];
+export const SAMPLED: readonly unknown[] = [UNUSUAL, REQUEST, RESULT];
 
 export const isNamed = (target: string): boolean =>
   ![ANY, EACH, INTERNAL, RARE, BUSIEST, ...SAMPLED].includes(target);
@@ -68,11 +72,11 @@ const faultSchema = z.strictObject({
   kind: z.literal("aimed"),
   ...faultWindow,
   effect,
-  /** A kind of step as reports name it, `any`, `each`, `internal`, `rare`, `busiest`, `unusual` or `request`. */
+  /** A kind of step as reports name it, `any`, `each`, `internal`, `rare`, `busiest`, `unusual`, `request` or `result`. */
   target,
   /** Whom the effect hits. Default: `self`. */
   on: victim.optional(),
-  /** For `unusual` and `request`: how likely it hits each such step, until `endMs`. Default: 1. */
+  /** For `unusual`, `request` and `result`: how likely it hits each such step, until `endMs`. Default: 1. */
   share: z.number().min(0).max(1).optional(),
   /** Chooses the kind for `any`, `each` and `internal`, and the steps of a share. */
   pick: z.int().min(0).optional(),
@@ -106,14 +110,19 @@ function misplacedFields(given: {
   if (given.when !== undefined)
     return [{ field: "when", message: "an aimed fault has its own trigger: use `target`" }];
   if (given.share !== undefined && !SAMPLED.includes(given.target))
-    return [{ field: "share", message: "only the targets unusual and request have a share: use `persists`" }];
+    return [
+      {
+        field: "share",
+        message: "only the targets unusual, request and result have a share: use `persists`",
+      },
+    ];
   return [];
 }
 
 export const aimed = {
   kind: "aimed",
   summary:
-    "A fault hits one call, disk sync or log line of a Node.js program. Each kind of step that the run has shown is equally likely, however often it happens. Other systems do not notice it.",
+    "A fault hits one call, disk sync or log line of a Node.js program, or one message of a policy. Each kind of step that the run has shown is equally likely, however often it happens. Other systems do not notice it.",
   specShape: {
     effect: z
       .union([effect, z.array(effect).min(1)])
@@ -123,7 +132,7 @@ export const aimed = {
     target: target
       .optional()
       .describe(
-        "A step as `run --full` lists it; `each` for all steps and effects in turn, `any`, `internal`, `rare`, `busiest`, `unusual` or `request`. Default: the seed chooses.",
+        "A step as `run --full` lists it; `each` for all steps and effects in turn, `any`, `internal`, `rare`, `busiest`, `unusual`, `request` or `result`. Default: the seed chooses.",
       ),
     persists: z
       .boolean()
@@ -134,11 +143,13 @@ export const aimed = {
       .transform((given) => (Array.isArray(given) ? given : [given]))
       .optional()
       .describe(
-        "Which machine an effect on a machine hits: that of the step (the default), the receiver of its message, or all that run its program.",
+        "Which machine an effect on a machine hits: that of the step (the default), the receiver of its message, all that run its program, or the one that sent most of the latest messages.",
       ),
     share: shareRange
       .optional()
-      .describe("For the targets `unusual` and `request`: how many of these steps it hits. Default: all."),
+      .describe(
+        "For the targets `unusual`, `request` and `result`: how many of these steps it hits. Default: all.",
+      ),
     each: durationRange
       .optional()
       .describe(

@@ -19,6 +19,7 @@ export interface Journeys {
 export function createJourneys(
   { messages, near, slowLoopback }: NetworkOptions,
   kindOf: KindOf,
+  ownKindOf?: KindOf,
 ): Journeys | null {
   if (messages === undefined && near === undefined) return null;
   const samplers = new Map(
@@ -30,7 +31,10 @@ export function createJourneys(
   const nearest = site("net/near");
 
   return {
-    sampler: (frame) => (samplers.size === 0 ? null : (samplers.get(kindOf(frame) ?? "") ?? null)),
+    sampler: (frame) =>
+      samplers.size === 0
+        ? null
+        : (samplers.get(ownKindOf?.(frame) ?? "") ?? samplers.get(kindOf(frame) ?? "") ?? null),
     extraUs(from, to, chooser, cause) {
       if (from === to && slowLoopback !== true) return 0;
       // Messages between two listed machines, and between a listed machine and any other, are delayed if the

@@ -50,6 +50,8 @@ export interface Network {
   readonly longJourneys: readonly TimeSpan[];
   /** How many messages of each kind have been delivered, by the system's names. */
   readonly kinds: ReadonlyMap<string | null, number>;
+  /** How many messages were sent, by the kind that their policy gave them. */
+  readonly ownKinds: ReadonlyMap<string, number>;
   /**
    * Wraps the port of a machine that talks over connections, so that its frames are traced and counted like
    * messages. From then on the network does not announce the machine's crashes, because its connections do.
@@ -81,8 +83,9 @@ export function createNetwork(
   describe: (frame: Uint8Array) => unknown,
   kindOf: KindOf,
   moments: Moments,
+  ownKindOf?: KindOf,
 ): Network {
-  return new SimulatedNetwork(kernel, routes, journeys, describe, kindOf, moments);
+  return new SimulatedNetwork(kernel, routes, journeys, describe, kindOf, moments, ownKindOf);
 }
 
 /** Resets have ordinals of their own within a cause, apart from those of messages. */
@@ -108,6 +111,8 @@ class SimulatedNetwork implements Network {
   private readonly kernel: Kernel;
   private readonly endpoints: readonly Endpoint[];
   readonly kinds = new Map<string | null, number>();
+  readonly ownKinds = new Map<string, number>();
+  private readonly ownKindOf: KindOf | undefined;
   private readonly kindOf: KindOf;
   private readonly describe: (frame: Uint8Array) => unknown;
   private readonly routes: Routes;
@@ -127,7 +132,9 @@ class SimulatedNetwork implements Network {
     describe: (frame: Uint8Array) => unknown,
     kindOf: KindOf,
     moments: Moments,
+    ownKindOf: KindOf | undefined,
   ) {
+    this.ownKindOf = ownKindOf;
     this.moments = moments;
     this.kernel = kernel;
     this.corruption = new Corruption(kernel);
@@ -150,6 +157,12 @@ class SimulatedNetwork implements Network {
     if (link.isBlocked) {
       statistics.blocked++;
       this.drop(link, "partition", frame);
+      return;
+    }
+    const heldUs = this.moments.frameListener === null ? 0 : this.offerToFaults(from, to, frame);
+    if (heldUs === Infinity) {
+      statistics.lost++;
+      this.drop(link, "loss", frame);
       return;
     }
     let leavesUs = 0;
@@ -175,7 +188,7 @@ class SimulatedNetwork implements Network {
     if (received !== frame) statistics.corrupted++;
     const sample = journeys?.sampler(frame) ?? link.settings.sample;
     const awayUs = journeys === null ? 0 : journeys.extraUs(from.id, to, chooser, cause);
-    const lateUs = jitterUsOf(link, chooser, cause, ordinal);
+    const lateUs = heldUs + jitterUsOf(link, chooser, cause, ordinal);
     const first = transit.depart(link, {
       quantile,
       sample,
@@ -213,18 +226,35 @@ class SimulatedNetwork implements Network {
 
   watchConnected(machine: Endpoint, port: NetworkPort): NetworkPort {
     this.carried ??= new CarriedFrames(this.kernel, this.describe, {
-      sent: (from, frame) => this.noteSent(from, frame),
+      sent: (from, frame) => {
+        this.noteSent(from, frame);
+        this.moments.frameListener?.(from.id, frame);
+      },
       arrived: (at, frame) => this.noteArrival(this.endpoints.indexOf(at), frame),
     });
     this.connected.add(machine);
     return this.carried.watch(machine, port);
   }
 
+  /** @returns how many microseconds aimed faults hold the frame back; Infinity if they drop it */
+  private offerToFaults(from: Endpoint, to: string, frame: Uint8Array): number {
+    let heldUs = 0;
+    this.moments.frameListener?.(from.id, frame, {
+      receiver: () => to,
+      lose: () => void (heldUs = Infinity),
+      holdUntil: (untilUs) => void (heldUs = Math.max(heldUs, untilUs - this.kernel.nowUs)),
+    });
+    return heldUs;
+  }
+
   private noteSent(from: Endpoint, frame: Uint8Array): void {
     const { statistics, moments } = this;
     statistics.sent++;
     statistics.bytes += frame.length;
-    if (moments.isAwaited) moments.note(from.id, "sends", this.kindOf(frame) ?? "");
+    // Counted here, because a frame that arrives may be damaged.
+    const own = this.ownKindOf?.(frame) ?? undefined;
+    if (own !== undefined) this.ownKinds.set(own, (this.ownKinds.get(own) ?? 0) + 1);
+    if (moments.isAwaited) moments.note(from.id, "sends", this.kindOf(frame) ?? "", undefined, own);
   }
 
   private noteArrival(receiver: number, frame: Uint8Array): void {
@@ -232,7 +262,14 @@ class SimulatedNetwork implements Network {
     this.statistics.delivered++;
     this.kinds.set(kind, (this.kinds.get(kind) ?? 0) + 1);
     this.arrivedAt[receiver] = (this.arrivedAt[receiver] ?? 0) + 1;
-    if (this.moments.isAwaited) this.moments.note(this.endpoints[receiver]?.id ?? "", "receives", kind ?? "");
+    if (this.moments.isAwaited)
+      this.moments.note(
+        this.endpoints[receiver]?.id ?? "",
+        "receives",
+        kind ?? "",
+        undefined,
+        this.ownKindOf?.(frame) ?? undefined,
+      );
   }
 
   get longJourneys(): readonly TimeSpan[] {

@@ -1,0 +1,34 @@
+/** Selects and weights the scenarios of a user's policy. */
+import { counted } from "../../campaign/report/text/units.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { isOfPolicyFile, skipReason, weightForPolicy } from "../../engine/registry/policy-scenarios.ts";
+import { findSubject, type Registry } from "../../engine/registry/registry.ts";
+import type { FileJob } from "./campaign-jobs.ts";
+
+/**
+ * @param named the scenarios and files that the user has named, which are never skipped
+ * @returns the jobs to run, and a line for each policy and reason that lists the skipped scenarios
+ */
+export function selectPolicyJobs(
+  { systems }: Registry,
+  all: readonly FileJob[],
+  named: readonly string[],
+): { jobs: FileJob[]; skipped: string[] } {
+  const left: { policy: string; reason: string; name: string }[] = [];
+  const jobs = all.flatMap((job) => {
+    if (!isOfPolicyFile(job)) return job;
+    const { scenario, policy, file } = job;
+    const isNamed = named.includes(scenario.name) || named.includes(file);
+    const reason = isNamed ? null : skipReason(scenario, findSubject(systems, policy)?.guarantees ?? {});
+    if (reason === null) return { ...job, weight: weightForPolicy(scenario) };
+    left.push({ policy, reason, name: scenario.name });
+    return [];
+  });
+  const skipped = [...groupBy(left, ({ policy, reason }) => `${policy} ${reason}`).values()].map((group) => {
+    const [{ policy, reason }] = group;
+    const names = group.map(({ name }) => name).join(", ");
+    return visible(`${policy} skips ${counted(group.length, "scenario")}, since ${reason}: ${names}`);
+  });
+  return { jobs, skipped };
+}

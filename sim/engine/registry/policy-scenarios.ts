@@ -1,0 +1,95 @@
+/** Fits the shipped scenarios to a user's policy: which of them it skips, how they change, and how they share the time. */
+import { isSubjectFile } from "../contract/subject-file.ts";
+import { subjectBaseName } from "../contract/subject-text.ts";
+import type { SubjectGuarantees } from "../contract/system.ts";
+import { dataLossOf } from "../plan/draw/draw-plan-data-loss.ts";
+import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
+import { type Scenario, SCENARIO_SETS } from "../plan/scenario/scenario.ts";
+import { type AimedFault, CRASHING } from "../world/faults/aimed.ts";
+import { kindOfFault } from "../world/faults/index.ts";
+
+type Declarations = Pick<SubjectGuarantees, "supports" | "durability">;
+
+/** Whether a job or a finding is of a user's policy. A variant of a user's system also names that system. */
+export function isOfPolicyFile({
+  policy,
+  system,
+}: {
+  readonly policy: string;
+  readonly system?: string | undefined;
+}): boolean {
+  return isSubjectFile(subjectBaseName(policy)) && (system === undefined || !isSubjectFile(system));
+}
+
+/** In a longer run, a timer with a period of milliseconds takes most of the CPU time. */
+const LONG_RUN_MS = 3_600_000;
+/** How often a retry timer fires in such a run. */
+const RETRIES_PER_LONG_RUN = 5000;
+
+const lengthMs = ({ phases }: Scenario): number => phases.safetyMs + phases.settleMs + phases.auditMs;
+const hasJournal = ({ durability }: Declarations): boolean => durability?.includes("journal") !== false;
+
+function crashes(fault: FaultSpec): boolean {
+  if (fault.kind !== "aimed")
+    return kindOfFault(fault).outages !== undefined || "disk" in kindOfFault(fault).specShape;
+  const { effect } = fault as FaultSpec & { readonly effect: readonly AimedFault["effect"][] };
+  return effect.some((each) => CRASHING.includes(each));
+}
+
+/** The reason why the policy need not survive this fault, or null. */
+function unsupportedIn(fault: FaultSpec, { cluster }: Scenario, policy: Declarations): string | null {
+  const { diskLoss = true, clockFaults = true } = policy.supports ?? {};
+  if (!clockFaults && kindOfFault(fault).clockFault !== undefined) return "supports.clockFaults is false";
+  const losesData = dataLossOf(fault) !== null || (cluster.durability !== "journal" && crashes(fault));
+  return !diskLoss && losesData ? "supports.diskLoss is false" : null;
+}
+
+/** The set `protocol` leaves out what the policy does not support, so that every policy can run it. */
+export function scenarioForPolicy(scenario: Scenario, policy: Declarations): Scenario {
+  if (scenario.isShipped !== true) return scenario;
+  if (lengthMs(scenario) > LONG_RUN_MS) {
+    const retryMs = Math.round(lengthMs(scenario) / RETRIES_PER_LONG_RUN);
+    return { ...scenario, timing: { retryMs, ...scenario.timing } };
+  }
+  if (!scenario.tags.includes(SCENARIO_SETS.protocol)) return scenario;
+  const stored = hasJournal(policy) ? scenario : inMemory(scenario);
+  return {
+    ...stored,
+    faults: stored.faults.filter((fault) => unsupportedIn(fault, stored, policy) === null),
+  };
+}
+
+function inMemory(scenario: Scenario): Scenario {
+  return {
+    ...scenario,
+    cluster: { ...scenario.cluster, durability: "memory" },
+    faults: scenario.faults.filter((fault) => kindOfFault(fault).needsJournal?.(fault) !== true),
+  };
+}
+
+/** The reason why a campaign skips the scenario unless the user names it, or null. */
+export function skipReason(given: Scenario, policy: Declarations): string | null {
+  if (given.isShipped !== true) return null;
+  const scenario = scenarioForPolicy(given, policy);
+  const { tags, cluster, changes, faults } = scenario;
+  if (tags.includes(SCENARIO_SETS.fuzz)) return "fuzzers use the built-in policies";
+  if (lengthMs(scenario) > LONG_RUN_MS) return "hours of virtual time are too slow with short timers";
+  if (policy.supports?.membershipChanges === false && (changes.length > 0 || cluster.discovery === true))
+    return "supports.membershipChanges is false";
+  if (cluster.durability === "journal" && !hasJournal(policy) && faults.some(crashes))
+    return 'durability lacks "journal"';
+  if (cluster.durability === "memory" && policy.durability?.includes("memory") === false)
+    return 'durability lacks "memory"';
+  return (
+    faults.map((fault) => unsupportedIn(fault, scenario, policy)).find((reason) => reason !== null) ?? null
+  );
+}
+
+const WEIGHTS = { protocol: 200, core: 3, otherMax: 3 };
+
+/** The weights in the files say where bugs of the built-in policies are found. A new protocol has most of its bugs in its messages. */
+export function weightForPolicy({ isShipped, tags, weight }: Scenario): number {
+  if (isShipped !== true) return weight;
+  if (tags.includes(SCENARIO_SETS.protocol)) return WEIGHTS.protocol;
+  return tags.includes(SCENARIO_SETS.core) ? WEIGHTS.core : Math.min(weight, WEIGHTS.otherMax);
+}

@@ -1,0 +1,34 @@
+import { expect, test } from "vitest";
+import { scenarioForPolicy, skipReason } from "../../../sim/engine/registry/policy-scenarios.ts";
+import { loadedScenario } from "../../support/scenario-files.ts";
+
+const shipped = (name: string) => ({ ...loadedScenario(name), isShipped: true });
+
+test.each([
+  ["add-node", { supports: { membershipChanges: false } }, "supports.membershipChanges is false"],
+  ["crash-restart", { supports: { diskLoss: false } }, "supports.diskLoss is false"],
+  ["bit-rot", { supports: { diskLoss: false } }, "supports.diskLoss is false"],
+  ["drifting-clocks", { supports: { clockFaults: false } }, "supports.clockFaults is false"],
+  ["power-loss", { durability: ["memory"] }, 'durability lacks "journal"'],
+] as const)(
+  "%s is skipped for a policy that declares %j, unless it is the user's file",
+  (name, policy, reason) => {
+    const scenario = shipped(name);
+    expect(skipReason(scenario, policy)).toBe(reason);
+    expect(skipReason(scenario, {})).toBeNull();
+    expect(skipReason({ ...scenario, isShipped: false }, policy)).toBeNull();
+  },
+);
+
+test("protocol-crashes drops only the disk loss for a policy that needs its disks", () => {
+  const [scenario, policy] = [shipped("protocol-crashes"), { supports: { diskLoss: false } }];
+  const { faults } = scenarioForPolicy(scenario, policy);
+  expect(scenario.faults.filter((fault) => !faults.includes(fault))).toMatchObject([
+    { kind: "crash", disk: "lost" },
+  ]);
+  expect(skipReason(scenario, policy)).toBeNull();
+});
+
+test("a retry timer fires 5,000 times in the 660 hours of over-days", () => {
+  expect(scenarioForPolicy(shipped("over-days"), {}).timing).toMatchObject({ retryMs: 475_200 });
+});
