@@ -1,6 +1,6 @@
 /**
  * Searches for each bug of `protocols/` with the command that an author would use, until the first finding or a limit of CPU time.
- * It then explains the finding, and keeps the text in `reports/protocols/`. It needs Linux.
+ * It then shrinks and explains the finding, and keeps the text in `reports/protocols/`. It needs Linux.
  *
  *     npm run bench -- protocols [SECONDS] [curp | vr | curp:BUG | vr:correct]...
  */
@@ -63,7 +63,9 @@ export async function protocolFigures(
       );
       const bug = bugs[name];
       if (replay === undefined || bug === undefined) continue;
-      const explained = await cacheSim(["explain", ...replay.split(" ")], cpuMsMax);
+      const plan = `${base}.plan.json`;
+      await cacheSim(["shrink", ...replay.split(" "), "--candidates", "300", "--out", plan], Infinity);
+      const explained = await cacheSim(["explain", plan, "--runs", "1"], Infinity);
       writeFileSync(`${base}.explain.txt`, `Faulty step: ${bug.step}\n\n${explained.text}`);
       const verb = explained.text.includes(`"${bug.message}"`) ? "shows" : "LACKS";
       print(`    ${base}.explain.txt ${verb} the message "${bug.message}" of the faulty step`);
