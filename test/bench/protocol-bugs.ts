@@ -64,8 +64,12 @@ export async function protocolFigures(
       const bug = bugs[name];
       if (replay === undefined || bug === undefined) continue;
       const plan = `${base}.plan.json`;
-      await cacheSim(["shrink", ...replay.split(" "), "--candidates", "300", "--out", plan], Infinity);
-      const explained = await cacheSim(["explain", plan, "--runs", "1"], Infinity);
+      const failure = ["--invariant", "linearizable"];
+      await cacheSim(
+        ["shrink", ...replay.split(" "), ...failure, "--candidates", "300", "--out", plan],
+        Infinity,
+      );
+      const explained = await cacheSim(["explain", plan, ...failure, "--runs", "1"], Infinity);
       writeFileSync(`${base}.explain.txt`, `Faulty step: ${bug.step}\n\n${explained.text}`);
       const verb = explained.text.includes(`"${bug.message}"`) ? "shows" : "LACKS";
       print(`    ${base}.explain.txt ${verb} the message "${bug.message}" of the faulty step`);

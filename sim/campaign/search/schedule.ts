@@ -28,7 +28,7 @@ export interface Claim {
   readonly batchSize?: number | undefined;
   /** What it has shown before. Default: nothing. */
   readonly behaviour?: BehaviourTally | undefined;
-  /** Whether a run that does not use the policy is wasted. Under a built-in policy, such a run still tests the cache. */
+  /** Whether a run that does not use the policy is wasted. Under a built-in policy, such a run still tests the system. */
   readonly needsPolicy?: boolean | undefined;
   /** Whether it runs before all others now, when so many seeds were handed out and each takes so long. Default: never. */
   readonly goesFirst?: ((takenCount: number, msPerSeed: number) => boolean) | undefined;

@@ -38,7 +38,7 @@ export interface Hit {
 /** Precedes the name of a request in that of its answer. */
 export const ANSWER = "the answer to ";
 
-/** What a cache node sends when an operation has succeeded. */
+/** What a node sends when an operation has succeeded. */
 export const CLIENT_RESULT = "a result to its client";
 
 /** The feature `with-fault/EFFECT/STEP` counts the runs with such a hit, and `with-fault//STEP` those that had the step. */

@@ -7,7 +7,7 @@
  * `any` without the messages of clients and the answers to them. `unusual` is a share of the steps that break the
  * routine of their machine: see `routine.ts`. `request` is a share of those that are requests of programs, one at a time.
  * `busiest` is a request of the machine that sends the most, which finds a leader without knowing what that is. `result` is a share
- * of the successful operations of cache nodes.
+ * of the successful operations under a policy.
  */
 import { ANSWER, CLIENT_RESULT, type StepKind } from "../../contract/program-steps.ts";
 import { createDraw } from "../../kernel/draw.ts";
