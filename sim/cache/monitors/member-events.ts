@@ -4,6 +4,7 @@ import { changeOf } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
+import { isAtomicAcrossKeys } from "../adapter/atomic-policies.ts";
 import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
 
 const US = 1000;
@@ -14,14 +15,14 @@ type Move = Extract<CacheEvent, { readonly type: "cache.membership.changed" }>;
 
 /**
  * Nodes that have found each other remove a member only when it leaves, or has been away for long. Null if that is so, or if the
- * network may have hidden it.
+ * network may have hidden it. To keep transactions atomic, a new node may replace a member that went down without that wait.
  *
  * @param nowUs the time of the run
  */
 export function removedTooEarly(
   { nodes, endedUs }: ClusterView,
   { members, previous }: Move,
-  { changes = [], faults }: Pick<Plan, "changes" | "faults">,
+  { changes = [], faults, policy, cluster }: Pick<Plan, "changes" | "faults" | "policy" | "cluster">,
   nowUs: number,
   removeAfterMs: number,
 ): string | null {
@@ -31,8 +32,12 @@ export function removedTooEarly(
   );
   if (previous === null || isHidden) return null;
   const leaving = new Set(changes.map(changeOf).flatMap(({ drain, remove }) => [...drain, ...remove]));
+  const isReplacement =
+    isAtomicAcrossKeys(policy) && [previous, members].every(({ length }) => length === cluster.replication);
   const removed = previous.find((name) => {
     if (members.includes(name) || leaving.has(name)) return false;
+    // It may have restarted while the change was being decided.
+    if (isReplacement && endedUs.has(name)) return false;
     return nodes.get(name)?.isUp === true || (endedUs.get(name) ?? 0) > sinceUs;
   });
   if (removed === undefined) return null;
