@@ -27,6 +27,8 @@ x-node: &node
     PHYXIUS_HOST: 0.0.0.0
     PHYXIUS_MEMBERS: cache:7400
     PHYXIUS_EXPECT: 3
+    # For a new cluster. When you upgrade one, keep the policy that it has (cache_policy in INFO): paxos if you never set one.
+    PHYXIUS_POLICY: multi-paxos
     PHYXIUS_SECRET: ${CACHE_SECRET:?is missing in the file .env}
     PHYXIUS_PASSWORD: ${CACHE_PASSWORD:?is missing in the file .env}
     PHYXIUS_JOURNAL: /var/lib/phyxius-cache

@@ -4,6 +4,7 @@
 #   kubectl rollout status statefulset/phyxius-cache
 #
 # Clients find it at redis://:PASSWORD@phyxius-cache:6379. For more nodes: kubectl scale statefulset/phyxius-cache --replicas 5
+# With more than three nodes, transactions are no longer atomic across keys.
 
 apiVersion: v1
 kind: Secret
@@ -99,6 +100,8 @@ spec:
             - { name: PHYXIUS_MEMBERS, value: "phyxius-cache-nodes:7400" }
             # How many begin the cluster. It stays when there are more replicas.
             - { name: PHYXIUS_EXPECT, value: "3" }
+            # For a new cluster. When you upgrade one, keep the policy that it has (cache_policy in INFO): paxos if you never set one.
+            - { name: PHYXIUS_POLICY, value: multi-paxos }
             - { name: PHYXIUS_JOURNAL, value: /var/lib/phyxius-cache }
             # Of values. Each key costs 100 to 600 bytes more, and all of it has to fit into the heap, and that into the memory limit.
             - { name: PHYXIUS_MAX_MEMORY, value: 128mb }

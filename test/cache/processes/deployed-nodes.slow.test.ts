@@ -86,6 +86,7 @@ async function askAsClient(ports: readonly Ports[]): Promise<void> {
   for (const client of clients) {
     expect(await client.ask("GET", "greeting")).toMatch(/^-NOAUTH /);
     expect(await client.ask("AUTH", SECRETS.password)).toBe("+OK\r\n");
+    expect(await client.ask("INFO", "cluster")).toContain("cache_transactions:atomic");
   }
   expect(await clients[0]?.ask("SET", "greeting", "hello")).toBe("+OK\r\n");
   expect(await clients.at(-1)?.ask("GET", "greeting")).toBe("$5\r\nhello\r\n");
