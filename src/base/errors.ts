@@ -205,7 +205,9 @@ export type ProblemCode =
   | "clock-off"
   /** Who belongs to the cluster cannot be changed as it should. */
   | "members"
-  /** It can never be changed, nor can the cluster answer, until all nodes have been stopped. */
+  /** The cluster has grown beyond its replicas, so transactions are no longer atomic across keys. */
+  | "split-transactions"
+  /** The members can never be changed, nor can the cluster answer, until all nodes have been stopped. */
   | "lost-memory";
 
 /** What can be wrong with a frame. */

@@ -16,6 +16,7 @@ import { createLostChange } from "./lost-change.ts";
 import { createMemberChanges, type MemberChangesOptions } from "./member-changes.ts";
 import type { NodeIncarnation } from "./notice.ts";
 import { otherOptions, strangersAmong } from "./compatibility.ts";
+import { growthWarning, type JoinStep, nextJoinStep } from "./replacement.ts";
 
 /** How often somebody who waits looks whether it is time. */
 export const LOOK_MS = ms(10);
@@ -62,6 +63,12 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   const changes = createMemberChanges(options);
   const noteLostChange = options.isBestEffort ? () => {} : createLostChange(options);
   const handingOver = createHandingOver(self, node, neighbours, step);
+  /** Whether transactions are atomic across keys while there are no more members than replicas. */
+  const hasTransactions =
+    node.policy.transactions !== undefined && node.near === null && !node.ttl.isRestated;
+  let memberCount = cache.members().members.length;
+  /** Null while this node is a member. */
+  let joining: { readonly sinceMs: number; readonly next: JoinStep } | null = null;
   let stage: "running" | "leaving" = "running";
   let isLeaving = false;
   let isStopped = false;
@@ -116,6 +123,35 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     if (gone !== undefined) changes.begin({ remove: [gone] });
   }
 
+  /** Makes this node a member, or updates its zone. */
+  function join({ members }: Configuration): void {
+    const add = [{ id: self.name, zone }];
+    if (includes(members, self.name)) return changes.begin({ add });
+    const { monoMs } = clock.now();
+    const sinceMs = joining?.sinceMs ?? monoMs;
+    const names = members.map(({ id }) => id);
+    const next: JoinStep =
+      hasTransactions && names.length <= terms.replication
+        ? nextJoinStep(names, neighbours.linked(), monoMs - sinceMs)
+        : { kind: "grow" };
+    joining = { sinceMs, next };
+    if (next.kind === "grow") changes.begin({ add });
+    else if (next.kind === "replace") changes.begin({ add, remove: [next.member] });
+  }
+
+  function warnOfGrowth({ members }: Configuration): void {
+    const { replication } = terms;
+    const hasOutgrown = memberCount <= replication && members.length > replication;
+    memberCount = members.length;
+    if (!hasTransactions || !hasOutgrown) return;
+    const names = members.map(({ id }) => id);
+    options.onProblem({
+      code: "split-transactions",
+      address: null,
+      message: growthWarning(names, replication),
+    });
+  }
+
   /** The node knows who is there, and of whom it is certain that they are not. */
   function notifyNode({ members, previous }: Configuration): void {
     const parts = nodesOf({ epoch: 0, members, previous }).filter((name) => name !== self.name);
@@ -142,6 +178,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     if (!nodesOf(configuration).every(isSeen)) neighbours.callHeardOf();
     handingOver.takeAll();
     noteLostChange();
+    warnOfGrowth(configuration);
     const strangers = strangersAmong(neighbours.linked(), terms, options.usualParameters);
     for (const [name, difference] of strangers) {
       const message = `"${name}" ${difference}: give all nodes the same options`;
@@ -149,8 +186,9 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     }
     if (!isLeaving) {
       const own = configuration.members.find(({ id }) => id === self.name);
+      if (own !== undefined) joining = null;
       if (own !== undefined && own.zone === zone) removeGone(configuration);
-      else if (strangers.size === 0) changes.begin({ add: [{ id: self.name, zone }] });
+      else if (strangers.size === 0) join(configuration);
     }
     const isPart = new Set(nodesOf(configuration));
     const gone = mesh.peers().filter(({ isGone }) => isGone);
@@ -170,6 +208,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
         .slice(0, ENDED_MAX)
         .map(({ name, life }) => ({ name, life })),
       taken: handingOver.taken(),
+      ...(hasTransactions && { reached: [...isPart].filter(isSeen) }),
     });
   }
 
@@ -205,6 +244,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
       const [stranger] = strangers;
       if (stranger !== undefined && strangers.size >= majorityOf(members.length))
         throw otherOptions(...stranger);
+      if (joining?.next.kind === "wait") return joining.next.reason;
       if (previous !== null || !includes(members, self.name)) return "it becomes a member";
       if (!hasCaughtUp()) return "it catches up with the other members";
       const reported = members.flatMap(({ id }) =>

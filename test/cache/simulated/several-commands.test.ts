@@ -113,6 +113,9 @@ describe("atomic-transactions", () => {
     expect(promises({ cluster: { ...cluster, spares: [] } })).toBe(false);
     expect(promises({ cluster: { ...cluster, release: "old" } })).toBe(false);
     expect(promises({ policy: "paxos" })).toBe(false);
+    const joining = { ...cluster, discovery: true };
+    expect(promises({ cluster: joining, changes: [{ atMs: 1, add: ["s1"], remove: ["n1"] }] })).toBe(true);
+    expect(promises({ cluster: joining, changes: [{ atMs: 1, add: ["s1"], drain: ["n1"] }] })).toBe(false);
   });
 });
 
