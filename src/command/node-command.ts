@@ -122,6 +122,7 @@ async function serve(
   settings: Settings,
   tls: TlsIdentity | undefined,
   process: NodeJS.Process,
+  log: Log,
 ): Promise<CacheServer> {
   const { host = HOST, port = PORT, password, journal, maxMemory = 0 } = settings;
   try {
@@ -132,6 +133,8 @@ async function serve(
       port,
       password,
       pipelineOrder: settings.pipelineOrder,
+      splitTransactions: settings.splitTransactions,
+      onWarning: (message) => log("warn", message),
       notifyKeyspaceEvents: settings.notifyKeyspaceEvents,
       random: Math.random,
       processInfo: () => processInfoOf(process),
@@ -181,7 +184,7 @@ export async function runNode(
   const failed = failureOf(cache);
   const journalProblem = watchJournal(cache, log);
   watchRoom(cache, log);
-  const server = await serve(cache, settings, tls, process).catch(async (error: unknown) => {
+  const server = await serve(cache, settings, tls, process, log).catch(async (error: unknown) => {
     await leave();
     throw error;
   });

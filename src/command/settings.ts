@@ -64,6 +64,11 @@ export const SETTINGS = {
     "cluster (default), node or serial",
     oneOf<"cluster" | "batched" | "node" | "serial">(["cluster", "batched", "node", "serial"]),
   ),
+  splitTransactions: setting(
+    "MODE",
+    "Non-atomic MULTI: warn (default) or reject",
+    oneOf<"warn" | "reject">(["warn", "reject"]),
+  ),
   log: setting("text|json", "Log format (text on a terminal)", oneOf<"text" | "json">(["text", "json"])),
 } as const;
 

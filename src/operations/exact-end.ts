@@ -32,3 +32,16 @@ export function ttlUntil(endMs: number, ttlMs: number, startedWallMs: number): n
   const leftMs = Math.max(1, endMs - startedWallMs);
   return leftMs > ttlMs + ROUNDING_MS ? ttlMs : leftMs;
 }
+
+/**
+ * The same for an update, whose `ttlMs` counts from `nowMs`, when it was computed. The result counts from the start of the operation,
+ * or from now if the clock has been set back before that start, as `TtlClock.endMs` does.
+ */
+export function updateTtlUntil(
+  endMs: number,
+  ttlMs: number,
+  { startedMs, nowMs, ttlMsMax }: Readonly<Record<"startedMs" | "nowMs" | "ttlMsMax", number>>,
+): number {
+  const fromMs = Math.min(startedMs, nowMs);
+  return ttlUntil(endMs, Math.min(ttlMs + (nowMs - fromMs), Math.max(ttlMs, ttlMsMax)), fromMs);
+}

@@ -22,7 +22,7 @@ import type { Operation, PendingOperation } from "../replication/operation.ts";
 import { isPlain } from "../storage/store/stored-value.ts";
 import { publicRemainingMs } from "../storage/ttl/forever.ts";
 import { failureKind } from "./client-operations.ts";
-import { END, endIn, ttlUntil } from "./exact-end.ts";
+import { END, endIn, updateTtlUntil } from "./exact-end.ts";
 import type { OperationHost } from "./host.ts";
 import { createKeyCalls, type KeyedParts } from "./key-calls.ts";
 import type { Entry, EntryChange } from "./keyed-operations.ts";
@@ -59,7 +59,7 @@ interface Parts extends KeyedParts {
 
 const KINDS = { read: "get", write: "update", overwrite: "set" } as const;
 /** No transaction has more, since it is computed without a pause and has one deadline. */
-const KEYS_MAX = 1024;
+const KEYS_MAX = 5000;
 /** Any frame has room for an entry of so many characters. */
 const CHARACTERS_FREE = 65_536;
 /** What a key takes in a message or an entry besides its name and value, with the sessions of a few nodes. */
@@ -222,10 +222,15 @@ class TransactionRun implements PolicyTransaction {
     const { ttlMs: givenMs = resolved.defaultTtlMs } = next;
     requireTtl(givenMs, resolved.limits);
     const endMs = endIn(next);
-    // The remaining time of a renamed or copied value counts from its read, and a time to live from the start of the operation.
-    const isInherited = endMs !== undefined && this.accesses.some(({ held }) => held?.expireAtMs === endMs);
-    const ttlMsMax = givenMs + (isInherited ? node.clock.now().monoMs - operation.startedMonoMs : 0);
-    const ttlMs = jittered(endMs === undefined ? givenMs : ttlUntil(endMs, ttlMsMax, operation.startedMs));
+    const ttlMs = jittered(
+      endMs === undefined
+        ? givenMs
+        : updateTtlUntil(endMs, givenMs, {
+            startedMs: operation.startedMs,
+            nowMs: node.clock.now().wallMs,
+            ttlMsMax: resolved.limits.ttlMsMax,
+          }),
+    );
     if (this.ttlsMs !== null) this.ttlsMs[place] = ttlMs;
     access.next = { value, expireAtMs: node.ttl.endMs(operation, ttlMs), keepsEnd: false };
   }

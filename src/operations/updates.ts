@@ -16,7 +16,7 @@ import { leave, type PolicyUpdate } from "../policies/policy.ts";
 import { formatVersion, type Version } from "../base/version.ts";
 import { publicRemainingMs } from "../storage/ttl/forever.ts";
 import { CallTime } from "./call-time.ts";
-import { END, endIn, ttlUntil } from "./exact-end.ts";
+import { END, endIn, updateTtlUntil } from "./exact-end.ts";
 import { type KeyCalls, type KeyedParts, resultOf } from "./key-calls.ts";
 import type { Entry, EntryChange, KeyedOperations } from "./keyed-operations.ts";
 import type { OperationOptions } from "./operation-options.ts";
@@ -191,7 +191,11 @@ export function createUpdates(
         const lifetimeMs =
           endMs === undefined || ttlMs === undefined
             ? ttlMs
-            : ttlUntil(endMs, ttlMs, client.wallMsOf(times.startedMs));
+            : updateTtlUntil(endMs, ttlMs, {
+                startedMs: client.wallMsOf(times.startedMs),
+                nowMs: parts.clock.now().wallMs,
+                ttlMsMax: limits.ttlMsMax,
+              });
         return replace(held, value === undefined ? null : values.encode(value), lifetimeMs, result);
       }
       return (await run(key, changed, options, () => requireChange(change))) as Result;

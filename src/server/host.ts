@@ -12,6 +12,7 @@ import type { Notifications } from "./notifications.ts";
 import type { Pause } from "./pause.ts";
 import type { Rates } from "./rates.ts";
 import type { KeptScripts } from "./scripts/kept-scripts.ts";
+import type { SplitGuard } from "./split-guard.ts";
 import type { Text } from "./text.ts";
 import type { Tracking } from "./tracking/tracking.ts";
 import type { Tunables } from "./tunables.ts";
@@ -48,6 +49,7 @@ export interface Host {
   readonly expiryClock: Pick<Clock, "now">;
   readonly turns: Turns;
   readonly batches: Batches;
+  readonly splitGuard: SplitGuard;
   /** This node's name. */
   readonly self: string;
   /** Where it listens. */

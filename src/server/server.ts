@@ -18,6 +18,7 @@ import { isSecret } from "./digests.ts";
 import { namespaceOf } from "./databases.ts";
 import type { Host, ProcessInfo, ServerCounts } from "./host.ts";
 import { inCommon } from "./shared-parts.ts";
+import { createSplitGuard } from "./split-guard.ts";
 import { KeyQueues } from "./key-queues.ts";
 import { createMessages } from "./messages.ts";
 import { createMonitors } from "./monitors.ts";
@@ -64,6 +65,10 @@ export interface ServerOptions {
    * another name of `cluster`.
    */
   readonly pipelineOrder?: "cluster" | "batched" | "node" | "serial" | undefined;
+  /** A `MULTI` transaction that cannot be atomic runs key by key (`warn`, the default), or fails with `CROSSSLOT` (`reject`). */
+  readonly splitTransactions?: "warn" | "reject" | undefined;
+  /** Receives a warning at the first transaction that is split. */
+  readonly onWarning?: ((message: string) => void) | undefined;
   /** Uniform in [0, 1), for RANDOMKEY, SPOP and the like. A fixed sequence by default. */
   readonly random?: (() => number) | undefined;
 }
@@ -86,6 +91,11 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
   const { processInfo = () => NO_PROCESS, settings = {}, notifyKeyspaceEvents } = options;
   if (parseFlags(notifyKeyspaceEvents ?? "") === null) {
     const problem = `notifyKeyspaceEvents must be Redis's flags, such as "KEA"; got "${notifyKeyspaceEvents}"`;
+    throw new InvalidArgumentError("invalid-options", problem);
+  }
+  const { splitTransactions = "warn", onWarning } = options;
+  if (!["warn", "reject"].includes(splitTransactions)) {
+    const problem = `splitTransactions must be "warn" or "reject"; got "${splitTransactions}"`;
     throw new InvalidArgumentError("invalid-options", problem);
   }
   const sequence = createScriptRandom();
@@ -122,6 +132,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     expiryClock: replica?.clock ?? clock,
     turns: new Turns(clock, replica),
     batches: new Batches(replica?.transactions ?? null, () => host),
+    splitGuard: createSplitGuard(splitTransactions, onWarning),
     self,
     endpoint: listener.endpoint,
     startedMs: clock.now().monoMs,

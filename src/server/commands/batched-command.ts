@@ -4,7 +4,7 @@ import type { Host } from "../host.ts";
 import { LateReply } from "../pipeline.ts";
 import { Failure, type Reply } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
-import { partOf, planOf, runKeyCommand } from "./execute.ts";
+import { partOf, planOf, runKeyCommand, type Sources } from "./execute.ts";
 import { failureOf } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
 import { KeyPlan, type Plan, planFor } from "./plan.ts";
@@ -13,15 +13,10 @@ import { KeyPlan, type Plan, planFor } from "./plan.ts";
 const LENGTH_PER_KEY = 256;
 
 /** @throws Failure */
-export function keyPlanOf(
-  host: Pick<Host, "random">,
-  command: KeyCommand,
-  words: readonly Text[],
-  nowMs: number,
-): Plan {
+export function keyPlanOf(host: Sources, command: KeyCommand, words: readonly Text[], nowMs: number): Plan {
   if (command.together !== undefined) return command.together(words);
-  if (command.step === undefined) return new KeyPlan(partOf(command, words, nowMs, host.random));
-  return planFor(planOf(command, words, nowMs, host.random));
+  if (command.step === undefined) return new KeyPlan(partOf(command, words, nowMs, host));
+  return planFor(planOf(command, words, nowMs, host));
 }
 
 export function weightOf(words: readonly Text[]): number {
@@ -58,7 +53,7 @@ export class BatchedCommand extends LateReply implements Job<Reply> {
 
   apart(): Reply | Promise<Reply> {
     const { host } = this;
-    return runKeyCommand(host.databaseOf(this.client), this.command, this.words, this.nowMs, host.random);
+    return runKeyCommand(host.databaseOf(this.client), this.command, this.words, this.nowMs, host);
   }
 
   resolve(reply: Reply): void {

@@ -92,6 +92,7 @@ function expire(slot: Slot, { expiry, isFirstExpiry }: Options, nowMs: number): 
 export const boundedCounter: KeyCommand = {
   arity: -2,
   kind: "write",
+  setsExpiry: true,
   plan(words, nowMs) {
     const options = optionsOf(words);
     const { expiry, isWhole } = options;

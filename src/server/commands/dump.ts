@@ -25,6 +25,7 @@ const restore: KeyCommand = {
   arity: -4,
   kind: "write",
   isUnconditional: (words) => words.slice(4).some((word) => optionOf(word) === "REPLACE"),
+  setsExpiry: true,
   plan([, , time = "", payload = "", ...options], nowMs) {
     const flags = new Set<string>();
     for (let at = 0; at < options.length; at++) {

@@ -1,6 +1,7 @@
 /**
  * Runs commands on keys: each key is read or changed in one step, whoever else writes. Several keys are not changed together.
  */
+import type { Clock } from "@phyxius/clock";
 import { eachOf } from "../../operations/many.ts";
 import type { KeyQueues, Step } from "../key-queues.ts";
 import { Failure, type Reply } from "../protocol/reply.ts";
@@ -18,6 +19,12 @@ export interface Database {
   readonly queues: KeyQueues;
 }
 
+/** Where commands get time and randomness. */
+export interface Sources {
+  readonly expiryClock: Pick<Clock, "now">;
+  readonly random: () => number;
+}
+
 type Part = Step<Reply>;
 
 /** How many keys of one command are under way at a time. */
@@ -25,18 +32,30 @@ export const CONCURRENCY = 64;
 
 const only = ([reply = null]: readonly Reply[]): Reply => reply;
 
+/** Otherwise a lock or a rate limit window would lose the time that its command spent in queues and retries. */
+function plannedAtExecution(
+  plan: KeyCommand["plan"],
+  words: readonly Text[],
+  { expiryClock, random }: Sources,
+): Work {
+  return (slot) => plan(words, expiryClock.now().wallMs, random)(slot);
+}
+
 export function partOf(
-  { kind, isBlind, isUnconditional, plan }: KeyCommand,
+  { kind, isBlind, isUnconditional, setsExpiry, plan }: KeyCommand,
   words: readonly Text[],
   nowMs: number,
-  random: () => number,
+  sources: Sources,
 ): Part {
   const isOverwrite = isBlind?.(words, nowMs) === true;
+  const key = keyOf(words[1] as Text);
+  // Planning also rejects wrong arguments before the command is queued.
+  const work = plan(words, nowMs, sources.random);
   return {
-    key: keyOf(words[1] as Text),
+    key,
     kind: isOverwrite ? "overwrite" : kind,
     isUnconditional: isOverwrite || isUnconditional?.(words, nowMs),
-    work: plan(words, nowMs, random),
+    work: setsExpiry === true && !isOverwrite ? plannedAtExecution(plan, words, sources) : work,
   };
 }
 
@@ -45,11 +64,11 @@ export function planOf(
   command: KeyCommand,
   words: readonly Text[],
   nowMs: number,
-  random: () => number,
+  sources: Sources,
 ): Planned {
   const { step, join = only } = command;
   const perKey = step === undefined ? [words] : wordsPerKey(step, words);
-  return { parts: perKey.map((own) => partOf(command, own, nowMs, random)), join };
+  return { parts: perKey.map((own) => partOf(command, own, nowMs, sources)), join };
 }
 
 function wordsPerKey(step: number, words: readonly Text[]): readonly (readonly Text[])[] {
@@ -66,10 +85,10 @@ export function runKeyCommand(
   command: KeyCommand,
   words: readonly Text[],
   nowMs: number,
-  random: () => number,
+  sources: Sources,
 ): Reply | Promise<Reply> {
-  if (command.step === undefined) return queues.run(keyed, partOf(command, words, nowMs, random));
-  const { parts, join } = planOf(command, words, nowMs, random);
+  if (command.step === undefined) return queues.run(keyed, partOf(command, words, nowMs, sources));
+  const { parts, join } = planOf(command, words, nowMs, sources);
   if (command.kind !== "write")
     return eachOf(parts, CONCURRENCY, async (part) => queues.run(keyed, part)).then(join);
   // Of several values for one key, nobody may see any but the last.
@@ -132,10 +151,15 @@ export async function runTogether(
       steps.push({ part, emit: (reply) => void ((replies[place] as Reply[])[index] = reply) });
     }
   }
+  // Commands without keys, such as TIME, run within the step of the first key.
+  const [firstKey] = byKey.keys();
+  const keyless = commands.filter(({ parts }) => parts.length === 0);
+  const keylessReplies = new Map<Planned, Reply>();
   await eachOf([...byKey], CONCURRENCY, async ([key, steps]) => {
+    const added = key === firstKey ? keyless : [];
     const runAll = (slot: Slot): readonly Reply[] => {
       guard?.(slot);
-      return steps.map(({ part }) => attempt(part.work, slot));
+      return [...steps.map(({ part }) => attempt(part.work, slot)), ...added.map(({ join }) => join([]))];
     };
     try {
       const isRead = guard === null && steps.every(({ part }) => part.kind === "read");
@@ -143,16 +167,21 @@ export async function runTogether(
         ? read(database, key, runAll)
         : change(database, key, runAll, guard === null && areUnconditional(steps.map(({ part }) => part))));
       for (const [place, { emit }] of steps.entries()) emit(results[place] as Reply);
+      for (const [place, command] of added.entries())
+        keylessReplies.set(command, results[steps.length + place] as Reply);
       if (!isRead && steps.some(({ part }) => !isChange(part))) database.keyed.giveUp?.(key);
     } catch (error) {
       if (guard !== null) throw error;
       for (const { emit } of steps) emit(failureOf(error));
     }
   });
-  return commands.map(({ parts, join }, place) => {
+  return commands.map((command, place) => {
+    const { parts, join } = command;
     const own = replies[place] as Reply[];
     return (
-      (parts.some(isChange) ? failureAmong(own) : own.find((reply) => reply instanceof Failure)) ?? join(own)
+      (parts.some(isChange) ? failureAmong(own) : own.find((reply) => reply instanceof Failure)) ??
+      keylessReplies.get(command) ??
+      join(own)
     );
   });
 }

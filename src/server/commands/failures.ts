@@ -2,6 +2,12 @@
 import { CacheError } from "../../base/errors.ts";
 import { Failure } from "../protocol/reply.ts";
 
+/** The cluster did not acknowledge a command. Other failures, such as WRONGTYPE, are results of commands that have executed. */
+export class StoreFailure extends Failure {}
+
+/** Some or all of the command's writes may have taken effect. */
+export class UncertainFailure extends StoreFailure {}
+
 export const syntaxError = (): Failure => new Failure("ERR syntax error");
 export const notAnInteger = (): Failure => new Failure("ERR value is not an integer or out of range");
 export const wrongType = (): Failure =>
@@ -26,11 +32,11 @@ export function failureOf(error: unknown): Failure {
   }
   const { code, message } = error;
   if (code === "unavailable" || code === "connection-reset" || code === "stopped") {
-    return new Failure(`CLUSTERDOWN The cluster is down: ${message}`);
+    return new StoreFailure(`CLUSTERDOWN The cluster is down: ${message}`);
   }
-  if (code === "indeterminate") return new Failure(`UNCERTAIN ${message}`);
+  if (code === "indeterminate") return new UncertainFailure(`UNCERTAIN ${message}`);
   if (code === "store-full") {
-    return new Failure(`OOM command not allowed when used memory > 'maxmemory': ${message}`);
+    return new StoreFailure(`OOM command not allowed when used memory > 'maxmemory': ${message}`);
   }
-  return new Failure(`ERR ${message}`);
+  return new StoreFailure(`ERR ${message}`);
 }

@@ -108,7 +108,7 @@ export function createCommands(host: Host): Commands {
     const apart = (): Reply | Promise<Reply> =>
       key === null
         ? plain.run(host, client, words)
-        : runKeyCommand(host.databaseOf(client), key, words, wallMs, host.random);
+        : runKeyCommand(host.databaseOf(client), key, words, wallMs, host);
     if (!host.batches.areAtomic) return apart();
     const run = (plan: Plan | null | undefined): Reply | Promise<Reply> =>
       plan && hasSeveralKeys(plan) ? host.batches.run(client, plan, apart, weightOf(words) + 16) : apart();

@@ -21,6 +21,8 @@ export interface KeyCommand {
    * @throws Failure
    */
   readonly plan: (words: readonly Text[], nowMs: number, random: () => number) => Work;
+  /** It may set an expiry time. Unless it is blind, `plan` is called again with the time at which it executes. */
+  readonly setsExpiry?: boolean;
   /** Takes the place of `plan` where several keys can be changed in one step. @throws Failure */
   readonly together?: (words: readonly Text[]) => Plan;
   /** Whether the words say to store a value, whatever is there. Every policy can do that. */

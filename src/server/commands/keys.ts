@@ -57,6 +57,7 @@ function expire(unitMs: number, isPoint: boolean): KeyCommand {
     arity: -3,
     kind: "write",
     isUnconditional: (words) => words.length === 3,
+    setsExpiry: true,
     plan([name = "", , time = "", ...options], nowMs) {
       const conditions = conditionsOf(options);
       const expiry = expiryOfTime(wordOf(name), time, [unitMs, isPoint], nowMs);

@@ -12,7 +12,7 @@ import { keyOf, optionOf, type Text } from "../text.ts";
 import { databaseOf } from "./connection.ts";
 import { change, type Database } from "./execute.ts";
 import { expiryIn, optionsFor } from "./expiry.ts";
-import { failureOf, syntaxError } from "./failures.ts";
+import { failureOf, syntaxError, UncertainFailure } from "./failures.ts";
 import type { PlainCommands } from "./plain-command.ts";
 import { moving, type Plan, storing } from "./plan.ts";
 import { nextOf } from "./slot.ts";
@@ -116,7 +116,7 @@ async function move(from: Place, to: Place, isKept: boolean): Promise<"moved" | 
   } catch (error) {
     if (copy === null) throw error;
     const { message } = failureOf(error);
-    throw new Failure(
+    throw new UncertainFailure(
       `UNCERTAIN the value was copied to the new key, and may still be at the old one: ${message}`,
     );
   }

@@ -1,7 +1,7 @@
 /**
  * The whole script is one step, whoever else writes. It may use several keys only where the policy can change them together.
- * It may run more than once, so time
- * stands still in it, and what it does elsewhere is refused. A script that fails changes nothing.
+ * It may run more than once, so effects outside its keys are rejected. Each run reads the clock once, after its keys have been read.
+ * A script that fails changes nothing.
  */
 import type { Client } from "../client.ts";
 import type { Host } from "../host.ts";
@@ -10,7 +10,7 @@ import type { RunCommand, Script } from "../scripts/interpreter.ts";
 import { sha1 } from "../digests.ts";
 import { keyOf, optionOf, type Text, wordOf } from "../text.ts";
 import { keyPlanOf } from "./batched-command.ts";
-import { change } from "./execute.ts";
+import { change, type Sources } from "./execute.ts";
 import { wrongArity } from "./failures.ts";
 import { hasArity, type KeyCommand } from "./key-command.ts";
 import { countOf } from "./numbers.ts";
@@ -33,13 +33,14 @@ export function createScripting(
   function commandsOn(
     slots: Slots,
     keys: ReadonlySet<string>,
-    nowMs: number,
-    random: () => number,
+    { expiryClock, random }: Sources,
     isReader: boolean,
   ): RunCommand {
+    const now = expiryClock.now();
+    const frozen: Sources = { expiryClock: { now: () => now }, random };
     return (words) => {
       const name = optionOf(words[0] as Text);
-      if (name === "TIME") return timeReply(nowMs);
+      if (name === "TIME") return timeReply(now.wallMs);
       if (name === "PING") {
         if (words.length > 2) throw wrongArity("ping");
         return words[1] ?? { status: "PONG" };
@@ -52,7 +53,7 @@ export function createScripting(
       if (isReader && command.kind === "write") {
         throw new Failure("ERR Write commands are not allowed from read-only scripts.");
       }
-      const plan = keyPlanOf({ random }, command, words, nowMs);
+      const plan = keyPlanOf(frozen, command, words, now.wallMs);
       if (plan.uses.some(({ key }) => !keys.has(key))) {
         throw new Failure("ERR Script attempted to access a non local key in a cluster node");
       }
@@ -61,12 +62,7 @@ export function createScripting(
   }
 
   /** @throws Failure */
-  function planScript(
-    host: Host,
-    words: readonly Text[],
-    nowMs: number,
-    areAtomic: boolean,
-  ): Plan | Promise<Plan> {
+  function planScript(host: Host, words: readonly Text[], areAtomic: boolean): Plan | Promise<Plan> {
     const count = countOf(words[2] as Text);
     if (count < 0) throw new Failure("ERR Number of keys can't be negative");
     if (count > words.length - 3)
@@ -93,7 +89,7 @@ export function createScripting(
       const plan: Plan = {
         uses: Array.from(keys, (key) => ({ key, kind: isReader ? "read" : "write" })),
         run(slots) {
-          const runCommand = commandsOn(slots, keys, nowMs, host.random, isReader);
+          const runCommand = commandsOn(slots, keys, host, isReader);
           return script.run(given, args, (called) => {
             if ((keyCommandOf(called)?.kind ?? "write") !== "write")
               for (const use of plan.uses) use.isSeen = true;
@@ -125,12 +121,12 @@ export function createScripting(
     isWrite: true,
     keys: { first: 3, last: "counted", step: 1 },
     run(host, client, words) {
-      const plan = planScript(host, words, host.expiryClock.now().wallMs, false);
+      const plan = planScript(host, words, false);
       return plan instanceof Promise
         ? plan.then((found) => runPlan(host, client, found))
         : runPlan(host, client, plan);
     },
-    together: (host, _client, words, nowMs) => planScript(host, words, nowMs, host.batches.areAtomic),
+    together: (host, _client, words) => planScript(host, words, host.batches.areAtomic),
   };
 
   return {

@@ -22,7 +22,7 @@ export function timeoutMsOf(text: Text): number {
 export const SERVER_COMMANDS: PlainCommands = {
   TIME: {
     arity: 1,
-    run: ({ clock }) => timeReply(clock.now().wallMs),
+    run: ({ expiryClock }) => timeReply(expiryClock.now().wallMs),
   },
   ROLE: { arity: 1, run: () => ["master", 0, []] },
   /** What was answered is confirmed by as many nodes as it takes, and nobody else has to be waited for. */

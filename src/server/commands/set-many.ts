@@ -32,7 +32,7 @@ function setsOf(
     );
   }
   return Array.from({ length: count }, (_, at) =>
-    planOf(set, ["SET", ...words.slice(2 * at, 2 * at + 2), ...options], nowMs, host.random),
+    planOf(set, ["SET", ...words.slice(2 * at, 2 * at + 2), ...options], nowMs, host),
   );
 }
 

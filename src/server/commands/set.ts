@@ -70,6 +70,7 @@ export const set: KeyCommand = {
     const { condition, returnsOld, expiry } = readOptions(words, nowMs);
     return condition === null && !returnsOld && expiry !== undefined;
   },
+  setsExpiry: true,
   plan(words, nowMs) {
     const value = words[2] as Text;
     const { condition, returnsOld, expiry } = readOptions(words, nowMs);

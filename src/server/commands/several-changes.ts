@@ -1,19 +1,23 @@
 /** Commands that change several keys, each by itself, of which some may fail. */
 import { eachOf } from "../../operations/many.ts";
 import { Failure, type Reply } from "../protocol/reply.ts";
-import { failureOf } from "./failures.ts";
+import { failureOf, StoreFailure, UncertainFailure } from "./failures.ts";
 
 const NOTHING_HAPPENED = "CLUSTERDOWN ";
 
 const isUndone = (reply: Reply): boolean =>
   reply instanceof Failure && reply.message.startsWith(NOTHING_HAPPENED);
 
+const isRejected = (reply: Reply): boolean =>
+  reply instanceof StoreFailure && !(reply instanceof UncertainFailure);
+
 /** The reply if one of the changes has failed. That nothing has happened is said only if it is true of all. */
 export function failureAmong(replies: readonly Reply[]): Failure | undefined {
   const failure = replies.find((reply) => reply instanceof Failure);
-  if (failure === undefined || !isUndone(failure) || replies.every(isUndone)) return failure;
+  if (!(failure instanceof StoreFailure) || replies.every(isUndone)) return failure;
+  if (!isUndone(failure)) return replies.every(isRejected) ? failure : new UncertainFailure(failure.message);
   const reason = failure.message.slice(NOTHING_HAPPENED.length);
-  return new Failure(`UNCERTAIN some of the keys may have changed, and others have not. ${reason}`);
+  return new UncertainFailure(`UNCERTAIN some of the keys may have changed, and others have not. ${reason}`);
 }
 
 /**

@@ -6,7 +6,7 @@ import { keyOf, optionOf, type Text } from "../text.ts";
 import { removeFrom } from "./collection-commands.ts";
 import { change, type Database, read, readEach } from "./execute.ts";
 import { NEVER } from "./expiry.ts";
-import { failureOf, syntaxError } from "./failures.ts";
+import { failureOf, syntaxError, UncertainFailure } from "./failures.ts";
 import type { KeyCommand, KeyCommands } from "./key-command.ts";
 import { countOf, isInteger } from "./numbers.ts";
 import type { PlainCommand, PlainCommands } from "./plain-command.ts";
@@ -96,7 +96,7 @@ async function move(database: Database, from: string, to: string, member: Text):
       addTo(slot, [member]);
       if (isEmpty) slot.expire(expiry);
     }).catch(() => {
-      throw new Failure(
+      throw new UncertainFailure(
         `UNCERTAIN the member may be in neither set; add it again: ${failureOf(error).message}`,
       );
     });

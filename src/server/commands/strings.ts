@@ -102,6 +102,7 @@ export const STRINGS: KeyCommands = {
   GETEX: {
     arity: -2,
     kind: "write",
+    setsExpiry: true,
     plan(words, nowMs) {
       let expiry: ExpiryOption | null = null;
       for (let at = 2; at < words.length; at += expiry.time === undefined ? 1 : 2) {

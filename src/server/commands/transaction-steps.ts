@@ -3,15 +3,15 @@ import { WITH_END } from "../../operations/exact-end.ts";
 import type { Access } from "../../policies/transaction.ts";
 import type { Client } from "../client.ts";
 import type { Host } from "../host.ts";
-import { Failure, type Reply } from "../protocol/reply.ts";
+import type { Reply } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
 import { keyPlanOf, weightOf } from "./batched-command.ts";
 import { planOf, runTogether } from "./execute.ts";
 import { expiryIn, optionsFor } from "./expiry.ts";
-import { failureOf } from "./failures.ts";
+import { failureOf, StoreFailure, UncertainFailure } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
 import type { PlainCommand } from "./plain-command.ts";
-import { failing, inSequence, kindAfter, type Plan, planFor, type Planned } from "./plan.ts";
+import { failing, inSequence, isChange, kindAfter, type Plan, planFor, type Planned } from "./plan.ts";
 import { Slot, storedFormOf, type Trail } from "./slot.ts";
 
 export interface TransactionStep {
@@ -29,7 +29,7 @@ export function keyStepOf(
 ): TransactionStep {
   let apart: Planned;
   try {
-    apart = planOf(command, words, nowMs, host.random);
+    apart = planOf(command, words, nowMs, host);
   } catch (error) {
     const failure = failureOf(error);
     apart = { parts: [], join: () => failure };
@@ -62,20 +62,39 @@ export function runAsOne<Result>(
   return host.batches.run(client, plan, apart, weight);
 }
 
-export async function runSteps(
-  host: Host,
-  client: Client,
-  steps: readonly TransactionStep[],
-): Promise<Reply[]> {
+/** @throws if the steps fail as a whole */
+export function runSteps(host: Host, client: Client, steps: readonly TransactionStep[]): Promise<Reply[]> {
   const plan = inSequence(steps.map((step) => step.plan));
-  try {
-    return await runAsOne(host, client, steps, plan, () => {
-      const key = host.replica?.canUpdate === false ? null : targetOf(steps);
-      return key === null ? runApart(host, client, steps) : runAtTarget(host, client, plan, key);
-    });
-  } catch (error) {
-    return steps.map(() => failureOf(error));
-  }
+  return runAsOne(host, client, steps, plan, async () => {
+    const key = host.replica?.canUpdate === false ? null : targetOf(steps);
+    if (hasSeveralKeys(plan) || (key === null && isDividedOnOneKey(steps))) host.splitGuard.admit();
+    if (key !== null) return runAtTarget(host, client, plan, key);
+    const replies = await runApart(host, client, steps);
+    const failure = commonFailure(steps, replies);
+    if (failure !== undefined) throw failure;
+    return replies;
+  });
+}
+
+/** `runApart` runs a script by itself, even beside commands on the same key. */
+function isDividedOnOneKey(steps: readonly TransactionStep[]): boolean {
+  const onKeys = steps.filter(({ plan }) => plan.uses.length > 0);
+  return onKeys.length > 1 && onKeys.some(({ apart }) => !("parts" in apart));
+}
+
+/** The error of steps that ran key by key, if none of their writes was acknowledged. Without writes, their reads decide. */
+function commonFailure(
+  steps: readonly TransactionStep[],
+  replies: readonly Reply[],
+): StoreFailure | undefined {
+  const hasWrites = steps.some(({ plan }) => plan.uses.some(isChange));
+  const deciding = replies.filter((_, place) =>
+    steps[place]?.plan.uses.some((use) => !hasWrites || isChange(use)),
+  );
+  if (!deciding.every((reply) => reply instanceof StoreFailure)) return undefined;
+  const uncertain = deciding.find((reply) => reply instanceof UncertainFailure);
+  if (uncertain === undefined) return deciding[0];
+  return new UncertainFailure(`UNCERTAIN ${uncertain.message.replace(/^UNCERTAIN /, "")}`);
 }
 
 /** Commands on keys are one step for each key, up to the next command on several. */
@@ -147,7 +166,7 @@ async function runAtTarget(
         : keyed.set(key, storedFormOf(value), expiry.ttlMs, optionsFor(expiry)));
     }
   } catch (error) {
-    throw new Failure(
+    throw new UncertainFailure(
       `UNCERTAIN some of the keys may have changed, and others have not. ${failureOf(error).message}`,
     );
   }

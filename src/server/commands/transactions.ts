@@ -5,9 +5,10 @@ import { Failure, NO_LIST, OK, type Reply } from "../protocol/reply.ts";
 import { keyOf, optionOf, type Text } from "../text.ts";
 import type { Command } from "./catalogue.ts";
 import { runTogether } from "./execute.ts";
-import { failureOf } from "./failures.ts";
+import { failureOf, StoreFailure } from "./failures.ts";
 import type { PlainCommands } from "./plain-command.ts";
-import { failing, inSequence, type Plan, type Use, type Planned } from "./plan.ts";
+import { failing, inSequence, type Plan, planFor, type Use, type Planned } from "./plan.ts";
+import { timeReply } from "./server-commands.ts";
 import { keyStepOf, runAsOne, runSteps, type TransactionStep } from "./transaction-steps.ts";
 
 export interface Runner {
@@ -34,11 +35,15 @@ function takeTransaction(client: Client, name: string): Transaction {
 function stepOf(
   host: Host,
   client: Client,
-  { key, plain }: Command,
+  { name, key, plain }: Command,
   words: readonly Text[],
   nowMs: number,
 ): TransactionStep | Promise<TransactionStep> | null {
   if (key !== null) return keyStepOf(host, key, words, nowMs);
+  if (name === "TIME") {
+    const apart: Planned = { parts: [], join: () => timeReply(host.expiryClock.now().wallMs) };
+    return { words, plan: planFor(apart), apart };
+  }
   const stepFor = (plan: Plan): TransactionStep => ({ words, plan, apart: plain });
   const failed = (error: unknown): TransactionStep => stepFor(failing(error));
   try {
@@ -70,15 +75,25 @@ function countEach(
   }
 }
 
+const PUBLISHING: ReadonlySet<string> = new Set(["PUBLISH", "SPUBLISH"]);
+
+function writesKeys({ name, key, plain }: Command): boolean {
+  return key === null ? plain.isWrite === true && !PUBLISHING.has(name) : key.kind === "write";
+}
+
+function usesKeys(command: Command): boolean {
+  return command.key !== null || command.plain.keys !== undefined || writesKeys(command);
+}
+
 /** These have nothing to do with keys, so they run behind the commands on keys around them, which stay one step. */
-const POSTPONED: ReadonlySet<string> = new Set(["PING", "ECHO", "TIME", "PUBLISH", "SPUBLISH", "UNWATCH"]);
+const POSTPONED: ReadonlySet<string> = new Set(["PING", "ECHO", "UNWATCH", ...PUBLISHING]);
 
 const isPostponed = ([name = ""]: readonly Text[]): boolean => POSTPONED.has(optionOf(name));
 
 /**
  * In the order in which they came, as far as anybody could tell: what is between two others on keys waits for them.
  *
- * @param runKeys runs the commands on keys; what it throws ends the transaction
+ * @param runKeys runs the commands on keys; what it throws ends the transaction, unless an earlier part has run
  */
 async function runAll(
   host: Host,
@@ -92,27 +107,43 @@ async function runAll(
   const { wallMs } = host.expiryClock.now();
   const steps: TransactionStep[] = [];
   const stepped = new Set<number>();
+  const known = commands.map((words) => runner.commandOf(words) as Command);
+  let hasFailedWrite = false;
+  const noteReply = (words: readonly Text[], reply: Reply | undefined): void => {
+    hasFailedWrite ||= reply instanceof StoreFailure && writesKeys(runner.commandOf(words) as Command);
+  };
+  const runOther = async (words: readonly Text[]): Promise<Reply> => {
+    if (hasFailedWrite && PUBLISHING.has(optionOf(words[0] as Text)))
+      return new Failure("ERR the message was not published, because a write of its transaction failed");
+    return runner.run(client, words);
+  };
   /** Runs the commands before that place that have no reply yet: first those on keys, together. */
   const runBefore = async (end: number): Promise<void> => {
-    const ofKeys = await runKeys(steps.splice(0));
+    const part = steps.splice(0);
+    const ofKeys = await runKeys(part).catch((error: unknown) => {
+      if (replies.length === 0) throw error;
+      return part.map(() => failureOf(error));
+    });
+    for (const [place, { words }] of part.entries()) noteReply(words, ofKeys[place]);
     let next = 0;
     for (const words of commands.slice(replies.length, end)) {
-      try {
-        replies.push(
-          stepped.has(replies.length) ? (ofKeys[next++] as Reply) : await runner.run(client, words),
-        );
-      } catch (error) {
-        replies.push(failureOf(error));
-      }
+      const reply = stepped.has(replies.length)
+        ? (ofKeys[next++] as Reply)
+        : await runOther(words).catch(failureOf);
+      noteReply(words, reply);
+      replies.push(reply);
     }
   };
+  const [firstOnKeys, lastOnKeys] = [known.findIndex(usesKeys), known.findLastIndex(usesKeys)];
   for (const [place, words] of commands.entries()) {
-    const step = stepOf(host, client, runner.commandOf(words) as Command, words, wallMs);
+    const step = stepOf(host, client, known[place] as Command, words, wallMs);
     if (step !== null) {
       steps.push(step instanceof Promise ? await step : step);
       stepped.add(place);
     } else if (!isPostponed(words)) {
       if (isWatched) throw crossSlot();
+      // The first command that divides those on keys comes here before any of them has run.
+      if (firstOnKeys < lastOnKeys && firstOnKeys <= place && place <= lastOnKeys) host.splitGuard.admit();
       await runBefore(place + 1);
     }
   }
@@ -239,8 +270,12 @@ export function createTransactions(runner: Runner): PlainCommands {
           client.watched.clear();
           throw new Failure("EXECABORT Transaction discarded because of previous errors.");
         }
-        if (client.watched.size === 0) return runAll(host, client, commands, runner);
-        return runWatched(host, client, commands, runner);
+        const run = client.watched.size === 0 ? runAll : runWatched;
+        return run(host, client, commands, runner).catch((error: unknown) => {
+          const failure = failureOf(error);
+          // As in Redis. The errors of a cluster keep their prefixes, by which clients decide whether to retry.
+          throw failure.message.startsWith("OOM ") ? abortedBy(client, failure) : failure;
+        });
       },
     },
   };

@@ -185,12 +185,12 @@ test("reads of long values go a few at a time, since the client may not take the
   expect(take("commands").length).toBeGreaterThan(1);
 });
 
-test("a command with very many keys is split, and counted", async () => {
-  const { connect, take } = await start({ limits: { valueBytesMax: 4_000_000 } });
+test("a command with more keys than fit an entry is split, and counted", async () => {
+  const { connect, take } = await start({ limits: { valueBytesMax: 1_200_000 } });
   const client = await connect(1);
   const mset = (count: number): string =>
     `MSET ${Array.from({ length: count }, (_, at) => `m${at} 1`).join(" ")}`;
-  expect(await cluster.await(client(mset(1024), mset(1025)))).toEqual(["+OK", "+OK"]);
+  expect(await cluster.await(client(mset(1100), mset(1200)))).toEqual(["+OK", "+OK"]);
   expect(take("append").filter(isEntry)).toHaveLength(2);
   expect(await cluster.await(client("INFO cluster", ...Array<string>(7).fill("PING")))).toContain(
     "cache_transactions_declined:1",
@@ -336,7 +336,7 @@ test("commands that are all or nothing take several keys, and a script that fail
 test("a full store takes a pipeline as far as it fits, and a transaction whole or not at all", async () => {
   const client = await (await start({ limits: { recordsMax: 5 } })).connect(2);
   const sets = KEYS.map((key) => `SET ${key} 1`);
-  expect(codeOf((await exec(client, ...sets)) ?? "")).toBe("-OOM");
+  expect(codeOf((await exec(client, ...sets)) ?? "")).toBe("-EXECABORT");
   expect(await cluster.await(client(ALL))).toEqual([all("$-1")]);
   expect((await cluster.await(client(...sets))).map(codeOf).join()).toBe(
     "+OK,+OK,+OK,+OK,-OOM,-OOM,-OOM,-OOM",
@@ -621,3 +621,17 @@ test.each([1, 2])("a value that node %i renames or copies keeps its expiry time"
   }
   expect(await cluster.await(client("PEXPIRETIME b", "PEXPIRETIME c"))).toEqual([`:${endMs}`, `:${endMs}`]);
 });
+
+test.each(["paxos", "multi-paxos"])(
+  "under %s, expiry times stay exact through queues and retries",
+  async (policy) => {
+    const { connect } = await start({ policy });
+    const clients = [await connect(1), await connect(2), await connect(3)];
+    const endMs = Math.floor(cluster.clock.now().wallMs) + 60_000;
+    const script = `EVAL "redis.call('INCR', 'k') return redis.call('PEXPIREAT', 'k', ARGV[1])" 1 k ${endMs}`;
+    for (const line of [script, `SET k 1 GET PXAT ${endMs}`]) {
+      await cluster.await(Promise.all(clients.map((client) => client(line))));
+      expect(await cluster.await((clients[0] as Client)("PEXPIRETIME k"))).toEqual([`:${endMs}`]);
+    }
+  },
+);

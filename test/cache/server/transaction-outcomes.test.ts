@@ -1,0 +1,77 @@
+import { describe, expect, onTestFinished, test } from "vitest";
+import { connectRaw, type RawClient } from "../../support/raw-client.ts";
+import { hasRedis, startRedis } from "../../support/redis-server.ts";
+import { serveCluster } from "../../support/served-cluster.ts";
+
+/** Returns the reply to the last command. */
+async function ask(client: RawClient, commands: string): Promise<string> {
+  let reply = "";
+  for (const command of commands.split("; ")) reply = await client.ask(...command.split(" "));
+  return reply.trim().replaceAll("\r\n", " ");
+}
+
+async function start(options: Parameters<typeof serveCluster>[1]): Promise<number> {
+  const cluster = await serveCluster(3, options);
+  onTestFinished(() => cluster.stop());
+  return cluster.ports[0] as number;
+}
+
+const FILL = "SET a 1; SET b 1; SET c 1; SET d 1";
+const limits = { recordsMax: 2 };
+
+async function expectOneOutcome(port: number, fill: string): Promise<void> {
+  const [client, other] = [await connectRaw(port), await connectRaw(port)];
+  expect(await ask(client, "MULTI; SET a 1; SET a 1 EX x; PUBLISH news early; EXEC")).toMatch(
+    /^\*3 \+OK -ERR .* :0$/,
+  );
+  await ask(client, "MULTI; PUBLISH news lost; SET x 1; SET y 1; CLIENT SETNAME lost");
+  await ask(other, `${fill}; SUBSCRIBE news`);
+  expect(await ask(client, "EXEC")).toMatch(
+    /^-EXECABORT Transaction discarded because of: OOM command not allowed/,
+  );
+  expect(await ask(other, "PING")).toBe("*2 $4 pong $0");
+  expect(await ask(client, "CLIENT GETNAME")).toBe("$-1");
+  expect(await ask(client, "EXISTS x y")).toBe(":0");
+}
+
+describe("a transaction that lacks memory returns one error and has no effects", () => {
+  test.each(["multi-paxos", "paxos", "abd"])("under %s", async (policy) => {
+    await expectOneOutcome(await start({ policy, limits }), FILL);
+  });
+
+  test.runIf(hasRedis)("in Redis", async () => {
+    const redis = await startRedis();
+    onTestFinished(() => redis.stop());
+    await expectOneOutcome(redis.port, "CONFIG SET maxmemory 1");
+  });
+});
+
+test("a half-done transaction publishes nothing, and is not reported as discarded", async () => {
+  const client = await connectRaw(await start({ limits }));
+  expect(await ask(client, `${FILL}; MULTI; PUBLISH news lost; SET a 2; SET x 2; EXEC`)).toMatch(
+    /^\*3 -ERR the message was not published.* \+OK -OOM/,
+  );
+  expect(await ask(client, "MULTI; MSET a 3 x 3; EXEC")).toMatch(/^-UNCERTAIN/);
+});
+
+describe.each([
+  ["paxos", "INCR n; TIME; INCR n", "SET a 1; SET b 1"],
+  ["paxos", "INCR n; EVAL return(1) 1 n", "SET a 1; EVAL return(1) 1 a"],
+  ["multi-paxos", "INCR n; INCR m; DBSIZE", "SET a 1; DBSIZE; SET b 1"],
+])("under %s, %j is atomic and %j is split", (policy, atomic, split) => {
+  test("the server warns once", async () => {
+    const warnings: string[] = [];
+    const client = await connectRaw(await start({ policy, onWarning: (text) => warnings.push(text) }));
+    await ask(client, `MULTI; ${atomic}; EXEC`);
+    expect(warnings).toEqual([]);
+    expect(await ask(client, `MULTI; ${split}; EXEC; MULTI; ${split}; EXEC; GET a`)).toBe("$1 1");
+    expect(warnings).toEqual([expect.stringContaining("a transaction was split")]);
+  });
+
+  test("the server can reject the split one", async () => {
+    const client = await connectRaw(await start({ policy, splitTransactions: "reject" }));
+    expect(await ask(client, `MULTI; ${atomic}; EXEC`)).toMatch(/^\*\d :1/);
+    expect(await ask(client, `MULTI; ${split}; EXEC`)).toMatch(/^-CROSSSLOT/);
+    expect(await ask(client, "EXISTS a b")).toBe(":0");
+  });
+});
