@@ -8,7 +8,7 @@ import type { OperationAnswer } from "../../engine/contract/workload.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { perform } from "./cache-operations.ts";
 import { type AskRedis, ConnectionLost, createRedisClient, type RedisReply } from "./redis-client.ts";
-import { performSeveral, type Send } from "./redis-pipelines.ts";
+import { CHANNEL, performSeveral, type Send } from "./redis-pipelines.ts";
 import { createSimulatedSockets } from "./sockets.ts";
 
 const PORT = 6379;
@@ -58,6 +58,18 @@ export function serve(
    * after the other.
    */
   const idle: AskRedis[] = [];
+  let received: Set<string> | null = null;
+
+  function subscribe(): ReadonlySet<string> {
+    if (received !== null) return received;
+    const messages = (received = new Set<string>());
+    createRedisClient(sockets, PORT)
+      .pipeline([["SUBSCRIBE", CHANNEL]], (reply) => {
+        if ("text" in reply && reply.items?.[0] === "message") messages.add(String(reply.items[2]));
+      })
+      .catch(() => (received = null));
+    return messages;
+  }
 
   /** Each command has a deadline of its own at the server, so the client ends the operation by itself. */
   function sendWithin(deadlineMs: number): Send {
@@ -80,7 +92,7 @@ export function serve(
 
   return async function performAsRedis(request) {
     if (request.kind === "call")
-      return performSeveral(request, sendWithin(request.deadlineMs), (await started).counts);
+      return performSeveral(request, sendWithin(request.deadlineMs), (await started).counts, subscribe);
     const words = wordsOf(request, canChange);
     if (words === null) return perform(cache, clock, request);
     const ask = idle.pop() ?? createRedisClient(sockets, PORT);

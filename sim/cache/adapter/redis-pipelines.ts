@@ -5,7 +5,12 @@ import type { OperationAnswer } from "../../engine/contract/workload.ts";
 import type { RespValue } from "../../services/wire/resp.ts";
 import { API_NAMESPACE } from "../workload/api/api-call.ts";
 import type { CacheRequest } from "../workload/cache-input.ts";
-import { elementOf, type PipelineInput, type TransactionInput } from "../workload/redis-input.ts";
+import {
+  elementOf,
+  type PipelineInput,
+  type TimedOutput,
+  type TransactionInput,
+} from "../workload/redis-input.ts";
 import type { RedisReply } from "./redis-client.ts";
 
 /** Sends the commands in one write, and adds their replies to the list until all are there, or no more can come in time. */
@@ -16,6 +21,14 @@ for at, key in ipairs(KEYS) do
   replies[at] = ARGV[at] == "" and redis.call("GET", key) or ARGV[at] ~= "" and redis.call("APPEND", key, ARGV[at])
 end
 return replies`;
+
+/** The transaction removes this TTL again, so that the counter never restarts. */
+const COUNTER_TTL_MS = 60_000;
+const TIMED_SCRIPT = `local key = KEYS[1]
+return {redis.call("INCR", key), redis.call("TIME"), redis.call("PEXPIRE", key, ARGV[1]),
+  redis.call("PEXPIRETIME", key), redis.call("PERSIST", key)}`;
+
+export const CHANNEL = "transactions";
 
 const keysOf = ({ value, commands }: PipelineInput): string[] =>
   commands.map((_, at) => `${API_NAMESPACE} pipeline ${value} ${at}`);
@@ -29,13 +42,19 @@ function codeOf(reply: RedisReply | undefined): string {
   return reply !== undefined && "error" in reply ? (reply.error.split(" ")[0] as string) : "no-reply";
 }
 
+/** @param subscribe returns the growing set of messages that a subscriber of `CHANNEL` has received */
 export async function performSeveral(
   request: CacheRequest,
   send: Send,
   counts: Pick<ServerCounts, "failures">,
+  subscribe: () => ReadonlySet<string>,
 ): Promise<OperationAnswer> {
   const { f, pipeline } = request;
-  if (f === "transaction") return transact(request.key, request.input as TransactionInput, send);
+  if (f === "transaction") {
+    const input = request.input as TransactionInput;
+    if (input.as === "publish") return writeAndPublish(request, send, subscribe());
+    return (input.as.startsWith("timed-") ? readClock : transact)(request.key, input, send);
+  }
   if (pipeline === undefined) return { result: "ok", output: null, error: null };
   const { value, commands } = pipeline;
   const keys = keysOf(pipeline);
@@ -93,4 +112,54 @@ async function transact(key: string, input: TransactionInput, send: Send): Promi
     step === "r" ? listOf(items[at]) : elementOf(input, at),
   ]);
   return { result: "ok", output: as === "rename" ? items : output, error: null };
+}
+
+async function readClock(key: string, { as }: TransactionInput, send: Send): Promise<OperationAnswer> {
+  const counter = `${API_NAMESPACE} transaction ${key} timed`;
+  const ttl = String(COUNTER_TTL_MS);
+  const commands =
+    as === "timed-script"
+      ? [["EVAL", TIMED_SCRIPT, "1", counter, ttl]]
+      : [
+          ["MULTI"],
+          ["INCR", counter],
+          ["TIME"],
+          ["PEXPIRE", counter, ttl],
+          ["PEXPIRETIME", counter],
+          ["PERSIST", counter],
+          ["EXEC"],
+        ];
+  const replies: RedisReply[] = [];
+  await send(commands, replies);
+  const last = replies[commands.length - 1];
+  if (last === undefined || "error" in last) return { result: resultOf(last), error: codeOf(last) };
+  const [count, time, , expiryMs] = last.items ?? [];
+  if (typeof count !== "number") return { result: "indeterminate", error: codeOf({ error: String(count) }) };
+  const [seconds, micros] = time as RespValue[];
+  const timeMs = Number(seconds) * 1000 + Number(micros) / 1000;
+  return {
+    result: "ok",
+    output: { count, timeMs, expiryMs: Number(expiryMs) } satisfies TimedOutput,
+    error: null,
+  };
+}
+
+/** Records three results, however the operation ends: those of EXEC, of the write, and of the message's delivery. */
+async function writeAndPublish(
+  request: CacheRequest,
+  send: Send,
+  received: ReadonlySet<string>,
+): Promise<OperationAnswer> {
+  const { value } = request.input as TransactionInput;
+  const counter = `${API_NAMESPACE} transaction ${request.key} published`;
+  const commands = [["MULTI"], ["PUBLISH", CHANNEL, value], ["INCR", counter], ["EXEC"]];
+  const replies: RedisReply[] = [];
+  await send(commands, replies);
+  const exec = replies[commands.length - 1];
+  if (exec === undefined) return { result: "indeterminate", error: codeOf(exec) };
+  const count = "error" in exec ? exec.error : exec.items?.[1];
+  const write = typeof count === "number" ? exec : { error: String(count) };
+  const result = resultOf(write);
+  request.results = () => [resultOf(exec), result, received.has(value) ? "ok" : "fail"];
+  return result === "ok" ? { result, output: null, error: null } : { result, error: codeOf(write) };
 }

@@ -3,7 +3,13 @@ import { strictSerializable } from "../../engine/check/transactions/isolation-le
 import type { Data, Operation } from "../../engine/contract/history.ts";
 import type { Invariant, RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
-import { elementOf, type TransactionInput } from "../workload/redis-input.ts";
+import { clockBandMs } from "../../engine/plan/clock-band.ts";
+import {
+  type CommandResult,
+  elementOf,
+  type TimedOutput,
+  type TransactionInput,
+} from "../workload/redis-input.ts";
 import { promisesAtomicTransactions } from "./server-promises.ts";
 
 const NAME = "atomic-transactions";
@@ -15,12 +21,10 @@ export async function loadTransactionChecker(): Promise<void> {
   checker ??= await import("../../engine/check/invariants/isolation.ts");
 }
 
-const isRename = ({ input }: Operation): boolean => (input as TransactionInput).as === "rename";
-
 /**
  * Transactions and scripts are strictly serializable: each shows whole or not at all, and nothing comes between its commands. Where the
  * server does not promise that across keys, it must hold for the commands on each key. A single node promises it for those that it
- * acknowledges and that rename nothing.
+ * acknowledges and that rename nothing. Under every policy, a transaction on one key has one outcome, and reads the clock when it runs.
  *
  * One violation: a broken promise if there is one.
  */
@@ -32,8 +36,13 @@ export const atomicTransactions: Invariant = {
   check(run) {
     const all = run.history.filter(({ f }) => f === "transaction");
     if (all.length === 0 || run.plan.protocol !== "redis") return [];
-    const ofLists = all.filter((each) => !isRename(each));
-    const found = anomalyOf(run, ofLists, () => true) ?? interrupted(all.filter(isRename));
+    const sentAs = (...forms: TransactionInput["as"][]): Operation[] =>
+      all.filter(({ input }) => forms.includes((input as TransactionInput).as));
+    const onOneKey =
+      mixedOutcome(sentAs("publish")) ?? timeReversal(run, sentAs("timed-multi", "timed-script"));
+    if (onOneKey !== undefined) return [onOneKey];
+    const ofLists = sentAs("multi", "script");
+    const found = anomalyOf(run, ofLists, () => true) ?? interrupted(sentAs("rename"));
     if (found === undefined) return [];
     if (promisesAtomicTransactions(run.plan)) return [found];
     const isAlone = run.plan.cluster.machines.length === 1;
@@ -81,4 +90,39 @@ function interrupted(renames: readonly Operation[]): Violation | undefined {
   if (wrong === undefined) return undefined;
   const summary = `${wrong.id} set a key, renamed it and read it in one transaction, and got ${JSON.stringify(wrong.output)}`;
   return { invariant: NAME, key: wrong.key, summary, operations: [wrong], notes: [] };
+}
+
+/** Unless the only write of a transaction is acknowledged, EXEC must fail and publish nothing. */
+function mixedOutcome(transactions: readonly Operation[]): Violation | undefined {
+  for (const operation of transactions) {
+    const [exec, write, delivery] = (operation.output ?? []) as CommandResult[];
+    if (write === "ok" || (exec !== "ok" && delivery !== "ok")) continue;
+    const effect = delivery === "ok" ? "its message was published" : "EXEC returned no error";
+    const summary = `the only write of transaction ${operation.id} failed, but ${effect}`;
+    return { invariant: NAME, key: operation.key, summary, operations: [operation], notes: [] };
+  }
+  return undefined;
+}
+
+/** In the order of their counter, the times that transactions see go back by no more than the clocks differ. */
+function timeReversal({ plan }: RunRecord, transactions: readonly Operation[]): Violation | undefined {
+  // Expiry times are rounded to milliseconds.
+  const toleranceMs = clockBandMs(plan.faults) + 1;
+  const seenBy = ({ output }: Operation): TimedOutput => output as TimedOutput;
+  const acknowledged = transactions.filter(({ result }) => result === "ok");
+  for (const [key, ofKey] of groupBy(acknowledged, (operation) => operation.key)) {
+    const ordered = ofKey.toSorted((a, b) => seenBy(a).count - seenBy(b).count);
+    for (const field of ["timeMs", "expiryMs"] as const) {
+      let latest = ordered[0] as Operation;
+      for (const operation of ordered) {
+        const backMs = seenBy(latest)[field] - seenBy(operation)[field];
+        if (backMs < 0) latest = operation;
+        if (backMs <= toleranceMs) continue;
+        const subject = field === "timeMs" ? "its TIME" : "the start of its TTL";
+        const summary = `${operation.id} took effect after ${latest.id}, but ${subject} was ${backMs.toFixed(1)} ms earlier`;
+        return { invariant: NAME, key, summary, operations: [latest, operation], notes: [] };
+      }
+    }
+  }
+  return undefined;
 }

@@ -5,6 +5,8 @@ import type { ResultKind } from "../../engine/contract/history.ts";
 
 const value = z.string().regex(/^\S{1,100}$/, "expected up to 100 characters without a space");
 const FORMS = ["multi", "multi", "script", "rename"] as const;
+/** These increment a counter, and also read the clock or publish a message. They ignore `steps`. */
+const EFFECT_FORMS = ["timed-multi", "timed-script", "publish"] as const;
 const LISTS = ["a", "b", "c"] as const;
 
 export const REDIS_INPUTS = {
@@ -21,7 +23,7 @@ export const REDIS_INPUTS = {
   /** Reads lists and appends to them. As `rename`, it instead sets a key, renames that and reads it back. */
   transaction: z.strictObject({
     value,
-    as: z.enum(FORMS),
+    as: z.enum([...FORMS, ...EFFECT_FORMS]),
     steps: z
       .array(z.tuple([z.enum(["r", "append"]), z.enum(LISTS)]))
       .min(1)
@@ -41,6 +43,9 @@ export type CommandResult = ResultKind | "cut";
 /** The output of `readPipeline`: the `value` of the pipeline, and which of its keys were there. */
 export type PipelineRead = { readonly of: string; readonly found: readonly boolean[] };
 
+/** The output of a timed transaction: the counter, `TIME`, and the expiry time that a fixed TTL resulted in. */
+export type TimedOutput = { readonly count: number; readonly timeMs: number; readonly expiryMs: number };
+
 export const isRedisOperation = (f: string): boolean => Object.hasOwn(REDIS_INPUTS, f);
 
 /** What a step of a transaction appends. */
@@ -53,7 +58,8 @@ export function drawRedisOperation(f: "pipeline" | "transaction", { draw, client
   );
   if (f === "transaction") {
     const steps = draws.map((own) => [own.pick("step", ["r", "append"]), own.pick("list", LISTS)]);
-    return { f, input: { value: unique, as: draw.pick("form", FORMS), steps } };
+    const as = draw.uniform("effects") < 0.3 ? draw.pick("effect", EFFECT_FORMS) : draw.pick("form", FORMS);
+    return { f, input: { value: unique, as, steps } };
   }
   if (draw.uniform("reads") < 0.6) return { f: "readPipeline", input: { skips: draw.int("skips", 0, 3) } };
   const commands = draws.map((own) => (own.uniform("command") < 0.9 ? "SET" : "APPEND"));
