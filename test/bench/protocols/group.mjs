@@ -58,9 +58,14 @@ export function createClient(kit, submit) {
     set: (operation, value, ttlMs) => write(operation, value, ttl.endMs(operation, ttlMs)),
     delete: (operation) => write(operation, null, operation.startedMs),
     async get(operation) {
-      const record = await perform(operation, { isWrite: false });
-      if (record === null || record.value === null || !ttl.isServable(record, ttl.nowMs())) return null;
-      return { value: record.value, source: "remote", version: formatVersion(record.version) };
+      for (;;) {
+        const askedMs = ttl.nowMs();
+        const record = await perform(operation, { isWrite: false });
+        if (record === null || record.value === null || !ttl.isServable(record, askedMs)) return null;
+        // A value that expired during the read may have been replaced before it did, so it is neither a hit nor a miss.
+        if (ttl.isServable(record, ttl.nowMs()))
+          return { value: record.value, source: "remote", version: formatVersion(record.version) };
+      }
     },
   };
   return { calls, operations };
