@@ -14,7 +14,9 @@ export function createGroup(kit) {
   };
 }
 
-export const idOf = ({ node, incarnation, number }) => `${node}@${incarnation}#${number}`;
+/** Each round of a read is a new request, because a repeated request gets the response of the first. */
+export const idOf = ({ node, incarnation, number, round }) =>
+  `${node}@${incarnation}#${number}${round ? `.${round}` : ""}`;
 
 /** The record that a write leaves at a position in the leader's order. */
 export function recordOf({ key, value, expireAtMs, node, incarnation, number }, counter) {
@@ -58,9 +60,9 @@ export function createClient(kit, submit) {
     set: (operation, value, ttlMs) => write(operation, value, ttl.endMs(operation, ttlMs)),
     delete: (operation) => write(operation, null, operation.startedMs),
     async get(operation) {
-      for (;;) {
+      for (let round = 0; ; round++) {
         const askedMs = ttl.nowMs();
-        const record = await perform(operation, { isWrite: false });
+        const record = await perform(operation, { isWrite: false, round });
         if (record === null || record.value === null || !ttl.isServable(record, askedMs)) return null;
         // A value that expired during the read may have been replaced before it did, so it is neither a hit nor a miss.
         if (ttl.isServable(record, ttl.nowMs()))
