@@ -20,6 +20,8 @@ export interface Witness {
   changed(before: CacheRecord | undefined, after: CacheRecord | undefined): void;
   /** Called when a node looks at the record of a key for somebody. Where values are evicted, it goes later then. */
   used?(key: string): void;
+  /** Called before a node evicts a value because a peer has evicted it, and is about to forget its version. */
+  followsEviction?(key: string): void;
   /**
    * Called when a node begins to compare what it holds with a peer. Returns what to call when it is done, and has everything that the
    * peer held then. If the peer did not name everything, it may lack something.

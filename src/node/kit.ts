@@ -90,6 +90,7 @@ export function createKit(options: KitOptions): BackgroundKit {
     keep,
     keepPromise,
     votes,
+    evictions: options.pullHost.evictions,
     keepAll: options.pullHost.takeOver,
     copyFrom: createCopyFrom(options.pullHost, options.timers, underWay, timing.retryMs),
     durable: options.durable,

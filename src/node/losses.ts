@@ -17,6 +17,7 @@ import { after } from "../base/timers.ts";
 import { compareVersions } from "../base/version.ts";
 import type { OperationSettings } from "../operations/host.ts";
 import type { Operation } from "../replication/operation.ts";
+import { isMissOf } from "../replication/quorum/revisions.ts";
 import { HEAP_BYTES } from "../storage/store/heap-room.ts";
 import { isValue } from "../storage/store/stored-value.ts";
 import type { CacheNode } from "./cache-node.ts";
@@ -57,8 +58,8 @@ const CLAIMS_MAX = HEAP_BYTES / 2048;
 /** Another node may find a value expired so much earlier. */
 const CLOCKS_APART_MS = 1000;
 
-const isSameWrite = (one: CacheRecord, other: CacheRecord): boolean =>
-  compareVersions(lastChange(one), lastChange(other)) === 0;
+const isSameWrite = (earlier: CacheRecord, later: CacheRecord): boolean =>
+  compareVersions(lastChange(earlier), lastChange(later)) === 0 || isMissOf(later.version, earlier.version);
 
 /** Returns how to end it. A node has one listener at most. */
 export function watchLosses(node: CacheNode, parts: LossParts, listener: LossListener): () => void {
@@ -169,7 +170,7 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     const held = store.peek(record.key);
     const turn = node.clock.giveWay?.() ?? null;
     if (turn !== null) await turn;
-    if (isOver || held?.value !== null || !isSameWrite(held, record)) return;
+    if (isOver || held?.value !== null || !isSameWrite(record, held)) return;
     await announceIf(claim, () =>
       operations.run(operations.begin("touch", record.key, parts.timing.deadlineMs), (operation) =>
         policy.bury === undefined ? isMissing(operation) : policy.bury(operation, held),

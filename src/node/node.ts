@@ -11,12 +11,13 @@ import { takeAll } from "../replication/repair/take-all.ts";
 import { IN_FLIGHT } from "../base/in-flight.ts";
 import type { RepairHost } from "../replication/repair/repair.ts";
 import { startBackground } from "../replication/repair/start.ts";
+import { createEvictionLog, type EvictionLog } from "../storage/wal/eviction-log.ts";
 import { createPromiseLog } from "../storage/wal/promise-log.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import { createVoteLog } from "../storage/wal/vote-log.ts";
 import { createFailStop } from "../base/fail-stop.ts";
 import { NO_HOOKS } from "../base/hooks.ts";
-import type { CacheRecord } from "../base/record.ts";
+import { type CacheRecord, isNewer } from "../base/record.ts";
 import { createValues } from "../storage/store/serializer.ts";
 import { createChangeLog } from "../replication/near/change-log.ts";
 import { createFollowing } from "../operations/follow-changes.ts";
@@ -84,6 +85,7 @@ export function createNode(
       );
   const values = createValues(options.serializer, limits);
   const changes = createChangeLog(clock, incarnation, limits.valueBytesMax, hooks);
+  const recoveredValues = recordsOf(state).valueCount;
   let onReplaced: ReplacedListener | null = null;
   const knowledge = createKnowledge(parts, state, policy, options, resolved, ttl, (held, record) => {
     hooks.witness?.changed(held, record);
@@ -93,6 +95,8 @@ export function createNode(
       if (held !== undefined && ttl.remainingMs(held) <= 0) watches.forget(held.key, held.version);
       return;
     }
+    if (evictions !== undefined && held !== undefined && store.isStub(record) && !isNewer(record, held))
+      evictions.add(record);
     if (held !== undefined) onReplaced?.(held, record);
     watches.noteHeld(record);
     near?.noteNewer(record.key, record.version);
@@ -133,6 +137,10 @@ export function createNode(
     onAwaited: () => arrival.ask(),
   });
   if (writeAhead !== null) ({ underWay } = writeAhead);
+  const evictions: EvictionLog | undefined =
+    writeAhead !== null && options.eviction === "lru"
+      ? createEvictionLog({ clock, peek: (key) => store.peek(key), write: writeAhead.keepStubs })
+      : undefined;
   hooks.holds?.(
     "requests that were long without an answer",
     createLongUnanswered(clock, rpc, () => membership.others.length * timing.repairMs),
@@ -151,6 +159,7 @@ export function createNode(
     steps,
     trees,
     store,
+    evictions,
     clock,
     onFetched: (count) => void (fetched += count),
     forgotten: () => Math.max(store.forgotten(), store.promisedUpTo(), policyNode.promised?.() ?? 0),
@@ -322,6 +331,7 @@ export function createNode(
   operations.onEnd(() => background.stop());
   operations.onEnd(() => {
     steps.stop();
+    evictions?.stop();
     timers.stop();
   });
   operations.onEnd(() => arrival.stop());
@@ -343,6 +353,9 @@ export function createNode(
     for (const { key } of records) watches.forget(key);
   });
   reportMoves(knowledge, log, emit);
+  // The store has evicted recovered values that did not fit.
+  if (evictions !== undefined && recordsOf(state).valueCount < recoveredValues)
+    for (const record of recordsOf(state).values()) if (store.isStub(record)) evictions.add(record);
   if (log !== null && votes !== null)
     operations.onEnd(attachLog(log, knowledge, rpc, promises, votes, durable, emit));
 
@@ -365,6 +378,7 @@ export function createNode(
     onReplaced: (listener) => void (onReplaced = listener),
     unanswered: () => rpc.unanswered,
     store,
+    evictions,
     counts: knowledge.counts,
     operations,
     membership,

@@ -18,6 +18,7 @@ import type { SimulationHooks } from "../storage/simulation-hooks.ts";
 import type { Limits, ResolvedNearCopies, Timing } from "../base/options.ts";
 import type { Eviction } from "../storage/store/eviction.ts";
 import type { KeyCounts } from "../replication/key-counts.ts";
+import type { EvictionLog } from "../storage/wal/eviction-log.ts";
 import type { Steps } from "../base/steps.ts";
 import type { FrequentCounts } from "../base/observe/counting.ts";
 
@@ -36,6 +37,8 @@ export interface OperationHost {
   readonly underWay: InFlight;
   readonly questions: Questions;
   readonly store: Store;
+  /** Only with eviction and a write-ahead log. */
+  readonly evictions?: EvictionLog | undefined;
   readonly steps: Steps;
   readonly counts: KeyCounts;
   readonly operations: Operations;

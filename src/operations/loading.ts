@@ -40,6 +40,7 @@ import { createLoadWaits, type LoadWaits, refuseCircle } from "./load-waits.ts";
 import { endOf, type Loaded } from "../base/results.ts";
 import { decodeStored } from "../storage/store/stored-value.ts";
 import { compareMaybeVersions } from "../base/version.ts";
+import { isMissOf } from "../replication/quorum/revisions.ts";
 import { keyText } from "../base/key-names.ts";
 import type { OperationHost } from "./host.ts";
 
@@ -300,5 +301,6 @@ function isShareable({ isOutdated, met }: Flight, own: Met): boolean {
 /** Whether a load that began with the first met nothing older than the second. */
 function isAsNew(a: Met, b: Met): boolean {
   if (a === undefined || b === undefined) return a === b;
-  return compareMaybeVersions(a, b) >= 0;
+  // The tombstone of an evicted value is no newer write.
+  return compareMaybeVersions(a, b) >= 0 || (a !== null && isMissOf(b, a));
 }

@@ -37,7 +37,7 @@ import type { ReadReply, ReadRequest, ReplyMessage, StoreReply, StoreRequest } f
 import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { QUORUM_REACH } from "./reach.ts";
-import { buryByFill } from "./bury.ts";
+import { buryByFill, tombstoneForMiss } from "./bury.ts";
 import { fullError, noRoomError, requireFit } from "./capacity.ts";
 import { createTouches, type EndOf } from "./touches.ts";
 
@@ -193,8 +193,10 @@ function createAbd(kit: PolicyKit): PolicyNode {
     }
   }
 
-  /** Stores what was read at a majority, unless all who answered hold it. */
+  /** Stores what was read at a majority, unless all who answered hold it. An evicted value gets a tombstone. */
   async function agree(operation: Operation, quorumCall: QuorumCall, newest: CacheRecord): Promise<void> {
+    const tombstone = tombstoneForMiss(store, revisions, operation, newest);
+    if (tombstone !== null) return storeAtMajority(operation, tombstone);
     const holders = quorumCall.grant((reply) => holds(reply, newest.version));
     const isAgreed = count(holders.replies) === count(quorumCall.replies);
     if (!isAgreed) hooks.sometimes("answers-differ");

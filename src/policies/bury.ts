@@ -1,6 +1,22 @@
+import { type CacheRecord, isNewer } from "../base/record.ts";
 import { compareMaybeVersions, type Version } from "../base/version.ts";
 import type { Operation } from "../replication/operation.ts";
+import { isMissOf, type Revisions } from "../replication/quorum/revisions.ts";
+import type { Store } from "../storage/store/store.ts";
 import type { PolicyNode } from "./policy.ts";
+
+/** The tombstone that a read must commit before it reports a miss, if it has found the stub of an evicted value. Otherwise null. */
+export function tombstoneForMiss(
+  store: Store,
+  revisions: Revisions,
+  { key, number, startedMs }: Operation,
+  found: CacheRecord,
+): CacheRecord | null {
+  if (!store.isStub(found)) return null;
+  const version = revisions.after(found.version, "miss");
+  const tombstone = { key, version, value: null, expireAtMs: startedMs, operation: number };
+  return isNewer(tombstone, found) ? tombstone : null;
+}
 
 /**
  * `PolicyNode.bury` for a policy without atomic updates: a read, and then a fill without a value, which every newer write or load replaces. Two nodes
@@ -11,7 +27,9 @@ export function buryByFill(
   fill: (operation: Operation, value: null, ttlMs: number, seen: Version) => Promise<boolean>,
 ): NonNullable<PolicyNode["bury"]> {
   return async (operation, { version }) => {
-    const isGone = (await get(operation)) === null && compareMaybeVersions(operation.seen, version) === 0;
+    const isGone =
+      (await get(operation)) === null &&
+      (compareMaybeVersions(operation.seen, version) === 0 || isMissOf(operation.seen, version));
     return isGone && fill(operation, null, 0, version);
   };
 }

@@ -38,6 +38,8 @@ export interface WriteAhead {
   readonly takeOver: (records: readonly CacheRecord[], done: (isWhole: boolean) => void) => void;
   /** Calls back when the store holds the record, or something newer; or says why it does not. */
   readonly keep: KeepRecord;
+  /** Logs the stubs of evicted values, which the store holds already. */
+  readonly keepStubs: (stubs: readonly CacheRecord[], done: (isKept: boolean) => void) => void;
   /** The newest record of each key that is on its way to the disk. */
   readonly underWay: () => Iterable<CacheRecord>;
 }
@@ -234,6 +236,7 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
       }
     },
     keep: keepOne,
+    keepStubs: (stubs, done) => keep(stubs, (end) => done(end === "kept")),
     underWay: () => Array.from(ahead.values(), ({ record }) => record),
     takeOver(records, done) {
       const wanted = store.wanted(records);

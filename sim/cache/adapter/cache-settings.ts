@@ -263,7 +263,7 @@ export function keepingOf(
   };
 }
 
-/** Whether a full node evicts values. Then a read that finds nothing says nothing about the past. */
+/** Whether a full node evicts values. Then any read may miss. */
 export function evicts({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return thresholds?.["stubsMax"] !== undefined;
 }

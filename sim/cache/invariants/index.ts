@@ -5,6 +5,7 @@ import { auditComplete } from "../../engine/check/invariants/audit-complete.ts";
 import { bounds } from "../../engine/check/invariants/bounds.ts";
 import { excuses } from "./excuses.ts";
 import { exclusiveLocks } from "./exclusive-locks.ts";
+import { withFinalMisses } from "./final-misses.ts";
 import { judgingHits, unlessEvicted, unlessFull, unlessOutOfRoom, unlessRefused } from "./with-eviction.ts";
 import { healthFollowsHistory } from "./health-follows-history.ts";
 import { hotKeysSurvive } from "./hot-keys-survive.ts";
@@ -45,7 +46,7 @@ const noEarlyFailures: Invariant = {
 /** All invariants of the cache. To add one, write its file and name it here. */
 export const invariants: readonly Invariant[] = [
   ...[
-    judgingHits(linearizable),
+    withFinalMisses(judgingHits(linearizable)),
     judgingHits(regular),
     readYourWrites,
     monotonicReads,

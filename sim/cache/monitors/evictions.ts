@@ -23,6 +23,8 @@ export function createEvictionWatch(
   /** The one that was used last comes last. */
   const present = new Set<string>();
   let heldOf: NonNullable<Insight["heldOf"]> = () => undefined;
+  /** Keys that are being evicted at the request of a peer, in any order. */
+  const following = new Set<string>();
   let outOfTurn = 0;
   let seen = 0;
   let tooEarly = 0;
@@ -50,7 +52,8 @@ export function createEvictionWatch(
 
   function note(before: CacheRecord | undefined, after: CacheRecord | undefined): void {
     const key = (after ?? before)?.key ?? "";
-    if (after !== undefined && after.value === null) {
+    if (following.delete(key)) seen++;
+    else if (after !== undefined && after.value === null) {
       // What is left of an evicted value has its version.
       if (before === undefined || compareVersions(before.version, after.version) !== 0) unclear++;
       // An expired value is freed also where there is room, and then that is no eviction.
@@ -73,6 +76,7 @@ export function createEvictionWatch(
         witness?.meet(insight);
       },
       used: use,
+      followsEviction: (key) => void following.add(key),
       confirmed: (record) => witness?.confirmed(record),
       compares: (peer) => witness?.compares(peer) ?? (() => {}),
       takesOver: (peer, goesOn) => witness?.takesOver(peer, goesOn) ?? (() => {}),

@@ -39,7 +39,7 @@ export interface CountAnswer extends Answer {
 }
 
 export function answerListings(node: OperationHost, generations: Generations, deadlineMs: number): void {
-  const { self, state, questions, membership } = node;
+  const { self, state, questions, membership, evictions } = node;
 
   /** Keys move when members change, so it answers what it finds while they stay the same. */
   async function inOneEpoch<Found>(
@@ -56,6 +56,8 @@ export function answerListings(node: OperationHost, generations: Generations, de
         typeof namespace === "string" ? namespace : null,
       );
       const found = await find(held, question);
+      // A key that is left out because it was evicted must stay absent after a crash.
+      if (evictions !== undefined) await new Promise<void>((resolve) => evictions.flush(resolve));
       if (membership.epoch === epoch) return { ...found, epoch, prefix: held.prefix, isBehind };
     }
   }

@@ -6,7 +6,7 @@ import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { createRevisions } from "../../replication/quorum/revisions.ts";
 import { isValue } from "../../storage/store/stored-value.ts";
-import { buryByFill } from "../bury.ts";
+import { buryByFill, tombstoneForMiss } from "../bury.ts";
 import { noRoomError, requireFit } from "../capacity.ts";
 import type { Found, PolicyNode } from "../policy.ts";
 import { createTouches } from "../touches.ts";
@@ -60,6 +60,8 @@ export function createCoordinator(kit: PolicyKit, { ask, commit }: Requests): Om
       const askedMs = ttl.nowMs();
       const record = await read(operation);
       if (record === null) return null;
+      const tombstone = tombstoneForMiss(store, revisions, operation, record);
+      if (tombstone !== null) await commit(operation, tombstone);
       const { value } = record;
       if (value !== null && ttl.isServable(record, ttl.nowMs())) return { ...record, value };
       hooks.sometimes(value === null ? "deleted-read" : "expired-read");

@@ -47,8 +47,10 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
   const nextSequence = (operation: number): number => (lastSequence = sequenceAfter(lastSequence, operation));
   const host: TransactionHost = { kit, groups, turns, nextId, nextSequence, held, release };
 
+  /** Whether the value has expired or was evicted here, while other nodes may still serve it. */
   function isOver(record: CacheRecord | null): boolean {
-    return record !== null && record.value !== null && !ttl.isServable(record, ttl.nowMs());
+    if (record === null) return false;
+    return record.value === null ? store.isStub(record) : !ttl.isServable(record, ttl.nowMs());
   }
 
   function plain(
@@ -130,7 +132,7 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
     });
   }
 
-  /** Otherwise a node whose clock is behind could still build on a value after this one has found nothing. */
+  /** Otherwise a node whose clock is behind, or that has not evicted the value, could still build on a value after this one has found nothing. */
   function expire(operation: Operation, record: CacheRecord | null): Promise<Result> {
     hooks.sometimes("expired-read");
     return submit(operation, plain("expire", operation, baseOf(record)));

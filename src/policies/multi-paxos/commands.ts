@@ -6,7 +6,7 @@ import { isCount } from "../../replication/policy-bodies.ts";
 
 /**
  * - `reserve` reads, and makes other nodes' writes wait until this node writes or sends `release`.
- * - `expire` deletes a value whose time is over, without counting as a new write.
+ * - `expire` deletes a value that has expired or was evicted, without counting as a new write.
  */
 const KINDS = ["read", "reserve", "release", "write", "touch", "expire"] as const;
 const OUTCOMES = ["holds", "written", "full", "unknown", "declined"] as const;

@@ -133,7 +133,7 @@ class Run {
       const { held } = access;
       access.next = null;
       access.isLive = held !== null && ttl.isServable(held, nowMs);
-      mayWrite ||= hasExpired(access);
+      mayWrite ||= needsTombstone(access, host.kit);
     }
     this.isDecided = false;
     try {
@@ -158,7 +158,8 @@ class Run {
     const { key, held, next, number } = access;
     const { self: node, incarnation } = this.host.kit;
     // Otherwise a node whose clock is behind could still build on a value after this one has found nothing.
-    const kind = next !== null ? "write" : this.isDecided && hasExpired(access) ? "expire" : "read";
+    const kind =
+      next !== null ? "write" : this.isDecided && needsTombstone(access, this.host.kit) ? "expire" : "read";
     const isCompared =
       access.kind !== "overwrite" && (kind !== "read" || this.transaction.accesses.length > 1);
     if (kind === "expire") this.host.kit.hooks.sometimes("expired-read");
@@ -248,6 +249,7 @@ class Run {
   }
 }
 
-function hasExpired({ held, isLive }: Access): boolean {
-  return held !== null && held.value !== null && !isLive;
+/** Whether the value has expired or was evicted here, while other nodes may still serve it. */
+function needsTombstone({ held, isLive }: Access, { store }: PolicyKit): boolean {
+  return held !== null && (held.value === null ? store.isStub(held) : !isLive);
 }

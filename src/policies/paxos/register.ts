@@ -64,9 +64,9 @@ export function createRegister(
     return silent.length > membership.replication - majorityOf(membership.replication) ? null : guess;
   }
 
-  /** Its time is over by this node's clock; others may still take it for live. */
+  /** The value was evicted, or has expired by this node's clock; others may still take it for live. */
   function isOver(record: CacheRecord): boolean {
-    return record.value !== null && !ttl.isServable(record, ttl.nowMs());
+    return record.value === null ? store.isStub(record) : !ttl.isServable(record, ttl.nowMs());
   }
 
   /**

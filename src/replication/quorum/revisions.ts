@@ -14,15 +14,16 @@
  *
  * The tombstone of a value that has expired or was evicted (a burial) comes above every touch of that value too, but before every load. No
  * client has asked for it, so it must not remove what one has loaded meanwhile.
+ * A read that misses an evicted value writes such a tombstone too. It comes just before the burials, so that the eviction is still announced.
  *
  * Where a fill has met nothing, one replica may still hold what the others have forgotten (see `tombstone-collection.ts`), and not have
  * been asked. The fill must come after that, or it is lost. Every replica that has forgotten it knows of a counter as high;
  * so the least that any of those who were asked knows of is high enough. And it is not too high: a write that begins
  * later hears of a higher one from one of them.
  */
-import type { Revision, Version } from "../../base/version.ts";
+import { compareVersions, type Revision, type Version } from "../../base/version.ts";
 
-export type Reason = "touch" | "fill" | "burial";
+export type Reason = "touch" | "fill" | "burial" | "miss";
 
 export interface Revisions {
   /**
@@ -54,9 +55,23 @@ const FILLS_MAX = 2_097_150;
 
 /** Above the number of every touch. */
 const BURIAL = 4_503_599_627_370_496;
+/** The numbers from here to `BURIAL` are those of misses. */
+const MISS = BURIAL / 2;
 
 /** Comes before every node. */
 const NOBODY = { node: "", incarnation: 1 };
+
+/** A write that was not loaded gets a load that nobody makes, before all others. */
+function loadOf(met: Revision | undefined): Revision {
+  return met !== undefined && met.number >= FILL_STEP ? met : { number: FILL_STEP, ...NOBODY };
+}
+
+/** Whether a read wrote `version` because it missed the value of `evicted`. */
+export function isMissOf(version: Version | null, evicted: Version): boolean {
+  const touch = version?.revision?.touch;
+  if (version === null || touch === undefined || touch.number < MISS || touch.number >= BURIAL) return false;
+  return compareVersions(version, { ...evicted, revision: { ...loadOf(evicted.revision), touch } }) === 0;
+}
 
 export function createRevisions(self: string, incarnation: number): Revisions {
   /** Of all keys together, so that two for the same write never have the same number. */
@@ -84,13 +99,17 @@ export function createRevisions(self: string, incarnation: number): Revisions {
     return number < LAST_TOUCH ? touch : { number: LAST_TOUCH, ...NOBODY, touch };
   }
 
-  /** The last touch of a load. A write that was not loaded gets a load that nobody makes, before all others. */
-  function burialAfter(met: Revision | undefined): Revision {
-    const load = met !== undefined && met.number >= FILL_STEP ? met : { number: FILL_STEP, ...NOBODY };
-    return { ...load, touch: { number: BURIAL + numberAfter(0), node: self, incarnation } };
+  /** The last touch of a load. */
+  function burialAfter(met: Revision | undefined, first = BURIAL): Revision {
+    return { ...loadOf(met), touch: { number: first + numberAfter(0), node: self, incarnation } };
   }
 
-  const revise = { touch: touchAfter, fill: fillAfter, burial: burialAfter };
+  const revise = {
+    touch: touchAfter,
+    fill: fillAfter,
+    burial: burialAfter,
+    miss: (met: Revision | undefined) => burialAfter(met, MISS),
+  };
   return {
     after(seen, reason, forgotten = 0) {
       const fills = Math.floor((seen?.revision?.number ?? 0) / FILL_STEP);

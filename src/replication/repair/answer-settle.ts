@@ -6,7 +6,7 @@ import type { PullHost } from "./pull-host.ts";
 
 /** The other end of settling: takes over what is newer there, and answers when that cannot be lost any more. */
 export function answerSettle(
-  { rpc, store, catchUp, incarnations, hooks, takeOver }: PullHost,
+  { rpc, store, catchUp, incarnations, hooks, takeOver, evictions }: PullHost,
   membership: Pick<Membership, "epoch" | "ownersOf">,
   self: string,
   from: string,
@@ -19,7 +19,19 @@ export function answerSettle(
   if (!own.every(isHeld)) hooks.sometimes("settled-late");
   takeOver(own, () => {
     if (membership.epoch !== epoch) return;
-    const refused = records.filter((record) => !isHeld(record) || !catchUp.mayVote(record.key));
+    // Once a stub is forgotten, nothing would keep its value from returning from this store or its log.
+    const stubs = own.filter((record) => store.isStub(record));
+    if (stubs.length > 0) store.evictLike(stubs);
+    if (evictions === undefined) reply();
+    else evictions.flush(reply);
+  });
+
+  function reply(): void {
+    if (membership.epoch !== epoch) return;
+    const refused = records.filter(
+      (record) =>
+        !isHeld(record) || !catchUp.mayVote(record.key) || evictions?.isPending(record.key) === true,
+    );
     rpc.send(
       from,
       rpc.encode({
@@ -31,5 +43,5 @@ export function answerSettle(
         refused: refused.map(({ key }) => key),
       }),
     );
-  });
+  }
 }

@@ -4,6 +4,7 @@
  */
 import type { ProcessSpec } from "@phyxius/process";
 import type { HandoverWatch } from "../membership/handover.ts";
+import type { EvictionLog } from "../../storage/wal/eviction-log.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { PolicyKit } from "../policy-kit.ts";
 import type { StatisticsReport } from "../../base/observe/statistics.ts";
@@ -18,6 +19,8 @@ export interface BackgroundKit extends PolicyKit {
   readonly endsWithOperations: boolean;
   readonly membership: Membership;
   readonly handover: HandoverWatch;
+  /** Only with eviction and a write-ahead log. */
+  readonly evictions?: EvictionLog | undefined;
   /** Completes a change of members that nobody else completes. */
   readonly tendMembers: () => void;
   readonly statistics: () => StatisticsReport;

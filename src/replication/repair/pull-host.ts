@@ -1,5 +1,6 @@
 import type { Clock } from "@phyxius/clock";
 import type { Store } from "../../storage/store/store.ts";
+import type { EvictionLog } from "../../storage/wal/eviction-log.ts";
 import type { Votes } from "../../base/votes.ts";
 import type { CatchUpWatch } from "../quorum/catch-up.ts";
 import type { Hooks } from "../../base/hooks.ts";
@@ -30,6 +31,8 @@ export interface PullHost {
   readonly trees: SharedTrees;
   readonly steps: Steps;
   readonly store: Store;
+  /** Only with eviction and a write-ahead log. */
+  readonly evictions?: EvictionLog | undefined;
   /** The highest counter of what this node has dropped, or promised not to vote for; 0 for none. */
   readonly forgotten: () => number;
   /** Called with how many records a peer has just fetched. */

@@ -153,6 +153,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     while (isMore && dropped < droppedMax && !steps.isLong()) {
       const next = dropSome();
       dropped += next.dropped;
+      if (next.isWaiting === true) return { ...next, dropped };
       ({ isMore } = next);
     }
     return { dropped, isMore };
@@ -178,13 +179,21 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
       ) {
         settled.delete(entry.key);
         replaced++;
+      } else if (kit.evictions?.isPending(entry.key) === true) {
+        // The log would bring the value back.
+        return { dropped: forget(dropped), isMore: false, isWaiting: true };
       } else if (record.expireAtMs + timing.graceMs <= nowMs || early.isUseless(record, nowMs)) {
         settled.delete(entry.key);
         dropped.push(entry);
       }
     }
+    return { dropped: forget(dropped), isMore };
+  }
+
+  /** Drops the records at all replicas. Returns how many this node has dropped. */
+  function forget(dropped: readonly Settled[]): number {
     settled.trim();
-    if (dropped.length === 0) return { dropped: 0, isMore };
+    if (dropped.length === 0) return 0;
     const byReplica = new Map<string, HeldVersion[]>();
     for (const { key, version } of dropped) {
       for (const replica of othersOf(key)) push(byReplica, replica, { key, version });
@@ -198,7 +207,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
         rpc.send(replica, rpc.encode({ type: "forget", incarnation, request, held: page }));
       }
     }
-    return { dropped: store.drop(dropped), isMore };
+    return store.drop(dropped);
   }
 
   function giveUp(): void {
@@ -228,7 +237,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
       conclude(last);
     }
     early.goOn(settled.oldest());
-    const { dropped, isMore } = dropSettled();
+    const { dropped, isMore, isWaiting = false } = dropSettled();
     if (due.found.length === 0 && batch === null) due.begin();
     const isLooking = due.goOn();
     askNext();
@@ -236,7 +245,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     return {
       dropped,
       isMore: isMore || isLooking || mayAsk(),
-      isWaiting: early.isWaiting() || due.isUnderWay(),
+      isWaiting: isWaiting || early.isWaiting() || due.isUnderWay(),
     };
   };
 }

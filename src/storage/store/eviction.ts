@@ -6,6 +6,9 @@
  * record of the same version without a value, which to everybody else is a tombstone. It stays as long as a tombstone
  * would, until the grace after its end, is counted apart, and goes through journal, repair and catch-up as any record
  * does. A reader that meets the value and a stub of it takes the value.
+ *
+ * A stub is not final, since a peer may still have the value. So a linearizable policy replaces it by a tombstone of a higher version
+ * before it reports a miss, and a stub is forgotten only when every replica has durably evicted the value.
  */
 import { hashText } from "../../base/hash.ts";
 import { LOG_KEY } from "../../base/key-names.ts";

@@ -1,7 +1,7 @@
 import type { Atom } from "@phyxius/atom";
 import { countEvictions, countExpirations } from "../../base/observe/counting.ts";
 import type { Hooks } from "../../base/hooks.ts";
-import { ENTRY, LOG_KEY } from "../../base/key-names.ts";
+import { ENTRY, isGenerationKey, LOG_KEY } from "../../base/key-names.ts";
 import { LruEvictor } from "./eviction.ts";
 import { type CacheRecord, isForgotten, isNewer } from "../../base/record.ts";
 import { type CacheState, copyOf, recordsOf, withParts } from "../../base/state.ts";
@@ -25,6 +25,13 @@ export interface Store {
   recentKeys(skipped: number): Iterable<string>;
   /** Gives evicted values back: those of which just this version is held without its value. Others may be evicted for them. */
   restore(records: readonly CacheRecord[]): void;
+  /**
+   * Whether the record, from any replica, is the stub of an evicted value that another replica or a log may still have. A tombstone from a
+   * clock that is ahead looks the same for a moment. Generations do not count, since only their versions matter.
+   */
+  isStub(record: CacheRecord): boolean;
+  /** Evicts the values that have the same versions as these stubs of a peer. */
+  evictLike(stubs: readonly CacheRecord[]): void;
   /** True while there is no room for another key; or for a larger value in the place of what is held. */
   isFull(held?: CacheRecord): boolean;
   /**
@@ -261,7 +268,7 @@ export function createStore(
     return draft.records;
   }
 
-  /** A journal does not record what was evicted, so a node may read more values than it may keep. */
+  /** A log may lack evictions, and limits may have changed, so a node may read more values than it may keep. */
   function evictAtStart(): void {
     const draft = begin();
     if (evictor === null || draft.records.size === 0) return;
@@ -302,6 +309,16 @@ export function createStore(
     return record === undefined || isPast(record, nowMs) ? undefined : ttl.asSetNow(record);
   }
 
+  function isStub({ key, value, expireAtMs }: CacheRecord): boolean {
+    return (
+      evictor !== null &&
+      value === null &&
+      expireAtMs > ttl.nowMs() &&
+      key !== LOG_KEY &&
+      !isGenerationKey(key)
+    );
+  }
+
   return {
     get(key) {
       const record = peek(key);
@@ -323,6 +340,18 @@ export function createStore(
           put(draft, held, { ...held, value });
       }
       commitWrites(draft, [], nowMs);
+    },
+    isStub,
+    evictLike(stubs) {
+      const draft = begin();
+      for (const { key, version } of stubs) {
+        const held = draft.records.get(key);
+        if (held === undefined || held.value === null || compareMaybeVersions(held.version, version) !== 0)
+          continue;
+        hooks?.witness?.followsEviction?.(key);
+        freeValue(draft, key);
+      }
+      commit(draft, countEvictions(state.deref(), draft.changes.length));
     },
     isFull: (held) => room.isFull(withRoom(), held),
     fits: (record) => room.fits(record),

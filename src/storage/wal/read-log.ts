@@ -53,7 +53,7 @@ const VOTES: PropertyDescriptor = {
 
 /**
  * @param keptKeys a log does not record which records the node dropped when members changed, so this decides it again
- * @param makeRoom nor does it record which values were evicted or freed
+ * @param makeRoom nor does it record every value that was evicted or freed
  * @param giveWay lets the rest of the process run during long work
  * @throws InvalidArgumentError when a release that knew more wrote it, UnopenedError
  */

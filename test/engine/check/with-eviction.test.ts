@@ -63,3 +63,9 @@ test("a final read may fail only if it would have to complete a write on a repli
   expect(mayFail(`${halfMade} key=other`, "n2")).toBe(false);
   expect(mayFail(halfMade, "n2", "c2 get - 5001..9000! error=unavailable")).toBe(false);
 });
+
+test("an evicted value must not return after a miss", () => {
+  const hit = "c2 get a 5001..5002";
+  expect(broken(EVICTING, "c1 set a 0..1", "c2 get - 2..3", hit)).toEqual(["linearizable"]);
+  expect(broken(EVICTING, "c1 set a 0..4", "c2 get - 2..3", hit)).toEqual([]);
+});
