@@ -1,5 +1,5 @@
 /**
- * Lets tests import what the compiler wrote in place of the sources. Node.js then loads the product itself. Vitest would
+ * Lets tests import the built files in place of the sources. Node.js then loads the product itself. Vitest would
  * transform a thousand files first, and call a getter for each use of an import.
  */
 import { join, relative } from "node:path";

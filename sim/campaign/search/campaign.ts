@@ -139,7 +139,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
   });
   const batches = schedule ?? batchesOf(jobs, slice, slotCount);
   const queue = createQueue({ batches, jobs, seeds: slice, ledger });
-  const watchdog = createWatchdog<Job>(
+  const watchdog = createWatchdog(
     control,
     slotCount,
     options.runLimitMs ?? (({ scenario }) => defaultRunLimitMs(scenarioOperationCount(scenario))),

@@ -113,9 +113,9 @@ for (const [protocol, cluster, schedules] of [
   [vr, { nodes: 3 }, vrSchedules],
 ]) {
   for (const bug of Object.keys(protocol.bugs)) {
-    test(`${protocol.policy.name} is linearizable without ${bug}`, () =>
+    void test(`${protocol.policy.name} is linearizable without ${bug}`, () =>
       run(protocol.policy, cluster, schedules[bug]));
-    test(`${protocol.policy.name} is not linearizable with ${bug}`, () =>
+    void test(`${protocol.policy.name} is not linearizable with ${bug}`, () =>
       assert.rejects(run(protocol.createPolicy(bug), cluster, schedules[bug]), ({ violations }) =>
         violations.some(({ invariant }) => invariant === "linearizable"),
       ));
