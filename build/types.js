@@ -44,6 +44,7 @@ function collectTypes() {
     exports["./jest"].require.types,
     forJest.replace(SPECIFIER, '$& with { "resolution-mode": "import" }'),
   );
+  texts.set(exports["./sim"].require.types, 'import sim = require("./index.js");\nexport = sim;\n');
   return texts;
 }
 

@@ -71,7 +71,7 @@ export function renderOverview({ sets, timedFlags, trials, own, policies }: Over
     style.strong(`Sets of scenarios (${command})`),
     ...indented(table, INDENT),
     ...paragraph(
-      "The times are of the default policies, on one core of a server. A service takes longer.",
+      "Times are for the default policies on one core. A service takes longer.",
       page,
     ).map(style.faint),
     ...described("Searches in your Node.js service (cache-sim run NAME --system FILE)", trials),
