@@ -34,6 +34,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/cache/adapter/other-release.ts counterparts": "errors of a release are met only in runs that have it",
   "sim/engine/contract/invariant-file.ts objects":
     "weak, and by the invariant; it says where that was defined",
+  "sim/cache/adapter/message-names.ts utf8": "a text decoder that never streams, so it keeps nothing",
   "sim/engine/kernel/guard.ts alarm": "set while events run",
   "sim/engine/kernel/guard.ts substitutes": "null again after each run of a script",
   "sim/engine/check/key-sample.ts sampled": "weak, and by the record of one run",
