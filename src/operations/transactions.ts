@@ -59,7 +59,7 @@ interface Parts extends KeyedParts {
 
 const KINDS = { read: "get", write: "update", overwrite: "set" } as const;
 /** No transaction has more, since it is computed without a pause and has one deadline. */
-const KEYS_MAX = 2048;
+const KEYS_MAX = 1024;
 /** Any frame has room for an entry of so many characters. */
 const CHARACTERS_FREE = 65_536;
 /** What a key takes in a message or an entry besides its name and value, with the sessions of a few nodes. */

@@ -185,12 +185,12 @@ test("reads of long values go a few at a time, since the client may not take the
   expect(take("commands").length).toBeGreaterThan(1);
 });
 
-test("a command with more keys than fit an entry is split, and counted", async () => {
-  const { connect, take } = await start({ limits: { valueBytesMax: 1_200_000 } });
+test("a command with very many keys is split, and counted", async () => {
+  const { connect, take } = await start({ limits: { valueBytesMax: 4_000_000 } });
   const client = await connect(1);
   const mset = (count: number): string =>
     `MSET ${Array.from({ length: count }, (_, at) => `m${at} 1`).join(" ")}`;
-  expect(await cluster.await(client(mset(1100), mset(1200)))).toEqual(["+OK", "+OK"]);
+  expect(await cluster.await(client(mset(1024), mset(1025)))).toEqual(["+OK", "+OK"]);
   expect(take("append").filter(isEntry)).toHaveLength(2);
   expect(await cluster.await(client("INFO cluster", ...Array<string>(7).fill("PING")))).toContain(
     "cache_transactions_declined:1",
