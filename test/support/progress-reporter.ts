@@ -11,6 +11,16 @@ export class ProgressReporter extends DefaultReporter {
     this.#doneCount = 0;
   }
 
+  /** Ends a log with the totals on one line without colours, for CI services that read it. */
+  override onTestRunEnd(...results: Parameters<DefaultReporter["onTestRunEnd"]>): void {
+    super.onTestRunEnd(...results);
+    if (this.isTTY) return;
+    const totals = (["passed", "failed", "skipped"] as const).map(
+      (state) => `${results[0].flatMap((file) => [...file.children.allTests(state)]).length} ${state}`,
+    );
+    this.log(totals.join(", "));
+  }
+
   protected override printTestModule(file: TestModule): void {
     if (file.state() === "failed" || this.#fileCount === 1) super.printTestModule(file);
     if (++this.#doneCount % Math.ceil(this.#fileCount / 10) === 0 && !this.isTTY)
