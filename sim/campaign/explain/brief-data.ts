@@ -16,8 +16,9 @@ function textOf(data: unknown, depth: number): string {
   if (typeof data === "string" && /^[^\s,=]+$/.test(data)) return data;
   if (typeof data !== "object" || data === null) return JSON.stringify(data) ?? "unset";
   if (Array.isArray(data)) {
-    if (depth === 0 && data.length > 0) return `[${counted(data.length, "item")}]`;
-    return `[${data.map((item) => textOf(item, depth - 1)).join(", ")}]`;
+    const items = depth === 0 ? [] : data.map((item) => textOf(item, depth - 1));
+    const showsNothing = data.length > 0 && items.every((item) => item === "{…}");
+    return `[${showsNothing ? counted(data.length, "item") : items.join(", ")}]`;
   }
   if (depth === 0) return "{…}";
   const fields = Object.entries(data).map(([name, value]) => `${name}=${textOf(value, depth - 1)}`);

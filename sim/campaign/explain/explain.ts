@@ -9,7 +9,7 @@ import { CallRecording, createRecording, teeSinks } from "../../engine/trace/rec
 import { type CallStory, callStory } from "./calls/call-story.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
 import { createStateRecording } from "../../engine/trace/state-recording.ts";
-import { choiceEffect } from "./choice-effect.ts";
+import { type ChoiceEffect, choiceEffect } from "./choice-effect.ts";
 import { dataFlow } from "./data-flow.ts";
 import { incarnationNames } from "./incarnation-names.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
@@ -44,6 +44,8 @@ export interface FailureExplanation {
    * was decided. Null if there is none.
    */
   readonly jumpEvent: StoryStep | null;
+  /** The result of the decisive choice, if one choice decides the failure. */
+  readonly jumpEffect?: ChoiceEffect;
   /**
    * Every fault of the plan, then every change, detour and choice that is set by hand, then every operation.
    */
@@ -137,6 +139,7 @@ export async function explain(
     incarnations: incarnationNames(events),
     noReturn: found,
     jumpEvent: jumpEventOf(events, found),
+    ...(found.jump?.decisive && { jumpEffect: choiceEffect(events, found.jump.decisive) }),
     parts: parts.map((part) => {
       if (part.part !== "choice" || !part.isNecessary) return part;
       const choice = taken.find(({ identity }) => identity === identities[part.index]);

@@ -293,6 +293,7 @@ function createNode(kit, bug) {
       committed: leader?.committed?.index ?? null,
       witnessed: witnessed.map(idOf),
     }),
+    copyOf: (key) => recordIn(state, key)?.value ?? null,
     termLed: () => (leader ? term : null),
     answer(from, request) {
       if (request.type !== "policy") return null;

@@ -259,6 +259,7 @@ function createNode(kit, bug) {
   return {
     ...client.operations,
     variables: () => ({ status, view, lastNormalView, opNumber: log.length, commitNumber }),
+    copyOf: (key) => lastWrite(key, log.length)?.value ?? null,
     termLed: () => (isPrimary() ? view + 1 : null),
     answer(from, request) {
       if (request.type !== "policy" || !(request.kind in handlers)) return null;

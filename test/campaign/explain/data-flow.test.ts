@@ -67,14 +67,16 @@ test("an error in variables() is shown and leaves the trace unchanged", async ()
 });
 
 test("a clock-based incarnation is named after its boot, and other numbers stay", async () => {
-  const { events } = await replayCache(
+  const replayed = await replayCache(
     cachePlan({ faults: [{ kind: "crash", machine: "n2", startMs: 100, endMs: 200 }], phases: plan.phases }),
   );
-  const names = incarnationNames(events);
+  const names = incarnationNames(replayed.events);
   const number = Object.keys(names).find((each) => names[each] === "n2@2");
   expect(shortIncarnations(`3.n2@${number} requester=${number} 1234567890123456`, names)).toBe(
     "3.n2@2 requester=n2@2 1234567890123456",
   );
+  const log = renderReplay(replayed, null, () => null, "all", { style: plainStyle, width: 200 }).join("\n");
+  expect(log).toContain("incarnation=n2@2");
 });
 
 test.each([
@@ -90,6 +92,11 @@ test("a long message body keeps its outer fields", () => {
   expect(briefData({ log: Array.from({ length: 90 }, () => ({ key: "k" })), view: 2 })).toBe(
     "{log=[90 items] view=2}",
   );
+});
+
+test("a list of summarized objects is shown as its length", () => {
+  const log = Array.from({ length: 8 }, () => ({ value: "x".repeat(30) }));
+  expect(briefData({ log, view: 2 })).toBe("{log=[8 items] view=2}");
 });
 
 test("copyOf() replaces the store as the source of a key's copy", async () => {

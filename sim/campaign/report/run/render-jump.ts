@@ -4,7 +4,8 @@ import type { Plan } from "../../../engine/contract/plan.ts";
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureOdds, Jump } from "../../explain/no-return.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
-import { whatIsChosen } from "./choice-text.ts";
+import type { ChoiceEffect } from "../../explain/choice-effect.ts";
+import { choiceText, whatIsChosen } from "./choice-text.ts";
 import { describeStep } from "./render-story.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { shortIncarnations } from "../page/short-incarnations.ts";
@@ -15,7 +16,10 @@ const CHOICES_SHOWN_MAX = 3;
 
 /** What decided that the run fails, in a sentence or two. */
 export function describeDecision(
-  explained: Pick<FailureExplanation, "noReturn" | "jumpEvent" | "plan" | "callStory" | "incarnations">,
+  explained: Pick<
+    FailureExplanation,
+    "noReturn" | "jumpEvent" | "jumpEffect" | "plan" | "callStory" | "incarnations"
+  >,
   describe: DescribeEvent,
 ): string {
   const { noReturn, jumpEvent, plan, callStory } = explained;
@@ -26,6 +30,7 @@ export function describeDecision(
       callStory === undefined
         ? shortIncarnations(atEvent(jumpEvent, plan, describe), explained.incarnations)
         : atCall(jump, callStory.calls),
+      explained.jumpEffect,
     );
   if (odds.length <= 1) return "The run takes no choices: its operations and faults alone decide it.";
   const shares = odds.map(shareOf);
@@ -51,7 +56,11 @@ function atCall({ atUs, decisive }: Jump, calls: readonly Call[]): string {
   return "";
 }
 
-function jumpText({ atUs, before, after, choices, decisive }: Jump, where: string): string {
+function jumpText(
+  { atUs, before, after, choices, decisive }: Jump,
+  where: string,
+  effect?: ChoiceEffect,
+): string {
   const odds = `The odds go from ${percent(shareOf(before))} to ${percent(shareOf(after))} at ${instant(atUs)} ms`;
   if (decisive === null) {
     const shown = choices.slice(0, CHOICES_SHOWN_MAX).map(({ identity }) => identity);
@@ -61,9 +70,10 @@ function jumpText({ atUs, before, after, choices, decisive }: Jump, where: strin
   }
   const { identity, quantile } = decisive;
   const what = whatIsChosen(decisive);
+  const result = effect?.message === undefined ? "" : `Here ${choiceText(effect)}. `;
   return (
-    `${odds}, with one choice: ${what}${where}. ` +
-    `Here "${identity}" was ${Math.round(quantile * 1000) / 1000}; a plan may set it by hand, under choices.`
+    `${odds}, with one choice: ${what}${where}. ${result}` +
+    `To try another result, set "${identity}" under "choices" in the plan to a number from 0 to 1; it was ${Math.round(quantile * 1000) / 1000}.`
   );
 }
 

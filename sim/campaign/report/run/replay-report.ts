@@ -159,7 +159,11 @@ function logLines(
   const { style } = page;
   if (log === "all") {
     const title = style.strong(`Event log, all ${counted(events.length, "event")}, times in ms`);
-    return ["", title, ...renderEvents(events, machines, page, WHOLE_TEXT_LENGTH_MIN)];
+    return [
+      "",
+      title,
+      ...renderEvents(events, machines, page, WHOLE_TEXT_LENGTH_MIN, incarnationNames(events)),
+    ];
   }
   if (log === "none" || violation === undefined) return [];
   const flow = dataFlow(events, states, violation);
