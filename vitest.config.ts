@@ -65,13 +65,11 @@ const fromBuild = (test: TestProjectInlineConfiguration["test"]) => ({
 });
 
 /** The suffix of a file says when it runs: `.slow` in every run of CI, `.full` before a release. */
-const longer = (name: string) =>
-  fromBuild({
-    name,
-    include: [`${ROOTS}/**/*.${name}.test.ts`],
-    exclude: [...ELSEWHERE, ...PATCHING],
-    ...PATIENCE,
-  });
+const longer = (name: string, include: string, ...exclude: string[]) =>
+  fromBuild({ name, include: [include], exclude: [...ELSEWHERE, ...PATCHING, ...exclude], ...PATIENCE });
+
+/** The slow tests that start services or commands. They run in the second job of CI. */
+const INTEGRATION = "{test/cli,test/services,test/docs,examples}/**/*.slow.test.ts";
 
 /** Names the file to which the CPU time of each test file is written. It needs Linux. */
 const CPU_TIMES = process.env["CPU_TIMES"];
@@ -110,8 +108,9 @@ export default defineConfig({
         exclude: [...ELSEWHERE, ...APART, LONGER],
       }),
       fromBuild({ name: "apart", isolate: true, include: APART, exclude: [...ELSEWHERE, LONGER] }),
-      longer("slow"),
-      longer("full"),
+      longer("slow", `${ROOTS}/**/*.slow.test.ts`, INTEGRATION),
+      longer("slow-integration", INTEGRATION),
+      longer("full", `${ROOTS}/**/*.full.test.ts`),
       fromSources({ name: "full-patching", isolate: false, include: PATCHING, ...PATIENCE }),
       ...FOLDERS.map((name) => fromBuild({ name, include: [`test/${name}/*.test.ts`], ...PATIENCE })),
     ],

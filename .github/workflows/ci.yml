@@ -16,6 +16,10 @@ jobs:
   run:
     # A pull request from this repository has had its push.
     if: github.event_name != 'pull_request' || github.event.pull_request.head.repo.fork
+    strategy:
+      fail-fast: false
+      matrix:
+        command: [.ci/run, .ci/run integration]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     container:
@@ -28,4 +32,4 @@ jobs:
           # The upgrade begins at an old commit.
           fetch-depth: 0
       - uses: ./.github/actions/prepare
-      - run: .ci/run
+      - run: ${{ matrix.command }}
