@@ -230,7 +230,7 @@ function requireTtlMode({ ttlMode = "absolute", policy = abd, durability }: Cach
   }
   const { name, ttlModes = ["absolute"] } = policy;
   if (!ttlModes.includes(ttlMode)) {
-    throw invalid("ttlMode", ttlMode, `${ttlModes.join(" or ")}, as the policy ${name} can`);
+    throw invalid("ttlMode", ttlMode, `${ttlModes.join(" or ")} for the policy ${name}`);
   }
   if (ttlMode === "relative" && durability === "journal") {
     const expected =
@@ -255,7 +255,7 @@ export function requireDurability({ durability = "memory", disk, policy }: Cache
     throw invalid(
       "durability",
       durability,
-      `${policy.durability.join(" or ")}, as the policy ${policy.name} can`,
+      `${policy.durability.join(" or ")} for the policy ${policy.name}`,
     );
   }
   return durability;

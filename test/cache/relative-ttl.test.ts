@@ -191,7 +191,7 @@ describe("options", () => {
     [{ ttlMode: "mine" as "absolute" }, 'option ttlMode: expected "absolute" or "relative", got mine'],
     [
       { ttlMode: "relative", policy: naive },
-      "option ttlMode: expected absolute, as the policy naive can, got relative",
+      "option ttlMode: expected absolute for the policy naive, got relative",
     ],
     [{ clockDriftPpm: -1 }, "option clockDriftPpm: expected a number from 0 to 200000, got -1"],
     [{ clockDriftPpm: 1e6 }, "option clockDriftPpm: expected a number from 0 to 200000, got 1000000"],

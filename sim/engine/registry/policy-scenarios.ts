@@ -51,7 +51,11 @@ export function scenarioForPolicy(scenario: Scenario, policy: Declarations): Sce
     const retryMs = Math.round(lengthMs(scenario) / RETRIES_PER_LONG_RUN);
     return { ...scenario, timing: { retryMs, ...scenario.timing } };
   }
-  if (!scenario.tags.includes(SCENARIO_SETS.protocol)) return scenario;
+  if (!scenario.tags.includes(SCENARIO_SETS.protocol)) {
+    // Without crashes, a scenario means the same with a journal as without.
+    const getsJournal = policy.durability?.includes("memory") === false && !scenario.faults.some(crashes);
+    return getsJournal ? { ...scenario, cluster: { ...scenario.cluster, durability: "journal" } } : scenario;
+  }
   const stored = hasJournal(policy) ? scenario : inMemory(scenario);
   return {
     ...stored,

@@ -496,7 +496,7 @@ describe("options that do not fit each other", () => {
     [
       "a policy that keeps no journal",
       { durability: "journal", disk: new FakeDisk(), policy: naive },
-      /^option durability: expected memory, as the policy naive can, got journal/,
+      /^option durability: expected memory for the policy naive, got journal/,
     ],
     [
       "a lost journal of the first life",

@@ -46,7 +46,7 @@ export function choiceText(effect: ChoiceEffect): string {
   const delays = delaysUs.map((us) => time(us)).join(" and ");
   if (isDamaged && site.includes("/corrupt")) return `${subject} is damaged`;
   if (delaysUs.length === 0)
-    return `${subject} ${site.endsWith("/loss") ? "is lost" : "is timed so that it never arrives"}`;
+    return `${subject} ${site.endsWith("/loss") ? "is lost" : "does not arrive before the run ends"}`;
   if (delaysUs.length > 1) return `${subject} arrives twice, after ${delays}`;
   return `${subject} takes ${delays}${site.endsWith("/reorder") ? ", given the choice whether it may overtake others" : ""}`;
 }
