@@ -1,8 +1,8 @@
 /**
  * Hunts each bug of the bug bank as a nightly job would meet it: in all scenarios, seed after seed, with the default monitors.
- * `cache-sim bugs` knows the scenario of each.
+ * `cache-sim bugs` knows the scenario of each. The sample `2/3` has the bugs whose id leaves 2 when divided by 3.
  *
- *     npm run bench -- planted [SECONDS] [FIRST_SEED]
+ *     npm run bench -- planted [SECONDS] [FIRST_SEED] [SAMPLE]
  */
 import { readdirSync } from "node:fs";
 import { bugs, invariants } from "../../scenarios/bugs/index.ts";
@@ -43,10 +43,14 @@ async function search(bug: Bug, firstSeed: number, untilSeconds: number): Promis
 
 export async function plantedFigures(
   print: (line?: string) => void,
-  [seconds = "60", first = "1001"]: readonly string[],
+  [seconds = "60", first = "1001", sample = "0/1"]: readonly string[],
 ): Promise<void> {
   const times: number[] = [];
-  for (const bug of bugs) {
+  const [remainder, divisor] = sample.split("/").map(Number);
+  const sampled = bugs.filter(({ id }) => id % (divisor ?? NaN) === remainder);
+  if (sampled.length === 0) throw new RangeError(`the sample "${sample}" has no bugs: write it like 2/3`);
+  const startedSeconds = cpuSeconds();
+  for (const bug of sampled) {
     const fromSeconds = cpuSeconds();
     const found = await search(bug, Number(first), fromSeconds + Number(seconds));
     const took = cpuSeconds() - fromSeconds;
@@ -55,6 +59,6 @@ export async function plantedFigures(
   }
   const median = times.sort((a, b) => a - b)[times.length >> 1];
   print(
-    `\nFound ${times.length} of ${bugs.length} bugs within ${seconds} s of CPU time each; the median is ${median?.toFixed(1)} s`,
+    `\nFound ${times.length} of ${sampled.length} bugs within ${seconds} s of CPU time each; the median is ${median?.toFixed(1)} s, and the total with misses ${(cpuSeconds() - startedSeconds).toFixed(1)} s`,
   );
 }
