@@ -5,7 +5,7 @@ import { EventQueue, type Scheduled, WORLD_LANE } from "./event-queue.ts";
 import { finalize, fold } from "./mix.ts";
 import { createQuiescence, type Quiescence } from "./quiescence.ts";
 import type { TraceSink } from "./trace-sink.ts";
-import type { Tripwire } from "./tripwire.ts";
+import { LEAKS_MAX, NondeterminismError, type Tripwire } from "./tripwire.ts";
 
 /**
  * Virtual time. The kernel takes the next event from the queue, runs it, waits until every promise job that
@@ -182,6 +182,8 @@ class EventLoop extends EventQueue implements Kernel {
               end(resolve);
               return;
             }
+            // The run has failed, and further events would add nothing to its error.
+            if (this.tripwire.leaks.length >= LEAKS_MAX) throw new NondeterminismError(this.tripwire.leaks);
             if (this.eventCount >= nextYield) {
               nextYield = this.eventCount + EVENTS_PER_YIELD;
               this.tripwire.release();

@@ -46,7 +46,7 @@ export class NondeterminismError extends Error {
 }
 
 /** Enough to find the cause. A loop that reads the clock must not fill the memory or take forever. */
-const LEAKS_MAX = 20;
+export const LEAKS_MAX = 20;
 
 /** Engaging the tripwire takes 0.2 ms, and almost nothing while somebody holds the guards. */
 export function createTripwire(whoRuns: () => string | null): Tripwire {

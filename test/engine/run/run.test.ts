@@ -248,6 +248,17 @@ describe("a system that misbehaves", () => {
     expect(Date.now()).toBeGreaterThan(0);
   });
 
+  test("by asking the real clock 20 times ends the run before its next operation", async () => {
+    let calls = 0;
+    const leaky = systemThat(() => async () => {
+      calls++;
+      await Promise.allSettled(Array.from({ length: 20 }, async () => Date.now()));
+      return answer;
+    });
+    await expect(run(toyPlan(), { ...options, system: leaky })).rejects.toThrow(/and 19 more/);
+    expect(calls).toBe(1);
+  });
+
   test("by a rejection that nobody handles is found out", async () => {
     const careless = systemThat(() => async () => {
       void Promise.reject(new Error("forgotten"));
