@@ -15,7 +15,7 @@ export const SET_FACTS: Readonly<Record<keyof typeof SCENARIO_SETS, SetFacts>> =
   general: { purpose: "core, and all others that fit any system", cpuSeconds: 48 },
   dense: { purpose: "Many faults in short runs, for Node.js services", cpuSeconds: 9 },
   replicas: { purpose: "Elections and leases of replicated services", cpuSeconds: 5 },
-  protocol: { purpose: "Faults aimed at the messages of a policy", cpuSeconds: 12 },
+  protocol: { purpose: "Faults aimed at the messages of a policy", cpuSeconds: 15 },
   features: { purpose: "The cache's members, expiry, eviction, journals", cpuSeconds: 176 },
   fuzz: { purpose: "Fuzzers of the cache's components", cpuSeconds: 31 },
 };
