@@ -65,11 +65,11 @@ export function createPerformers(
 
   const policyName = presentNameOf(policy.name);
   const canChange = policyName === "paxos" || policyName === "multi-paxos";
-  /** Pipelines and transactions are judged by what reads find, so those must find every acknowledged write. */
+  /** Pipelines and transactions are judged by what reads find, so those must find every acknowledged write. Only the check of transactions allows for eviction. */
   const canSend = (f: string): boolean =>
     plan.protocol === "redis" &&
     isRegular(plan, policy) &&
-    !evicts(plan) &&
+    (!evicts(plan) || f === "transaction") &&
     (canChange || f !== "transaction");
 
   function performerWithout(cache: Cache): (request: CacheRequest) => ReturnType<SystemNode["perform"]> {

@@ -4,6 +4,7 @@ import type { Data, Operation } from "../../engine/contract/history.ts";
 import type { Invariant, RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { clockBandMs } from "../../engine/plan/clock-band.ts";
+import { evicts } from "../adapter/cache-settings.ts";
 import {
   type CommandResult,
   elementOf,
@@ -57,13 +58,10 @@ function anomalyOf(
   transactions: readonly Operation[],
   isWhole: (transaction: Operation) => boolean,
 ): Violation | undefined {
-  const history = transactions.flatMap((operation) => {
-    const input = operation.input as TransactionInput;
-    const steps = input.steps.map(([step, list], at): Data[] => [
-      step,
-      `${operation.key} ${list}`,
-      step === "append" ? elementOf(input, at) : ((operation.output as Data[][] | null)?.[at]?.[2] ?? null),
-    ]);
+  const sent = transactions.map(stepsOf);
+  const judged = evicts(run.plan) ? splitAtEvictions(sent) : sent;
+  const history = transactions.flatMap((operation, index) => {
+    const steps = judged[index] as Data[][];
     const parts = isWhole(operation) ? [steps] : [...groupBy(steps, ([, list]) => list as string).values()];
     // Real time orders the transactions of a client, and nothing orders the parts of one.
     return parts.map((part, at) => ({
@@ -80,6 +78,31 @@ function anomalyOf(
   if (found === undefined) return undefined;
   const ids = new Set(found.operations.map(({ id }) => id));
   return { ...found, invariant: NAME, operations: transactions.filter(({ id }) => ids.has(id)) };
+}
+
+function stepsOf(operation: Operation): Data[][] {
+  const input = operation.input as TransactionInput;
+  return input.steps.map(([step, list], at) => [
+    step,
+    `${operation.key} ${list}`,
+    step === "append" ? elementOf(input, at) : ((operation.output as Data[][] | null)?.[at]?.[2] ?? null),
+  ]);
+}
+
+/**
+ * An evicted list starts again, so each first element identifies a list of its own. Empty reads and appends that nobody has read
+ * cannot be assigned to one, and are left out.
+ */
+function splitAtEvictions(transactions: readonly Data[][][]): Data[][][] {
+  const firstOf = new Map<Data | undefined, Data>();
+  for (const [, , read] of transactions.flat())
+    if (Array.isArray(read)) for (const element of read) firstOf.set(element, read[0]);
+  return transactions.map((steps) =>
+    steps.flatMap(([step = null, list, value = null]) => {
+      const first = Array.isArray(value) ? value[0] : firstOf.get(value);
+      return first === undefined ? [] : [[step, `${String(list)} from ${String(first)}`, value]];
+    }),
+  );
 }
 
 function interrupted(renames: readonly Operation[]): Violation | undefined {
@@ -111,13 +134,16 @@ function timeReversal({ plan }: RunRecord, transactions: readonly Operation[]): 
   const seenBy = ({ output }: Operation): TimedOutput => output as TimedOutput;
   const acknowledged = transactions.filter(({ result }) => result === "ok");
   for (const [key, ofKey] of groupBy(acknowledged, (operation) => operation.key)) {
-    const ordered = ofKey.toSorted((a, b) => seenBy(a).count - seenBy(b).count);
+    // An evicted counter starts again, and then only real time orders transactions.
+    const ordered = ofKey.toSorted((a, b) =>
+      evicts(plan) ? a.callUs - b.callUs : seenBy(a).count - seenBy(b).count,
+    );
     for (const field of ["timeMs", "expiryMs"] as const) {
       let latest = ordered[0] as Operation;
       for (const operation of ordered) {
         const backMs = seenBy(latest)[field] - seenBy(operation)[field];
         if (backMs < 0) latest = operation;
-        if (backMs <= toleranceMs) continue;
+        if (backMs <= toleranceMs || (evicts(plan) && latest.returnUs >= operation.callUs)) continue;
         const subject = field === "timeMs" ? "its TIME" : "the start of its TTL";
         const summary = `${operation.id} took effect after ${latest.id}, but ${subject} was ${backMs.toFixed(1)} ms earlier`;
         return { invariant: NAME, key, summary, operations: [latest, operation], notes: [] };

@@ -1,5 +1,6 @@
 /** Compares what a node evicts with what it may evict. */
 import type { CacheRecord } from "../../../src/index.ts";
+import { LOG_KEY } from "../../../src/base/key-names.ts";
 import { compareVersions } from "../../../src/base/version.ts";
 import type { Insight, Witness } from "../../../src/base/witness.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
@@ -44,7 +45,7 @@ export function createEvictionWatch(
     for (const other of present) {
       if (other === key) isOlder = false;
       const held = heldOf(other);
-      if (held === undefined || held.value === null) continue;
+      if (held === undefined || held.value === null || other === LOG_KEY) continue;
       if (isOlder || held.expireAtMs <= atMs) return true;
     }
     return false;
@@ -58,6 +59,8 @@ export function createEvictionWatch(
       if (before === undefined || compareVersions(before.version, after.version) !== 0) unclear++;
       // An expired value is freed also where there is room, and then that is no eviction.
       else if (before.value !== null && before.expireAtMs <= nowMs()) unclear++;
+      // So is the entry of a transaction, once it is committed.
+      else if (key === LOG_KEY) unclear++;
       else {
         seen++;
         const hadRoom = bytesMax === undefined && present.size <= recordsMax;

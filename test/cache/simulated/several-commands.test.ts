@@ -104,6 +104,15 @@ describe("atomic-transactions", () => {
     expect(judged(atomicTransactions, history, changes)).toBe(verdict);
   });
 
+  test("with eviction, a list may start again, but a torn transaction still fails", () => {
+    const evicting = { policy: "multi-paxos", thresholds: { recordsMax: 4, stubsMax: 4 } };
+    const second = call("transaction", 30, { ...appends, value: "u" }, []);
+    const verdict = (...reads: Operation[]) =>
+      judged(atomicTransactions, [written, second, ...reads], evicting);
+    expect(verdict(read(20, ["t/0"], []), read(40, ["t/0", "u/0"], ["u/1"]))).toBe("holds");
+    expect(verdict(read(31, ["t/0", "u/0"], ["t/1"]), read(40, [], ["t/1", "u/1"]))).toBe("fails");
+  });
+
   test("a policy promises them while all keys are in one group", () => {
     const cluster = { machines: ["n1", "n2", "n3", "s1"], spares: ["s1"], replication: 3 };
     const promises = (changes: Partial<Plan>) =>
