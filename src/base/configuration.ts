@@ -61,6 +61,12 @@ export function epochsBetween(from: Configuration, to: Configuration): number {
   return to.epoch + (to.previous === null ? 0 : 1) - from.epoch - (from.previous === null ? 0 : 1);
 }
 
+/** A lower bound on the number of those changes. */
+export function changesBetween(from: Configuration, to: Configuration): number {
+  const epochs = epochsBetween(from, to);
+  return Math.floor(epochs / FLUSH_EPOCHS) + Math.floor((epochs % FLUSH_EPOCHS) / 2);
+}
+
 /** Whether `next` is the first half of the change or flush that follows these members, who were alone in that epoch. */
 export function beginsAfter({ epoch, members }: Configuration, next: Configuration): boolean {
   if (next.previous === null || !haveSameMembers(next.previous, members)) return false;

@@ -97,6 +97,7 @@ export const PROBES = {
   "forgotten-together": "what was past its grace period was dropped, since every replica had held it",
   "forgotten-early":
     "room was short, and what every replica had held was dropped before its grace period was over",
+  fenced: "stubs of evicted values piled up, so the present nodes fenced the absent ones",
   "settled-late": "a replica took over a record past its grace period that it had missed",
   "write-unclear": "a write ended without anybody knowing whether it had happened",
 } as const;

@@ -16,7 +16,7 @@ import { createLostChange } from "./lost-change.ts";
 import { createMemberChanges, type MemberChangesOptions } from "./member-changes.ts";
 import type { NodeIncarnation } from "./notice.ts";
 import { otherOptions, strangersAmong } from "./compatibility.ts";
-import { growthWarning, type JoinStep, nextJoinStep } from "./replacement.ts";
+import { growthWarning, type JoinStep, nextJoinStep, STANDBY_REASON, trackReplaced } from "./replacement.ts";
 
 /** How often somebody who waits looks whether it is time. */
 export const LOOK_MS = ms(10);
@@ -69,6 +69,10 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   let memberCount = cache.members().members.length;
   /** Null while this node is a member. */
   let joining: { readonly sinceMs: number; readonly next: JoinStep } | null = null;
+  const findReplaced = trackReplaced(cache.members(), terms.replication);
+  let replaced: readonly string[] = [];
+  /** While this node stands by: when it last saw all members. */
+  let allSeenMs = -Infinity;
   let stage: "running" | "leaving" = "running";
   let isLeaving = false;
   let isStopped = false;
@@ -130,13 +134,27 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     const { monoMs } = clock.now();
     const sinceMs = joining?.sinceMs ?? monoMs;
     const names = members.map(({ id }) => id);
-    const next: JoinStep =
+    let next: JoinStep =
       hasTransactions && names.length <= terms.replication
         ? nextJoinStep(names, neighbours.linked(), monoMs - sinceMs)
         : { kind: "grow" };
+    if (replaced.includes(self.name)) {
+      if (next.kind === "grow") allSeenMs = monoMs;
+      // A member that only restarts keeps its place.
+      if (next.kind === "grow" || monoMs - allSeenMs < removeAfterMs) next = standBy();
+    }
     joining = { sinceMs, next };
     if (next.kind === "grow") changes.begin({ add });
     else if (next.kind === "replace") changes.begin({ add, remove: [next.member] });
+  }
+
+  function standBy(): JoinStep {
+    options.onProblem({
+      code: "members",
+      address: null,
+      message: `this node is not a member: ${STANDBY_REASON}`,
+    });
+    return { kind: "wait", reason: STANDBY_REASON };
   }
 
   function warnOfGrowth({ members }: Configuration): void {
@@ -157,6 +175,10 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     const parts = nodesOf({ epoch: 0, members, previous }).filter((name) => name !== self.name);
     // This node may never have reached them at their address, and then cannot find it out.
     for (const { notice } of neighbours.linked().values()) notice?.ended?.forEach(mesh.noteEnded);
+    // A node that is starting takes its configuration from notices, and could pass it on to a fenced node.
+    for (const [name, { notice }] of neighbours.linked())
+      if ((notice?.stage ?? "seeking") === "seeking" && node.fence?.epochFor(name) !== null)
+        node.fence?.lift();
     for (const peer of mesh.peers()) {
       const { name, isLinked } = peer;
       if (!isLinked && !parts.includes(name) && isForgettable(peer)) neighbours.forget(name);
@@ -179,6 +201,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     handingOver.takeAll();
     noteLostChange();
     warnOfGrowth(configuration);
+    if (hasTransactions) replaced = findReplaced(configuration, neighbours.linked());
     const strangers = strangersAmong(neighbours.linked(), terms, options.usualParameters);
     for (const [name, difference] of strangers) {
       const message = `"${name}" ${difference}: give all nodes the same options`;
@@ -209,6 +232,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
         .map(({ name, life }) => ({ name, life })),
       taken: handingOver.taken(),
       ...(hasTransactions && { reached: [...isPart].filter(isSeen) }),
+      ...(replaced.length > 0 && { replaced }),
     });
   }
 

@@ -51,6 +51,8 @@ export interface Notice {
   readonly addresses: readonly string[];
   /** The members that it has a link to, and itself: see `replacement.ts`. Only with atomic transactions, and not from earlier releases. */
   readonly reached?: readonly string[];
+  /** Former members whose place another node has taken: see `replacement.ts`. */
+  readonly replaced?: readonly string[];
   /** Members whose last incarnation is over, and who are not back. */
   readonly gone: readonly string[];
   /** Incarnations of others than members that have ended lately. Earlier releases do not send them. */

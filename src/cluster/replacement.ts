@@ -2,12 +2,21 @@
  * Transactions are atomic across keys only while every member stores every key. So in such a cluster, a new node takes the place of a
  * lost member in one change. Adding it first and removing the lost member later would split transactions in between.
  *
- * Replacing a member that was only restarting loses no data: it is an ordinary membership change, and that node joins again.
+ * Replacing a member that was only restarting loses no data: it is an ordinary membership change. That node then stands by
+ * until another member is lost, because joining again would split transactions.
  */
+import { type Configuration, includes } from "../base/configuration.ts";
 import type { Neighbour } from "./neighbours.ts";
 
 /** Earlier releases do not report their links. Beside them, the new node tries to reach a silent member for this long. */
 const SILENCE_MS = 5000;
+
+/** How many replaced members a node remembers. */
+const REPLACED_MAX = 64;
+
+export const STANDBY_REASON =
+  "another node has replaced it, and one more member would end atomic transactions, so it stands by until a member is lost. " +
+  "Stop it, or start it under a new name and without its write-ahead log to grow the cluster";
 
 export type JoinStep =
   | { readonly kind: "grow" }
@@ -47,6 +56,31 @@ export function nextJoinStep(
       };
   }
   return { kind: "grow" };
+}
+
+/**
+ * Tracks the former members that were replaced. Nodes tell each other, since such a node may come back without its disk.
+ * Call the result with each current configuration.
+ */
+export function trackReplaced(
+  first: Configuration,
+  replication: number,
+): (current: Configuration, linked: ReadonlyMap<string, Neighbour>) => readonly string[] {
+  let last = first;
+  let replaced: readonly string[] = [];
+  return (current, linked) => {
+    const before = current.previous ?? last.members;
+    last = current;
+    if (current.members.length > replication) return (replaced = []);
+    const reported = [...linked.values()].flatMap(({ notice }) =>
+      notice?.configuration?.epoch === current.epoch && Array.isArray(notice.replaced) ? notice.replaced : [],
+    );
+    const former = before.length > replication ? [] : before.map(({ id }) => id);
+    replaced = [...new Set([...former, ...replaced, ...reported])]
+      .filter((name) => !includes(current.members, name))
+      .slice(0, REPLACED_MAX);
+    return replaced;
+  };
 }
 
 export function growthWarning(members: readonly string[], replication: number): string {

@@ -80,6 +80,7 @@ function watchJournal(cache: Cache, log: Log): () => string | null {
  */
 function cutOffProblem(cache: Cache): string | null {
   const { members } = cache.members();
+  if (!members.some(({ id }) => id === cache.self)) return "the node is no longer a member of the cluster";
   const { nodes } = cache.getStateSnapshot();
   const others = members.filter(({ id }) => id !== cache.self);
   const silent = others.filter(({ id }) => nodes.get(id)?.status === "unhealthy").map(({ id }) => id);

@@ -1,3 +1,4 @@
+import type { Fence } from "../replication/membership/fence.ts";
 import type { Journal } from "@phyxius/journal";
 import type { Background } from "../replication/repair/start.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -26,6 +27,7 @@ export interface CacheNode extends OperationHost {
   readonly unanswered: () => number;
   readonly guarantees: PolicyCard;
   readonly reconfiguration: Reconfiguration;
+  readonly fence: Fence | undefined;
   readonly background: Background;
   readonly failStop: FailStop;
   readonly subscriptions: Subscriptions;

@@ -96,6 +96,7 @@ export function createKit(options: KitOptions): BackgroundKit {
     durable: options.durable,
     timers: options.timers,
     messages: new RpcMessages(host),
+    fence: knowledge.fence,
     placement: membership,
     membership,
     handover,

@@ -1,6 +1,7 @@
 import { NO_HOOKS, sizeOf } from "../base/hooks.ts";
 import type { Atom } from "@phyxius/atom";
 import type { createStore, Store } from "../storage/store/store.ts";
+import { Fence } from "../replication/membership/fence.ts";
 import type { createHandover, HandoverWatch } from "../replication/membership/handover.ts";
 import type { createIncarnations, Incarnations } from "../replication/membership/incarnations.ts";
 import type { createMembership, Membership } from "../replication/membership/membership.ts";
@@ -26,6 +27,8 @@ export interface Knowledge {
   readonly incarnation: number;
   readonly state: Atom<CacheState>;
   readonly membership: Membership;
+  /** Only where nodes evict, and forget stubs early. */
+  readonly fence: Fence | undefined;
   readonly steps: Steps;
   readonly trees: SharedTrees;
   readonly shared: SharedRecords;
@@ -69,12 +72,14 @@ export function createKnowledge(
   const { self, peers } = transport;
   const { hasFixedOwners } = policy;
   const steps = new Steps(clock, sizeOf(hooks, "recordsPerStep"));
+  const fences = eviction === "lru" && hasFixedOwners && policy.endsWithOperations === true;
   const membership = parts.createMembership({
     self,
     peers,
     state,
     replication,
     hasFixedOwners,
+    fences,
     steps,
     hooks,
   });
@@ -111,6 +116,7 @@ export function createKnowledge(
     incarnation,
     state,
     membership,
+    fence: fences ? new Fence(membership) : undefined,
     steps,
     trees,
     shared,

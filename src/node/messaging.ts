@@ -102,6 +102,7 @@ export function createMessaging(messaging: MessagingOptions): Messaging {
     incarnation,
     incarnations,
     membership,
+    fence: knowledge.fence,
     longValues: {
       clock,
       charactersMax: LONG_VALUES_CHARACTERS,

@@ -46,6 +46,7 @@ import { dropAll } from "./drop-all.ts";
 import { chained } from "../base/iterables.ts";
 import { VALUES } from "../base/records/record-map.ts";
 import { FOREVER_MS } from "../storage/ttl/forever.ts";
+import { createFencing } from "./fencing.ts";
 import { Flusher } from "./flush.ts";
 import { isFlushable } from "../base/key-names.ts";
 import { FrequentCounts } from "../base/observe/counting.ts";
@@ -260,6 +261,7 @@ export function createNode(
     tendMembers() {
       watchChanges();
       flusher?.tend();
+      tendFence?.();
     },
     statistics: () => reportStatistics(counted.deref(), near?.report().hits ?? 0),
   });
@@ -287,6 +289,9 @@ export function createNode(
           leaseMs: policyNode.leaseMs ?? 0,
         })
       : null;
+  const { fence } = knowledge;
+  const tendFence: (() => void) | undefined =
+    fence && createFencing(kit, { fence, operations, questions, reconfiguration, policy });
   const followChanges = createFollowing({
     clock,
     membership,
@@ -382,6 +387,7 @@ export function createNode(
     counts: knowledge.counts,
     operations,
     membership,
+    fence,
     reconfiguration,
     background,
     emit,

@@ -49,7 +49,13 @@ export function createKeyListing(
         const problem = `expected from as next has said, and a count from 1 to ${COUNT_MAX}, got ${given}`;
         throw new InvalidArgumentError("invalid-options", problem);
       }
-      return listPage(node, new Survey(node, namespace, options?.deadlineMs ?? deadlineMs), from, count);
+      return listPage(
+        node,
+        new Survey(node, namespace, options?.deadlineMs ?? deadlineMs),
+        from,
+        count,
+        node.store.evicts,
+      );
     },
 
     async countKeys(options) {

@@ -9,7 +9,7 @@ import type { PolicyNode } from "./policy.ts";
 export function tombstoneForMiss(
   store: Store,
   revisions: Revisions,
-  { key, number, startedMs }: Operation,
+  { key, number, startedMs }: Pick<Operation, "key" | "number" | "startedMs">,
   found: CacheRecord,
 ): CacheRecord | null {
   if (!store.isStub(found)) return null;

@@ -19,7 +19,7 @@ import { wallNotSetBack } from "../storage/ttl/wall-watch.ts";
 import type { ReadReply, ReadRequest, ReplyMessage, StoreReply, StoreRequest } from "../base/messages.ts";
 import type { Found, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
-import { buryByFill } from "./bury.ts";
+import { buryByFill, tombstoneForMiss } from "./bury.ts";
 import { fullError, noRoomError, requireFit } from "./capacity.ts";
 import { keyText } from "../base/key-names.ts";
 import { createTouches, type EndOf } from "./touches.ts";
@@ -42,6 +42,7 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     patienceMs: timing.deadlineMs,
     lateMsMax: timing.graceMs * IN_FLIGHT.lateAnswers,
     waitingMax: sizeOf(hooks, "lateAnswers"),
+    fence: kit.fence,
   });
   const revisions = createRevisions(self, incarnation);
   hooks.holds?.("quorum calls whose late answers are awaited", () => lateAnswers.size());
@@ -96,8 +97,12 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     return newest === null ? null : { version: newest, quorumCall };
   }
 
-  async function storeAtReplicas(operation: Operation, record: CacheRecord): Promise<QuorumCall> {
+  function storeAtReplicas(operation: Operation, record: CacheRecord): Promise<QuorumCall> {
     operation.mayHaveHappened = true;
+    return replicate(operation, record);
+  }
+
+  async function replicate(operation: Operation, record: CacheRecord): Promise<QuorumCall> {
     const quorumCall = kit.gather(operation, {
       needed: write,
       request: { type: "store", incarnation, request: rpc.nextRequest(), record },
@@ -192,6 +197,15 @@ export function createQuorum(kit: PolicyKit): PolicyNode {
     for (;;) {
       const askedMs = ttl.nowMs();
       const newest = await readNewest(operation);
+      // Where writes need more replicas than reads, the tombstone would make reads less available.
+      const tombstone =
+        newest !== null && write <= read
+          ? tombstoneForMiss(store, revisions, operation, newest.record)
+          : null;
+      if (tombstone !== null) {
+        await replicate(operation, tombstone);
+        return newest;
+      }
       if (newest === null || isServable(newest.record) || !ttl.isServable(newest.record, askedMs))
         return newest;
       hooks.sometimes("read-again");

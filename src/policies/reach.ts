@@ -38,6 +38,7 @@ export const REACH_NEEDS: Readonly<Partial<Record<Reach, string>>> = {
   forget: "grace",
   "forgotten-together": "grace",
   "forgotten-early": "room",
+  fenced: "room",
   "settled-late": "grace",
 };
 
@@ -81,6 +82,7 @@ export const REPLICAS_REACH: readonly Reach[] = [
   "forget",
   "forgotten-together",
   "forgotten-early",
+  "fenced",
   "settled-late",
   "inform",
   "vote",

@@ -87,7 +87,7 @@ export function explainEnd(operation: Omit<Operation, "context">, error: unknown
   const limit = operation.isTooOld === true ? "within a quarter of timing.graceMs" : usual;
   const when =
     gather?.isFlushed === true
-      ? "before all keys were flushed"
+      ? "before all keys were flushed or this node had to resynchronize"
       : isTimeout
         ? limit
         : "before the cache was stopped";

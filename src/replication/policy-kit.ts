@@ -1,4 +1,5 @@
 /** What a node gives to its policy and to its background work: time, messages, storage, placement, audit log and limits. */
+import type { Fence } from "./membership/fence.ts";
 import type { DurableState } from "../storage/wal/durable-state.ts";
 import type { PolicyMessages } from "./policy-messages.ts";
 import type { PolicyTimers } from "./policy-timers.ts";
@@ -97,6 +98,8 @@ export interface PolicyKit {
   readonly handOver: (to: string, record: CacheRecord) => number;
   readonly hints: Hints;
   readonly underWay: InFlight;
+  /** Only with eviction. Work in `underWay` must not wait for a node that the fence excludes, or stubs cannot be forgotten. */
+  readonly fence?: Pick<Fence, "excludes" | "seal" | "onLift"> | undefined;
   /** Writes to the audit log. Never throws. */
   readonly emit: (event: CacheEvent) => void;
   /** Counts a record that was refused because its timestamp was too far ahead. */

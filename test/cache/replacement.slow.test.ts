@@ -19,8 +19,8 @@ const memberListsOf = ({ events }: Machine): Set<string> =>
 
 async function threeNodes(policy = "multi-paxos") {
   const machines = createMachines("replacement");
-  const start = (number: number): Machine =>
-    machines.start(number, { members: [1, 2, 3].map(addressOf), policy });
+  const start = (number: number, removeAfterMs?: number): Machine =>
+    machines.start(number, { members: [1, 2, 3].map(addressOf), policy, removeAfterMs });
   async function ready(machine: Machine): Promise<Machine> {
     const isReady = await machines.until(() => machine.cache !== null, 20_000);
     expect(isReady, JSON.stringify(machine.problems)).toBe(true);
@@ -65,11 +65,28 @@ describe("a new node in a cluster with atomic transactions", () => {
       expect(warningsOf(machine)).toMatchObject([{ message: expect.stringContaining("no longer atomic") }]);
   });
 
-  test("does not keep the replaced node from joining again", async () => {
-    const { start, ready, third } = await threeNodes();
+  test("keeps a replaced node out when its partition heals", async () => {
+    const { machines, start, ready, first, third } = await threeNodes();
+    for (const other of [1, 2, 4]) machines.internet.cut(third.address, addressOf(other));
+    await ready(start(4));
+    machines.internet.heal();
+    await machines.pass(10_000);
+    expect(namesOf(third)).toBe("n1,n2,n4");
+    expect(memberListsOf(first)).toEqual(new Set(["n1,n2,n4"]));
+  });
+
+  test("makes a replaced node that restarts stand by until another member is lost", async () => {
+    const { machines, start, ready, first, third } = await threeNodes();
     third.kill();
     expect(namesOf(await ready(start(4)))).toBe("n1,n2,n4");
-    expect(namesOf(await ready(start(3)))).toBe("n1,n2,n3,n4");
+    const returned = start(3, 8000);
+    await machines.pass(6000);
+    expect(memberListsOf(first)).toEqual(new Set(["n1,n2,n4"]));
+    expect(defined(returned.problems.at(-1)).message).toContain("another node has replaced it");
+    first.kill();
+    await machines.pass(4000);
+    expect(returned.cache).toBeNull();
+    expect(namesOf(await ready(returned))).toBe("n2,n3,n4");
   });
 
   test.each([

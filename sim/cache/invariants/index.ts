@@ -10,6 +10,7 @@ import { judgingHits, unlessEvicted, unlessFull, unlessOutOfRoom, unlessRefused 
 import { healthFollowsHistory } from "./health-follows-history.ts";
 import { hotKeysSurvive } from "./hot-keys-survive.ts";
 import { increments } from "./increments.ts";
+import { withContinuedEviction } from "./keeps-evicting.ts";
 import { loadsAreStored } from "./loads-are-stored.ts";
 import { nearCopies, outsideCopies } from "./bounded-copies.ts";
 import { linearizable } from "../../engine/check/invariants/linearizable.ts";
@@ -70,7 +71,7 @@ export const invariants: readonly Invariant[] = [
   exclusiveLocks,
   pipelineOrder,
   atomicTransactions,
-  unlessOutOfRoom(unlessRefused(operationsEnd)),
+  withContinuedEviction(unlessOutOfRoom(unlessRefused(operationsEnd))),
   auditComplete,
   healthFollowsHistory,
   statisticsAddUp,

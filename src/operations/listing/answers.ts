@@ -102,6 +102,7 @@ export function answerListings(node: OperationHost, generations: Generations, de
 async function pageOf(held: HeldKeys, question: Question): Promise<KeyPage> {
   const from = isCount(question["from"]) ? question["from"] : 0;
   const count = isCount(question["count"]) ? question["count"] : COUNT_MAX;
+  if (question["isEvicted"] === true) return held.evictedPage(from, count);
   if (question["isIndexed"] === true || held.prefix === "") return held.page(from, count);
   // Earlier releases order a namespace by the hashes of its keys without their prefix. That takes O(records) for each page.
   const found = (await held.all())

@@ -72,6 +72,17 @@ export class HeldKeys {
     return this.cut(found, count, next);
   }
 
+  /** The same for the keys whose values were evicted. */
+  evictedPage(from: number, count: number): KeyPage {
+    const { state, store, steps } = this.node;
+    const withoutValues = { from, valueEndMs: -Infinity, tombstoneEndMs: Infinity };
+    const { records, next } = recordsOf(state).page(withoutValues, Math.max(count, steps.recordsMax));
+    const found = records
+      .filter((record) => store.isStub(record) && prefixIn(record.key) === this.prefix)
+      .map(({ key }): HashedKey => [hashText(key), key.slice(this.prefix.length)]);
+    return this.cut(found, count, next);
+  }
+
   /** O(records). */
   async all(): Promise<HashedKey[]> {
     return (await this.find(0, Infinity, Infinity)).found;

@@ -4,6 +4,7 @@ import { SIZES } from "../../base/sizes.ts";
 import { compareVersions } from "../../base/version.ts";
 import type { OperationHost } from "../host.ts";
 import { LIST, type PageAnswer, type VersionsAnswer } from "./answers.ts";
+import { possiblyPresent } from "./evicted-keys.ts";
 import { jsonBytesOf, type KeyPage } from "./held-keys.ts";
 import type { Survey } from "./survey.ts";
 
@@ -11,12 +12,16 @@ import type { Survey } from "./survey.ts";
 const EARLIER_ORDER = 4_294_967_296;
 /** What the answer about one key may take. */
 const VERSION_BYTES = 256;
+/** Each evicted key costs a write, so a page covers only this many from each node. */
+const EVICTED_MAX = 500;
 
+/** @param checksEvicted see `evicted-keys.ts` */
 export async function listPage(
   node: OperationHost,
   survey: Survey,
   cursor: number,
   count: number,
+  checksEvicted = false,
 ): Promise<KeyPage> {
   const isIndexed = cursor < EARLIER_ORDER;
   const offset = isIndexed ? 0 : EARLIER_ORDER;
@@ -27,8 +32,21 @@ export async function listPage(
   if (isIndexed && hasEarlier && pages.some(({ prefix }) => prefix !== undefined && prefix !== "")) {
     return listPage(node, survey, EARLIER_ORDER, count);
   }
+  const evictedPages =
+    checksEvicted && isIndexed && !hasEarlier && survey.hasSilentNodes()
+      ? [
+          ...(
+            await survey.ask<PageAnswer>(LIST, {
+              from: cursor,
+              count: EVICTED_MAX,
+              isIndexed,
+              isEvicted: true,
+            })
+          ).values(),
+        ]
+      : [];
   // Beyond that, some nodes have not listed their keys yet.
-  const end = Math.min(...pages.map(({ next }) => next ?? Infinity));
+  const end = Math.min(...[...pages, ...evictedPages].map(({ next }) => next ?? Infinity));
   const holders = new Map<string, number>();
   for (const { keys, next, prefix = "", isBehind = false } of pages) {
     for (const key of keys) {
@@ -44,6 +62,12 @@ export async function listPage(
     const disputed = [...holders.keys()].filter((key) => (holders.get(key) ?? 0) < replicas);
     for (const keys of inMessages(disputed))
       for (const key of await deletedAmong(survey, keys)) holders.delete(key);
+  }
+  if (evictedPages.length > 0) {
+    const prefix = evictedPages[0]?.prefix ?? "";
+    const evicted = new Set(evictedPages.flatMap(({ keys }) => keys));
+    const unlisted = [...evicted].filter((key) => !holders.has(key) && hashText(prefix + key) < end);
+    for (const key of await possiblyPresent(node, survey, prefix, unlisted)) holders.set(key, 0);
   }
   return { keys: [...holders.keys()], next: end === Infinity ? null : end + offset };
 }

@@ -32,6 +32,14 @@ export class Survey {
     this.untilMs = this.node.clock.now().monoMs + this.limitMs;
   }
 
+  leftMs(): number {
+    return Math.round(this.untilMs - this.node.clock.now().monoMs);
+  }
+
+  hasSilentNodes(): boolean {
+    return this.silent.size > 0;
+  }
+
   /** Does not ask those who are suspected to be gone, if the others know every key. */
   skipSuspects(): void {
     const { membership } = this.node;
@@ -50,7 +58,7 @@ export class Survey {
    */
   async ask<Kind extends Answer>(topic: string, question: Question): Promise<ReadonlyMap<string, Kind>> {
     for (let problem = "the time was over before the nodes had told of their keys"; ;) {
-      const leftMs = Math.round(this.untilMs - this.node.clock.now().monoMs);
+      const leftMs = this.leftMs();
       if (leftMs < 1) throw new UnavailableError(`${problem}: ask again`);
       const askedIn = this.node.membership.epoch;
       const answers = await this.askOnce<Kind>(topic, question, leftMs);

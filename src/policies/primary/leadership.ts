@@ -85,6 +85,8 @@ export function createLeadership(host: LeadershipHost): Leadership {
   const keys = new Map<string, KeyState>();
   const takeovers = new Set<Takeover>();
   let lastMove: Move = { isFirstReplica: () => true, next: null };
+  let mayBeFenced = false;
+  membership.onLeave((next) => (mayBeFenced = membership.mayBeFencedIn(next)));
   hooks.holds?.(
     "keys that are being taken over",
     () => [...keys.values()].filter(({ takeover, move }) => takeover !== null && move === lastMove).length,
@@ -279,8 +281,10 @@ export function createLeadership(host: LeadershipHost): Leadership {
       for (const takeover of takeovers) takeover.cancel();
       takeovers.clear();
       const placement = createConfiguredPlacement(membership.configuration, membership.replication, 1);
+      // A node that was fenced has lost its records, so it must take over each key again.
+      const keepsLeads = !mayBeFenced;
       lastMove.next = {
-        isFirstReplica: (key) => leadersAmong(placement.quorumsOf(key))[0] === self,
+        isFirstReplica: (key) => keepsLeads && leadersAmong(placement.quorumsOf(key))[0] === self,
         next: null,
       };
       lastMove = lastMove.next;

@@ -11,6 +11,8 @@ import { formatVersion } from "../../base/version.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { replyTo } from "../../replication/policy-bodies.ts";
 import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
+import { createRevisions } from "../../replication/quorum/revisions.ts";
+import { tombstoneForMiss } from "../bury.ts";
 import type { Lead, Leadership } from "./leadership.ts";
 import { type Answer, type Ask, type AskKind } from "./messages.ts";
 import { createRequestLedger } from "./request-ledger.ts";
@@ -39,6 +41,7 @@ interface Outcome {
 
 export function createServing(kit: PolicyKit, leadership: Leadership, stream: WriteStream): Serve {
   const { self, ttl, rpc, membership, state, store, hooks } = kit;
+  const revisions = createRevisions(self, kit.incarnation);
   const ledger = createRequestLedger<Outcome>();
   /** By key, the write that is on its way to the disk. */
   const writing = new Map<string, Writing>();
@@ -94,6 +97,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
       }
       return serveWhenLeading(from, request, kind, asked);
     }
+    if (store.evicts && kind !== "set" && kind !== "delete" && kind !== "fill") buryEvicted(key);
     if (!isWrite) {
       const record = store.get(key) ?? null;
       const forgotten = record === null ? store.forgotten() : 0;
@@ -113,6 +117,14 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     });
     isLate = true;
     return reply;
+  }
+
+  /** Replaces the stub that a client is about to miss. Nobody waits for the tombstone: repair or a handoff takes it to the backups. */
+  function buryEvicted(key: string): void {
+    const held = store.peek(key);
+    const tombstone =
+      held && tombstoneForMiss(store, revisions, { key, number: 0, startedMs: ttl.nowMs() }, held);
+    if (tombstone) kit.keep(tombstone, () => {});
   }
 
   /** A node that owns the key alone leads it at once, and whoever asks is only there for an answer that is returned. */
@@ -212,6 +224,14 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     const isMet = held !== undefined && (isFound || kind === "fill");
     const version = isMet ? formatVersion(held.version) : null;
     if (version === expected) return null;
+    // The tombstone of a miss has the counter of the stub that it replaces.
+    if (
+      kind === "fill" &&
+      isMet &&
+      held.version.revision !== undefined &&
+      counterIn(expected ?? "") === held.version.counter
+    )
+      return null;
     // A touch that came while the value was loaded has left the one that was met.
     if (kind === "fill" && isMet && expected !== null && counterIn(expected) >= touched) return null;
     // Whoever has looked found nothing if the value is stale.

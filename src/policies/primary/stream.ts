@@ -85,7 +85,9 @@ export function createWriteStream({ kit, onRefused }: WriteStreamHost): WriteStr
   });
 
   const stream: WriteStream = {
-    push(to, record, base, operation) {
+    push(replicas, record, base, operation) {
+      const { fence } = kit;
+      const to = fence === undefined ? replicas : replicas.filter((replica) => !fence.excludes(replica));
       if (to.length === 0) return;
       const before = writes.get(record.key);
       if (before !== undefined) forget(before);

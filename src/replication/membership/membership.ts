@@ -38,7 +38,12 @@ export interface Membership extends Placement {
   readonly others: readonly string[];
   /** Which keys this node keeps when it moves on to that configuration; null if it keeps all. */
   keptIn(next: Configuration): ReturnType<KeptKeys>;
-  /** Whether a flush has deleted the key after that epoch. What was read or sent until then must not be stored any more. */
+  /** Whether this node has missed so many changes before that configuration that the others may have fenced it: see `Fence`. */
+  mayBeFencedIn(next: Configuration): boolean;
+  /**
+   * Whether a flush has deleted the key after that epoch, or this node may have been fenced since. What was read or sent until then must
+   * not be stored any more.
+   */
   isFlushed(key: string, sinceEpoch: number): boolean;
   /** Reports a move across a flush, before `onLeave`. */
   onFlush(callback: () => void): void;
@@ -67,6 +72,8 @@ export interface MembershipOptions {
   readonly replication: number;
   /** False for a policy in which any node may hold any key. */
   readonly hasFixedOwners: boolean;
+  /** Whether the nodes of this cluster fence absent ones. */
+  readonly fences?: boolean | undefined;
   readonly steps: Steps;
   readonly hooks?: Pick<Hooks, "sizes"> | undefined;
 }
@@ -84,6 +91,7 @@ class MovingMembership implements Membership {
   commonOwners: readonly string[] | null;
   /** The epoch in which this incarnation learned of a flush last. */
   private flushedIn = 0;
+  private fencedIn = 0;
   private readonly flushCallbacks: (() => void)[] = [];
   private replicaSets: Membership["ownerSetOf"] | null = null;
   private placement: Placement;
@@ -134,6 +142,7 @@ class MovingMembership implements Membership {
       this.flushedIn = configuration.epoch;
       for (const callback of this.flushCallbacks) callback();
     }
+    if (this.mayBeFencedIn(configuration)) this.fencedIn = configuration.epoch;
     for (const callback of this.leaveCallbacks) callback(configuration);
     const isKept = this.keptIn(configuration);
     this.configuration = configuration;
@@ -157,8 +166,13 @@ class MovingMembership implements Membership {
     return true;
   }
 
+  mayBeFencedIn(next: Configuration): boolean {
+    const epochs = epochsBetween(this.configuration, next);
+    return this.options.fences === true && epochs > 2 && epochs !== FLUSH_EPOCHS;
+  }
+
   isFlushed(key: string, sinceEpoch: number): boolean {
-    return sinceEpoch < this.flushedIn && isFlushable(key);
+    return sinceEpoch < this.fencedIn || (sinceEpoch < this.flushedIn && isFlushable(key));
   }
 
   onFlush(callback: () => void): void {

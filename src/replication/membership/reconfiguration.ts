@@ -273,6 +273,8 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
 
   async function change(context: RunContext, { from, to, drained }: PlannedChange): Promise<Configuration> {
     let own: Configuration | null = null;
+    const isUnchanged = ({ members }: Configuration): boolean =>
+      haveSameMembers(members, from) && !haveSameMembers(members, to);
     for (;;) {
       const current = membership.configuration;
       if (current.previous !== null) await complete(context, current);
@@ -283,6 +285,9 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
         if (membership.epoch !== current.epoch) continue;
         own = jointOf(current, to);
         await agree(context, current, own, true);
+      } else if (current.epoch === own.epoch + 1 && isUnchanged(current)) {
+        // A change that seals a fence was decided first.
+        own = null;
       } else break;
     }
     requireMembers(to);

@@ -28,12 +28,14 @@ export interface LateAnswersOptions {
   readonly lateMsMax: number;
   /** If there are more at a time, the oldest is given up. */
   readonly waitingMax: number;
+  /** Nodes outside this fence are not awaited. */
+  readonly fence?: { excludes(node: string): boolean } | undefined;
 }
 
 export function createLateAnswers(
   rpc: Rpc,
   clock: Clock,
-  { patienceMs, lateMsMax, waitingMax }: LateAnswersOptions,
+  { patienceMs, lateMsMax, waitingMax, fence }: LateAnswersOptions,
 ): LateAnswers {
   /** The oldest first. */
   const waiting = new Set<Waiting>();
@@ -42,6 +44,14 @@ export function createLateAnswers(
   function giveUp(one: Waiting): void {
     waiting.delete(one);
     one.giveUp();
+  }
+
+  /** Ends the waits that began before the fence was sealed. */
+  function giveUpOnFenced(): void {
+    for (const one of waiting) {
+      if (!one.silent.some((node) => fence?.excludes(node))) return;
+      giveUp(one);
+    }
   }
 
   function sweep(): void {
@@ -58,7 +68,9 @@ export function createLateAnswers(
     size: () => waiting.size,
     add(quorumCall, listener, sinceMs) {
       const { request } = quorumCall.request;
-      const silent = quorumCall.unanswered();
+      const unanswered = quorumCall.unanswered();
+      const silent = fence === undefined ? unanswered : unanswered.filter((node) => !fence.excludes(node));
+      if (silent.length < unanswered.length) giveUpOnFenced();
       if (silent.length === 0) {
         quorumCall.abandon();
         return;
@@ -88,7 +100,7 @@ export function createLateAnswers(
 class Waiting implements PendingCall {
   isOld = false;
   readonly sinceMs: number;
-  private silent: readonly string[];
+  silent: readonly string[];
   private readonly listener: LateListener;
   private readonly isTooLate: () => boolean;
   private readonly end: () => void;

@@ -7,7 +7,8 @@
  * numbers up to the one that it reports then. When all is over that it had begun by then, nobody waits for any request up to
  * that number. So all nodes are asked to ignore these, and have confirmed it when the barrier is complete.
  *
- * A node that does not answer holds it up, however long that takes. It is asked ever more rarely.
+ * A node that does not answer holds it up, however long that takes. It is asked ever more rarely. Only nodes outside a sealed
+ * `Fence` are left out. Then all others must confirm that they still have the same fence.
  */
 import type { PolicyKit } from "../policy-kit.ts";
 import { isCount, isObject, replyTo } from "../policy-bodies.ts";
@@ -41,6 +42,8 @@ interface Mark {
 }
 
 const KIND = "barrier";
+/** The key of a request from a barrier that leaves out fenced nodes. */
+const FENCED = "fenced";
 
 /** How many unanswered questions to each node may still be answered. */
 const ASKED_MAX = 3;
@@ -49,10 +52,21 @@ export function isBarrier({ kind }: PolicyRequest): boolean {
   return kind === KIND;
 }
 
+/** The other nodes that may have work in flight: all but non-members that are down. */
+export function barrierNodesOf({
+  state,
+  incarnations,
+  membership: { others },
+}: PolicyKit): readonly string[] {
+  const known = [...state.deref().nodes.keys()].filter((peer) => !others.includes(peer));
+  return [...others, ...known.filter((peer) => !incarnations.isDown(peer))];
+}
+
 export class Barrier implements PendingCall {
   /** Monotonic time. */
   readonly beganMs: number;
   private readonly kit: BackgroundKit;
+  private readonly seal: string | null;
   private readonly marks = new Map<string, Mark>();
   private readonly confirmed = new Set<string>();
   /** Whom the requests without an answer went to, the oldest first. */
@@ -63,6 +77,7 @@ export class Barrier implements PendingCall {
 
   constructor(kit: BackgroundKit) {
     this.kit = kit;
+    this.seal = kit.fence?.seal() ?? null;
     this.beganMs = kit.clock.now().monoMs;
   }
 
@@ -81,6 +96,7 @@ export class Barrier implements PendingCall {
     const body: Json = over?.map(({ node, incarnation, request }) => [node, incarnation, request]) ?? null;
     const { rpc, incarnation } = kit;
     const others = this.others();
+    const key = this.seal === null ? "" : FENCED;
     for (const node of others) {
       if (over === null ? this.marks.get(node)?.isOver === true : this.confirmed.has(node)) continue;
       const request = rpc.nextRequest();
@@ -88,7 +104,7 @@ export class Barrier implements PendingCall {
       rpc.expect(request, this);
       rpc.send(
         node,
-        rpc.encode({ type: "policy", incarnation, request, kind: KIND, key: "", record: null, body }),
+        rpc.encode({ type: "policy", incarnation, request, kind: KIND, key, record: null, body }),
       );
     }
     for (const request of this.asked.keys()) {
@@ -119,7 +135,7 @@ export class Barrier implements PendingCall {
     for (const [request, node] of this.asked) {
       if (node === from && request <= reply.request) this.forget(request);
     }
-    if (reply.body === true && !this.confirmed.has(from)) {
+    if (reply.body === (this.seal ?? true) && !this.confirmed.has(from)) {
       this.confirmed.add(from);
       this.pauseMs = 0;
     }
@@ -145,12 +161,8 @@ export class Barrier implements PendingCall {
     this.kit.rpc.forget(request);
   }
 
-  /** Who is no member and gone has nothing under way. */
   private others(): readonly string[] {
-    const { state, incarnations, membership } = this.kit;
-    const { others } = membership;
-    const known = [...state.deref().nodes.keys()].filter((peer) => !others.includes(peer));
-    return [...others, ...known.filter((peer) => !incarnations.isDown(peer))];
+    return barrierNodesOf(this.kit).filter((peer) => this.kit.fence?.excludes(peer) !== true);
   }
 
   /** Null while it is not known of every node. */
@@ -205,14 +217,16 @@ export function answerBarrier(kit: PolicyKit, request: PolicyRequest): PolicyRep
   const over = readOver(request.body);
   if (over === null) return null;
   heed(kit, over);
-  return replyTo(kit, request, true);
+  return replyTo(kit, request, request.key === FENCED ? (kit.fence?.seal() ?? false) : true);
 }
 
 function heed({ rpc }: PolicyKit, over: readonly Over[]): void {
   for (const { node, incarnation, request } of over) rpc.ignoreUpTo(node, incarnation, request);
 }
 
-function standingOf({ clock, rpc, underWay }: PolicyKit): Standing {
+function standingOf({ clock, rpc, underWay, fence, hints }: PolicyKit): Standing {
+  // Hints for a fenced node would hold up the barrier. Repair brings it those records.
+  if (fence !== undefined && fence.seal() !== null) hints.keepFor((node) => !fence.excludes(node));
   const sinceMs = underWay.oldestMs();
   return {
     nowMs: clock.now().monoMs,

@@ -63,7 +63,8 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
     isDue: isShort,
     goOn(oldest) {
       if (barrier === null) {
-        if (oldest === undefined || oldest.sinceMs < settledUntilMs || !isShort()) return;
+        if (oldest === undefined || oldest.sinceMs < settledUntilMs) return;
+        if (!isShort() && (kit.fence?.seal() ?? null) === null) return;
         barrier = new Barrier(kit);
       }
       if (!barrier.isComplete()) barrier.ask();

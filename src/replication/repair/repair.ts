@@ -34,6 +34,7 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
 
   function compare(peer: string): void {
     comparisons.get(peer)?.end();
+    if (kit.fence?.excludes(peer) === true) return;
     const session = new TreeSession(host, peer, comparisons.get(peer));
     comparisons.set(peer, session);
     session.send();
@@ -85,7 +86,7 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
         waitMs = timing.retryMs;
       }
       if (!catchUp.isDone() || handover.missing().length > 0) return hurry();
-      pulls.tend((peer) => incarnations.isDown(peer));
+      pulls.tend((peer) => incarnations.isDown(peer) || kit.fence?.excludes(peer) === true);
       if (isApart) {
         isApart = false;
         return somewhereWithin(timing.repairMs, kit.random);

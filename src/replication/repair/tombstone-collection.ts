@@ -14,7 +14,7 @@
  * one grace later for each place among the replicas.
  *
  * When room is short nobody waits that long: neither for the grace, nor for messages that may be under way. These are made
- * harmless instead, see `early-end.ts`.
+ * harmless instead, see `early-end.ts`. Where values are evicted, an absent replica is fenced at last, and then left out: see `Fence`.
  */
 import { type CacheRecord, isLive } from "../../base/record.ts";
 import type { HeldVersion } from "../../base/messages.ts";
@@ -65,15 +65,21 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
   let lastSettledMs = -Infinity;
   hooks.holds?.("records past their use", countLate);
 
-  const othersOf = (key: string): readonly string[] =>
-    membership.ownersOf(key).filter((replica) => replica !== self);
+  const { fence } = kit;
+  const isFenced = (): boolean => fence !== undefined && fence.seal() !== null;
+  const othersOf = (key: string): readonly string[] => replicasOf(key).filter((replica) => replica !== self);
+
+  function replicasOf(key: string): readonly string[] {
+    const replicas = membership.ownersOf(key);
+    return fence === undefined ? replicas : replicas.filter((replica) => !fence.excludes(replica));
+  }
 
   function isDue(record: CacheRecord, nowMs: number): boolean {
     const { key, version, expireAtMs } = record;
     const isEarly = early.isUseless(record, nowMs);
     if ((!isEarly && expireAtMs + timing.graceMs / 2 > nowMs) || settled.isSettled(key, version))
       return false;
-    const place = membership.ownersOf(key).indexOf(self);
+    const place = replicasOf(key).indexOf(self);
     if (place < 0) return false;
     return expireAtMs + (place + 0.5) * timing.graceMs <= nowMs || (isEarly && early.isDue(place));
   }
@@ -166,8 +172,10 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     const dropped: Settled[] = [];
     let replaced = 0;
     let isMore = false;
+    // Only a barrier shows that the other nodes still have the fence.
+    const waitMs = isFenced() ? Infinity : timing.graceMs / 2;
     for (const entry of settled.entries()) {
-      if (entry.sinceMs + timing.graceMs / 2 > monoMs && entry.sinceMs >= early.settledUntilMs()) break;
+      if (entry.sinceMs + waitMs > monoMs && entry.sinceMs >= early.settledUntilMs()) break;
       isMore = dropped.length === togetherMax || replaced === replacedMax;
       if (isMore) break;
       const record = records.get(entry.key);
@@ -217,11 +225,14 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
     due.giveUp();
   }
 
-  membership.onMove(() => {
+  /** Other replicas must confirm from now on. */
+  function startOver(): void {
     giveUp();
-    // The replicas are others.
     settled.clear();
-  });
+  }
+
+  membership.onMove(startOver);
+  fence?.onLift(startOver);
   kit.onStop(giveUp);
 
   return () => {

@@ -112,6 +112,10 @@ export class Room {
     return this.evicts && this.bytesMax !== Infinity ? 1 - (size - valueCount) / this.stubsMax : 1;
   }
 
+  stubShare(records: RecordMap): number {
+    return Math.max(1 - this.freeShare(records), (2 * this.tombstoneBytesOf(records)) / this.heapBytesMax);
+  }
+
   isHeapShort(records: RecordMap): boolean {
     return this.heapBytesIn(records) > this.heapBytesMax / 3;
   }

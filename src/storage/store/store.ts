@@ -15,6 +15,8 @@ import type { Change, NoteChanges } from "./record-index.ts";
 
 /** The records of one replica. Keeps for each key the newest version it was ever given. */
 export interface Store {
+  /** Whether a full store evicts values. */
+  readonly evicts: boolean;
   /** What is held of the key, live or not, ending by the clock as it is set now; but not what is past its grace. */
   get(key: string): CacheRecord | undefined;
   /** The same for background work: where values are evicted, this does not count as a use. */
@@ -50,6 +52,8 @@ export interface Store {
    * their number, and what they leave of it is no room: there is no memory for it.
    */
   freeStubShare(): number;
+  /** With eviction: the share of their capacity that stubs and tombstones use, by count or by heap. At 1, new keys are rejected. */
+  stubShare(): number;
   /** Whether the records take so much of the heap that nothing should be kept longer than it must. */
   isHeapShort(): boolean;
   /**
@@ -320,6 +324,7 @@ export function createStore(
   }
 
   return {
+    evicts: evictor !== null,
     get(key) {
       const record = peek(key);
       if (record === undefined) return undefined;
@@ -372,6 +377,7 @@ export function createStore(
     },
     freeShare: () => room.freeShare(recordsOf(state)),
     freeStubShare: () => room.freeStubShare(recordsOf(state)),
+    stubShare: () => room.stubShare(recordsOf(state)),
     isHeapShort: () => room.isHeapShort(recordsOf(state)),
     apply(record) {
       const records = latest();

@@ -98,12 +98,19 @@ interface RpcMembership {
   onMove(callback: () => void): void;
 }
 
+/** What RPC needs of `Fence`, which describes these members. */
+interface RpcFence {
+  epochFor(node: string): number | null;
+  lift(): void;
+}
+
 export interface RpcOptions {
   readonly transport: Transport;
   readonly codec: Codec;
   readonly incarnation: number;
   readonly incarnations: RpcIncarnations;
   readonly membership: RpcMembership;
+  readonly fence?: RpcFence | undefined;
   /** A peer is in a newer configuration. */
   readonly onBehind: (peer: string) => void;
   readonly answer: AnswerRequest;
@@ -120,6 +127,7 @@ export interface RpcOptions {
 export function createRpc(options: RpcOptions): Rpc {
   const { transport, codec, incarnations, membership, answer, onBehind, onRejected, onWork, witness } =
     options;
+  const { fence } = options;
   let peers = new Set(transport.peers);
   const pending = createPendingCalls<PendingCall>(options.slotsMax);
   /** The latest wire version that a peer's present incarnation and this node speak; of those that were heard. */
@@ -160,6 +168,11 @@ export function createRpc(options: RpcOptions): Rpc {
     if (message === null) return;
     const { epoch } = codec;
     const isAnswer = isReply(message);
+    if (fence !== undefined && fence.epochFor(from) !== null) {
+      // Only a response shows that messages pass in both directions again.
+      if (!isAnswer) return probe(from, message);
+      fence.lift();
+    }
     if (!isAnswer) witness?.heard?.(from, message, epoch);
     // Before anything else: an answer must not be given, nor counted, in ignorance of an incarnation it comes from.
     if (!incarnations.hear(from, message.incarnation)) {
@@ -171,6 +184,13 @@ export function createRpc(options: RpcOptions): Rpc {
     const long = longValuesFor(message);
     if (long === null) handle(from, message, epoch);
     else long.receive(from, message, epoch);
+  }
+
+  /** Pings a fenced peer that has sent a request. Its own pings get a response, because it may have fenced this node too. */
+  function probe(peer: string, request: RequestMessage): void {
+    const pong = request.type === "ping" ? answer(peer, request) : null;
+    if (pong !== null) transmit(peer, encode(pong));
+    transmit(peer, encode({ type: "ping", incarnation: rpc.incarnation, request: rpc.nextRequest() }));
   }
 
   function handle(from: string, message: Message, epoch: number): void {
@@ -246,7 +266,10 @@ export function createRpc(options: RpcOptions): Rpc {
   }
 
   function transmit(to: string, message: Outgoing): void {
-    const frame = message.frameIn(spoken.get(to));
+    const fencedIn = fence?.epochFor(to) ?? null;
+    if (fencedIn !== null && message.message.type !== "ping" && message.message.type !== "pong") return;
+    const sent = fencedIn === null ? message : new Outgoing(codec, message.message, fencedIn);
+    const frame = sent.frameIn(spoken.get(to));
     onWork?.(0, frame.length);
     transport.send(to, frame);
   }

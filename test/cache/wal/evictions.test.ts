@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import { policyNamed } from "../../../src/index.ts";
+import { defined } from "../../support/defined.ts";
 import { createDurableCluster, type DurableCluster } from "./durable-cluster.ts";
 
 let cluster: DurableCluster;
@@ -57,5 +58,47 @@ test.each([1, 3])(
     await cluster.pass(1000);
     expect(cluster.node("n1").getStateSnapshot().records.get("old")).toBeUndefined();
     expect(await hasOldAfterCrash()).toBe(false);
+  },
+);
+
+/** The node n3 keeps "old", because it stops gracefully before the others evict that value. */
+async function evictWhileStopped(policy: string): Promise<void> {
+  cluster = createDurableCluster(3, {
+    policy: policyNamed(policy),
+    eviction: "lru",
+    limits: { recordsMax: 1, stubsMax: 100 },
+  });
+  await cluster.openAll();
+  await cluster.await(cluster.node("n1").set("old", 1));
+  await cluster.pass(100);
+  await cluster.await(cluster.node("n3").stop());
+  cluster.crash("n3");
+  await cluster.pass(7000);
+  await cluster.await(cluster.node("n1").set("new", 2));
+  await cluster.await(cluster.node("n1").delete("new"));
+  await cluster.pass(100);
+}
+
+async function oldAtRestartedNode(): Promise<unknown> {
+  await cluster.open("n3");
+  await cluster.pass(4000);
+  return defined(cluster.node("n3").getStateSnapshot().records.get("old")).value;
+}
+
+test.each(["quorum", "async-primary"])(
+  "under %s, a miss removes the value from a replica that was stopped",
+  async (policy) => {
+    await evictWhileStopped(policy);
+    expect(await cluster.await(cluster.node("n1").get("old"))).not.toBe(1);
+    expect(await oldAtRestartedNode()).toBeNull();
+  },
+);
+
+test.each(["multi-paxos", "quorum"])(
+  "under %s, a listing that leaves out a key removes it from a replica that was stopped",
+  async (policy) => {
+    await evictWhileStopped(policy);
+    expect((await cluster.await(cluster.node("n1").listKeys())).keys).toEqual([]);
+    expect(await oldAtRestartedNode()).toBeNull();
   },
 );

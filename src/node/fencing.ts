@@ -1,0 +1,94 @@
+/** Decides when to fence absent nodes, and gets the present ones to do it together. `Fence` explains why that is safe. */
+import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
+import { CacheError } from "../base/errors.ts";
+import type { Json } from "../base/messages.ts";
+import type { OperationHost } from "../operations/host.ts";
+import type { Policy } from "../policies/policy.ts";
+import type { Fence } from "../replication/membership/fence.ts";
+import { majorityOf } from "../replication/membership/placement.ts";
+import type { Reconfiguration } from "../replication/membership/reconfiguration.ts";
+import type { BackgroundKit } from "../replication/repair/background.ts";
+import { barrierNodesOf } from "../replication/repair/barrier.ts";
+
+interface FencingParts extends Pick<OperationHost, "operations" | "questions"> {
+  readonly policy: Policy;
+  readonly fence: Fence;
+  readonly reconfiguration: Reconfiguration;
+}
+
+const TOPIC = "cache.fence";
+/** A fenced node has to copy everything again, so it is spared until stubs take this share of their capacity. */
+const STUB_SHARE = 2 / 3;
+/** After this time, the change watchdog completes the change. */
+const CHANGE_MS = 10_000;
+
+/** Call the result in every repair round. */
+export function createFencing(kit: BackgroundKit, parts: FencingParts): () => void {
+  const { self, state, store, clock, timing, membership, handover, incarnations, catchUp, hints } = kit;
+  const { fence, operations, questions, reconfiguration, policy } = parts;
+  const { replication } = membership;
+  const failsOver = policy.handover?.(replication, kit.parameters).isBestEffort === true;
+  const absentMax = failsOver ? Infinity : policy.faultBudget.ownersLost(replication, kit.parameters);
+  let isRunning = false;
+  let notBeforeMs = -Infinity;
+
+  // A node that is back stays suspected until a whole health round has seen it.
+  fence.onLift(() => (notBeforeMs = clock.now().monoMs + 2 * timing.healthMs));
+  membership.onLeave((next) => {
+    // The others may have forgotten the records that replaced these hints.
+    if (membership.mayBeFencedIn(next)) hints.keepFor(() => false);
+  });
+  questions.onAsk(TOPIC, (proposed): Json => {
+    const group = presentGroup();
+    if (group === null || JSON.stringify(group) !== JSON.stringify(proposed)) return "declined";
+    fence.raise(group);
+    return fence.seal() === null ? "raised" : "sealed";
+  });
+
+  const responds = (node: string): boolean =>
+    !incarnations.isDown(node) && state.deref().nodes.get(node)?.isSuspected !== true;
+  const awaitedNodes = (): readonly string[] => barrierNodesOf(kit);
+
+  /** The nodes that respond, if others do not, and if they can write and change members by themselves. */
+  function presentGroup(): readonly string[] | null {
+    if (!catchUp.isDone() || clock.now().monoMs < notBeforeMs) return null;
+    if (awaitedNodes().every(responds)) return null;
+    const group = [self, ...awaitedNodes().filter(responds)].sort();
+    const members = membership.configuration.members.map(({ id }) => id);
+    const absent = members.filter((id) => !group.includes(id));
+    const isEnough =
+      handover.canSpare(absent) &&
+      members.length - absent.length >= Math.max(handover.takersNeeded(), majorityOf(members.length)) &&
+      absent.length <= absentMax;
+    return isEnough ? group : null;
+  }
+
+  async function seal(): Promise<void> {
+    for (let group = presentGroup(); group !== null; group = presentGroup()) {
+      const { epoch, members } = membership.configuration;
+      const proposed = group;
+      const responses = await Promise.all(group.map((node) => questions.askAside(node, TOPIC, proposed)));
+      if (responses.includes("declined") || !responses.includes("raised")) return;
+      // Another node is making the changes.
+      if (membership.epoch !== epoch || reconfiguration.isPending()) return;
+      await operations.aside(CHANGE_MS, (context) =>
+        reconfiguration.change(context, { from: members, to: members, drained: [] }),
+      );
+      if (fence.seal() !== null) kit.hooks.sometimes("fenced");
+    }
+  }
+
+  return () => {
+    // The fenced node may have been removed. Barriers would then wait for a fence that restarted nodes have no reason to raise.
+    if (awaitedNodes().every(responds)) fence.lift();
+    if (isRunning || store.stubShare() < STUB_SHARE) return;
+    isRunning = true;
+    void seal()
+      .catch((error: unknown) => {
+        // A node is silent, runs an earlier release, or stops. The next round tries again.
+        if (![CacheError, EffectTimeoutError, EffectInterruptedError].some((kind) => error instanceof kind))
+          throw error;
+      })
+      .finally(() => (isRunning = false));
+  };
+}

@@ -1,0 +1,33 @@
+/**
+ * A replica that does not respond to a listing may still have values that the others have evicted. If the listing just left those keys out,
+ * a client that deletes all listed keys would see them return with that replica.
+ */
+import { CacheError } from "../../base/errors.ts";
+import type { OperationHost } from "../host.ts";
+import type { Survey } from "./survey.ts";
+
+const READS_AT_ONCE = 64;
+
+/** Reads the keys, since a miss is final. Returns those that may still exist: they were found, or not read within the time limit. */
+export async function possiblyPresent(
+  { operations, policy }: OperationHost,
+  survey: Survey,
+  prefix: string,
+  keys: readonly string[],
+): Promise<readonly string[]> {
+  const unconfirmed = new Set(keys);
+  async function read(key: string, deadlineMs: number): Promise<void> {
+    try {
+      const operation = operations.begin("get", prefix + key, deadlineMs);
+      if ((await operations.run(operation, () => policy.get(operation))) === null) unconfirmed.delete(key);
+    } catch (error) {
+      if (!(error instanceof CacheError)) throw error;
+    }
+  }
+  for (let start = 0; start < keys.length; start += READS_AT_ONCE) {
+    const leftMs = survey.leftMs();
+    if (leftMs < 1) break;
+    await Promise.all(keys.slice(start, start + READS_AT_ONCE).map((key) => read(key, leftMs)));
+  }
+  return [...unconfirmed];
+}

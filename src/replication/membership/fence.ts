@@ -1,0 +1,60 @@
+/**
+ * Lets a group of nodes forget records without the absent replicas: see `docs/decisions/0072-fencing.md`.
+ *
+ * A node that has missed two whole membership changes discards all its records (`kept-keys.ts`). So the group stops telling other nodes
+ * anything, and then changes to the same members a few times. From then on, an absent node must discard its records before it can
+ * exchange any with the group.
+ *
+ * The fence is only in memory, and ends as soon as an absent node responds. Each barrier therefore checks that the whole group still has it.
+ */
+import { changesBetween, type Configuration } from "../../base/configuration.ts";
+import type { Membership } from "./membership.ts";
+
+/** An absent node must miss two changes, and may know of one more than the group did: it may have decided that one itself. */
+const CHANGES_TO_SEAL = 3;
+
+export class Fence {
+  private readonly membership: Pick<Membership, "configuration">;
+  private raised: { readonly group: readonly string[]; readonly since: Configuration } | null = null;
+  private readonly liftCallbacks: (() => void)[] = [];
+
+  constructor(membership: Pick<Membership, "configuration">) {
+    this.membership = membership;
+  }
+
+  /** @param group the sorted names of the nodes that stay in contact, including this one */
+  raise(group: readonly string[]): void {
+    if (JSON.stringify(group) === JSON.stringify(this.raised?.group)) return;
+    this.lift();
+    this.raised = { group, since: this.membership.configuration };
+  }
+
+  lift(): void {
+    if (this.raised === null) return;
+    this.raised = null;
+    for (const callback of this.liftCallbacks) callback();
+  }
+
+  onLift(callback: () => void): void {
+    this.liftCallbacks.push(callback);
+  }
+
+  /** The last epoch that a node outside the fence may learn of. Null for any other node. */
+  epochFor(node: string): number | null {
+    const { raised } = this;
+    return raised === null || raised.group.includes(node) ? null : raised.since.epoch;
+  }
+
+  /** Identifies the group, once enough changes have passed. Otherwise null. */
+  seal(): string | null {
+    const { configuration } = this.membership;
+    if (this.raised === null || configuration.previous !== null) return null;
+    const { group, since } = this.raised;
+    return changesBetween(since, configuration) >= CHANGES_TO_SEAL ? JSON.stringify(group) : null;
+  }
+
+  /** Whether the node is outside a sealed fence, so that no work needs to wait for it. */
+  excludes(node: string): boolean {
+    return this.epochFor(node) !== null && this.seal() !== null;
+  }
+}
