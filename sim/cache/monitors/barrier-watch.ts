@@ -19,7 +19,7 @@ export function noteBarrier(
   const last = barriers.get(link);
   if (last?.incarnation === incarnation && last.request > request) return;
   if (last !== undefined && last.incarnation > incarnation) return;
-  barriers.set(link, { incarnation, request, isReported: body !== null });
+  barriers.set(link, { incarnation, request, epoch: standingOf(self)?.epoch, isReported: body !== null });
 }
 
 /** The node that runs a barrier is a replica too: it must not accept what it asks others to ignore. Returns what is wrong, if anything. */
@@ -45,7 +45,7 @@ export function passedTooEarly({ barriers }: ClusterView, self: SeenNode): strin
   const own = standingOf(self);
   const unreported = own?.others.find((id) => {
     const last = barriers.get(`${self.id} ${id}`);
-    return last?.incarnation === own.incarnation && !last.isReported;
+    return last?.incarnation === own.incarnation && !last.isReported && last.epoch === own.epoch;
   });
   return unreported === undefined
     ? null

@@ -1,4 +1,5 @@
 /** Compares changes of members with what operators asked for. */
+import { evicts } from "../adapter/cache-settings.ts";
 import type { Cache, CacheEvent, Configuration } from "../../../src/index.ts";
 import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
 import { hasPart } from "../../../src/replication/membership/membership.ts";
@@ -46,7 +47,8 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       const gone = previous.filter((id) => !members.includes(id));
       if (come.length + gone.length === 0) {
         const isFlush = plan.protocol === "flushes" && stableEpochs.has(epoch + 1 - FLUSH_EPOCHS);
-        if (!isFlush) report(`the members have agreed in epoch ${epoch} to change nothing`);
+        // Nodes that evict make such changes to fence an absent one.
+        if (!isFlush && !evicts(plan)) report(`the members have agreed in epoch ${epoch} to change nothing`);
         return;
       }
       if (!isByOperators) return;

@@ -1,4 +1,5 @@
 import type { CacheRecord } from "../../../src/index.ts";
+import { changesBetween } from "../../../src/base/configuration.ts";
 import { compareVersions } from "../../../src/base/version.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Insight, Standing, Vote } from "../../../src/base/witness.ts";
@@ -49,7 +50,12 @@ export interface ClusterView {
   /** By sender and receiver: the latest request of a barrier that has arrived, in any incarnation of the receiver. */
   readonly barriers: Map<
     string,
-    { readonly incarnation: number; readonly request: number; readonly isReported: boolean }
+    {
+      readonly incarnation: number;
+      readonly request: number;
+      readonly epoch?: number | undefined;
+      readonly isReported: boolean;
+    }
   >;
   /** By token, holder and key: a lock as its replicas keep it, and when the first of them did. Some were only proposed. */
   readonly locks: Map<string, { readonly text: string; readonly atUs: number }>;
@@ -140,6 +146,14 @@ export function ask<Answer>(
 
 export function standingOf(node: SeenNode): Standing | null {
   return ask(node, ({ standing }) => standing?.());
+}
+
+/** Whether a node is so many membership changes behind another one that it discards all its records when it learns of them. */
+export function mustResynchronize(node: SeenNode | undefined, ahead: SeenNode): boolean {
+  const [from, to] = [node, ahead].map(
+    (each) => each && ask(each, ({ members }) => members?.().configuration),
+  );
+  return !!from && !!to && to.previous === null && changesBetween(from, to) >= 2;
 }
 
 /** The votes on a key of the nodes that are up and may vote on it. */

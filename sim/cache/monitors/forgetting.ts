@@ -1,9 +1,9 @@
 /** Replicas forget together what is past its use. These are the mistakes by which it comes back. */
 import type { CacheRecord } from "../../../src/index.ts";
 import { compareVersions, formatVersion, type Version } from "../../../src/base/version.ts";
-import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
+import { ask, type ClusterView, mustResynchronize, type SeenNode, standingOf } from "./cluster-view.ts";
 
-/** A replica forgets that a key was deleted only when no other replica has anything older. That would come back. */
+/** A replica forgets that a key was deleted only when no other replica will keep anything older. That would come back. */
 export function forgottenTooEarly(
   { nodes }: ClusterView,
   self: SeenNode,
@@ -13,7 +13,7 @@ export function forgottenTooEarly(
   for (const replica of replicas) {
     const node = nodes.get(replica);
     const held = node && ask(node, ({ heldOf }) => heldOf?.(key));
-    if (!held || compareVersions(held.version, version) >= 0) continue;
+    if (!held || compareVersions(held.version, version) >= 0 || mustResynchronize(node, self)) continue;
     const kept = `${replica} still had ${formatVersion(held.version)}`;
     return `${self.id} forgot ${formatVersion(version)} of "${key}", and ${kept}`;
   }

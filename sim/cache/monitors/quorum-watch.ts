@@ -83,6 +83,7 @@ export function watchReplicas(
       if (
         replica === self ||
         answers.has(replica) ||
+        kit.fence?.excludes(replica) === true ||
         !replicas.includes(replica) ||
         has(kept, replica, record)
       )

@@ -24,7 +24,7 @@ export interface StreamWatch {
 
 /** All other replicas are sent what is acknowledged, until they have confirmed it. */
 export function watchStream(
-  { self, membership }: Pick<PolicyKit, "self" | "membership">,
+  { self, membership, fence }: Pick<PolicyKit, "self" | "membership" | "fence">,
   report: Report,
 ): StreamWatch {
   const writes = new Map<number, Write>();
@@ -73,7 +73,9 @@ export function watchStream(
       // A repeated request is answered again, perhaps when there are other replicas.
       if (acknowledged.has(write)) return;
       acknowledged.add(write);
-      const replicas = membership.ownersOf(key).filter((replica) => replica !== self);
+      const replicas = membership
+        .ownersOf(key)
+        .filter((replica) => replica !== self && fence?.excludes(replica) !== true);
       const left = replicas.filter((replica) => sent.get(write)?.sentTo.has(replica) !== true);
       if (left.length === 0) return;
       report(`${self} acknowledged ${answer.version} of "${key}", and did not send it to ${left.join(", ")}`);
