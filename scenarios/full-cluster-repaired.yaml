@@ -32,7 +32,7 @@ changes:
   - { remove: [n3], add: [s1], at: 4s..5s }
 
 faults:
-  - { kind: crash, disk: kept, count: 1, lasts: 1500ms..3s, between: 500ms..4s }
+  - { kind: crash, disk: kept, among: [n1, n2, n3], count: 1, lasts: 1500ms..3s, between: 500ms..4s }
   - { kind: crash, disk: kept, count: 0..2, lasts: 50ms..500ms, between: 1s..6s }
   - { kind: partition, shape: [isolate-one, bridge], count: 0..1, lasts: 200ms..1s, between: 1s..6s }
 

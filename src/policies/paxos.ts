@@ -86,6 +86,10 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const read = createSharedReads(clock, kit.timing.retryMs, (operation) => register.read(operation), hooks);
   const alone = createAlone(kit, ballots, promises, register.isFree, parts);
   membership.onMove(() => promises.dropAll());
+  membership.onLeave((next) => {
+    // The records that a fenced node discards stand for promises too.
+    if (membership.mayBeFencedIn(next)) store.notePromised(store.observed().counterMax);
+  });
 
   const { isLive, ending, updated, swapped, filled, touched, buried } = createChanges(ttl);
 
