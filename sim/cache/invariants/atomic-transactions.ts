@@ -100,7 +100,7 @@ function splitAtEvictions(transactions: readonly Data[][][]): Data[][][] {
   return transactions.map((steps) =>
     steps.flatMap(([step = null, list, value = null]) => {
       const first = Array.isArray(value) ? value[0] : firstOf.get(value);
-      return first === undefined ? [] : [[step, `${String(list)} from ${String(first)}`, value]];
+      return first === undefined ? [] : [[step, `${list as string} from ${String(first)}`, value]];
     }),
   );
 }

@@ -45,6 +45,7 @@ export function passedTooEarly({ barriers }: ClusterView, self: SeenNode): strin
   const own = standingOf(self);
   const unreported = own?.others.find((id) => {
     const last = barriers.get(`${self.id} ${id}`);
+    // A barrier ends with its epoch. In a later one, that node may be fenced.
     return last?.incarnation === own.incarnation && !last.isReported && last.epoch === own.epoch;
   });
   return unreported === undefined

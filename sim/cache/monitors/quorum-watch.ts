@@ -29,7 +29,16 @@ export function bringingUp(policy: Policy, report: Report): Policy {
 export function watchReplicas(
   kit: Pick<
     PolicyKit,
-    "self" | "membership" | "placement" | "gather" | "handOver" | "hints" | "rpc" | "clock" | "timing"
+    | "self"
+    | "membership"
+    | "placement"
+    | "gather"
+    | "fence"
+    | "handOver"
+    | "hints"
+    | "rpc"
+    | "clock"
+    | "timing"
   >,
   report: Report,
 ): Pick<PolicyKit, "gather" | "handOver" | "hints" | "rpc"> {

@@ -19,7 +19,8 @@ export async function possiblyPresent(
   async function read(key: string, deadlineMs: number): Promise<void> {
     try {
       const operation = operations.begin("get", prefix + key, deadlineMs);
-      if ((await operations.run(operation, () => policy.get(operation))) === null) unconfirmed.delete(key);
+      if ((await operations.run(operation, (running) => policy.get(running))) === null)
+        unconfirmed.delete(key);
     } catch (error) {
       if (!(error instanceof CacheError)) throw error;
     }

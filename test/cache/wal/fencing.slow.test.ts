@@ -30,10 +30,7 @@ test.each(["multi-paxos", "paxos", "abd", "quorum", "async-primary"])(
   async (policy) => {
     await writeWithoutThird(policy, 24);
     expect(cluster.node("n1").getStateSnapshot().records.get("old")).toBeUndefined();
-    // The fence is only in memory.
-    cluster.crash("n1");
-    cluster.crash("n2");
-    await cluster.openAll();
+    await cluster.open("n3");
     await cluster.pass(2000);
     cluster.crash("n1");
     await cluster.pass(2000);
