@@ -65,11 +65,14 @@ export function createPerformers(
 
   const policyName = presentNameOf(policy.name);
   const canChange = policyName === "paxos" || policyName === "multi-paxos";
-  /** Pipelines and transactions are judged by what reads find, so those must find every acknowledged write. Only the check of transactions allows for eviction. */
+  const { recordsMax = Infinity, bytesMax } = plan.thresholds ?? {};
+  /** The server splits a transaction that would evict its own keys. Ours write up to three. */
+  const fitsTransactions = recordsMax > 3 && bytesMax === undefined;
+  /** These are judged by what reads find, so reads must find every acknowledged write. Only transactions allow for eviction. */
   const canSend = (f: string): boolean =>
     plan.protocol === "redis" &&
     isRegular(plan, policy) &&
-    (!evicts(plan) || f === "transaction") &&
+    (!evicts(plan) || (f === "transaction" && fitsTransactions)) &&
     (canChange || f !== "transaction");
 
   function performerWithout(cache: Cache): (request: CacheRequest) => ReturnType<SystemNode["perform"]> {
