@@ -3,6 +3,7 @@ import type { IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
 import type { LogOwner } from "../../../src/storage/wal/record-log.ts";
 import type { JournalWitness } from "../../../src/storage/simulation-hooks.ts";
+import { nodesOf } from "../../../src/base/configuration.ts";
 import type { Standing } from "../../../src/base/witness.ts";
 import { compareMaybeVersions } from "../../../src/base/version.ts";
 import type { Gauge } from "../../engine/contract/accounts.ts";
@@ -153,6 +154,10 @@ function lostOf(
   }
   const forgotten = kept.known.find(({ node, incarnation }) => {
     const found = life.known.find((entry) => entry.node === node);
+    // Nodes forget a peer that has left the cluster.
+    const configuration = life.membership?.configuration;
+    if (found === undefined && configuration !== undefined && !nodesOf(configuration).includes(node))
+      return false;
     return node !== kept.node && (found?.incarnation ?? 0) < incarnation;
   });
   if (forgotten !== undefined)
