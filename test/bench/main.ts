@@ -122,7 +122,7 @@ else if (process.argv[2] === "large") await largeFigures(print, process.argv.sli
 else if (process.argv[2] === "programs") await programFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "turns") await turns(print);
 else if (process.argv[2] === "cluster") await clusterFigures(print);
-else if (process.argv[2] === "server") await serverFigures(print);
+else if (process.argv[2] === "server") await serverFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "node") await nodeFigures(print);
 else if (process.argv[2] === "policies") await policyFigures(print);
 else {

@@ -7,9 +7,10 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { availableParallelism, loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import { promisify } from "node:util";
+import { parseArgs, promisify } from "node:util";
 import { freePorts } from "../support/free-ports.ts";
 import { figures, row } from "./measure.ts";
+import { replicatedFigures } from "./replicated/compare.ts";
 
 type Print = (line?: string) => void;
 
@@ -150,13 +151,10 @@ function startNode(port: number, args: readonly string[] = []): ChildProcess {
   return spawn(process.execPath, program, { stdio: "ignore" });
 }
 
-export async function serverFigures(print: Print): Promise<void> {
-  const printLoad = () =>
-    print(`  load average ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores`);
+async function unreplicatedFigures(print: Print): Promise<void> {
   print(
     `The server beside redis-server: redis-benchmark -c ${CLIENTS} -r ${KEYS} -d ${VALUE_BYTES}, loopback`,
   );
-  printLoad();
   await withServers(1, startRedis, async (redis) => {
     await withServers(
       1,
@@ -176,5 +174,18 @@ export async function serverFigures(print: Print): Promise<void> {
       },
     );
   });
+}
+
+/** `--replicated` runs only the comparison with replicated Redis and etcd, and `--against FOLDER` adds another checkout to it. */
+export async function serverFigures(print: Print, args: string[]): Promise<void> {
+  const { values } = parseArgs({
+    args,
+    options: { replicated: { type: "boolean" }, against: { type: "string" } },
+  });
+  const printLoad = () =>
+    print(`Load average ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores`);
+  printLoad();
+  if (values.replicated !== true) await unreplicatedFigures(print);
+  await replicatedFigures(print, values.against);
   printLoad();
 }
