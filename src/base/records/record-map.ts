@@ -168,12 +168,15 @@ class TrieMap extends ImmutableMap {
     return this.#put(record, packed, this.#with(this.#trie));
   }
 
-  /** The same without a new map, for whoever has made this one and has not given it away. */
-  putInPlace(record: CacheRecord): this {
-    return this.#put(record, undefined, this);
+  /**
+   * The same without a new map, for whoever has made this one and has not given it away.
+   * @param origin the map from which this one was made
+   */
+  putInPlace(record: CacheRecord, origin: TrieMap): this {
+    return this.#put(record, undefined, this, origin.#trie);
   }
 
-  #put(record: CacheRecord, packed: Entry | undefined, next: this): this {
+  #put(record: CacheRecord, packed: Entry | undefined, next: this, origin?: TrieVersion): this {
     const { key, version } = record;
     const before = this.#find(key);
     const hash = this.#hash;
@@ -182,7 +185,8 @@ class TrieMap extends ImmutableMap {
     if ((mark & VOTED) !== 0 && (isHidden || compareVersions((before as CacheRecord).version, version) !== 0))
       mark -= VOTED;
     const entry = packed ?? (this.size < PACKED_FROM ? record : this.packer.pack(record));
-    next.#trie = this.#changed(key, entry, mark);
+    if (origin === undefined || !this.#trie.amend(origin, hash, this.#place, entry, mark))
+      next.#trie = this.#changed(key, entry, mark);
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
     next.#counterMax = Math.max(this.#counterMax, version.counter);

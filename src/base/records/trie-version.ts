@@ -1,7 +1,7 @@
 /**
  * An immutable trie that a write changes in place. The version before it keeps how to undo that, and gets a trie of its own only if it is
  * read again (after H. Baker, "Shallow binding makes functional arrays fast", 1991). Copying a path for each write would leave the garbage
- * collector three times as much to move.
+ * collector three times as much to move. A batch of writes makes one version, with one undo list.
  */
 import { type Entry, keyOf, lengthOf } from "./packing.ts";
 import { changed, EMPTY, ENTRY, leafAt, MARK, placeIn, type TrieNode } from "./trie.ts";
@@ -11,20 +11,19 @@ interface Series {
   undoBytesLeft: number;
 }
 
-/** Of a version and the header of its entry. */
-const OVERHEAD_BYTES = 96;
+/** Heap bytes of a version with an empty undo list, and of each change in that list besides its text. */
+const OVERHEAD_BYTES = { version: 104, change: 48 };
 /** In the place of a mark: the change has added the entry. */
 const ADDED = -1;
+const UNDO_STRIDE = 3;
 
 export class TrieVersion {
   /** Null while the nodes belong to `next`. */
   private nodes: TrieNode | null;
   private readonly series: Series;
   private next: TrieVersion | null = null;
-  // The cells that `next` has replaced.
-  private hash = 0;
-  private entry: Entry = "";
-  private mark = 0;
+  /** `hash, entry, mark` of each cell that `next` has replaced, the earliest first. */
+  private undo: (number | Entry)[] | null = null;
 
   constructor(nodes: TrieNode = EMPTY, series: Series = { undoBytesLeft: 0 }) {
     this.nodes = nodes;
@@ -45,13 +44,32 @@ export class TrieVersion {
     const isInPlace = this.series.undoBytesLeft > 0;
     const series = isInPlace ? this.series : { undoBytesLeft: undoBytesMax };
     if (!isInPlace) return new TrieVersion(changed(root, hash, place, entry, mark, series), series);
-    const { cells } = leafAt(root, hash);
-    this.hash = hash | 0;
-    this.entry = (place < 0 ? entry : cells[place + ENTRY]) as Entry;
-    this.mark = place < 0 ? ADDED : (cells[place + MARK] as number);
+    this.noteUndo(root, hash, place, entry);
     this.nodes = null;
-    series.undoBytesLeft -= OVERHEAD_BYTES + lengthOf(this.entry);
     return (this.next = new TrieVersion(changed(root, hash, place, entry, mark, series), series));
+  }
+
+  /**
+   * Adds a change to this version, which nobody else may hold yet. Returns false, and changes nothing, unless the undo list of
+   * `previous` can take the change.
+   */
+  amend(previous: TrieVersion, hash: number, place: number, entry: Entry, mark: number): boolean {
+    const { nodes, series } = this;
+    if (previous.next !== this || nodes === null || series.undoBytesLeft <= 0) return false;
+    previous.noteUndo(nodes, hash, place, entry);
+    this.nodes = changed(nodes, hash, place, entry, mark, series);
+    return true;
+  }
+
+  private noteUndo(root: TrieNode, hash: number, place: number, added: Entry | null): void {
+    const { cells } = leafAt(root, hash);
+    const entry = (place < 0 ? added : cells[place + ENTRY]) as Entry;
+    const mark = place < 0 ? ADDED : (cells[place + MARK] as number);
+    if (this.undo === null) {
+      this.undo = [hash | 0, entry, mark];
+      this.series.undoBytesLeft -= OVERHEAD_BYTES.version;
+    } else this.undo.push(hash | 0, entry, mark);
+    this.series.undoBytesLeft -= OVERHEAD_BYTES.change + lengthOf(entry);
   }
 
   private restore(): TrieNode {
@@ -61,11 +79,18 @@ export class TrieVersion {
     // Both tries have those nodes from now on.
     this.series.undoBytesLeft = 0;
     const owner = {};
-    this.nodes = undone.reduceRight((root, { hash, entry, mark }) => {
-      const place = placeIn(leafAt(root, hash), hash >>> 0, keyOf(entry));
-      return changed(root, hash, place, mark === ADDED ? null : entry, mark, owner);
-    }, later.nodes);
-    this.next = null;
-    return this.nodes;
+    let root = later.nodes;
+    for (const version of undone.toReversed()) {
+      const undo = version.undo ?? [];
+      for (let at = undo.length - UNDO_STRIDE; at >= 0; at -= UNDO_STRIDE) {
+        const hash = undo[at] as number;
+        const entry = undo[at + ENTRY] as Entry;
+        const mark = undo[at + MARK] as number;
+        const place = placeIn(leafAt(root, hash), hash >>> 0, keyOf(entry));
+        root = changed(root, hash, place, mark === ADDED ? null : entry, mark, owner);
+      }
+    }
+    this.next = this.undo = null;
+    return (this.nodes = root);
   }
 }

@@ -7,14 +7,14 @@
  * records, log n comparisons (to base 16) and one leaf.
  *
  * A digest is the sum, modulo 2^53, of one of each key and version. So it does not depend on how a replica has cut
- * its tree, a change costs one addition at each level, and any range can be asked for. Sums can be forged by whoever
+ * its tree, a change costs one addition at its leaf, and any range can be asked for. Sums can be forged by whoever
  * may write; between replicas that trust each other, two ranges that differ look alike once in 10^16 times, and then
  * only until the next change.
  */
 import { hashText, mix32 } from "../../base/hash.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { plainRevision } from "../../base/plain-revision.ts";
-import type { Revision } from "../../base/version.ts";
+import type { Revision, Version } from "../../base/version.ts";
 import { BRANCHES, DEPTH_MAX, type TreePath } from "../../base/tree-path.ts";
 import type { RecordMap } from "../../base/records/record-map.ts";
 
@@ -40,13 +40,20 @@ export function childPaths({ depth, bits }: TreePath): TreePath[] {
 /** A range has three sums: of the records, and of the two parts of their digests. */
 const STRIDE = 3;
 
-/** Keeps the sums of all ranges down to a depth. Smaller ranges are summed up from the records when they are asked for. */
+/**
+ * Keeps the sums of all ranges down to a depth. Smaller ranges are summed up from the records when they are asked for. A write changes
+ * only its leaf. The ranges above it are updated when they are next read, once for all writes since the last read.
+ */
 export class MerkleTree {
   private readonly depth: number;
   private readonly records: () => RecordMap;
   private readonly includes: ((key: string) => boolean) | undefined;
   /** Level by level. They wrap around. */
   private readonly sums: Uint32Array;
+  /** 1 for each range above the leaves whose sums are out of date. Its ancestors are then out of date too. */
+  private readonly stale: Uint8Array;
+  /** The writer of the last record, which most records of a batch share. */
+  private readonly writer = { node: "", incarnation: NaN, digest: 0 };
 
   /** The tree must be notified of each of the records that it includes, which are all by default. */
   constructor(depth: number, records: () => RecordMap, includes?: (key: string) => boolean) {
@@ -54,6 +61,7 @@ export class MerkleTree {
     this.records = records;
     this.includes = includes;
     this.sums = new Uint32Array(placeOf(depth + 1, 0));
+    this.stale = new Uint8Array(indexOf(depth, 0));
   }
 
   /** @param hash of their key */
@@ -69,14 +77,14 @@ export class MerkleTree {
       for (const record of this.recordsAt(path)) range.add(record, hashText(record.key), 1);
       return range.digestAt(ROOT);
     }
-    const place = placeOf(path.depth, path.bits);
+    const place = this.refresh(path.depth, path.bits);
     return ((this.sums[place + 1] ?? 0) & HIGH_MASK) * LOW_VALUES + (this.sums[place + 2] ?? 0);
   }
 
   countAt(path: TreePath): number {
     return path.depth > this.depth
       ? this.recordsAt(path).length
-      : (this.sums[placeOf(path.depth, path.bits)] ?? 0);
+      : (this.sums[this.refresh(path.depth, path.bits)] ?? 0);
   }
 
   recordsAt(path: TreePath): CacheRecord[] {
@@ -97,27 +105,56 @@ export class MerkleTree {
     return includes === undefined ? records : records.filter(({ key }) => includes(key));
   }
 
-  private add(record: CacheRecord, hash: number, sign: 1 | -1): void {
-    const { sums } = this;
-    const { high, low } = digestOf(record, hash);
-    for (let depth = 0; depth <= this.depth; depth++) {
-      // A shift by 32 bits would be none at all.
-      const place = placeOf(depth, depth === 0 ? 0 : hash >>> (BRANCH_BITS * (DEPTH_MAX - depth)));
-      sums[place] = (sums[place] as number) + sign;
-      sums[place + 1] = (sums[place + 1] as number) + sign * high;
-      sums[place + 2] = (sums[place + 2] as number) + sign * low;
+  private add({ version }: CacheRecord, hash: number, sign: 1 | -1): void {
+    const { sums, stale, depth } = this;
+    const { node, incarnation } = version;
+    if (node !== this.writer.node || incarnation !== this.writer.incarnation) {
+      this.writer.node = node;
+      this.writer.incarnation = incarnation;
+      this.writer.digest = mix32(hashText(node) ^ mix32(incarnation));
     }
+    const { high, low } = digestOf(version, this.writer.digest, hash);
+    // A shift by 32 bits would be none at all.
+    let index = indexOf(depth, depth === 0 ? 0 : hash >>> (BRANCH_BITS * (DEPTH_MAX - depth)));
+    const place = STRIDE * index;
+    sums[place] = (sums[place] as number) + sign;
+    sums[place + 1] = (sums[place + 1] as number) + sign * high;
+    sums[place + 2] = (sums[place + 2] as number) + sign * low;
+    while (index > 0) {
+      index = (index - 1) >>> BRANCH_BITS;
+      if (stale[index] === 1) break;
+      stale[index] = 1;
+    }
+  }
+
+  /** Brings the sums of a range and of all below it up to date, and returns their place. */
+  private refresh(depth: number, bits: number): number {
+    const { sums, stale } = this;
+    const index = indexOf(depth, bits);
+    const place = STRIDE * index;
+    if (depth === this.depth || stale[index] !== 1) return place;
+    stale[index] = 0;
+    sums.fill(0, place, place + STRIDE);
+    for (let branch = 0; branch < BRANCHES; branch++) {
+      const child = this.refresh(depth + 1, bits * BRANCHES + branch);
+      for (let sum = 0; sum < STRIDE; sum++)
+        sums[place + sum] = (sums[place + sum] as number) + (sums[child + sum] as number);
+    }
+    return place;
   }
 }
 
+/** Numbers the ranges level by level, from 0 at the root. */
+function indexOf(depth: number, bits: number): number {
+  return ((1 << (BRANCH_BITS * depth)) - 1) / (BRANCHES - 1) + bits;
+}
+
 function placeOf(depth: number, bits: number): number {
-  return STRIDE * (((1 << (BRANCH_BITS * depth)) - 1) / (BRANCHES - 1) + bits);
+  return STRIDE * indexOf(depth, bits);
 }
 
 /** @param hash that of its key */
-function digestOf({ version }: CacheRecord, hash: number): Digest {
-  const { counter, node, incarnation, revision } = version;
-  const incarnationNumber = mix32(hashText(node) ^ mix32(incarnation));
+function digestOf({ counter, revision }: Version, incarnationNumber: number, hash: number): Digest {
   const writer =
     revision === undefined ? incarnationNumber : mix32(incarnationNumber + digestOfRevision(revision));
   const time = mix32((counter >>> 0) ^ mix32(Math.floor(counter / LOW_VALUES) ^ writer));

@@ -185,7 +185,10 @@ export function createStore(
 
   function put(draft: Draft, held: CacheRecord | undefined, record: CacheRecord): void {
     // After its first change, the draft has a map of its own.
-    draft.records = draft.changes.length > 0 ? draft.records.putInPlace(record) : draft.records.put(record);
+    draft.records =
+      draft.changes.length > 0
+        ? draft.records.putInPlace(record, recordsOf(state))
+        : draft.records.put(record);
     draft.changes.push([held, record]);
     evictor?.noteHeld(draft.records, record);
     if (record.key === LOG_KEY) entryAt = positionOf(record);
