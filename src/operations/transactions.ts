@@ -183,9 +183,11 @@ class TransactionRun implements PolicyTransaction {
   end(error: unknown): void {
     this.isOver = true;
     // Its commands are run again in another way, and counted then.
-    if (error !== DECLINED)
+    if (error !== DECLINED) {
+      const tookMs = this.parts.node.clock.now().monoMs - this.operation.startedMonoMs;
       for (let place = 0; place < this.accesses.length; place++)
-        this.count(this.accesses[place] as Access, place, error);
+        this.count(this.accesses[place] as Access, place, error, tookMs);
+    }
     this.transaction.end(error);
   }
 
@@ -250,10 +252,10 @@ class TransactionRun implements PolicyTransaction {
     return 2 * bytes <= parts.resolved.limits.valueBytesMax;
   }
 
-  private count(access: Access, place: number, error: unknown): void {
+  private count(access: Access, place: number, error: unknown, tookMs: number): void {
     const { node, latencies, loading } = this.parts;
     const { key, kind, isLive, next } = access;
-    latencies.record(KINDS[kind], node.clock.now().monoMs - this.operation.startedMonoMs);
+    latencies.record(KINDS[kind], tookMs);
     if (kind !== "read") loading.noteWrite(key);
     if (error !== null) {
       const count = kind === "read" ? countGetError : countWriteError;

@@ -248,7 +248,9 @@ export class Group implements ReplicaOwner {
     if (request.sentMs > this.lastSendMs(request.operation) && request.sentMs < request.operation.untilMonoMs)
       return endTooOld(request.operation);
     if (!this.mayGoOn(request, request.sentMs) || !this.hasRoute()) return;
-    this.send({ id, command: this.marked(request), done: (result) => this.finish(id, result) });
+    const isNew = request.terms === 0;
+    const job: Job = { id, command: this.marked(request), done: (result) => this.finish(id, result) };
+    if (!isNew || this.replica?.leader?.appendDirectly(job) !== true) this.send(job);
   }
 
   /** The command of a request that is about to be sent. */

@@ -96,6 +96,36 @@ export class Leader {
     if (isHolder && job.id > reservation.holder.id) this.release(key, reservation);
   }
 
+  /**
+   * Appends unconditional writes of this node in one pass. The command must never have been sent before, so it cannot be a duplicate.
+   * Returns false, and does nothing, if it needs any of the decisions of `execute`.
+   */
+  appendDirectly({ command, done }: Job): boolean {
+    const { log } = this;
+    const { store } = this.group.kit;
+    const parts = command.parts ?? [command];
+    if (this.isOver || this.reservations.size > 0 || !log.isReadyFor(parts.length)) return false;
+    let characters = 0;
+    for (const part of parts) {
+      if (part.kind !== "write" || part.base !== null || !store.fits(part)) return false;
+      characters += charactersOf(part);
+    }
+    if (store.isFull() || (command.parts !== undefined && !this.surelyFits(parts.length, characters)))
+      return false;
+    const records: CacheRecord[] = [];
+    for (const part of parts) {
+      const held = log.latest(part.key);
+      if (held !== null && (held.version.counter > log.last || (held.changes?.length ?? 0) > SESSIONS.each))
+        return false;
+      records.push(this.recordOf(part, held, log.last + records.length + 1));
+    }
+    const counter = log.last + records.length;
+    const acknowledge = (): void => done({ outcome: "written", record: null, counter });
+    if (command.parts === undefined) this.append(records[0] as CacheRecord, acknowledge);
+    else this.appendEntry(records, characters, acknowledge);
+    return true;
+  }
+
   /** Appends the records of an entry that an earlier leader may have left unfinished. */
   repeat(records: readonly CacheRecord[]): void {
     if (records.length === 0) return;
@@ -264,10 +294,18 @@ export class Leader {
     const characters = parts.reduce((sum, part) => sum + charactersOf(part), 0);
     // What it has read must not be lost while it survives. These go ahead, since the entry has no room for them.
     for (const [place, part] of parts.entries()) if (!isWrite(part)) this.committing(held[place] ?? null);
+    const records: CacheRecord[] = [];
+    for (const [place, part] of parts.entries())
+      if (isWrite(part))
+        records.push(this.recordOf(part, held[place] ?? null, log.last + records.length + 1));
+    this.appendEntry(records, characters, done);
+  }
+
+  private appendEntry(records: readonly CacheRecord[], characters: number, done: () => void): void {
+    const { log } = this;
     this.entryMs = this.group.kit.clock.now().monoMs;
     log.keepTogether(characters, "new", () => {
-      for (const [place, part] of parts.entries())
-        if (isWrite(part)) log.append(this.recordOf(part, held[place] ?? null));
+      for (const record of records) log.append(record);
       log.drain(done);
     });
   }
@@ -323,6 +361,15 @@ export class Leader {
     return this.renewed({ key, version, value: null, expireAtMs: ttl.nowMs(), operation: 0 });
   }
 
+  /** Whether an entry fits even if all its keys are new, and each character takes three bytes. */
+  private surelyFits(keys: number, characters: number): boolean {
+    const { log, group } = this;
+    const growth = { keys: keys + log.countUnstored(), bytes: 3 * characters };
+    return (
+      log.takesEntries() && group.kit.store.roomForEntry(growth, { keys, bytes: characters }) === "enough"
+    );
+  }
+
   private roomFor(parts: readonly Command[], held: readonly (CacheRecord | null)[]): EntryRoom {
     const growth = { keys: 0, bytes: 0 };
     const entry = { keys: parts.length, bytes: 0 };
@@ -352,20 +399,21 @@ export class Leader {
   }
 
   /** The same write as the next entry. */
-  private renewed(record: CacheRecord): CacheRecord {
+  private renewed(record: CacheRecord, counter = this.log.last + 1): CacheRecord {
     const { self, incarnation } = this.group.kit;
     return {
       ...record,
-      version: { counter: this.log.last + 1, node: self, incarnation },
+      version: { counter, node: self, incarnation },
       changes: sameChanges(record),
     };
   }
 
-  private recordOf(command: Command, held: CacheRecord | null): CacheRecord {
+  private recordOf(command: Command, held: CacheRecord | null, counter = this.log.last + 1): CacheRecord {
     const { kind, key, value, node, incarnation, operation } = command;
     const { expireAtMs } = command.keepsEnd && held !== null ? held : command;
-    if (kind === "expire" && held !== null) return { ...this.renewed(held), value: null, expireAtMs };
-    const version = { counter: this.log.last + 1, node, incarnation };
+    if (kind === "expire" && held !== null)
+      return { ...this.renewed(held, counter), value: null, expireAtMs };
+    const version = { counter, node, incarnation };
     const change = kind === "touch" && held !== null ? touchOf(held, version) : version;
     const changes = this.sessions.changesAfter(held, change, command);
     return changes === undefined

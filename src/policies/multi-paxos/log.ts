@@ -85,6 +85,13 @@ export class Log {
     );
   }
 
+  /** Whether recovery is complete, no follower is full, and the term has positions for so many records. */
+  isReadyFor(count: number): boolean {
+    return (
+      this.recovery.isComplete && this.reports.size === 0 && this.last + count + 2 < startOf(this.term + 1)
+    );
+  }
+
   hasOpenEntry(): boolean {
     return this.writes.entries > 0;
   }

@@ -32,8 +32,8 @@ export function createTurns(hooks: Pick<Hooks, "holds"> = {}): Turns {
   hooks.holds?.("keys that are being changed", () => lines.size);
 
   function pass(key: string): void {
-    const waiting = lines.get(key)?.waiting ?? [];
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+    const waiting = lines.get(key)?.waiting;
+    for (let next = waiting?.shift(); next !== undefined; next = waiting?.shift()) {
       if (next.begin === null) continue;
       next.begin();
       return;
