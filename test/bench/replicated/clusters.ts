@@ -11,7 +11,7 @@ export interface Cluster {
   readonly servers: readonly ChildProcess[];
   /** Waits for a leader, and returns its client port. */
   leader(): Promise<number>;
-  connect(port: number): Client;
+  connect(port: number, count: number): Client[];
 }
 
 /** Starts a process in a temporary folder. The caller ends it. */
@@ -65,7 +65,7 @@ export async function startRedis(launch: Launch): Promise<Cluster> {
     servers,
     leader: () =>
       findPort(ports, (port) => redisCli(port, "info", "replication"), /state=online.*state=online/s),
-    connect: (port) => respClient(port, true),
+    connect: (port, count) => Array.from({ length: count }, () => respClient(port, true)),
   };
 }
 
@@ -95,7 +95,8 @@ export async function startEtcd(launch: Launch): Promise<Cluster> {
     name: `etcd ${version}`,
     servers,
     leader: () => findPort(ports, metricsOf, /^etcd_server_is_leader 1/m),
-    connect: etcdClient,
+    // gRPC clients multiplex one connection, which costs etcd much less than a connection for each.
+    connect: (port, count) => Array<Client>(count).fill(etcdClient(port)),
   };
 }
 
@@ -122,6 +123,6 @@ export async function startCache(launch: Launch, name: string, checkout: string)
     name,
     servers,
     leader: () => findPort(ports, statusOf, /cache_groups_led:1/),
-    connect: (port) => respClient(port, false),
+    connect: (port, count) => Array.from({ length: count }, () => respClient(port, false)),
   };
 }

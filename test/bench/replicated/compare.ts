@@ -39,7 +39,7 @@ const LOADS: readonly Load[] = [
 const keyAt = (index: number): string => `key:${String(index).padStart(12, "0")}`;
 
 async function fill(cluster: Cluster): Promise<void> {
-  const client = cluster.connect(await cluster.leader());
+  const [client] = cluster.connect(await cluster.leader(), 1) as [Client];
   try {
     for (let next = 0; next < KEYS;) await client.set(Array.from({ length: 125 }, () => keyAt(next++)));
   } finally {
@@ -57,7 +57,7 @@ function randomKeys(count: number): string[] {
 async function measure(cluster: Cluster, load: Load, durationMs: number): Promise<Round> {
   const cpuMs = (): number => cluster.servers.reduce((sum, { pid = 0 }) => sum + treeCpuMs(pid), 0);
   const port = await cluster.leader();
-  const clients = Array.from({ length: CLIENTS }, () => cluster.connect(port));
+  const clients = cluster.connect(port, CLIENTS);
   try {
     // Opening the connections is not measured.
     await Promise.all(clients.map((client) => client.get(keyAt(0))));
