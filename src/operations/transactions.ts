@@ -15,8 +15,11 @@ import { compareMaybeVersions, formatVersion } from "../base/version.ts";
 import {
   type Access,
   DECLINED,
+  isLarge,
+  KEY_BYTES,
   type PolicyTransaction,
   type PolicyTransactions,
+  slowdownOf,
 } from "../policies/transaction.ts";
 import type { Operation, PendingOperation } from "../replication/operation.ts";
 import { isPlain } from "../storage/store/stored-value.ts";
@@ -58,12 +61,10 @@ interface Parts extends KeyedParts {
 }
 
 const KINDS = { read: "get", write: "update", overwrite: "set" } as const;
-/** No transaction has more, since it is computed without a pause and has one deadline. */
-const KEYS_MAX = 1024;
+/** No transaction has more, since it is computed without a pause, and other commands wait meanwhile. */
+const KEYS_MAX = 16_384;
 /** Any frame has room for an entry of so many characters. */
 const CHARACTERS_FREE = 65_536;
-/** What a key takes in a message or an entry besides its name and value, with the sessions of a few nodes. */
-const KEY_BYTES = 512;
 
 /** Null if the policy has none. */
 export function createTransactions(
@@ -85,7 +86,8 @@ export function createTransactions(
   const start = (kind: "get" | "update", transactions: readonly Transaction[]): void => {
     const [first] = transactions;
     if (first === undefined) return;
-    const operation = client.begin(kind, first.prefix + first.uses[0]?.key, resolved.timing.deadlineMs);
+    const deadlineMs = resolved.timing.deadlineMs * slowdownOf(first.uses.length);
+    const operation = client.begin(kind, first.prefix + first.uses[0]?.key, deadlineMs);
     const runs: TransactionRun[] = [];
     for (const transaction of transactions) {
       try {
@@ -94,7 +96,7 @@ export function createTransactions(
         transaction.end(error);
         continue;
       }
-      if (transaction.uses.length > KEYS_MAX) transaction.end(DECLINED);
+      if (hasTooManyKeys(parts, transaction)) transaction.end(DECLINED);
       else runs.push(new TransactionRun(parts, operation, transaction));
     }
     node.operations
@@ -107,18 +109,42 @@ export function createTransactions(
   return {
     areAtomic: offered.areAtomic,
     run(transactions) {
+      const reads: Transaction[] = [];
+      const updates: Transaction[] = [];
+      for (const transaction of transactions) {
+        // A large transaction has a deadline of its own.
+        if (isLarge(transaction.uses.length))
+          start(isReadOnly(transaction) ? "get" : "update", [transaction]);
+        else (isReadOnly(transaction) ? reads : updates).push(transaction);
+      }
       // Apart, since a flush ends the operations that write.
-      start("get", transactions.filter(isReadOnly));
-      start(
-        "update",
-        transactions.filter((transaction) => !isReadOnly(transaction)),
-      );
+      start("get", reads);
+      start("update", updates);
     },
   };
 }
 
 function isReadOnly({ uses }: Transaction): boolean {
   return uses.every(({ kind }) => kind === "read");
+}
+
+/** A read is sent before it is computed, so the size of its keys is checked first. */
+function hasTooManyKeys(parts: Parts, { prefix, uses }: Transaction): boolean {
+  if (!isLarge(uses.length)) return false;
+  return (
+    uses.length > KEYS_MAX ||
+    !fitsFrame(
+      parts,
+      uses.map(({ key }) => prefix + key),
+    )
+  );
+}
+
+/** Keys and values count twice: they are sent and stored twice, in the time that the longest value has. @param rows one for each key */
+function fitsFrame({ resolved }: Parts, rows: readonly unknown[]): boolean {
+  return (
+    2 * Buffer.byteLength(JSON.stringify(rows)) + KEY_BYTES * rows.length <= resolved.limits.valueBytesMax
+  );
 }
 
 function hasTags({ held, isLive }: Access): boolean {
@@ -246,10 +272,10 @@ class TransactionRun implements PolicyTransaction {
       characters += KEY_BYTES / 4 + key.length + (next?.value?.length ?? 0);
     }
     if (characters <= CHARACTERS_FREE) return true;
-    const texts = accesses.map(({ key, next }) => [key, next?.value]);
-    const bytes = Buffer.byteLength(JSON.stringify(texts)) + KEY_BYTES * accesses.length;
-    // It is sent and stored twice, in the time that the longest value has.
-    return 2 * bytes <= parts.resolved.limits.valueBytesMax;
+    return fitsFrame(
+      parts,
+      accesses.map(({ key, next }) => [key, next?.value]),
+    );
   }
 
   private count(access: Access, place: number, error: unknown, tookMs: number): void {

@@ -5,6 +5,22 @@ import type { Operation } from "../replication/operation.ts";
 /** How a transaction ends that cannot run as one step. Nothing has happened. */
 export const DECLINED = Symbol("declined");
 
+/** The usual deadline and timeouts allow for a transaction with so many keys. */
+const USUAL_KEYS = 1024;
+/** A large transaction may wait behind others, and repeating it too early overloads the nodes further. */
+const LARGE_MARGIN = 8;
+/** What a key takes in a message or an entry besides its name and value, with the sessions of a few nodes. */
+export const KEY_BYTES = 512;
+
+export function isLarge(keys: number): boolean {
+  return keys > USUAL_KEYS;
+}
+
+/** How many times longer than usual a transaction with so many keys may take. */
+export function slowdownOf(keys: number): number {
+  return isLarge(keys) ? LARGE_MARGIN + Math.ceil(keys / USUAL_KEYS) : 1;
+}
+
 /** One key of a transaction. */
 export interface Access {
   readonly key: string;

@@ -5,6 +5,7 @@
  * A batch with a transaction is in flight alone, and takes two rounds: first as one entry of the log, then as records. See `entries.ts`.
  */
 import type { CacheRecord } from "../../base/record.ts";
+import { isLarge } from "../transaction.ts";
 import { BATCH_CHARACTERS, charactersOf } from "./commands.ts";
 import { entryOf } from "./entries.ts";
 import { type Answer, type Body, type GroupKit, Round } from "./round.ts";
@@ -120,9 +121,12 @@ export class Appends {
     const { group, owner } = this;
     const { entry } = batch;
     const records = isUnlogged(entry) ? [entryOf(group.kit, batch.records, entry)] : batch.records;
+    const keys = batch.records.length;
+    const body = isLarge(keys) ? { ...owner.header(), keys } : owner.header();
+    group.pace.begin("entry", keys);
     const round: Round = new Round(
       group,
-      { kind: "append", key: group.key, body: owner.header(), records },
+      { kind: "append", key: group.key, body, records },
       (from, answer) => {
         if (this.isClosed) return;
         owner.onAnswer(from, answer);
@@ -144,7 +148,10 @@ export class Appends {
         first.batch.entry = "committed";
         return this.send(first.batch);
       }
-      if (first.batch.entry === "committed") this.entries--;
+      if (first.batch.entry === "committed") {
+        this.entries--;
+        this.group.pace.end("entry");
+      }
       this.owner.onCommit(first.batch.records, first.round);
       // The round stays open for a while, and must not keep the commands alive.
       for (const done of first.batch.waiting.splice(0)) done();

@@ -60,6 +60,12 @@ export function charactersOf(record: Pick<CacheRecord, "key" | "value" | "change
     : 128 * (record.changes?.length ?? 1) + record.key.length + (record.value?.length ?? 0);
 }
 
+/** The same estimate, with the key and the value as UTF-8. */
+export function wireBytesOf(record: CacheRecord | null): number {
+  const { key = "", value = null, changes } = record ?? {};
+  return 128 * (changes?.length ?? 1) + Buffer.byteLength(key) + Buffer.byteLength(value ?? "");
+}
+
 export function isWrite({ kind }: Command): boolean {
   return kind === "write" || kind === "touch" || kind === "expire";
 }

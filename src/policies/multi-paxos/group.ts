@@ -9,6 +9,7 @@ import { IN_FLIGHT, oldestOf } from "../../base/in-flight.ts";
 import type { Json, PolicyRequest } from "../../base/messages.ts";
 import { endTooOld, type Operation } from "../../replication/operation.ts";
 import { isCount, isObject } from "../../replication/policy-bodies.ts";
+import { isLarge } from "../transaction.ts";
 import {
   type Command,
   inBatches,
@@ -71,6 +72,8 @@ export class Group implements ReplicaOwner {
   private silentSinceMs: number | null = null;
   /** A term whose leader has said last that it takes no transactions. */
   private splitTerm = -1;
+  /** The same for large transactions. */
+  private unpacedTerm = -1;
   private isClosed = false;
 
   constructor(shared: GroupKit, standing: Standing) {
@@ -85,6 +88,8 @@ export class Group implements ReplicaOwner {
       request.terms++;
       return request.done({ outcome: "declined", record: null, counter: 0 }, request);
     }
+    if (request.terms === 0 && isLarge(request.command.parts?.length ?? 1) && !this.isPaced())
+      return request.done({ outcome: "declined", record: null, counter: 0 }, request);
     this.requests.set(request.id, request);
     this.shared.wake();
     this.dispatch(request);
@@ -108,13 +113,15 @@ export class Group implements ReplicaOwner {
   }
 
   receive(from: string, request: PolicyRequest): void {
-    const { kit, commits } = this.shared;
+    const { kit, commits, pace } = this.shared;
     const { kind, body, records } = request;
     if (!isObject(body) || !isCount(body["term"])) return;
     const { term } = body;
     if (kind === "commands") return this.takeCommands(from, request, body);
     if (kind === "results") return this.takeResults(from, request, body);
     if (kind === "leader") return this.learn(body["leader"], term);
+    if (isCount(body["keys"])) pace.begin("leader", body["keys"]);
+    else if (records !== undefined) pace.end("leader");
     const replica = this.voter();
     if (replica === null) kit.hooks.sometimes("no-vote");
     else replica.answer(from, request, term, body);
@@ -122,7 +129,9 @@ export class Group implements ReplicaOwner {
     if (replica === null && records !== undefined) kit.keepAll(records, () => {});
     commits.note(body["commit"]);
     this.learn(from, term);
-    if (term === this.view.term) this.splitTerm = body["log"] === true ? -1 : term;
+    if (term !== this.view.term) return;
+    this.splitTerm = body["log"] === true ? -1 : term;
+    this.unpacedTerm = body["pace"] === true ? -1 : term;
   }
 
   learn(leader: Json | undefined, term: Json | undefined): void {
@@ -154,7 +163,7 @@ export class Group implements ReplicaOwner {
       if (
         isGone ||
         this.stalls.has(replica.term) ||
-        nowMs - this.silentSinceMs >= ELECTION_TIMEOUT * kit.timing.retryMs
+        nowMs - this.silentSinceMs >= ELECTION_TIMEOUT * kit.timing.retryMs * this.shared.pace.slowdown()
       )
         replica.run();
     } else if (isGone && this.requests.size > 0 && nowMs - this.soughtMs >= kit.timing.retryMs) {
@@ -173,7 +182,7 @@ export class Group implements ReplicaOwner {
       if (
         !this.mayGoOn(request, nowMs) ||
         this.replica?.leader ||
-        !isDue(kit.timing, request.beganMs, request.sentMs, nowMs)
+        !isDue(this.shared, request.beganMs, request.sentMs, nowMs)
       )
         continue;
       waitedMs = Math.max(waitedMs, nowMs - request.beganMs);
@@ -209,6 +218,10 @@ export class Group implements ReplicaOwner {
   close(): void {
     this.isClosed = true;
     this.replica?.close();
+  }
+
+  private isPaced(): boolean {
+    return this.replica?.leader?.log.isPaced() ?? this.unpacedTerm !== this.view.term;
   }
 
   private isNeeded(nowMs: number): boolean {
@@ -256,6 +269,7 @@ export class Group implements ReplicaOwner {
   /** The command of a request that is about to be sent. */
   private marked(request: Request): Command {
     const { membership, ttl } = this.shared.kit;
+    this.shared.pace.begin(request.id, request.command.parts?.length ?? 1);
     if (!isWrite(request.command)) return request.command;
     if (request.terms === 1 && request.term !== this.view.term)
       request.command = { ...request.command, firstTerm: request.term };
@@ -282,6 +296,7 @@ export class Group implements ReplicaOwner {
   private finish(id: number, result: Result): void {
     const request = this.requests.get(id);
     this.requests.delete(id);
+    this.shared.pace.end(id);
     request?.done(result, request);
   }
 
@@ -343,7 +358,9 @@ export class Group implements ReplicaOwner {
       });
     if (term > view.term) this.replica?.supersede(term);
     if (this.replica?.leader) return;
-    if (body["isOverdue"] === true && term === view.term) this.stalls.note(term);
+    // The sender may not know of a large transaction that keeps the leader busy.
+    if (body["isOverdue"] === true && term === view.term && this.shared.pace.slowdown() === 1)
+      this.stalls.note(term);
     this.review();
   }
 
@@ -354,7 +371,7 @@ export class Group implements ReplicaOwner {
     { rows: commands, follows }: Body,
     { records = [] }: PolicyRequest,
   ): void {
-    const { kit, key, replicas } = this.shared;
+    const { kit, key, replicas, pace } = this.shared;
     const isConfirmed =
       follows === true && isQuorum(replicas, (node) => node === kit.self || node === head.node);
     const post = (rows: Json, found: PolicyRequest["records"]): void => {
@@ -364,7 +381,11 @@ export class Group implements ReplicaOwner {
     const results: Row[] = [];
     const flush = (): void => inBatches(results.splice(0), post);
     readCommands(head.node, commands, records, (id, command) => {
+      const keys = command.parts?.length ?? 1;
+      const work = isLarge(keys) ? `${id} ${head.node}` : null;
+      if (work !== null) pace.begin(work, keys);
       const done = (result: Result): void => {
+        if (work !== null) pace.end(work);
         if (results.push(writeResult(id, result)) === 1) kit.timers.soon(flush);
       };
       leader.execute({ id, command, done, isConfirmed });

@@ -5,8 +5,9 @@ import { LOG_KEY } from "../../base/key-names.ts";
 import { oldestOf } from "../../base/in-flight.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { hasLog } from "./entries.ts";
-import { Group, type Standing } from "./group.ts";
+import { ELECTION_TIMEOUT, Group, type Standing } from "./group.ts";
 import { Growth } from "./growth.ts";
+import { Pace } from "./pace.ts";
 import { TICKS_PER_RETRY } from "./round.ts";
 import { Commits, startOf } from "./terms.ts";
 
@@ -61,6 +62,7 @@ export class Groups implements Standing {
           leaseMs,
           withoutLog,
           growth,
+          pace: new Pace(kit.clock, ELECTION_TIMEOUT * kit.timing.retryMs),
           commits: new Commits(),
           wake: () => this.wake(group),
         },

@@ -4,6 +4,7 @@ import { LOG_KEY } from "../../base/key-names.ts";
 import { sameChanges, touchOf } from "../../base/record-changes.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { bytesOf, type Content, isLarger } from "../../base/records/record-bytes.ts";
+import { isLarge, KEY_BYTES, slowdownOf } from "../transaction.ts";
 import {
   BATCH_CHARACTERS,
   baseOf,
@@ -12,6 +13,7 @@ import {
   hasSession,
   isWrite,
   type Result,
+  wireBytesOf,
 } from "./commands.ts";
 import { Log, type Resignation } from "./log.ts";
 import type { EntryRoom } from "../../storage/store/room.ts";
@@ -28,11 +30,15 @@ export interface Job {
   readonly isConfirmed?: boolean | undefined;
   /** What followers have said of their room may be old, so they are asked once more before a write is refused. */
   readonly hasAskedForRoom?: boolean;
+  /** The part whose key was last found reserved. The next search starts there, or releasing n keys would take O(n²). */
+  blockedAt?: number;
 }
 
 /** What waits while a key is fetched from a quorum. */
 interface Fetch {
   readonly round: Round;
+  /** When the oldest of the waiting commands began to fetch. */
+  sinceMs: number;
   readonly waiting: ((newest: CacheRecord | null) => void)[];
 }
 
@@ -50,6 +56,7 @@ type Fetched = ReadonlyMap<string, CacheRecord | null>;
 const SESSIONS = { each: 4, more: 1024 };
 /** Commands are valid in one term only, so the next term may forget them. */
 const REFUSED_MAX = 65_536;
+const FETCHED_TOGETHER = 128;
 
 export class Leader {
   readonly log: Log;
@@ -89,7 +96,7 @@ export class Leader {
       const held = newerOf(log.latest(key), fetched ?? null);
       if (held !== null && held.version.counter > log.last) return this.resign(termOf(held.version.counter));
       if (fetched === undefined && !log.recovery.isComplete && !log.owns(held))
-        return this.fetch(key, (newest) => this.execute(job, newest));
+        return this.fetch(key, this.group.kit.clock.now().monoMs, (newest) => this.execute(job, newest));
       if (isWrite(job.command)) this.write(job, held);
       else this.read(job, held);
     }
@@ -148,7 +155,7 @@ export class Leader {
     return Math.min(
       this.log.oldestMs(),
       this.log.hasOpenEntry() ? Infinity : this.entryMs,
-      oldestOf(this.fetches.values(), ({ round }) => round.began.monoMs),
+      oldestOf(this.fetches.values(), ({ sinceMs }) => sinceMs),
       oldestOf(this.reservations.values(), ({ sinceMs }) => sinceMs),
     );
   }
@@ -229,11 +236,7 @@ export class Leader {
     const { log, reservations } = this;
     const { command } = job;
     if (this.isOver) return;
-    for (const { key } of reservations.size > 0 && isWrite(command) ? parts : []) {
-      const reservation = reservations.get(key);
-      if (reservation !== undefined && reservation.holder.command.node !== command.node)
-        return void reservation.jobs.push(job);
-    }
+    if (reservations.size > 0 && isWrite(command) && this.waitIfReserved(job, parts)) return;
     const held = parts.map(({ key }) => newerOf(log.latest(key), fetched?.get(key) ?? null));
     const ahead = held.find((record) => record !== null && record.version.counter > log.last);
     if (ahead) return this.resign(termOf(ahead.version.counter));
@@ -250,6 +253,19 @@ export class Leader {
       if (reservation?.holder.command.node === command.node && job.id > reservation.holder.id)
         this.release(key, reservation);
     }
+  }
+
+  /** Returns whether another node has reserved one of the keys. The job then runs when that key is released. */
+  private waitIfReserved(job: Job, parts: readonly Command[]): boolean {
+    for (let step = 0; step < parts.length; step++) {
+      const place = ((job.blockedAt ?? 0) + step) % parts.length;
+      const reservation = this.reservations.get((parts[place] as Command).key);
+      if (reservation === undefined || reservation.holder.command.node === job.command.node) continue;
+      job.blockedAt = place;
+      reservation.jobs.push(job);
+      return true;
+    }
+    return false;
   }
 
   /** Returns whether its node needs its reservations for one more attempt. */
@@ -315,6 +331,8 @@ export class Leader {
     const { log, group } = this;
     const differing: [number, CacheRecord | null][] = [];
     let left = job.command.node === group.kit.self ? Infinity : BATCH_CHARACTERS;
+    // Its node has checked that a frame holds this much. With small responses, the rounds would grow with the keys, and each has all keys.
+    let bytesLeft = isLarge(parts.length) ? KEY_BYTES * parts.length : 0;
     let isWhole = true;
     let isCommitted = !isWrite(job.command);
     if (isWrite(job.command)) this.refuse(job);
@@ -322,7 +340,8 @@ export class Leader {
       const record = part.base === null ? null : this.committing(held[place] ?? null);
       isCommitted &&= record === null || group.commits.has(record.version.counter);
       if (isBasedOn(part, record)) continue;
-      isWhole &&= left > 0;
+      if (bytesLeft > 0) bytesLeft -= wireBytesOf(record);
+      isWhole &&= left > 0 || bytesLeft > 0;
       if (isWhole) differing.push([place, record]);
       left -= charactersOf(record);
     }
@@ -471,19 +490,36 @@ export class Leader {
     this.log.drain(() => this.resign(why));
   }
 
+  /**
+   * Each key takes a round of its own, and thousands at once would keep the recovery from finishing. So a large transaction fetches a
+   * few keys at a time, and only until the store has everything.
+   */
   private fetchAll(parts: readonly Command[], done: (fetched: Fetched) => void): void {
     const fetched = new Map<string, CacheRecord | null>();
-    for (const { key } of parts) {
-      this.fetch(key, (newest) => {
-        if (fetched.set(key, newest).size === parts.length) done(fetched);
-      });
-    }
+    const sinceMs = this.group.kit.clock.now().monoMs;
+    const count = isLarge(parts.length) ? FETCHED_TOGETHER : parts.length;
+    const fetchFrom = (first: number): void => {
+      if (first >= parts.length || this.log.recovery.isComplete) return done(fetched);
+      if (this.isOver) return;
+      const some = parts.slice(first, first + count);
+      let open = some.length;
+      for (const { key } of some) {
+        this.fetch(key, sinceMs, (newest) => {
+          fetched.set(key, newest);
+          if (--open === 0) fetchFrom(first + count);
+        });
+      }
+    };
+    fetchFrom(0);
   }
 
-  private fetch(key: string, done: Fetch["waiting"][number]): void {
+  private fetch(key: string, sinceMs: number, done: Fetch["waiting"][number]): void {
     const { fetches, log } = this;
     const open = fetches.get(key);
-    if (open !== undefined) return void open.waiting.push(done);
+    if (open !== undefined) {
+      open.sinceMs = Math.min(open.sinceMs, sinceMs);
+      return void open.waiting.push(done);
+    }
     const waiting = [done];
     const round: Round = new Round(
       this.group,
@@ -497,7 +533,7 @@ export class Leader {
         for (const each of waiting) each(newest);
       },
     );
-    fetches.set(key, { round, waiting });
+    fetches.set(key, { round, waiting, sinceMs });
     round.send();
     round.agree();
   }
@@ -517,7 +553,8 @@ export class Leader {
     this.reserved.set(node, job);
     this.group.wake();
     return (result) => {
-      for (const reservation of made) reservation.untilMs = clock.now().monoMs + timing.retryMs;
+      const untilMs = clock.now().monoMs + timing.retryMs * slowdownOf(parts.length);
+      for (const reservation of made) reservation.untilMs = untilMs;
       job.done(result);
     };
   }

@@ -35,6 +35,7 @@ export class Log {
   private readonly heartbeats: Appends;
   private readonly unstored = new BriefMap<string, CacheRecord>();
   private readonly heard = new Set<string>();
+  private readonly unpaced = new Set<string>();
   /** Of those that are full. */
   private readonly reports = new Map<string, Body>();
   private readonly silenceMsMax: number;
@@ -51,7 +52,7 @@ export class Log {
     this.recovery = new Recovery(group);
     this.silenceMsMax = SILENCE_MAX * timing.retryMs + 2 * (clock.now().monoMs - election.began.monoMs);
     const owner: AppendsOwner = {
-      header: () => ({ term, commit: this.committed, log: this.takesEntries() }),
+      header: () => ({ term, commit: this.committed, log: this.takesEntries(), pace: this.isPaced() }),
       keep: (records, done) => this.keep(records, done),
       onAnswer: (from, answer) => this.hear(from, answer),
       onCommit: (records, round) => this.commit(records, round),
@@ -90,6 +91,11 @@ export class Log {
     return (
       this.recovery.isComplete && this.reports.size === 0 && this.last + count + 2 < startOf(this.term + 1)
     );
+  }
+
+  /** False if a follower runs a release without `pace.ts`, and so would replace a leader that works on a large transaction. */
+  isPaced(): boolean {
+    return this.unpaced.size === 0;
   }
 
   hasOpenEntry(): boolean {
@@ -167,6 +173,8 @@ export class Log {
     if (ok === true) this.successor = from;
     if (body["log"] === true) this.group.withoutLog.delete(from);
     else this.group.withoutLog.add(from);
+    if (body["pace"] === true) this.unpaced.delete(from);
+    else this.unpaced.add(from);
     if (isFull === true) this.reports.set(from, body);
     else this.reports.delete(from);
   }
@@ -181,9 +189,10 @@ export class Log {
     const { deadlineMs, graceMs } = kit.timing;
     if (nowMs - sinceMs > graceMs * IN_FLIGHT.operation) return false;
     if (replicas.nodes.length === 1) return true;
+    const slowdown = this.group.pace.slowdown();
     return (
-      nowMs - Math.max(sinceMs, this.heardMs) < this.silenceMsMax &&
-      nowMs - sinceMs < this.silenceMsMax + deadlineMs
+      nowMs - Math.max(sinceMs, this.heardMs) < slowdown * this.silenceMsMax &&
+      nowMs - sinceMs < slowdown * (this.silenceMsMax + deadlineMs)
     );
   }
 

@@ -195,8 +195,12 @@ export class Replica {
     const { leader, term } = this.owner.view;
     const isThere =
       leader !== null && leader === this.followed && leader !== from && !incarnations.isDown(leader);
+    const { pace } = this.group;
+    const slowdown = pace.slowdown();
+    // The candidate may not know of the large transaction that keeps the leader busy.
+    const sinceMs = Math.max(this.lastAppend.atMs, slowdown > 1 ? pace.sinceMs : -Infinity);
     const isRecent =
-      this.nowMs() < this.lastAppend.atMs + LOYALTY * timing.retryMs && !this.owner.stalls.has(term);
+      this.nowMs() < sinceMs + LOYALTY * timing.retryMs * slowdown && !this.owner.stalls.has(term);
     if (this.leader !== null || (isThere && (term > known || isRecent))) return { leader, term };
     return { ok: !this.isBound(from), highest: this.highest() };
   }
@@ -237,7 +241,9 @@ export class Replica {
       if (term < this.term) return reply({ term: this.term });
       if (records !== undefined) hooks.crashpoint("before-confirm");
       const log = !growth.isImminent();
-      const body = store.isFull() ? { ok, log, isFull: true, isShort: store.isFull(HELD) } : { ok, log };
+      const body = store.isFull()
+        ? { ok, log, pace: true, isFull: true, isShort: store.isFull(HELD) }
+        : { ok, log, pace: true };
       reply(body, kind === "recover" ? store.get(key) : null);
     };
     keepPromise(startOf(term), () => {

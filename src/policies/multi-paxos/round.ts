@@ -2,13 +2,13 @@
 import type { Instant } from "@phyxius/clock";
 import type { Owners } from "../../base/configuration.ts";
 import type { Json } from "../../base/messages.ts";
-import type { Timing } from "../../base/options.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
 import { isObject } from "../../replication/policy-bodies.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import type { PolicyCall, PolicyMessage } from "../../replication/policy-messages.ts";
 import type { Growth } from "./growth.ts";
+import type { Pace } from "./pace.ts";
 import type { Commits } from "./terms.ts";
 
 /** What the parts of a group share. A group is all keys with the same replicas, and ends with its epoch of the membership. */
@@ -23,6 +23,7 @@ export interface GroupKit {
   /** The peers that take no entries, as far as this node knows: they run an earlier release, or the cluster is about to grow. */
   readonly withoutLog: Set<string>;
   readonly growth: Growth;
+  readonly pace: Pace;
   /** Starts the ticks, which go on while the group is busy. */
   readonly wake: () => void;
 }
@@ -60,15 +61,11 @@ export function isThere({ incarnations, state }: PolicyKit, node: string): boole
 export const TICKS_PER_RETRY = 4;
 
 /** Whether the next tick would be too late to send again. Pauses grow with the time that has passed. */
-export function isDue(
-  { retryMs, retryMsMax }: Timing,
-  beganMs: number,
-  sentMs: number,
-  nowMs: number,
-): boolean {
+export function isDue({ kit, pace }: GroupKit, beganMs: number, sentMs: number, nowMs: number): boolean {
+  const { retryMs, retryMsMax } = kit.timing;
   return (
     nowMs - sentMs + retryMs / TICKS_PER_RETRY >
-    Math.max(retryMs, Math.min(retryMsMax, (sentMs - beganMs) / 4))
+    Math.max(retryMs * pace.slowdown(), Math.min(retryMsMax, (sentMs - beganMs) / 4))
   );
 }
 
@@ -112,8 +109,8 @@ export class Round {
   }
 
   tick(nowMs: number): void {
-    const { timing, hooks } = this.group.kit;
-    if (this.isAgreed || !isDue(timing, this.began.monoMs, this.sentMs, nowMs)) return;
+    const { hooks } = this.group.kit;
+    if (this.isAgreed || !isDue(this.group, this.began.monoMs, this.sentMs, nowMs)) return;
     hooks.sometimes("asked-again");
     this.sentMs = nowMs;
     this.send();

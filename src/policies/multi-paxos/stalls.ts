@@ -23,14 +23,17 @@ export class Stalls {
 
   /** Judged by the distance of the other replicas, since one of them would take over. */
   isOverdue(waitedMs: number, leader: string | null): boolean {
-    const { kit, replicas } = this.group;
+    const { kit, replicas, pace } = this.group;
     const { nodes } = kit.state.deref();
     const pingsMs = replicas.nodes.map((node) =>
       node === leader ? 0 : (nodes.get(node)?.avgLatencyMs ?? 0),
     );
     // An entry takes two rounds, and may wait for those of the one before.
     const roundTrips = kit.store.observed().get(LOG_KEY) === undefined ? ROUND_TRIPS : 2 * ROUND_TRIPS;
-    return waitedMs >= Math.max(TIMES.overdue * kit.timing.retryMs, roundTrips * Math.max(...pingsMs));
+    return (
+      waitedMs >=
+      Math.max(TIMES.overdue * kit.timing.retryMs * pace.slowdown(), roundTrips * Math.max(...pingsMs))
+    );
   }
 
   /** Commands to the leader of that term are overdue. */

@@ -7,7 +7,7 @@ import type { Text } from "../text.ts";
 import { partOf, planOf, runKeyCommand, type Sources } from "./execute.ts";
 import { failureOf } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
-import { KeyPlan, type Plan, planFor } from "./plan.ts";
+import { hasSeveralKeys, isChange, KeyPlan, type Plan, planFor } from "./plan.ts";
 
 /** Arguments of this length weigh as much as one more key. */
 const LENGTH_PER_KEY = 256;
@@ -23,6 +23,11 @@ export function weightOf(words: readonly Text[]): number {
   let length = 0;
   for (const word of words) length += word.length;
   return Math.floor(length / LENGTH_PER_KEY);
+}
+
+/** Call it before a command runs key by key although transactions are atomic. @throws Failure if the server rejects split writes */
+export function admitSplit({ splitGuard }: Host, plan: Plan): void {
+  if (hasSeveralKeys(plan) && plan.uses.some(isChange)) splitGuard.admit();
 }
 
 /** A command on keys in a batch. It is the usual one, so it is one object and no promise. */
@@ -53,6 +58,7 @@ export class BatchedCommand extends LateReply implements Job<Reply> {
 
   apart(): Reply | Promise<Reply> {
     const { host } = this;
+    admitSplit(host, this.plan);
     return runKeyCommand(host.databaseOf(this.client), this.command, this.words, this.nowMs, host);
   }
 

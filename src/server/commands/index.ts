@@ -4,7 +4,7 @@ import type { Host } from "../host.ts";
 import type { Overlap, Started } from "../pipeline.ts";
 import { Failure, QUEUED, type Reply, Several } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
-import { BatchedCommand, keyPlanOf, weightOf } from "./batched-command.ts";
+import { admitSplit, BatchedCommand, keyPlanOf, weightOf } from "./batched-command.ts";
 import { BITS } from "./bits.ts";
 import { BIT_FIELDS } from "./bit-fields.ts";
 import { type Command, createCatalogue } from "./catalogue.ts";
@@ -24,14 +24,13 @@ import { KEYS } from "./keys.ts";
 import { MESSAGING } from "./messaging.ts";
 import { MOVES } from "./moves.ts";
 import { createOverlapOf } from "./overlap.ts";
-import type { Plan } from "./plan.ts";
+import { hasSeveralKeys, type Plan } from "./plan.ts";
 import { createScripting } from "./scripting.ts";
 import { SERVER_COMMANDS } from "./server-commands.ts";
 import { SET_MANY } from "./set-many.ts";
 import { SETS } from "./sets.ts";
 import { SET_ALGEBRA, SEVERAL_SETS } from "./several-sets.ts";
 import { STRINGS } from "./strings.ts";
-import { hasSeveralKeys } from "./transaction-steps.ts";
 import { abortedBy, createTransactions } from "./transactions.ts";
 import { unknownCommand } from "./unsupported.ts";
 import { WHOLE_DATABASE } from "./whole-database.ts";
@@ -103,15 +102,26 @@ export function createCommands(host: Host): Commands {
   }
 
   /** As one step if it has several keys and the policy can do that. Otherwise key by key. */
-  function start(client: Client, { key, plain }: Command, words: readonly Text[]): Reply | Promise<Reply> {
+  function start(
+    client: Client,
+    { name, key, plain }: Command,
+    words: readonly Text[],
+  ): Reply | Promise<Reply> {
     const { wallMs } = host.expiryClock.now();
     const apart = (): Reply | Promise<Reply> =>
       key === null
         ? plain.run(host, client, words)
         : runKeyCommand(host.databaseOf(client), key, words, wallMs, host);
     if (!host.batches.areAtomic) return apart();
-    const run = (plan: Plan | null | undefined): Reply | Promise<Reply> =>
-      plan && hasSeveralKeys(plan) ? host.batches.run(client, plan, apart, weightOf(words) + 16) : apart();
+    const run = (plan: Plan | null | undefined): Reply | Promise<Reply> => {
+      if (!plan || !hasSeveralKeys(plan)) return apart();
+      const split = (): Reply | Promise<Reply> => {
+        // A script is never split: it fails at its second key.
+        if (!name.startsWith("EVAL")) admitSplit(host, plan);
+        return apart();
+      };
+      return host.batches.run(client, plan, split, weightOf(words) + 16);
+    };
     const plan =
       key === null ? plain.together?.(host, client, words, wallMs) : keyPlanOf(host, key, words, wallMs);
     return plan instanceof Promise ? plan.then(run) : run(plan);

@@ -39,6 +39,10 @@ export function isChange({ kind }: Use): boolean {
   return kind === "write" || kind === "overwrite";
 }
 
+export function hasSeveralKeys({ uses }: Pick<Plan, "uses">): boolean {
+  return uses.some(({ key }) => key !== uses[0]?.key);
+}
+
 /** The usual plan, of a command on one key. */
 export class KeyPlan implements Plan {
   readonly uses: readonly [Step<Reply>];

@@ -11,7 +11,16 @@ import { expiryIn, optionsFor } from "./expiry.ts";
 import { failureOf, StoreFailure, UncertainFailure } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
 import type { PlainCommand } from "./plain-command.ts";
-import { failing, inSequence, isChange, kindAfter, type Plan, planFor, type Planned } from "./plan.ts";
+import {
+  failing,
+  hasSeveralKeys,
+  inSequence,
+  isChange,
+  kindAfter,
+  type Plan,
+  planFor,
+  type Planned,
+} from "./plan.ts";
 import { Slot, storedFormOf, type Trail } from "./slot.ts";
 
 export interface TransactionStep {
@@ -41,10 +50,6 @@ export function keyStepOf(
   } catch (error) {
     return { words, plan: failing(error), apart };
   }
-}
-
-export function hasSeveralKeys({ uses }: Pick<Plan, "uses">): boolean {
-  return uses.some(({ key }) => key !== uses[0]?.key);
 }
 
 export function runAsOne<Result>(

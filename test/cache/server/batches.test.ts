@@ -20,10 +20,20 @@ let cluster: ManualCluster;
 afterEach(() => cluster.stop());
 
 type Options = ManualOptions &
-  Pick<ServerOptions, "pipelineOrder" | "random"> & { nodes?: number; isDurable?: boolean };
+  Pick<ServerOptions, "pipelineOrder" | "random" | "splitTransactions"> & {
+    nodes?: number;
+    isDurable?: boolean;
+  };
 
 /** Three nodes by default, of which n1 leads, and each has heard from it. */
-async function start({ pipelineOrder, random, nodes = 3, isDurable = false, ...others }: Options = {}) {
+async function start({
+  pipelineOrder,
+  random,
+  splitTransactions,
+  nodes = 3,
+  isDurable = false,
+  ...others
+}: Options = {}) {
   const sent: PolicyRequest[] = [];
   const faults = {
     stallsRepair: false,
@@ -32,6 +42,8 @@ async function start({ pipelineOrder, random, nodes = 3, isDurable = false, ...o
     delays: (() => [0]) as Delays,
     /** These answer as a release without a log does. */
     earlier: new Set<string>(),
+    /** The fields that their responses lack. */
+    missing: { log: null, last: null } as object,
   };
   cluster = createManualCluster(nodes, {
     policy: "multi-paxos",
@@ -48,7 +60,7 @@ async function start({ pipelineOrder, random, nodes = 3, isDurable = false, ...o
         )
           return;
         if (message.type === "policy-reply" && faults.earlier.has(transport.self)) {
-          const body = { ...(message.body as object), log: null, last: null };
+          const body = { ...(message.body as object), ...faults.missing };
           return transport.send(to, codec.encode({ ...message, body }, epoch));
         }
         if (message.type !== "policy") return transport.send(to, frame);
@@ -78,6 +90,7 @@ async function start({ pipelineOrder, random, nodes = 3, isDurable = false, ...o
       port,
       random,
       pipelineOrder,
+      splitTransactions,
     });
   }
   await Promise.all(cluster.names.map(open));
@@ -104,7 +117,7 @@ async function start({ pipelineOrder, random, nodes = 3, isDurable = false, ...o
       onClose() {},
     });
     const client: Client = (...lines) => {
-      connection.write(Buffer.from(lines.map((line) => `${line}\r\n`).join("")));
+      connection.write(Buffer.from(lines.map(requestOf).join("")));
       return Promise.all(lines.map(() => new Promise<string>((resolve) => waiting.push(resolve))));
     };
     await cluster.await(client("GET first"));
@@ -114,6 +127,13 @@ async function start({ pipelineOrder, random, nodes = 3, isDurable = false, ...o
   await cluster.await(cluster.node("n1").set("first", 0));
   const take = (kind: string): PolicyRequest[] => sent.splice(0).filter((each) => each.kind === kind);
   return { connect, faults, take, open };
+}
+
+/** A long command is sent as an array, since inline commands are limited to 64 KiB. */
+function requestOf(line: string): string {
+  if (line.length < 60_000) return `${line}\r\n`;
+  const words = line.split(" ");
+  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
 }
 
 async function readUntilAnswered(client: Client, key: string): Promise<string | undefined> {
@@ -185,15 +205,86 @@ test("reads of long values go a few at a time, since the client may not take the
   expect(take("commands").length).toBeGreaterThan(1);
 });
 
-test("a command with very many keys is split, and counted", async () => {
-  const { connect, take } = await start({ limits: { valueBytesMax: 4_000_000 } });
-  const client = await connect(1);
-  const mset = (count: number): string =>
-    `MSET ${Array.from({ length: count }, (_, at) => `m${at} 1`).join(" ")}`;
-  expect(await cluster.await(client(mset(1024), mset(1025)))).toEqual(["+OK", "+OK"]);
-  expect(take("append").filter(isEntry)).toHaveLength(2);
-  expect(await cluster.await(client("INFO cluster", ...Array<string>(7).fill("PING")))).toContain(
-    "cache_transactions_declined:1",
+describe("a command with very many keys", () => {
+  const limits = { valueBytesMax: 16_777_216 };
+  const keysOf = (count: number): string[] => Array.from({ length: count }, (_, at) => `m${at}`);
+  const mset = (count: number): string => `MSET ${keysOf(count).join(" 1 ")} 1`;
+
+  test("is one entry, sent once, even if it outlasts the usual deadline and election timeout", async () => {
+    const count = amount(1100, 16_384);
+    const { connect, take, faults } = await start({ limits });
+    const client = await connect(2);
+    take("append");
+    faults.delays = () => [280];
+    expect(await cluster.await(client(mset(count)))).toEqual(["+OK"]);
+    const appends = take("append");
+    expect(appends.filter(isEntry)).toHaveLength(2);
+    expect(sizesOf(appends).filter((size) => size > 1)).toEqual([count, count]);
+  });
+
+  test("is read in one round trip through a follower that has missed all the values", async () => {
+    const { connect, take, faults } = await start({ limits });
+    const [writer, reader] = [await connect(1), await connect(2)];
+    faults.stallsRepair = true;
+    faults.delays = ({ kind }, to) => (kind === "append" && to === "n2" ? [] : [0]);
+    await cluster.await(writer(mset(1100)));
+    take("commands");
+    expect(await cluster.await(reader(`EXISTS ${keysOf(1100).join(" ")}`))).toEqual([":1100"]);
+    expect(take("commands")).toHaveLength(1);
+  });
+
+  test("fetches a few keys at a time while a new leader recovers", async () => {
+    const { connect, take, faults } = await start({ limits });
+    const client = await connect(2);
+    faults.stallsRepair = true;
+    await cluster.await(cluster.node("n1").stop());
+    await cluster.await(readUntilAnswered(client, "first"));
+    take("recover");
+    faults.delays = ({ kind }) => (kind === "recover" ? [] : [0]);
+    const replies = client(mset(1100));
+    await cluster.pass(50);
+    expect(new Set(take("recover").map(({ key }) => key)).size).toBe(128);
+    faults.delays = () => [0];
+    expect(await cluster.await(replies)).toEqual(["+OK"]);
+  });
+
+  test("does not delay the replacement of a leader that falls silent after it", async () => {
+    const { connect, faults } = await start({ limits });
+    const client = await connect(2);
+    await cluster.await(client(mset(1100)));
+    await cluster.pass(100);
+    faults.delays = (_message, to) => (to === "n1" ? [] : [0]);
+    expect(await cluster.await(client("SET a 1"))).toEqual(["+OK"]);
+  });
+
+  test.each([1, 2])("is not one entry through node %i while a replica has fixed timeouts", async (node) => {
+    const { connect, faults } = await start({ limits, splitTransactions: "reject" });
+    const client = await connect(node);
+    faults.earlier.add("n3");
+    faults.missing = { pace: null };
+    for (const line of ["SET a 1", "SET a 2", mset(2)])
+      expect(await cluster.await(client(line))).toEqual(["+OK"]);
+    expect((await cluster.await(client(mset(1025)))).map(codeOf)).toEqual(["-CROSSSLOT"]);
+  });
+
+  test("is split and counted if it does not fit into a frame", async () => {
+    const { connect, take } = await start({ limits: { valueBytesMax: 100_000 } });
+    const client = await connect(1);
+    expect(await cluster.await(client(mset(600)))).toEqual(["+OK"]);
+    expect(take("append").filter(isEntry)).toHaveLength(0);
+    expect(await cluster.await(client("INFO cluster", ...Array<string>(7).fill("PING")))).toContain(
+      "cache_transactions_declined:1",
+    );
+  });
+
+  test.each([0, 1])(
+    "changes nothing in database %i past the limit, if the server rejects splits",
+    async (database) => {
+      const { connect } = await start({ limits, splitTransactions: "reject" });
+      const client = await connect(1);
+      const replies = await cluster.await(client(`SELECT ${database}`, mset(16_385), "GET m0"));
+      expect(replies.map(codeOf)).toEqual(["+OK", "-CROSSSLOT", "$-1"]);
+    },
   );
 });
 
