@@ -15,7 +15,10 @@ type Print = (line?: string) => void;
 
 interface Load {
   readonly name: string;
+  /** In one request. */
   readonly commands: number;
+  /** In one round. A count, so that a busy machine does not cut the warm-up short. */
+  readonly requests: number;
   readonly send: (client: Client, keys: readonly string[]) => Promise<void>;
 }
 
@@ -27,13 +30,17 @@ interface Round {
 const KEYS = 100_000;
 const CLIENTS = 50;
 const ROUNDS = 5;
-const ROUND_MS = 1000;
-const WARM_UP_MS = 2000;
-const PIPELINED: Load = { name: "SET, 16 at a time", commands: 16, send: (client, keys) => client.set(keys) };
+const WARM_UP_ROUNDS = 2;
+const PIPELINED: Load = {
+  name: "SET, 16 at a time",
+  commands: 16,
+  requests: 1500,
+  send: (client, keys) => client.set(keys),
+};
 const LOADS: readonly Load[] = [
   PIPELINED,
-  { ...PIPELINED, name: "SET", commands: 1 },
-  { name: "GET", commands: 1, send: (client, [key = ""]) => client.get(key) },
+  { ...PIPELINED, name: "SET", commands: 1, requests: 4000 },
+  { name: "GET", commands: 1, requests: 4000, send: (client, [key = ""]) => client.get(key) },
 ];
 
 const keyAt = (index: number): string => `key:${String(index).padStart(12, "0")}`;
@@ -54,7 +61,7 @@ function randomKeys(count: number): string[] {
   return [...keys];
 }
 
-async function measure(cluster: Cluster, load: Load, durationMs: number): Promise<Round> {
+async function measure(cluster: Cluster, load: Load, requests: number): Promise<Round> {
   const cpuMs = (): number => cluster.servers.reduce((sum, { pid = 0 }) => sum + treeCpuMs(pid), 0);
   const port = await cluster.leader();
   const clients = cluster.connect(port, CLIENTS);
@@ -62,15 +69,13 @@ async function measure(cluster: Cluster, load: Load, durationMs: number): Promis
     // Opening the connections is not measured.
     await Promise.all(clients.map((client) => client.get(keyAt(0))));
     const beforeMs = cpuMs();
-    const endMs = performance.now() + durationMs;
-    let commands = 0;
+    let sent = 0;
     await Promise.all(
       clients.map(async (client) => {
-        for (; performance.now() < endMs; commands += load.commands)
-          await load.send(client, randomKeys(load.commands));
+        while (sent++ < requests) await load.send(client, randomKeys(load.commands));
       }),
     );
-    return { cpuUs: 1000 * (cpuMs() - beforeMs), commands };
+    return { cpuUs: 1000 * (cpuMs() - beforeMs), commands: requests * load.commands };
   } finally {
     for (const client of clients) client.close();
   }
@@ -88,9 +93,9 @@ async function compare(print: Print, clusters: readonly Cluster[], etcd: Cluster
   for (const cluster of clusters) await fill(cluster);
   for (const load of LOADS) {
     const results = new Map(clusters.map((cluster): [Cluster, Round[]] => [cluster, []]));
-    for (const cluster of clusters) await measure(cluster, load, WARM_UP_MS);
+    for (const cluster of clusters) await measure(cluster, load, WARM_UP_ROUNDS * load.requests);
     for (let round = 0; round < ROUNDS; round++)
-      for (const [cluster, rounds] of results) rounds.push(await measure(cluster, load, ROUND_MS));
+      for (const [cluster, rounds] of results) rounds.push(await measure(cluster, load, load.requests));
     print(`  ${load.name}`);
     for (const [{ name }, rounds] of results) {
       const range = figures(rounds.map((round) => meanUs([round])));
