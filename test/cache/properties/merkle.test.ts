@@ -81,6 +81,19 @@ describe("a Merkle tree", () => {
     );
   });
 
+  test("has current sums at every level when reads and writes alternate", () => {
+    const deep = createMerkleTree(3);
+    // A tree without levels sums up each range from its records.
+    const flat = createMerkleTree(0);
+    for (let step = 0; step < 300; step++) {
+      const record = recordOf(`key-${step % 100}`, step);
+      for (const tree of [deep, flat]) tree.put(record);
+      const depth = step % 4;
+      const path = { depth, bits: Math.floor(hashText(record.key) / 16 ** (8 - depth)) };
+      expect([deep.digestAt(path), deep.countAt(path)]).toEqual([flat.digestAt(path), flat.countAt(path)]);
+    }
+  });
+
   test("tells versions apart in each of their parts", () => {
     const digests = [
       { counter: 1, node: "n1", incarnation: 1 },

@@ -129,6 +129,29 @@ test("every earlier map can be read and changed, in any order", () => {
   );
 });
 
+test.each([Infinity, 7])("batches leave earlier maps as they were, with a read after %d writes", (readAt) => {
+  const model = new Map(MANY.map((record) => [record.key, record]));
+  const textOf = (records: Iterable<CacheRecord>): string =>
+    Array.from(records, ({ key, value }) => `${key} ${value}`)
+      .sort()
+      .join();
+  const versions: [RecordMap, string][] = [];
+  let map = RecordMap.of(MANY);
+  for (let batch = 0; batch < 6; batch++) {
+    const origin = map;
+    versions.push([origin, textOf(model.values())]);
+    for (let write = 0; write < 200; write++) {
+      // Old and new keys, some of them twice.
+      const record = recordOf(`k${1200 + 20 * batch + (write % 150)}`, 1000 * batch + write);
+      map = write === 0 ? map.put(record) : map.putInPlace(record, origin);
+      model.set(record.key, record);
+      if (write === readAt) origin.get("k0");
+    }
+  }
+  versions.push([map, textOf(model.values())]);
+  for (const [version, expected] of versions) expect(textOf(version.values())).toBe(expected);
+});
+
 test("an earlier map forgets its last lookup when a later one has changed that key", () => {
   const map = RecordMap.of(MANY);
   const twin = map.keepOnly(() => true);
