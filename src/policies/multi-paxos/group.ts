@@ -9,7 +9,7 @@ import { IN_FLIGHT, oldestOf } from "../../base/in-flight.ts";
 import type { Json, PolicyRequest } from "../../base/messages.ts";
 import { endTooOld, type Operation } from "../../replication/operation.ts";
 import { isCount, isObject } from "../../replication/policy-bodies.ts";
-import { isLarge } from "../transaction.ts";
+import { isLarge, slowdownOf } from "../transaction.ts";
 import {
   type Command,
   inBatches,
@@ -53,6 +53,8 @@ export interface Standing {
 /** In units of `retryMs`. */
 export const ELECTION_TIMEOUT = 3;
 const DEMAND = 2.5;
+/** Sending a large transaction again is costly, so it waits until shortly before the election timeout. */
+const LARGE_RETRY = 2.5;
 
 export class Group implements ReplicaOwner {
   view: View = { leader: null, term: 0 };
@@ -184,6 +186,9 @@ export class Group implements ReplicaOwner {
         this.replica?.leader ||
         !isDue(this.shared, request.beganMs, request.sentMs, nowMs)
       )
+        continue;
+      const keys = request.command.parts?.length ?? 1;
+      if (isLarge(keys) && nowMs - request.sentMs < LARGE_RETRY * kit.timing.retryMs * slowdownOf(keys))
         continue;
       waitedMs = Math.max(waitedMs, nowMs - request.beganMs);
       request.sentMs = nowMs;
@@ -382,7 +387,9 @@ export class Group implements ReplicaOwner {
     const flush = (): void => inBatches(results.splice(0), post);
     readCommands(head.node, commands, records, (id, command) => {
       const keys = command.parts?.length ?? 1;
-      const work = isLarge(keys) ? `${id} ${head.node}` : null;
+      const work = isLarge(keys) ? `${leader.log.term} ${id} ${command.incarnation} ${head.node}` : null;
+      // A duplicate would cost as much as the original. If the result gets lost, a later duplicate is executed.
+      if (work !== null && pace.isOpen(work)) return;
       if (work !== null) pace.begin(work, keys);
       const done = (result: Result): void => {
         if (work !== null) pace.end(work);

@@ -37,6 +37,10 @@ export class Pace {
     if (found !== undefined) found.untilMs = Math.min(found.untilMs, this.clock.now().monoMs + this.stepMs);
   }
 
+  isOpen(work: Work): boolean {
+    return this.clock.now().monoMs < (this.open.get(work)?.untilMs ?? -Infinity);
+  }
+
   /** The factor for timeouts; usually 1. */
   slowdown(): number {
     if (this.open.size === 0) return 1;

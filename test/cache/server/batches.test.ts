@@ -267,6 +267,18 @@ describe("a command with very many keys", () => {
     expect((await cluster.await(client(mset(1025)))).map(codeOf)).toEqual(["-CROSSSLOT"]);
   });
 
+  test("is executed once if it arrives twice, and again if its result is lost", async () => {
+    const { connect, take, faults } = await start({ limits });
+    const client = await connect(2);
+    take("results");
+    faults.delays = ({ kind }) => (kind === "commands" ? [0, 5] : kind === "results" ? [] : [0]);
+    const replies = client(mset(1100));
+    await cluster.pass(200);
+    expect(take("results")).toHaveLength(1);
+    faults.delays = () => [0];
+    expect(await cluster.await(replies)).toEqual(["+OK"]);
+  });
+
   test("is split and counted if it does not fit into a frame", async () => {
     const { connect, take } = await start({ limits: { valueBytesMax: 100_000 } });
     const client = await connect(1);
