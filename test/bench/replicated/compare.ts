@@ -28,6 +28,8 @@ interface Round {
 }
 
 const KEYS = 100_000;
+/** etcd allows 128 operations in a transaction. */
+const FILLED_TOGETHER = 125;
 const CLIENTS = 50;
 const ROUNDS = 5;
 const WARM_UP_ROUNDS = 2;
@@ -48,7 +50,8 @@ const keyAt = (index: number): string => `key:${String(index).padStart(12, "0")}
 async function fill(cluster: Cluster): Promise<void> {
   const [client] = cluster.connect(await cluster.leader(), 1) as [Client];
   try {
-    for (let next = 0; next < KEYS;) await client.set(Array.from({ length: 125 }, () => keyAt(next++)));
+    for (let first = 0; first < KEYS; first += FILLED_TOGETHER)
+      await client.set(Array.from({ length: FILLED_TOGETHER }, (_, at) => keyAt(first + at)));
   } finally {
     client.close();
   }
