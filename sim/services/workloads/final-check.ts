@@ -1,11 +1,10 @@
-/** The last operation of a run with generated operations: how long it waits for the service, and what it reports. */
+/** The last operation of a run: signs in, reads what was created and deleted, and sends each working request once more. */
 import { type Client, TIMEOUT_MS_MIN, TIMEOUTS } from "./generated-workload.ts";
 import type { Problem } from "./problem-invariants.ts";
+import { type ExpectedResource, isServerFailure, type Patience, readBack, retried } from "./read-back.ts";
 
 /** A resource with such a field may be gone by the end. */
 export const EXPIRY = /[eE]xpir|^ttl|_ttl|Ttl|TTL/;
-/** Longer than the shipped scenarios for services, so that what expires in those does so in the run without faults. */
-export const EXPIRY_WAIT_MS = 30_000;
 
 /** A shorter text may be in a response by chance, so it does not show that a resource is there. */
 export const MARK_LENGTH_MIN = 8;
@@ -21,43 +20,90 @@ export interface Checked {
   readonly problems: Problem[];
 }
 
-export interface Patience {
-  readonly client: Client;
-  /** For one request. It is repeated for twice as long. */
-  readonly timeoutMs: number;
-  /** Until this time of the client, it is also repeated while it gets a 5xx or no answer. */
-  readonly recoveredAtMs?: number;
-  /** Whether there is a pause even before the second attempt. Saved plans depend on it. */
-  readonly pausesAtOnce?: boolean;
+/** What the final check needs from a workload. `Sent` is the workload's type for a request with its response. */
+export interface CheckTarget<Sent> {
+  readonly machines: readonly string[];
+  /** See `Patience`. */
+  readonly isSequential?: boolean;
+  readonly quote: (sent: Sent) => Quoted;
+  /** Starts a new session if the baseline could. @returns the request that did not succeed */
+  readonly signIn: () => Promise<Sent | undefined>;
+  /** Called after the sign-in, which may have changed the account. */
+  readonly resources: () => readonly ExpectedResource<Sent>[];
+  /** Lost entries of collections whose items cannot be read one by one. */
+  readonly lostEntries?: () => AsyncIterable<{ readonly post: Sent; readonly answer: Sent }>;
+  /** Functions that send the requests that never failed in the baseline. Each may depend on the results of earlier ones. */
+  readonly probes: () => Iterable<(attempt: number) => Promise<Sent>>;
 }
 
-/** @returns what `check` has found by the deadline */
-export async function checkWithin(
+/** @returns what the check has found by the deadline */
+export async function runFinalCheck<Sent>(
   client: Client,
   deadlineMs: number,
-  check: (patience: Patience, checked: Checked) => Promise<void>,
+  targetOf: (patience: Patience) => CheckTarget<Sent>,
 ): Promise<Checked> {
   const checked: Checked = { reads: 0, calls: 0, isComplete: false, problems: [] };
   // Older plans have a deadline of six requests.
   const timeoutMs = Math.min(deadlineMs / 6, Math.max(TIMEOUT_MS_MIN, deadlineMs / TIMEOUTS));
   // Database drivers give a dead connection up after 30 or 60 s, and the service then recovers by itself.
   const recoveredAtMs = client.nowMs() + deadlineMs - 6 * timeoutMs;
-  await Promise.race([check({ client, timeoutMs, recoveredAtMs }, checked), client.sleep(deadlineMs * 0.99)]);
+  const patience = { client, timeoutMs, recoveredAtMs };
+  const target = targetOf(patience);
+  await Promise.race([
+    check(target, { ...patience, isSequential: target.isSequential ?? false }, checked),
+    client.sleep(deadlineMs * 0.99),
+  ]);
   return { ...checked, problems: [...checked.problems] };
 }
 
-/** A pool may still hold broken connections, and a replica may be behind. @returns the first good result, or the last one */
-export async function retried<T>(
-  { client: { nowMs, sleep }, timeoutMs, recoveredAtMs = 0, pausesAtOnce = false }: Patience,
-  attempt: (count: number) => Promise<T>,
-  isGood: (result: T) => boolean,
-  hasFailed: (result: T) => boolean = () => true,
-): Promise<T> {
-  const untilMs = nowMs() + 2 * timeoutMs;
-  for (let count = Number(pausesAtOnce); ; count++) {
-    const result = await attempt(count);
-    if (isGood(result) || nowMs() >= Math.max(untilMs, hasFailed(result) ? recoveredAtMs : 0)) return result;
-    await sleep(timeoutMs * Math.min(0.5, (count * count) / 250));
+async function check<Sent>(target: CheckTarget<Sent>, patience: Patience, checked: Checked): Promise<void> {
+  const { quote } = target;
+  const { problems } = checked;
+  const hasFailed = (sent: Sent): boolean => isServerFailure(quote(sent).status);
+  const rejected = await target.signIn();
+  if (rejected !== undefined && hasFailed(rejected))
+    return void problems.push(lastingFailure(quote(rejected)));
+  await checkResources(target, patience, checked);
+  if (problems.some((problem) => problem.check === "no-lasting-5xx")) return;
+  for await (const { post, answer } of target.lostEntries?.() ?? [])
+    problems.push(lostWrite(quote(post), quote(answer), "unlisted"));
+  for (const probe of target.probes()) {
+    const sent = await retried(patience, probe, (each) => !hasFailed(each));
+    checked.calls++;
+    if (hasFailed(sent)) return void problems.push(lastingFailure(quote(sent)));
+  }
+  checked.isComplete = true;
+}
+
+/** Reports at most one loss and one failing read for each route. */
+async function checkResources<Sent>(
+  { machines, resources, quote }: CheckTarget<Sent>,
+  patience: Patience,
+  checked: Checked,
+): Promise<void> {
+  const [lost, failed] = [new Set<string>(), new Set<string>()];
+  const writeOf = ({ creation, deletion }: ExpectedResource<Sent>): Quoted => quote(deletion ?? creation);
+  for await (const reading of readBack(
+    patience,
+    machines,
+    resources(),
+    (each) => !lost.has(writeOf(each).label),
+  )) {
+    const { result, verdict, response, creation, deletion, confirmLoss } = reading;
+    if (result === "unknown") continue;
+    if (result === "failed") {
+      const { label } = writeOf(reading);
+      if (!failed.has(label)) checked.problems.push(lastingFailure(quote(response)));
+      failed.add(label);
+      // The retries have used up the time for the remaining reads.
+      if (patience.isSequential === true) return;
+    }
+    checked.reads++;
+    if (result === "failed" || verdict === "met") continue;
+    const write = writeOf(reading);
+    if (lost.has(write.label) || (deletion === undefined && (await confirmLoss?.()) === false)) continue;
+    checked.problems.push(lostWrite(write, quote(response), result, quote(creation).operation));
+    lost.add(write.label);
   }
 }
 
@@ -74,12 +120,13 @@ export interface Quoted {
 const READ_RESULTS = {
   shown: "still finds it",
   missing: "finds nothing",
+  empty: "finds nothing",
   other: "finds another resource with the same id",
   unlisted: "does not list it",
 };
 
 /** @param write a creation, or the deletion of what `creator` has created */
-export function lostWrite(
+function lostWrite(
   write: Quoted,
   read: Quoted,
   result: keyof typeof READ_RESULTS,
@@ -94,7 +141,7 @@ export function lostWrite(
   };
 }
 
-export const lastingFailure = ({ label, request, answer }: Quoted): Problem => ({
+const lastingFailure = ({ label, request, answer }: Quoted): Problem => ({
   check: "no-lasting-5xx",
   route: label,
   summary: `${request} kept failing until the end, when no fault was active`,

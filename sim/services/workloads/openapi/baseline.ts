@@ -4,7 +4,7 @@ import { createDraw } from "../../../engine/kernel/draw.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { isPostedRead } from "../../calls/procedure-calls.ts";
 import { hasEffect, hasEffectInDatabase, type SeenChange } from "../../effects/has-effect.ts";
-import { EXPIRY_WAIT_MS } from "../final-check.ts";
+import { measureDurability, waitForExpiry } from "../baseline.ts";
 import { finalCheckNote, listed, noteOf, type Outcome, WorkloadError } from "../generated-workload.ts";
 import { waitUntilListening } from "../listening.ts";
 import { isFormRedirect } from "../login-visit.ts";
@@ -13,7 +13,7 @@ import { expectationsOf } from "./expectations.ts";
 import { indexBy } from "./index-by.ts";
 import { drawInput } from "./inputs.ts";
 import { hasLists, listedRoutes } from "./lists.ts";
-import { isMissing, logIn, read, readBack, type Reader, type Reading, send } from "./read-back.ts";
+import { expectedResource, isMissing, logIn, read, type Reader, send } from "./resource-reads.ts";
 import { fullPath, type Input, isMeantToWrite, type Route } from "./routes.ts";
 import type { Session } from "./session.ts";
 import { isMessage } from "../sockets/methods.ts";
@@ -116,14 +116,14 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
   if (refusal !== null) throw new WorkloadError(`without faults, ${refusal}`);
   const { calls, hidden, cut } = await callAll(reader);
   const expectations = expectationsOf(exchanges, () => true);
-  if (expectations.length > 0 || hasLists(session)) await client.sleep(EXPIRY_WAIT_MS);
-  // Its background work may have ended the program meanwhile.
-  await waitUntilListening(client, reader.machine, api.port);
+  const hasResources = expectations.length > 0 || hasLists(session);
+  await waitForExpiry(reader, { machine: reader.machine, port: api.port, hasResources });
   const secondRefusal = await logIn(reader);
-  // With one machine, so that replicas that disagree are a finding.
-  const readings = await readBack(
-    { ...reader, session: { ...session, api: { ...api, machines: [reader.machine] } } },
-    expectations,
+  const { created, deleted } = await measureDurability(
+    reader,
+    expectations.map((each) => expectedResource(reader, each)),
+    ({ creation }) => creation.route,
+    (creation) => hidden.has(creation),
   );
   const inLists = await listedRoutes(reader);
 
@@ -133,14 +133,7 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
   const refused = api.routes.filter(
     (route) => !callsOf(route).some((each) => hasWorked(each) || isFailure(each)),
   );
-  const durable = judge(
-    readings
-      .filter(({ deletion }) => deletion === undefined)
-      .map((each) =>
-        each.verdict === "broken" && hidden.has(each.creation) ? { ...each, verdict: "unknown" } : each,
-      ),
-  );
-  const deletable = judge(readings.filter(({ deletion }) => deletion !== undefined));
+  const [durable, deletable] = [new Set(created.writes.keys()), new Set(deleted.writes.keys())];
   // If nothing at all was stored, the service keeps its state in memory.
   const unseen = calls.some(hasStored)
     ? succeeded.filter((route) => isMeantToWrite(route) && !callsOf(route).some(hasWritten))
@@ -161,8 +154,8 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
             .map(({ drawn }) => drawn),
         ]),
     ),
-    durable: durable.routes,
-    deletable: deletable.routes,
+    durable,
+    deletable,
     inLists,
     mismatched: new Set(
       exchanges.flatMap(({ mismatch, route }) => (mismatch === undefined ? [] : route.label)),
@@ -193,14 +186,14 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
         passing.map(({ label }) => label),
       ),
       ...noteOf("failed without faults, so not checked for 5xx", failed.map(described)),
-      ...noteOf("created and not readable even without faults", durable.exceptions),
-      ...noteOf("deleted and not gone even without faults", deletable.exceptions),
+      ...noteOf("created and not readable even without faults", describedByRoute(created.exceptions)),
+      ...noteOf("deleted and not gone even without faults", describedByRoute(deleted.exceptions)),
       ...(secondRefusal === null
         ? []
         : [`a second ${secondRefusal}; exclude operations that change the account`]),
       finalCheckNote(
-        creations([...durable.routes, ...inLists]),
-        deletable.routes.size === 0 ? null : creations([...deletable.routes]),
+        creations([...durable, ...inLists]),
+        deletable.size === 0 ? null : creations([...deletable]),
       ),
     ],
   };
@@ -222,20 +215,8 @@ function outcomeOf(route: Route, calls: readonly Call[], login: string | undefin
   };
 }
 
-/** The routes of which some resources were as expected, and none was otherwise. */
-function judge(readings: readonly Reading[]): { routes: Set<Route>; exceptions: string[] } {
-  const routes = new Set(
-    readings.filter(({ verdict }) => verdict === "met").map(({ creation }) => creation.route),
-  );
-  const wrong = readings.filter(
-    ({ verdict, creation }) => verdict !== "met" && (verdict !== "unknown" || !routes.has(creation.route)),
-  );
-  for (const { creation } of wrong) routes.delete(creation.route);
-  return {
-    routes,
-    exceptions: [...new Map(wrong.map(({ answer }) => [answer.route, answer])).values()].map(described),
-  };
-}
+const describedByRoute = (reads: readonly Exchange[]): string[] =>
+  [...new Map(reads.map((each) => [each.route, each])).values()].map(described);
 
 function described(exchange: Exchange): string {
   return `${exchange.route.label} (${shortened(answerText(exchange), ANSWER_LENGTH_MAX)})`;

@@ -1,9 +1,18 @@
 /** Writes an input as the path, headers and body of a request, in the styles that the description gives. */
+import {
+  CONTENT_TYPES,
+  DEFAULT_ACCEPT,
+  encodeForm,
+  encodeMultipart,
+  type FormPart,
+  plain,
+  withQuery,
+} from "../encode-request.ts";
+import type { EncodedRequest } from "../send-request.ts";
 import { type Fields, fieldsOf, isObject, listOf, LONG_INTEGER, mapFields, textOf } from "./json.ts";
 import { type Input, JSON_TYPE, type Route, SLOT } from "./routes.ts";
 import { mapLeaves, partsOf } from "./schema-keywords.ts";
 
-const BOUNDARY = "simulated-form-boundary";
 const DELIMITERS: Fields = { spaceDelimited: " ", pipeDelimited: "|" };
 
 /** What is sent for a range of media types. */
@@ -17,9 +26,8 @@ const TYPES_IN_RANGES: Fields = {
 const EXTENSIONS: Fields = { plain: "txt", "octet-stream": "bin", jpeg: "jpg", mpeg: "mp3" };
 /** A parameter with `allowReserved` keeps those that do not end its value. */
 const RESERVED = /%(?:3A|2F|3F|40|24|2C|3B)/g;
-const ACCEPT = { accept: "application/json, */*;q=0.5" };
+const ACCEPT = { accept: DEFAULT_ACCEPT };
 
-const plain = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value ?? null));
 const itemsOf = (value: unknown): string[] =>
   (isObject(value) ? Object.entries(value) : [value]).flat().map(plain);
 const parameterOf = ({ parameters }: Route, place: string, name: string): Fields =>
@@ -51,10 +59,7 @@ export function pathOf(route: Route, input: Input): string {
   );
 }
 
-export function encodeRequest(
-  route: Route,
-  input: Input,
-): { method: string; target: string; headers: Record<string, string>; body: string | null } {
+export function encodeRequest(route: Route, input: Input): EncodedRequest & { readonly body: string | null } {
   if (route.procedure !== undefined) {
     const { target, body } = route.procedure.encode(route.procedure.inputOf(input));
     if (body === undefined) return { method: "GET", target, headers: { ...ACCEPT }, body: null };
@@ -67,7 +72,7 @@ export function encodeRequest(
     route.body === undefined || input.body === undefined ? [] : bodyOf(route.body, input.body);
   return {
     method: route.method,
-    target: pathOf(route, input) + (query === "" ? "" : `?${query}`),
+    target: withQuery(pathOf(route, input), query),
     headers: {
       ...ACCEPT,
       ...mapFields(input.header, (value, name) => inline(value, parameterOf(route, "header", name), String)),
@@ -97,10 +102,9 @@ function formOf(fields: unknown, encodingOf: (name: string) => Fields): string {
   return Object.entries(fieldsOf(fields))
     .flatMap(([name, value]) => {
       const encoding = encodingOf(name);
-      const pairs = pairsOf(name, value, encoding).map((pair) => pair.map(encodeURIComponent).join("="));
-      return encoding["allowReserved"] === true
-        ? pairs.map((pair) => pair.replaceAll(RESERVED, decodeURIComponent))
-        : pairs;
+      const form = encodeForm(pairsOf(name, value, encoding));
+      if (form === "") return [];
+      return encoding["allowReserved"] === true ? form.replaceAll(RESERVED, decodeURIComponent) : form;
     })
     .join("&");
 }
@@ -147,18 +151,19 @@ function bodyOf(body: NonNullable<Route["body"]>, value: unknown): [type: string
       .flatMap((each) => partsOf(each["items"] ?? each));
     return formParts(name, field, own, encodingOf(name));
   });
-  return [
-    `multipart/form-data; boundary=${BOUNDARY}`,
-    `${parts.map((part) => `--${BOUNDARY}\r\n${part}\r\n`).join("")}--${BOUNDARY}--\r\n`,
-  ];
+  return [CONTENT_TYPES.multipart, encodeMultipart(parts)];
 }
 
 /** @param schemas of the field, or of its items */
-function formParts(name: string, field: unknown, schemas: readonly Fields[], encoding: Fields): string[] {
-  const disposition = (key = name): string => `Content-Disposition: form-data; name=${JSON.stringify(key)}`;
+function formParts(
+  name: string,
+  field: unknown,
+  schemas: readonly Fields[],
+  encoding: Fields,
+): FormPart<string>[] {
   const isFile = schemas.some(isBinary);
   if (hasStyle(encoding) && !isFile)
-    return pairsOf(name, field, encoding).map(([key, text]) => `${disposition(key)}\r\n\r\n${text}`);
+    return pairsOf(name, field, encoding).map(([key = name, content = ""]) => ({ name: key, content }));
   const headers = Object.entries(fieldsOf(encoding["headers"])).flatMap(([key, header]) => {
     const { example, schema, required } = fieldsOf(header);
     const { const: only, enum: words, default: usual } = fieldsOf(schema);
@@ -172,11 +177,12 @@ function formParts(name: string, field: unknown, schemas: readonly Fields[], enc
     const type =
       concreteType(stated, isFile) || (isFile ? "text/plain" : isObject(each) ? "application/json" : "");
     const subtype = type.replaceAll(/.*\/|[+;].*/g, "");
-    const head = [
-      disposition() + (isFile ? `; filename="file.${textOf(EXTENSIONS[subtype]) || subtype}"` : ""),
-      ...(type === "" ? [] : [`Content-Type: ${type}`]),
-      ...headers,
-    ];
-    return `${head.join("\r\n")}\r\n\r\n${JSON_TYPE.test(type) ? JSON.stringify(each) : plain(each)}`;
+    return {
+      name,
+      ...(isFile && { filename: `file.${textOf(EXTENSIONS[subtype]) || subtype}` }),
+      type,
+      headers,
+      content: JSON_TYPE.test(type) ? JSON.stringify(each) : plain(each),
+    };
   });
 }

@@ -1,9 +1,10 @@
 /** Finds lost entries of a collection that has only `POST /notes` and `GET /notes`, by the texts that were sent. */
-import { MARK_LENGTH_MIN, retried } from "../final-check.ts";
+import { MARK_LENGTH_MIN } from "../final-check.ts";
+import { retried } from "../read-back.ts";
 import { type Exchange, isSuccess } from "./exchange.ts";
 import { indexBy } from "./index-by.ts";
 import { textsIn } from "./json.ts";
-import { type Reader, send } from "./read-back.ts";
+import { type Reader, send } from "./resource-reads.ts";
 import type { Route } from "./routes.ts";
 import type { Session } from "./session.ts";
 import { isListener } from "../sockets/methods.ts";

@@ -21,7 +21,7 @@ import { invariantOf } from "../problem-invariants.ts";
 import { REQUEST } from "../route-table.ts";
 import { type Baseline, measureBaseline } from "./baseline.ts";
 import { answerText, isFailure } from "./exchange.ts";
-import { finalCheck, schemaProblems } from "./final-check.ts";
+import { finalCheck, schemaProblems } from "./check-target.ts";
 import { drawInput, shrinkInput } from "./inputs.ts";
 import { fieldsOf } from "./json.ts";
 import { loadRoutes } from "./load-routes.ts";

@@ -32,7 +32,7 @@ import {
 } from "./outcomes.ts";
 import { readScript, readSource, type Source } from "./read-script.ts";
 import { type Baseline, measureBaseline } from "./replay/baseline.ts";
-import { finalCheck } from "./replay/final-check.ts";
+import { finalCheck } from "./replay/check-target.ts";
 import type { Origins } from "./replay/find-links.ts";
 import { learnedLinksOf } from "./replay/learned-links.ts";
 import { type Log, Player } from "./replay/player.ts";

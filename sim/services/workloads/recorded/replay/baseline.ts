@@ -1,7 +1,8 @@
 /** Replays a script without faults. Only what holds then is demanded after faults, and the rest is reported to the user. */
-import { EXPIRY_WAIT_MS } from "../../final-check.ts";
+import { measureDurability, waitForExpiry } from "../../baseline.ts";
 import type { Client } from "../../generated-workload.ts";
 import { waitUntilListening } from "../../listening.ts";
+import type { ReadResult } from "../../read-back.ts";
 import { onlyAsks } from "../http-request.ts";
 import { nounsOf } from "../script/offers.ts";
 import { type Step, VISITOR } from "../script/script.ts";
@@ -9,7 +10,7 @@ import { LinkFinder, type Origins } from "./find-links.ts";
 import { learnLinks } from "./learn-links.ts";
 import { createNumberLinker } from "./link-numbers.ts";
 import { type Known, type Played, type Player } from "./player.ts";
-import { playAbout, readerOf, type ReadResult, resultOfRead } from "./read-back.ts";
+import { expectedResource, playAbout, readerOf } from "./resource-reads.ts";
 import { withFewerRecorded } from "./recorded-values.ts";
 import { seeEffects, WatchingPlayer } from "./see-effects.ts";
 import { isDeletion, isReady, linksTo, sourcesOf } from "./sources.ts";
@@ -101,23 +102,30 @@ export async function measureBaseline(
       deletions.push([await playAbout(player, template, resource, caller), resource]);
   }
 
-  if (witnesses.length > 0) await client.sleep(EXPIRY_WAIT_MS);
+  const reader = { client, machine: caller.machine, timeoutMs: TIMEOUT_MS, isSequential: true };
+  await waitForExpiry(reader, {
+    machine: caller.machine,
+    port: service.port,
+    hasResources: witnesses.length > 0,
+  });
   const second = user.canLogIn ? await user.signIn(caller) : undefined;
-  const see = async (resource: Played): Promise<ReadResult> =>
-    resultOfRead(
-      await playAbout(player, readerOf(resource.template, service) as Template, resource, caller),
-      resource,
-    );
-  const durable = new Map<string, ReadResult>();
-  for (const witness of witnesses) {
-    const result = await see(witness);
-    if (result === "shown" || result === "other") durable.set(witness.template.step.name, result);
-  }
-  const deleting = new Set<string>();
-  for (const [deletion, resource] of deletions) {
-    const isTold = deletion.refusal === undefined && durable.get(resource.template.step.name) === "shown";
-    if (isTold && (await see(resource)) === "missing") deleting.add(deletion.template.step.name);
-  }
+  const { created, deleted } = await measureDurability(
+    reader,
+    [
+      ...witnesses.map((creation) => ({ creation })),
+      ...deletions.flatMap(([deletion, creation]) =>
+        deletion.refusal === undefined ? { creation, deletion } : [],
+      ),
+    ].map((each) => expectedResource(player, caller, { ...each, mustBeShown: false })),
+    ({ creation, deletion }) => (deletion ?? creation).template.step.name,
+  );
+  const durable = new Map([...created.writes].map(([name, { result }]) => [name, result]));
+  // A read that never shows the resource cannot show that it came back.
+  const deleting = new Set(
+    [...deleted.writes].flatMap(([name, { creation }]) =>
+      durable.get(creation.template.step.name) === "shown" ? name : [],
+    ),
+  );
   // It comes last, so that nothing which is learned above depends on it.
   const effective = await seeEffects(player, working(), caller);
   for (const step of steps.filter(({ isSignOut }) => isSignOut)) {

@@ -1,87 +1,62 @@
-/** The last operation of a run: reads what was created and deleted, and then replays the script once more. */
-import {
-  type Checked,
-  checkWithin,
-  EXPIRY,
-  lastingFailure,
-  lostWrite,
-  type Quoted,
-  retried,
-} from "../../final-check.ts";
+/** Gives the final check the resources and requests of a recording. */
+import { type Checked, EXPIRY, type Quoted, runFinalCheck } from "../../final-check.ts";
 import type { WorkloadCall } from "../../generated-workload.ts";
 import { leavesOf, textsIn } from "../../openapi/json.ts";
+import { retried } from "../../read-back.ts";
 import type { Baseline } from "./baseline.ts";
 import { locate } from "./inputs.ts";
 import { type Known, type Played, type Player, subjectOf } from "./player.ts";
-import { playAbout, readerOf, type ReadResult, resultOfRead } from "./read-back.ts";
+import { expectedResource } from "./resource-reads.ts";
 import { isReady, lineageOf, linksTo } from "./sources.ts";
-import type { Template } from "./template.ts";
 import { type Caller, isFailure, type Sent } from "./user.ts";
 
 /** Without a deletion, the resource must exist. */
 type Expectation = readonly [resource: Played, deletion?: Played];
 
 export const finalCheck = (player: Player, baseline: Baseline, call: WorkloadCall): Promise<Checked> =>
-  checkWithin(player.user.client, call.deadlineMs, async (patience, checked) => {
+  runFinalCheck<Sent>(player.user.client, call.deadlineMs, (patience) => {
     const { user } = player;
     const { client, service } = user;
-    const callerAt = (machine: string): Caller => ({
+    const caller: Caller = {
       id: call.id,
-      machine,
+      machine: call.machine,
       signal: () => client.timeout(patience.timeoutMs),
-    });
-    const hasFailed = (sent: Sent | undefined): boolean => sent !== undefined && isFailure(sent);
-    const patiently = <T extends Sent | undefined>(send: () => Promise<T>, isWrong?: (sent: T) => boolean) =>
-      retried(
-        { ...patience, pausesAtOnce: true },
-        send,
-        (sent) => !hasFailed(sent) && !isWrong?.(sent),
-        hasFailed,
-      );
-    const fail = (sent: Sent): void => void checked.problems.push(lastingFailure(quoted(sent)));
-
+    };
     const expectations = expectationsOf(player.log.played, baseline);
-    const isNewSession = !user.state.isSignedIn || (user.canLogIn && baseline.secondSignIn === undefined);
-    const refused = isNewSession ? await patiently(() => user.signIn(callerAt(call.machine))) : undefined;
-    if (refused !== undefined && isFailure(refused)) return fail(refused);
-    const reported = new Set<string>();
-    for (const [resource, deletion] of expectations.filter(
-      ([{ generation }]) => generation === user.state.generation,
-    )) {
-      const { label } = (deletion ?? resource).template;
-      const usual = baseline.durable.get(resource.template.step.name);
-      const isWrong = (result: ReadResult): boolean =>
-        deletion === undefined
-          ? result === "missing" || (result === "other" && usual === "shown")
-          : result === "shown";
-      for (const each of reported.has(label) ? [] : service.machines) {
-        const read = await patiently(
-          () => playAbout(player, readerOf(resource.template, service) as Template, resource, callerAt(each)),
-          (sent) => isWrong(resultOfRead(sent, resource)),
+    return {
+      machines: service.machines,
+      isSequential: true,
+      quote: quoted,
+      async signIn() {
+        if (user.state.isSignedIn && (!user.canLogIn || baseline.secondSignIn !== undefined))
+          return undefined;
+        return retried(
+          { ...patience, isSequential: true },
+          () => user.signIn(caller),
+          (rejected) => rejected === undefined || !isFailure(rejected),
         );
-        const result = resultOfRead(read, resource);
-        if (result === "failed") return fail(read);
-        if (result === "unknown") continue;
-        checked.reads++;
-        if (!isWrong(result)) continue;
-        checked.problems.push(
-          lostWrite(quoted(deletion ?? resource), quoted(read), result, resource.operation),
-        );
-        reported.add(label);
-        break;
-      }
-    }
-    for (const each of service.machines) {
-      const known: Known = new Map();
-      for (const template of service.templates.values()) {
-        if (!baseline.healthy.has(template.step.name) || !isReady(template, known, service)) continue;
-        const sent = await patiently(() => player.play(template, known, callerAt(each)));
-        checked.calls++;
-        if (isFailure(sent)) return fail(sent);
-        if (sent.refusal === undefined) known.set(template.step.name, sent);
-      }
-    }
-    checked.isComplete = true;
+      },
+      resources: () =>
+        expectations
+          .filter(([{ generation }]) => generation === user.state.generation)
+          .map(([creation, deletion]) => {
+            const mustBeShown = baseline.durable.get(creation.template.step.name) === "shown";
+            return expectedResource(player, caller, { creation, deletion, mustBeShown });
+          }),
+      *probes() {
+        for (const machine of service.machines) {
+          const known: Known = new Map();
+          for (const template of service.templates.values()) {
+            if (!baseline.healthy.has(template.step.name) || !isReady(template, known, service)) continue;
+            yield async () => {
+              const sent = await player.play(template, known, { ...caller, machine });
+              if (sent.refusal === undefined) known.set(template.step.name, sent);
+              return sent;
+            };
+          }
+        }
+      },
+    };
   });
 
 /** A recording does not say what a write does. So nothing is expected of a resource that another write may have reached. */

@@ -1,10 +1,11 @@
-/** Reads a resource again, to see whether it is still there. */
+/** Finds the recorded request with which the baseline and the final check read a resource. */
 import { MARK_LENGTH_MIN } from "../../final-check.ts";
-import { fieldsOf, leavesOf, textsIn } from "../../openapi/json.ts";
+import { textsIn } from "../../openapi/json.ts";
+import { type ExpectedResource, resultOfRead } from "../../read-back.ts";
 import type { Known, Played, Player } from "./player.ts";
 import { inherited, isDeletion, linksTo, sourcesOf } from "./sources.ts";
 import { linksOf, type Template } from "./template.ts";
-import { type Caller, isFailure, type Service } from "./user.ts";
+import type { Caller, Service } from "./user.ts";
 import { isListener } from "../../sockets/methods.ts";
 
 /** A UUID or an ObjectId. A number or a slug may be given again after a deletion. */
@@ -43,21 +44,28 @@ export function playAbout(
   return player.playAnew(template, caller, known);
 }
 
-/** `other` has none of the texts by which the resource is known. */
-export type ReadResult = "shown" | "other" | "missing" | "failed" | "unknown";
-
-export function resultOfRead(read: Played, resource: Played): ReadResult {
-  const { status, parts } = read.reply;
-  if (isFailure(read)) return "failed";
-  // Some services answer 200 with `null` for what they do not have.
-  const isEmpty =
-    leavesOf(parts.body).length === 0 &&
-    !/true|false/.test(JSON.stringify(parts.body ?? "")) &&
-    !Array.isArray(fieldsOf(parts.body)["data"] ?? parts.body);
-  if (status === 404 || status === 410 || (status === 200 && isEmpty)) return "missing";
-  if (read.refusal !== undefined) return "unknown";
-  const text = JSON.stringify(parts.body ?? "").toLowerCase();
-  return marksOf(resource, read).some((mark) => text.includes(mark.toLowerCase())) ? "shown" : "other";
+export function expectedResource(
+  player: Player,
+  caller: Caller,
+  expected: Omit<ExpectedResource<Played>, "read">,
+): ExpectedResource<Played> {
+  const { creation } = expected;
+  return {
+    ...expected,
+    async read(machine) {
+      const reader = readerOf(creation.template, player.user.service) as Template;
+      const response = await playAbout(player, reader, creation, { ...caller, machine });
+      const { status, parts } = response.reply;
+      const result = resultOfRead(
+        { status, body: parts.body, isAccepted: response.refusal === undefined },
+        () => {
+          const text = JSON.stringify(parts.body ?? "").toLowerCase();
+          return marksOf(creation, response).some((mark) => text.includes(mark.toLowerCase()));
+        },
+      );
+      return { response, result };
+    },
+  };
 }
 
 /** The texts that were made up for it. If it was made of constants, the id by which it is read, unless another may get that. */

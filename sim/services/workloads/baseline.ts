@@ -1,0 +1,58 @@
+/** Finds out which writes last when nothing goes wrong. The final check demands only those after faults. */
+import { pushTo } from "../../engine/kernel/collections.ts";
+import { waitUntilListening } from "./listening.ts";
+import { type ExpectedResource, type Patience, readBack, type Reading } from "./read-back.ts";
+
+/** Longer than the shipped scenarios for services, so that what expires in those does so in the run without faults. */
+const EXPIRY_WAIT_MS = 30_000;
+
+/** Lets short-lived resources expire. Background work may end the program meanwhile, so this also waits for its restart. */
+export async function waitForExpiry(
+  { client }: Patience,
+  {
+    machine,
+    port,
+    hasResources,
+  }: { readonly machine: string; readonly port: number; readonly hasResources: boolean },
+): Promise<void> {
+  if (hasResources) await client.sleep(EXPIRY_WAIT_MS);
+  await waitUntilListening(client, machine, port);
+}
+
+interface Lasting<Sent, Write> {
+  /** The writes for which some resources were as expected and none was otherwise, each with one such reading. */
+  readonly writes: ReadonlyMap<Write, Reading<Sent>>;
+  /** The reads that ruled out the other writes. */
+  readonly exceptions: readonly Sent[];
+}
+
+/**
+ * Reads through one machine only, so that replicas that disagree remain a finding.
+ *
+ * @param writeOf the route or recorded step that a reading is evidence for
+ * @param isHidden whether a resource was never readable, such as a draft
+ */
+export async function measureDurability<Sent, Write>(
+  reader: Patience & { readonly machine: string },
+  resources: readonly ExpectedResource<Sent>[],
+  writeOf: (resource: ExpectedResource<Sent>) => Write,
+  isHidden: (creation: Sent) => boolean = () => false,
+): Promise<Record<"created" | "deleted", Lasting<Sent, Write>>> {
+  const readings = new Map<"created" | "deleted", Reading<Sent>[]>();
+  for await (const reading of readBack(reader, [reader.machine], resources)) {
+    const kind = reading.deletion === undefined ? "created" : "deleted";
+    const isExcused = kind === "created" && reading.verdict === "broken" && isHidden(reading.creation);
+    pushTo(readings, kind, isExcused ? { ...reading, verdict: "unknown" } : reading);
+  }
+  const judge = (all: readonly Reading<Sent>[] = []): Lasting<Sent, Write> => {
+    const writes = new Map(
+      all.filter(({ verdict }) => verdict === "met").map((each) => [writeOf(each), each]),
+    );
+    const wrong = all.filter(
+      (each) => each.verdict !== "met" && (each.verdict !== "unknown" || !writes.has(writeOf(each))),
+    );
+    for (const each of wrong) writes.delete(writeOf(each));
+    return { writes, exceptions: wrong.map(({ response }) => response) };
+  };
+  return { created: judge(readings.get("created")), deleted: judge(readings.get("deleted")) };
+}

@@ -1,0 +1,52 @@
+/** Writes queries and bodies as bytes. Generated and recorded requests only decide which fields and parts they have. */
+import type { EncodedRequest } from "./send-request.ts";
+
+const BOUNDARY = "simulated-form-boundary";
+
+export const DEFAULT_ACCEPT = "application/json, */*;q=0.5";
+
+export const CONTENT_TYPES = {
+  json: "application/json",
+  form: "application/x-www-form-urlencoded",
+  text: "text/plain",
+  multipart: `multipart/form-data; boundary=${BOUNDARY}`,
+};
+
+/** A string as it is, and any other value as JSON. */
+export const plain = (value: unknown): string =>
+  typeof value === "string" ? value : JSON.stringify(value ?? null);
+
+/** @param pairs each has a name and a value */
+export const encodeForm = (pairs: readonly (readonly unknown[])[]): string =>
+  pairs.map((pair) => pair.map((each) => encodeURIComponent(plain(each))).join("=")).join("&");
+
+export const withQuery = (path: string, query: string): string => (query === "" ? path : `${path}?${query}`);
+
+export interface FormPart<Content = string | Uint8Array> {
+  readonly name: string;
+  readonly filename?: string;
+  readonly type?: string;
+  /** More header lines. */
+  readonly headers?: readonly string[];
+  readonly content: Content;
+}
+
+/** @returns a string, unless a part is binary */
+export function encodeMultipart(parts: readonly FormPart<string>[]): string;
+export function encodeMultipart(parts: readonly FormPart[]): NonNullable<EncodedRequest["body"]>;
+export function encodeMultipart(parts: readonly FormPart[]): NonNullable<EncodedRequest["body"]> {
+  const chunks = parts.flatMap(({ name, filename, type = "", headers = [], content }) => {
+    const file = filename === undefined ? "" : `; filename=${JSON.stringify(filename)}`;
+    const head = [
+      `--${BOUNDARY}`,
+      `Content-Disposition: form-data; name=${JSON.stringify(name)}${file}`,
+      ...(type === "" ? [] : [`Content-Type: ${type}`]),
+      ...headers,
+    ];
+    return [`${head.join("\r\n")}\r\n\r\n`, content, "\r\n"];
+  });
+  chunks.push(`--${BOUNDARY}--\r\n`);
+  return chunks.every((chunk) => typeof chunk === "string")
+    ? chunks.join("")
+    : new Uint8Array(Buffer.concat(chunks.map((chunk) => Buffer.from(chunk))));
+}

@@ -1,0 +1,95 @@
+/** Builds the requests with which the baseline and the final check read a described API. */
+import {
+  type ExpectedResource,
+  type Patience,
+  type ReadResult,
+  resultOfRead,
+  retried,
+} from "../read-back.ts";
+import { type Created, type Exchange, isSuccess } from "./exchange.ts";
+import type { Expectation } from "./expectations.ts";
+import { drawInput } from "./inputs.ts";
+import type { Input, Route } from "./routes.ts";
+import type { Session } from "./session.ts";
+
+export interface Reader extends Patience {
+  readonly session: Session;
+  readonly id: string;
+  readonly machine: string;
+}
+
+export function send(
+  { session, id, machine, timeoutMs }: Reader,
+  route: Route,
+  input: Input,
+): Promise<Exchange> {
+  return session.send(route, input, { id, machine, signal: session.client.timeout(timeoutMs) });
+}
+
+export function read(reader: Reader, { route, created, input }: Created): Promise<Exchange> {
+  const reading = route.creates?.read as Route;
+  const drawn = drawInput(reading, reader.session.api.values, 0);
+  // A header or a query may name the tenant.
+  const place = (name: "query" | "header" | "cookie") =>
+    Object.fromEntries(
+      reading.parameters.flatMap((each) => {
+        const key = String(each["name"]);
+        const value = input[name]?.[key] ?? (each["required"] === true ? drawn[name]?.[key] : undefined);
+        return each["in"] === name && value !== undefined ? [[key, value]] : [];
+      }),
+    );
+  return send(reader, reading, {
+    ...created.read,
+    query: place("query"),
+    header: place("header"),
+    cookie: place("cookie"),
+  });
+}
+
+const resultOf = (response: Exchange, isShownBy: Expectation["isShownBy"] = () => true): ReadResult =>
+  resultOfRead({ ...response, isAccepted: isSuccess(response) }, () => isShownBy(response));
+
+export const isMissing = (response: Exchange): boolean => ["missing", "empty"].includes(resultOf(response));
+
+export const expectedResource = (
+  reader: Reader,
+  { creation, deletion, isShownBy }: Expectation,
+): ExpectedResource<Exchange> => ({
+  creation,
+  deletion,
+  mustBeShown: true,
+  async read(machine) {
+    const response = await read({ ...reader, machine }, creation);
+    return { response, result: resultOf(response, isShownBy) };
+  },
+  confirmLoss: () => wouldBeReadable(reader, creation),
+});
+
+/** Some inputs make a resource that its creator cannot read, such as a draft. Unless it was read before, the same input is tried again. */
+async function wouldBeReadable(reader: Reader, creation: Created): Promise<boolean> {
+  const isRead = (each: Exchange): boolean => each.route.method === "GET" && resultOf(each) === "shown";
+  const { exchanges } = reader.session;
+  if (
+    exchanges.some(
+      (each) =>
+        isRead(each) &&
+        each.path === creation.created.path &&
+        each.startMs >= creation.endMs &&
+        each.operation !== reader.id,
+    )
+  )
+    return true;
+  const copy = await send(reader, creation.route, creation.input);
+  return copy.created !== undefined && isRead(await read(reader, { ...copy, created: copy.created }));
+}
+
+/** Null if it has succeeded, or else the error. */
+export function logIn(reader: Reader): Promise<string | null> {
+  const { session, id, machine, timeoutMs } = reader;
+  const attempt = (): Promise<string | null> =>
+    session.logIn({ id, machine, signal: session.client.timeout(timeoutMs) }).then(
+      () => null,
+      (error: Error) => error.message,
+    );
+  return retried(reader, attempt, (error) => error === null);
+}

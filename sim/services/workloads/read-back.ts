@@ -1,0 +1,120 @@
+/** Reads resources again and decides whether they are still there. The baseline and the final check use the same rules. */
+import type { Client } from "./generated-workload.ts";
+import { fieldsOf, leavesOf } from "./openapi/json.ts";
+
+export interface Patience {
+  readonly client: Client;
+  /** For one request. It is repeated for twice as long. */
+  readonly timeoutMs: number;
+  /** Until this time of the client, it is also repeated while it gets a 5xx or no answer. */
+  readonly recoveredAtMs?: number;
+  /** Sends one request at a time, and pauses before every retry, as a recorded user does. Saved plans depend on this timing. */
+  readonly isSequential?: boolean;
+}
+
+/** A pool may still hold broken connections, and a replica may be behind. @returns the first good result, or the last one */
+export async function retried<T>(
+  { client: { nowMs, sleep }, timeoutMs, recoveredAtMs = 0, isSequential = false }: Patience,
+  attempt: (count: number) => Promise<T>,
+  isGood: (result: T) => boolean,
+  hasFailed: (result: T) => boolean = () => true,
+): Promise<T> {
+  const untilMs = nowMs() + 2 * timeoutMs;
+  for (let count = Number(isSequential); ; count++) {
+    const result = await attempt(count);
+    if (isGood(result) || nowMs() >= Math.max(untilMs, hasFailed(result) ? recoveredAtMs : 0)) return result;
+    await sleep(timeoutMs * Math.min(0.5, (count * count) / 250));
+  }
+}
+
+/** Status 0 means that no response arrived. */
+export const isServerFailure = (status: number): boolean => status === 0 || status >= 500;
+
+/**
+ * `other` is a success that does not show the resource, and `empty` is an empty list.
+ * `unknown` is a rejection that says nothing about the resource, such as 403 or 429.
+ */
+export type ReadResult = "shown" | "other" | "empty" | "missing" | "failed" | "unknown";
+
+export function resultOfRead(
+  {
+    status,
+    body,
+    isAccepted,
+  }: { readonly status: number; readonly body: unknown; readonly isAccepted: boolean },
+  showsResource: () => boolean,
+): ReadResult {
+  if (isServerFailure(status)) return "failed";
+  if (status === 404 || status === 410) return "missing";
+  // Some services respond with 200 and `null` to an id that they do not have.
+  if (status === 200 && leavesOf(body).length === 0 && !/true|false/.test(JSON.stringify(body ?? "")))
+    return Array.isArray(fieldsOf(body)["data"] ?? body) ? "empty" : "missing";
+  if (!isAccepted) return "unknown";
+  return showsResource() ? "shown" : "other";
+}
+
+/** A resource that must exist, or must be gone. `Sent` is the workload's type for a request with its response. */
+export interface ExpectedResource<Sent> {
+  readonly creation: Sent;
+  /** Without a deletion, the resource must exist. */
+  readonly deletion?: Sent | undefined;
+  /** False if the read may only be about the resource, such as the list of its comments. */
+  readonly mustBeShown: boolean;
+  readonly read: (machine: string) => Promise<{ readonly response: Sent; readonly result: ReadResult }>;
+  /** Rules out a harmless reason why the resource cannot be read. It may send requests. */
+  readonly confirmLoss?: () => Promise<boolean>;
+}
+
+export interface Reading<Sent> extends ExpectedResource<Sent> {
+  readonly response: Sent;
+  readonly result: ReadResult;
+  readonly verdict: "met" | "broken" | "failed" | "unknown";
+}
+
+function verdictOf<Sent>(
+  { deletion, mustBeShown }: ExpectedResource<Sent>,
+  result: ReadResult,
+): Reading<Sent>["verdict"] {
+  if (result === "failed" || result === "unknown") return result;
+  if (deletion !== undefined) return result === "shown" ? "broken" : "met";
+  return result === "missing" || (mustBeShown && result !== "shown") ? "broken" : "met";
+}
+
+const APART_MS = 20;
+
+/**
+ * Reads each resource through every machine.
+ *
+ * @param isNeeded lets a sequential client skip reads, after the caller has seen the earlier results
+ */
+export async function* readBack<Sent>(
+  patience: Patience,
+  machines: readonly string[],
+  resources: readonly ExpectedResource<Sent>[],
+  isNeeded: (resource: ExpectedResource<Sent>) => boolean = () => true,
+): AsyncGenerator<Reading<Sent>> {
+  const read = (resource: ExpectedResource<Sent>, machine: string): Promise<Reading<Sent>> =>
+    retried(
+      patience,
+      async () => {
+        const seen = await resource.read(machine);
+        return { ...resource, ...seen, verdict: verdictOf(resource, seen.result) };
+      },
+      ({ verdict }) => verdict === "met" || verdict === "unknown",
+      ({ verdict }) => verdict === "failed",
+    );
+  if (patience.isSequential === true) {
+    for (const resource of resources)
+      for (const machine of machines) if (isNeeded(resource)) yield await read(resource, machine);
+    return;
+  }
+  const apartMs = Math.min(APART_MS, patience.timeoutMs / 2 / resources.length);
+  yield* await Promise.all(
+    machines.flatMap((machine) =>
+      resources.map(async (resource, index) => {
+        await patience.client.sleep(index * apartMs);
+        return read(resource, machine);
+      }),
+    ),
+  );
+}
