@@ -47,3 +47,20 @@ function logLines(stderr: NodeJS.WriteStream, firstAfterMs: number, nowMs: () =>
     clear: () => undefined,
   };
 }
+
+const TICK_MS = 1000;
+
+/** Shows `text` with the elapsed time until `work` ends, for work that reports no progress of its own. */
+export async function showWhile<T>(status: StatusLine, text: string, work: Promise<T>): Promise<T> {
+  const startedMs = performance.now();
+  const timer = setInterval(
+    () => status.show(`${text} (${Math.round((performance.now() - startedMs) / 1000)} s)`),
+    TICK_MS,
+  );
+  try {
+    return await work;
+  } finally {
+    clearInterval(timer);
+    status.clear();
+  }
+}

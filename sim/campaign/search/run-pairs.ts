@@ -9,6 +9,7 @@ import {
   SCALE_OUT,
   TRIAL_SCENARIOS,
 } from "../../engine/contract/trials.ts";
+import { sortedNames } from "../../engine/contract/tested.ts";
 import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
@@ -23,10 +24,11 @@ import { ownStoryOf, type ToldStory } from "./diagnosis.ts";
 import { type BatchResult, type BatchTask, hasFailed } from "./batch-task.ts";
 import { expectedViolations } from "./findings.ts";
 import { emptyTally, type JobTally, mergeTallies, tallyError, tallyFailure, tallyOutcome } from "./tally.ts";
-import { COUNTS_FIELD, mergeFaultCounts, mergeRaceCounts } from "./trial-tally.ts";
+import { COUNTS_FIELD, mergeFaultCounts, mergeRaceCounts, writeCountsOf } from "./trial-tally.ts";
 import { unchangedTally } from "./unchanged-pairs.ts";
 
 const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
+const NOT_REPEATABLE = "No race was tried, since the write is rejected or does not repeat its response";
 const REFUSED_ALONE =
   "Nothing was compared, since a single instance refuses the requests, or they have no data for jobs";
 
@@ -43,6 +45,21 @@ const tallyTrials: typeof tallyOutcome = (seed, outcome, isFailure) => {
     ...(outcome.coverage && { code: outcome.coverage.code }),
   };
 };
+
+/** An operation that succeeded before the search has worked, even if no trial needs it. */
+function withSurveyed(tally: JobTally, { requests }: TrialCatalog): JobTally {
+  const { tested, routes = [] } = tally;
+  if (tested === undefined) return tally;
+  const worked = new Set(requests?.worked);
+  const names = [...tested.operations, ...tested.writes].filter((name) => worked.has(name));
+  return {
+    ...tally,
+    tested: { ...tested, worked: sortedNames([...tested.worked, ...names]) },
+    routes: routes.map((route) =>
+      worked.has(route.request) ? { ...route, hasWorked: true, refusals: [] } : route,
+    ),
+  };
+}
 
 function storyIn(
   outcome: Outcome | undefined,
@@ -138,6 +155,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
       ordersExpected: catalog.pairs[seed - 1]?.orderCount ?? 0,
       pairsInAll: catalog.pairs.length,
       ordersInAll,
+      ...writeCountsOf(catalog, confirmed !== undefined && orders > 0 ? seed : null),
       ...(last.watchedMs !== undefined && { watchedMs: last.watchedMs }),
       ...(skipped.length > 0 && { skipped }),
       ...(unreached.length > 0 && { unreached }),
@@ -149,6 +167,10 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
       ...(catalog.scenario === SCALE_OUT &&
         isUntested === true && {
           untested: [{ name: "skipped", seedCount: 1, seed, example: warning ?? REFUSED_ALONE }],
+        }),
+      ...(catalog.pairs[seed - 1]?.pair.isSimultaneous === true &&
+        isUntested === true && {
+          untested: [{ name: "skipped", seedCount: 1, seed, example: NOT_REPEATABLE }],
         }),
       ...(warning !== undefined && {
         warnings: [{ name, shape: [cause ?? warning], seedCount: 1, seed, example: warning, ...story }],
@@ -168,7 +190,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   function nextSeed(): number {
     let seed = seeds.first + tally.seedCount;
     while (seed <= seeds.last && catalog.pairs[seed - 1]?.isUnchanged === true)
-      add(seed++, unchangedTally(catalog));
+      add(seed, unchangedTally(catalog, seed++));
     return seed;
   }
 
@@ -184,7 +206,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
       );
       if (search !== undefined)
         tally = mergeTallies(tally, {
-          ...tallyTrials(first, search),
+          ...withSurveyed(tallyTrials(first, search), catalog),
           seedCount: 0,
           untested: undefined,
           warnings: undefined,

@@ -7,7 +7,8 @@ import {
   SCALE_OUT,
   TRIAL_FAULTS,
 } from "../../engine/contract/trials.ts";
-import type { SkippedRequest } from "../../engine/contract/trial-catalog.ts";
+import type { SkippedRequest, TrialCatalog } from "../../engine/contract/trial-catalog.ts";
+import { sortedNames } from "../../engine/contract/tested.ts";
 import { compareTexts, groupBy, sumOf } from "../../engine/kernel/collections.ts";
 
 export interface TrialCounts {
@@ -25,6 +26,19 @@ export interface TrialCounts {
   readonly watchedMs?: number | undefined;
   readonly skipped?: readonly SkippedRequest[] | undefined;
   readonly unreached?: readonly string[] | undefined;
+  /** The labels of all known writes, and of the writes in a judged trial. Earlier reports have neither. */
+  readonly writes?: readonly string[] | undefined;
+  readonly searched?: readonly string[] | undefined;
+}
+
+/** @param judgedSeed the pair that has a verdict, if any */
+export function writeCountsOf(
+  { requests, pairs }: TrialCatalog,
+  judgedSeed: number | null,
+): Pick<TrialCounts, "writes" | "searched"> {
+  if (requests === undefined) return {};
+  const routes = judgedSeed === null ? [] : (pairs[judgedSeed - 1]?.routes ?? []);
+  return { writes: requests.writes, searched: requests.writes.filter((label) => routes.includes(label)) };
 }
 
 export interface RaceCounts extends TrialCounts {
@@ -72,6 +86,7 @@ function mergeCounts(a: TrialCounts, b: TrialCounts): TrialCounts {
     pairs: a.pairs + b.pairs,
     orders: a.orders + b.orders,
     ordersExpected: a.ordersExpected + b.ordersExpected,
+    ...(b.searched !== undefined && { searched: sortedNames([...(a.searched ?? []), ...b.searched]) }),
     ...(b.watchedMs !== undefined && { watchedMs: Math.min(a.watchedMs ?? Infinity, b.watchedMs) }),
     ...(b.unchanged !== undefined && { unchanged: (a.unchanged ?? 0) + b.unchanged }),
   };

@@ -4,10 +4,11 @@ import { sumOf } from "../../engine/kernel/collections.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import type { BatchResult } from "./batch-task.ts";
 import { emptyTally, type JobTally } from "./tally.ts";
-import { COUNTS_FIELD } from "./trial-tally.ts";
+import { COUNTS_FIELD, writeCountsOf } from "./trial-tally.ts";
 
 /** Of a pair that is skipped. */
-export function unchangedTally({ scenario, pairs, skipped = [], unreached = [] }: TrialCatalog): JobTally {
+export function unchangedTally(catalog: TrialCatalog, seed: number): JobTally {
+  const { scenario, pairs, skipped = [], unreached = [] } = catalog;
   const counts = {
     pairs: 0,
     orders: 0,
@@ -15,6 +16,7 @@ export function unchangedTally({ scenario, pairs, skipped = [], unreached = [] }
     pairsInAll: pairs.length,
     ordersInAll: sumOf(pairs, ({ orderCount }) => orderCount),
     unchanged: 1,
+    ...writeCountsOf(catalog, seed),
     ...(skipped.length > 0 && { skipped }),
     ...(unreached.length > 0 && { unreached }),
     table: [],

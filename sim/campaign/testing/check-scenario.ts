@@ -118,7 +118,8 @@ export async function checkScenario(
   const subject = subjectOf(options);
   const added = addInvariants(among, options.invariants);
   const withSystem = await withSubjectFiles(added.registry, [subject]);
-  const { shortfall } = findSubject(withSystem.systems, subject)?.system ?? {};
+  const system = findSubject(withSystem.systems, subject)?.system;
+  const { shortfall } = system ?? {};
   if (shortfall !== undefined) return outputText(shortfall);
   const isNamed = typeof scenario === "string" && isTrialScenario(scenario);
   const trials = isNamed && !existsSync(scenarioFileOf(scenario)) ? scenario : undefined;
@@ -137,6 +138,8 @@ export async function checkScenario(
           ),
           policy: subject,
         };
+  const unsearched = trials && (await system?.searchShortfall?.(subject));
+  if (unsearched !== undefined) return outputText(unsearched);
   if (typeof job === "string") return outputText(`${trials} tested nothing under ${subject}:\n  ${job}`);
   const registry = await withInvariantFiles(await withFilesOf(withSystem, job), added.names);
 

@@ -16,7 +16,7 @@ import { outputText } from "../../engine/files/output.ts";
 import { findSubject } from "../../engine/registry/registry.ts";
 import { type CliContext, printLines } from "../context.ts";
 import { catchInterrupt } from "../interrupt.ts";
-import { createStatusLine } from "../status-line.ts";
+import { createStatusLine, showWhile } from "../status-line.ts";
 import { writeProblem } from "../write-problem.ts";
 import type { Diagnosed, DiagnoseTask } from "./diagnose-task.ts";
 import type { RunFlags } from "../routes/run.ts";
@@ -167,8 +167,8 @@ export async function diagnoseFindings(
   let next = 0;
   async function work(): Promise<void> {
     while (next < queue.length && !interrupt.signal.aborted) {
-      status.show(`finding the cause of ${next + 1} of ${queue.length} findings`);
-      await diagnose(queue[next++] as Subject);
+      const text = `finding the cause of ${next + 1} of ${queue.length} findings`;
+      await showWhile(status, text, diagnose(queue[next++] as Subject));
     }
   }
   try {

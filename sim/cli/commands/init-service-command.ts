@@ -10,7 +10,7 @@ import { mapLeaves } from "../../engine/text/secrets.ts";
 import { InitError, isFile } from "../../services/init/draft.ts";
 import type { Change } from "../../services/init/existing/merge.ts";
 import { isUneditedStub } from "../../services/init/existing/stub.ts";
-import { hasWorkingWrites, withWorkingWrites } from "../../services/init/existing/working-writes.ts";
+import { hasGuard, withGuards } from "../../services/init/existing/working-writes.ts";
 import { needsOfNewCheckout } from "../../services/init/new-checkout.ts";
 import { keepRecordedValues, keepSecrets } from "../../services/init/private-files.ts";
 import { type Proposal, propose } from "../../services/init/propose.ts";
@@ -27,6 +27,7 @@ import { INIT_WAYS, type InitServiceFlags } from "../routes/init.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
+import { countSearchedWrites } from "./count-searched-writes.ts";
 import {
   changeLines,
   plainText,
@@ -165,8 +166,11 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   status.clear();
   // A file that has done without the number gets it only along with other changes.
   const notesWrites =
-    isAllowed && !isBlocked && proof.isGenerated && (isChanged || hasWorkingWrites(proposal.file, text));
-  const noted = notesWrites ? noteWorkingWrites(conversation, proposal, writes.workedCount) : [];
+    isAllowed &&
+    !isBlocked &&
+    proof.isGenerated &&
+    (isChanged || hasGuard(proposal.file, text, "workingWrites"));
+  const noted = notesWrites ? await noteGuards(conversation, proposal, path, writes.workedCount) : [];
   print(noted.length === 0 ? [] : [...noted.flatMap(changeLines), ""]);
   // The changes may be all that it needs.
   const question = isPending ? undefined : verdict.question;
@@ -256,14 +260,18 @@ async function write(
 }
 
 /** @returns the changes to a file that was there before */
-function noteWorkingWrites(
-  { root }: Conversation,
+async function noteGuards(
+  { root, context }: Conversation,
   { file, before, text }: Proposal,
-  count: number,
-): Change[] {
+  systemPath: string,
+  workingWrites: number,
+): Promise<Change[]> {
+  if (workingWrites === 0) return [];
+  const isCounted = text !== before || hasGuard(file, text, "searchedWrites");
+  const searchedWrites = isCounted ? await countSearchedWrites(context.process.stderr, systemPath) : 0;
   const path = join(root, file);
-  if (count === 0 || readUserText(path, file) !== text) return [];
-  const noted = withWorkingWrites(file, text, count);
+  if (readUserText(path, file) !== text) return [];
+  const noted = withGuards(file, text, { workingWrites, searchedWrites });
   try {
     if (noted.text !== text) rewrite(path, noted.text);
   } catch (error) {

@@ -190,6 +190,10 @@ export async function prepareCampaign(
         isBesideOthers: isUsual,
         tracksCode: flags.changed,
       });
+      const shortfall = failed
+        ? undefined
+        : await tested?.searchShortfall?.(subjectPath(subject, cwd), { tracksCode: flags.changed });
+      if (shortfall !== undefined) throw new UsageError(shortfall);
       if (typeof job === "string" && !isUsual)
         throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
       const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);

@@ -10,6 +10,7 @@ import { DISTURBED_EVERY } from "../../engine/plan/startup.ts";
 import { startRunLimit } from "../../engine/threads/run-limit.ts";
 import { trustedEntries } from "../../services/nodejs/files/cached-result.ts";
 import { type CliContext, printLines } from "../context.ts";
+import { createStatusLine, showWhile } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import type { Prepared, PrepareTask } from "./prepare-task.ts";
 import { startBudget, type TimeBudget } from "./time-budget.ts";
@@ -45,19 +46,29 @@ const SURVEY_SHARE = 0.75;
 /** Two first starts, a second one, and the loading of code. */
 const STARTS_PER_LIMIT = 4;
 
+const STEPS: Readonly<Record<PrepareTask["step"], string>> = {
+  load: "loading, the setup of databases, and the run without faults",
+  start: "the first start",
+  survey: "the survey of requests",
+};
+
 export function createPreparer(
   { process: { stderr } }: CliContext,
   workers: WorkerPool,
   { runLimit = RUN_LIMIT_MS, changed: tracksCode = false }: PreparationFlags,
   budget: TimeBudget = startBudget(),
 ): Preparer {
+  const status = createStatusLine(stderr, "when slow");
+
   /** After an error, whoever needs the result does the work again, and reports it. */
   async function perform(task: PrepareTask, signal?: AbortSignal): Promise<Prepared | undefined> {
+    budget.begin(STEPS[task.step]);
     const pool = workers as unknown as WorkerPool<PrepareTask, Prepared>;
     const requireRoom = watchForFullDisk();
     const timeUp = budget.signal();
     const signals = [signal, timeUp].filter((each) => each !== undefined);
-    const prepared = await pool.perform(task, AbortSignal.any(signals)).catch(() => undefined);
+    const work = pool.perform(task, AbortSignal.any(signals)).catch(() => undefined);
+    const prepared = await showWhile(status, `Preparing: ${STEPS[task.step]}`, work);
     requireRoom();
     if (prepared === undefined && timeUp?.aborted === true) throw new UsageError(budget.usedUpLines());
     if (prepared && prepared.isCut !== true && prepared.isTemporary !== true) budget.noteKept();
@@ -67,12 +78,10 @@ export function createPreparer(
 
   return {
     async load(file) {
-      budget.begin("loading, the setup of databases, and the run without faults");
       const problem = (await perform({ kind: "prepare", step: "load", file }))?.problem;
       if (problem !== undefined) throw new UsageError(problem);
     },
     async start(subject) {
-      budget.begin("the first start");
       const limit = startRunLimit(STARTS_PER_LIMIT * runLimit);
       const prepared = await perform(
         { kind: "prepare", step: "start", subject, tracksCode },
@@ -93,7 +102,6 @@ export function createPreparer(
       ]);
     },
     async survey(subject, scenarios, { isBesideOthers, mayCut }) {
-      budget.begin("the survey of requests");
       const limitMs = (isBesideOthers ? SURVEY_SHARE : 1) * budget.leftMs();
       const task = {
         kind: "prepare",

@@ -5,7 +5,7 @@ import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
 import { stemOf } from "../../services/init/code-text.ts";
 import { InitError, isFile } from "../../services/init/draft.ts";
 import { rewrite } from "../../services/init/existing/rewrite.ts";
-import { withWorkingWrites } from "../../services/init/existing/working-writes.ts";
+import { withGuards } from "../../services/init/existing/working-writes.ts";
 import { libraryWrites } from "../../services/init/observe/library-routes.ts";
 import { writingRoutes } from "../../services/init/observe/registered.ts";
 import { prove } from "../../services/init/prove.ts";
@@ -24,6 +24,7 @@ import { onSignals } from "../record/watch-command.ts";
 import type { RecordFlags } from "../routes/record.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
+import { countSearchedWrites } from "./count-searched-writes.ts";
 import { changeLines, items, shownLine, trialLines } from "./init-text.ts";
 import { replayTests } from "../record/replay-tests.ts";
 import { withEntry } from "../../services/record/tests/test-recording.ts";
@@ -75,7 +76,9 @@ async function writeTests(
   if (entry !== undefined && isOfTests(root, file)) replaceEntry(root, file, given.programs[0].entry);
   const status = createStatusLine(context.process.stderr);
   status.show("Replaying the requests of the tests in the simulator");
-  const { written, tried } = await replayTests(root, file, path, given).finally(() => status.clear());
+  const { written, tried } = await replayTests(root, file, path, given, context.process.stderr).finally(() =>
+    status.clear(),
+  );
   const works = tried.workedCount > 0;
   const lines = [
     "",
@@ -143,8 +146,13 @@ async function writeAndReplay(
   const writes = writesOf(tried);
   const ofLibraries = libraryWrites(routes);
   const isBlocked = proof.share === 0 || writes.workedCount === 0;
+  const searchedWrites = isBlocked ? 0 : await countSearchedWrites(stderr, path);
   const text = readUserText(join(root, file), file);
-  if (!isBlocked) rewrite(join(root, file), withWorkingWrites(file, text, writes.workedCount).text);
+  if (!isBlocked)
+    rewrite(
+      join(root, file),
+      withGuards(file, text, { workingWrites: writes.workedCount, searchedWrites }).text,
+    );
   print([
     ...trialLines({
       status: isBlocked ? "blocked" : writes.workedCount < writes.count ? "works-in-part" : "works",

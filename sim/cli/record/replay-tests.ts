@@ -2,7 +2,7 @@
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { readUserText } from "../../engine/files/env-file.ts";
 import { rewrite } from "../../services/init/existing/rewrite.ts";
-import { withWorkingWrites } from "../../services/init/existing/working-writes.ts";
+import { hasGuard, withGuards } from "../../services/init/existing/working-writes.ts";
 import { join } from "../../services/nodejs/host/paths.ts";
 import { type Recording, updateRecording } from "../../services/record/recording.ts";
 import {
@@ -13,6 +13,7 @@ import {
   withReached,
 } from "../../services/record/tests/try-recording.ts";
 import { writeFiles, type Written } from "../../services/record/write-files.ts";
+import { countSearchedWrites } from "../commands/count-searched-writes.ts";
 import { UsageError } from "../usage-error.ts";
 
 /** A stand-in lets a request go on to its next provider. */
@@ -30,6 +31,7 @@ export async function replayTests(
   file: string,
   path: string,
   recorded: Recording,
+  stderr: NodeJS.WriteStream,
 ): Promise<Attempt> {
   if (recorded.programs[0].entry === "")
     throw new UsageError([
@@ -60,7 +62,14 @@ export async function replayTests(
   updateRecording(root, file, best.recording);
   const text = readUserText(join(root, file), file);
   // CI records anew, and must not lower what its search demands.
-  if (best.tried.workedCount > (best.tried.expectedCount ?? 0))
-    rewrite(join(root, file), withWorkingWrites(file, text, best.tried.workedCount).text);
+  if (best.tried.workedCount > (best.tried.expectedCount ?? 0)) {
+    const searchedWrites = hasGuard(file, text, "searchedWrites")
+      ? 0
+      : await countSearchedWrites(stderr, path);
+    rewrite(
+      join(root, file),
+      withGuards(file, text, { workingWrites: best.tried.workedCount, searchedWrites }).text,
+    );
+  }
   return best;
 }

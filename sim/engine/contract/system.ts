@@ -176,6 +176,8 @@ export interface System {
   readonly notes?: readonly string[];
   /** Why it would be tested less than its file demands, and what to do. Then no campaign starts, but plans can be replayed. */
   readonly shortfall?: string | undefined;
+  /** Why the searches would try fewer writes than the machine file expects, if they would. Reuses the survey of `findPairs`. */
+  searchShortfall?(subject: string, options?: SurveyOptions): Promise<string | undefined>;
   /** Why it can run no scenario with a file, but only those of trials. */
   readonly onlyTrials?: string;
   /** Called after two runs of one plan have differed. Names the cause if it lies outside of the code under test, as in a real server. */

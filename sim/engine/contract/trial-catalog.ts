@@ -14,6 +14,7 @@ export interface TrialCatalog extends Pick<
   readonly pairs: readonly CatalogPair[];
   /** What is left out, and why. One line each. */
   readonly notes: readonly string[];
+  readonly requests?: SurveyedRequests;
   readonly skipped?: readonly SkippedRequest[];
   /** The statements that write, and that no request of the survey has reached: see `unreachedWrites`. */
   readonly unreached?: readonly string[];
@@ -23,6 +24,15 @@ export interface TrialCatalog extends Pick<
   readonly isCut?: boolean;
   /** With it, a search keeps the pairs that hold, each with the code that it ran. */
   readonly code?: CatalogCode;
+}
+
+export interface SurveyedRequests {
+  /** The names and labels of the operations that have succeeded without faults. */
+  readonly worked: readonly string[];
+  /** The labels of all known writes, such as `POST /orders`. */
+  readonly writes: readonly string[];
+  /** The labels of the writes that were accepted and had an effect. Each of them gets a trial. */
+  readonly searchable: readonly string[];
 }
 
 /** What a survey has seen of the user's code, as ids that change with it. */
@@ -59,6 +69,8 @@ export interface CatalogPair {
   /** The part of the setup that it needs. */
   readonly setup: readonly string[];
   readonly orderCount: number;
+  /** The labels of the requests that it tests. Empty for a trial of a start or a job. */
+  readonly routes?: readonly string[];
   /** It has held with the same code, so searches skip it. */
   readonly isUnchanged?: boolean;
 }

@@ -188,6 +188,8 @@ const pairSchema = z.strictObject({
   isTriedAlone: z.boolean().optional(),
   /** A request without calls is overlapped at many times, and not at two. A repair may only have narrowed its window. */
   isThorough: z.boolean().optional(),
+  /** The requests have no step at which one could be held, so both are sent at the same moment. */
+  isSimultaneous: z.boolean().optional(),
   /** Makes it a trial of partial failures. */
   fault: faultSchema.optional(),
   /** Makes it a trial of scale-out. */

@@ -14,6 +14,7 @@ import {
   type WorkloadContext,
   WorkloadError,
 } from "../workloads/generated-workload.ts";
+import { fieldsOf } from "../workloads/openapi/json.ts";
 import type { Source } from "../workloads/recorded/read-script.ts";
 import { assemble } from "./assemble.ts";
 import { type Deployment, variantOf, withPrograms } from "./deployment.ts";
@@ -113,7 +114,15 @@ export async function bindGenerated(
   const missing = privateFiles
     .filter((path) => !existsSync(hostPath(path)))
     .map((path) => relative(dirname(resolve(file)), path));
-  const shortfall = outcomes && shortfallOf(triedWritesOf(outcomes), services.workingWrites ?? 0, missing);
+  const { source } = fieldsOf($recorded);
+  const shortfall =
+    outcomes &&
+    shortfallOf(
+      triedWritesOf(outcomes),
+      services.workingWrites ?? 0,
+      missing,
+      typeof source === "string" ? source : undefined,
+    );
   const bound: System = {
     ...system,
     withOneAddress: limits.areMet ? deployment.withOneAddress : undefined,
@@ -144,6 +153,6 @@ export async function bindGenerated(
     { ...services, operations: own },
     deployment,
     withFirstStart(bound, parts),
-    workload.trials && { ...workload.trials, key: keys },
+    workload.trials && { ...workload.trials, key: keys, inventories },
   );
 }

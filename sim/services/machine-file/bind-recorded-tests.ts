@@ -183,7 +183,7 @@ export async function bindRecordedTests(
     workedCount === 0
       ? "no write of the tests works in a replay, so a run would test nothing"
       : workedCount < workingWrites &&
-        `workingWrites expects ${workingWrites} writing routes to work in a replay, so a run would test less. To accept that, set workingWrites: ${workedCount}`;
+        `workingWrites expects ${workingWrites} writing routes to work in a replay, so a run would test less. Record the tests again. If a route was removed on purpose, set workingWrites: ${workedCount}`;
   const bound: System = {
     ...system,
     onlyTrials: ONLY_TRIALS,
@@ -199,6 +199,7 @@ export async function bindRecordedTests(
   };
   return withPairFinder({ ...services, operations: {} }, deployment, bound, {
     key,
+    inventories,
     labels: deployment.labels ?? new Map(),
     createSource: () => Promise.resolve(createSource(requests, replays)),
   });

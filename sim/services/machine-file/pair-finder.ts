@@ -8,7 +8,7 @@ import {
   TRIAL_SCENARIOS,
   type TrialCheck,
 } from "../../engine/contract/trials.ts";
-import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
+import type { SurveyOptions, TrialCatalog } from "../../engine/contract/trial-catalog.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { trialPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
@@ -20,16 +20,18 @@ import { type GeneratedWorkload, noteOf } from "../workloads/generated-workload.
 import { type RequestSource, type TrialRequest, USUAL_CHOICE } from "../workloads/request-source.ts";
 import { hasCachedRuns } from "./cached-runs.ts";
 import { surveyed } from "./cached-survey.ts";
-import type { Deployment } from "./deployment.ts";
+import { type Deployment, variantOf } from "./deployment.ts";
 import type { ServiceExtras } from "./service-host.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { type Catalogs, hasCatalogs, type Surveyor } from "./surveyor.ts";
+import { searchShortfallOf, withInventory } from "./tested/searched-writes.ts";
+import type { Inventory } from "./tested/writes.ts";
 
 /** Hand-written inputs that are tried until one is accepted. */
 const DRAWS = 4;
 
 const NOTHING_TO_TRY = {
-  [RACES]: "no accepted request waits for anything while another could change its data",
+  [RACES]: "no accepted request was seen to change anything",
   [PARTIAL_FAILURES]: "no accepted request changes anything by a call to a backend or a provider",
   [SCALE_OUT]: "no operation is a single request that is accepted",
 };
@@ -39,7 +41,10 @@ export function withPairFinder(
   services: ServiceSystem,
   deployment: Deployment,
   system: System,
-  generated?: Omit<NonNullable<GeneratedWorkload["trials"]>, "start"> & { readonly key: EntryKey },
+  generated?: Omit<NonNullable<GeneratedWorkload["trials"]>, "start"> & {
+    readonly key: EntryKey;
+    readonly inventories: ReadonlyMap<string, Inventory | undefined>;
+  },
 ): System {
   const { operations, races: { setup = [] } = {}, checks, model, isolation } = services;
   const unknown = setup.find((f) => !Object.hasOwn(operations, f));
@@ -89,32 +94,55 @@ export function withPairFinder(
   }
 
   const known = new Map<string, { readonly listsRaces: boolean; readonly found: Catalogs }>();
+  async function catalogsOf(
+    subject: string,
+    listsRaces: boolean,
+    isAborted?: () => boolean,
+    options?: SurveyOptions,
+  ): Promise<Catalogs> {
+    const name = JSON.stringify([subject, options?.tracksCode === true]);
+    let latest = known.get(name);
+    if (latest === undefined || (listsRaces && !latest.listsRaces)) {
+      const keyOf = (withRaces: boolean): EntryKey => ["survey", name, withRaces, generated?.key];
+      // The survey for races has the places for faults too.
+      const withRaces = listsRaces || hasCachedRuns(deployment, keyOf(true));
+      const found = await surveyed(
+        {
+          deployment,
+          key: keyOf(withRaces),
+          workloadKey: generated?.key,
+          run: (surveyor) => survey(subject, withRaces, surveyor, isAborted),
+          codeOfFirstStart: async () => (await system.firstStart?.(subject, isAborted, true))?.code ?? [],
+        },
+        options,
+      );
+      known.set(name, (latest = { listsRaces: withRaces, found }));
+    }
+    const { found } = latest;
+    if (!hasCatalogs(found)) return found;
+    const inventory = generated?.inventories.get(variantOf(deployment, subject));
+    return found.map((catalog) => ({
+      ...catalog,
+      ...(catalog.requests && { requests: withInventory(catalog.requests, generated?.labels, inventory) }),
+    }));
+  }
+
   return {
     ...system,
+    async searchShortfall(subject, options) {
+      const { searchedWrites = 0 } = services;
+      if (searchedWrites === 0) return undefined;
+      const found = await catalogsOf(subject, false, undefined, options);
+      const shortfall = hasCatalogs(found)
+        ? searchShortfallOf(found[0] as TrialCatalog, searchedWrites)
+        : `searchedWrites is ${searchedWrites}, but nothing can be searched: ${typeof found === "string" ? found : found.failure}`;
+      return shortfall && `${subject}: ${shortfall}`;
+    },
     async findPairs(subject, scenario, isAborted, options) {
       const own: readonly TrialCheck[] = TRIAL_SCENARIOS[scenario].checks;
       if (own.every((name) => checks?.[name] === "off"))
         return `${own.join(" and ")} ${own.length > 1 ? "are" : "is"} off`;
-      const listsRaces = scenario === RACES;
-      const name = JSON.stringify([subject, options?.tracksCode === true]);
-      let latest = known.get(name);
-      if (latest === undefined || (listsRaces && !latest.listsRaces)) {
-        const keyOf = (withRaces: boolean): EntryKey => ["survey", name, withRaces, generated?.key];
-        // The survey for races has the places for faults too.
-        const withRaces = listsRaces || hasCachedRuns(deployment, keyOf(true));
-        const found = await surveyed(
-          {
-            deployment,
-            key: keyOf(withRaces),
-            workloadKey: generated?.key,
-            run: (surveyor) => survey(subject, withRaces, surveyor, isAborted),
-            codeOfFirstStart: async () => (await system.firstStart?.(subject, isAborted, true))?.code ?? [],
-          },
-          options,
-        );
-        known.set(name, (latest = { listsRaces: withRaces, found }));
-      }
-      const { found } = latest;
+      const found = await catalogsOf(subject, scenario === RACES, isAborted, options);
       if (!hasCatalogs(found)) return found;
       const catalog = found.find((each) => each.scenario === scenario) as TrialCatalog;
       if (catalog.pairs.length > 0) return catalog;

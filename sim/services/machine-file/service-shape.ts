@@ -278,6 +278,7 @@ const systemSchema = z.looseObject({
   startsAt: z.custom((value) => wallStartOf(value) !== undefined, EXPECTED_START).optional(),
   isReadOnly: z.boolean().optional(),
   workingWrites: z.int().min(0).optional(),
+  searchedWrites: z.int().min(0).optional(),
   progress: progressShape.optional(),
   survives: z.array(z.literal("disk-loss")).optional(),
   variants: z.record(z.string(), z.looseObject({ env: environment.optional() })).optional(),
@@ -306,6 +307,7 @@ export function servicesOf(file: string, module: object): ServiceSystem {
       "startsAt",
       "variants",
       "workingWrites",
+      "searchedWrites",
     ].filter((name) => !(name in checked.data));
     const slip = Object.keys(checked.data).find(
       (name) => !(name in systemSchema.shape) && suggest(name, missing) !== undefined,

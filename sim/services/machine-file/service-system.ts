@@ -191,6 +191,8 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
    * Default: any number.
    */
   readonly workingWrites?: number;
+  /** How many writes the searches can try, as `init` or `record` has counted them. No search starts if fewer can be tried. Default: any number. */
+  readonly searchedWrites?: number;
   /** Makes built-in checks failures or turns them off, as `{ "no-leaks": "fail" }`. By default they warn. */
   readonly checks?: CheckLevels;
   /** Settings of the search for races, and the findings that are accepted. */

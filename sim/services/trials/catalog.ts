@@ -1,7 +1,13 @@
 /** Starts a system, finds the requests that it accepts, and lists what each scenario of trials is to try. */
 import { isCauseText } from "../../engine/contract/trial-cause.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialScenario } from "../../engine/contract/trials.ts";
+import {
+  ownNameOf,
+  PARTIAL_FAILURES,
+  RACES,
+  SCALE_OUT,
+  type TrialScenario,
+} from "../../engine/contract/trials.ts";
 import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
@@ -11,11 +17,12 @@ import { listJobs } from "./jobs/list-jobs.ts";
 import { findSchedule } from "./jobs/schedule.ts";
 import { findLeftOut, leftOutOf } from "./left-out.ts";
 import { idsOf, type ListedPair } from "./listed-pair.ts";
-import { type Candidate, isPlainWrite, referencesOf, type Surveyed } from "./surveyed.ts";
+import { type Candidate, hasEffect, isPlainWrite, referencesOf, type Surveyed } from "./surveyed.ts";
 import { TrialRunner, NotReadyError } from "./trial-runner.ts";
 import type { Answer } from "./observation.ts";
 import { likelyFirst } from "./races/likelihood.ts";
 import { listPairs } from "./races/pairs.ts";
+import { listSimultaneous } from "./races/simultaneous.ts";
 import { listSequences } from "./scale-out/sequences.ts";
 import { isSamePair, SETTINGS_FIELD, stateFilter, trialName, type TrialSettings } from "./settings.ts";
 import type { Site } from "./site.ts";
@@ -139,7 +146,7 @@ export async function findPairs(
     return idsOf(runner.setup).filter((id) => needed.has(id));
   }
 
-  const labelsOf = ({ requests, pair }: ListedPair): string[] =>
+  const labelsOf = ({ requests, pair }: Pick<ListedPair, "requests" | "pair">): string[] =>
     requests.filter(({ id }) => pair.requests.includes(id)).map(({ f }) => labelOf(f));
 
   function catalogOf(scenario: TrialScenario, listed: readonly ListedPair[]): TrialCatalog {
@@ -179,6 +186,7 @@ export async function findPairs(
       pairs: listed.map(({ pair, candidates, requests, orderCount }) => ({
         pair,
         orderCount,
+        routes: ownNameOf(pair) === undefined ? labelsOf({ pair, requests }) : [],
         // Hand-written operations may depend on all of their setup, without a reference.
         setup: setupOf(
           requests,
@@ -186,6 +194,13 @@ export async function findPairs(
           pair.restarts === true || setup.length > 0 || scenario === SCALE_OUT,
         ),
       })),
+      requests: {
+        worked: [...survey.operations.map(({ request }) => request.f), ...survey.composite].filter(
+          (f) => !refusals.has(f),
+        ),
+        writes,
+        searchable: labelsWhere((each) => isPlainWrite(each) && hasEffect(each)),
+      },
       skipped: [
         ...[...untried].map(([f, answer]) => ({
           request: labelOf(f),
@@ -252,7 +267,9 @@ export async function findPairs(
       ...listAway(site, survey),
       ...jobs.kills,
     ]),
-    ...(listsRaces ? [catalogOf(RACES, [...likelyFirst(pairs), ...jobs.overlaps])] : []),
+    ...(listsRaces
+      ? [catalogOf(RACES, [...likelyFirst(pairs), ...jobs.overlaps, ...listSimultaneous(survey, pairs)])]
+      : []),
     catalogOf(SCALE_OUT, listSequences(survey, sources, runner.setup)),
   ];
 }

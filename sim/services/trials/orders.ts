@@ -98,8 +98,9 @@ export function conflictsWith(call: LiveCall, other: Pick<Profile, "reads" | "wr
 export function ordersOf(
   a: Profile,
   b: Profile,
-  pair: Pick<TrialPair, "isPrivate" | "restarts" | "isTriedAlone" | "isThorough">,
+  pair: Pick<TrialPair, "isPrivate" | "restarts" | "isTriedAlone" | "isThorough" | "isSimultaneous">,
 ): Overlap[] {
+  if (pair.isSimultaneous === true) return [{ kind: "overlap", first: 0, at: 0 }];
   const isSameKind = a.answer.request.f === b.answer.request.f;
   const sharesMemory = isSameKind || pair.restarts === true || a.storesLocally || b.storesLocally;
   const directions = isSameKind ? [0] : [0, 1];

@@ -60,3 +60,7 @@ export function storesMoreThan(
   const usual = new Set(reads.flatMap((read) => read.effects.map(({ table }) => table)));
   return lastingIn(effects, isIgnored).some(({ table }) => !usual.has(table));
 }
+
+/** A write that changes stored state or a program's memory. */
+export const hasEffect = ({ isRead, writes, isRemembered }: Surveyed): boolean =>
+  !isRead && (writes.size > 0 || isRemembered);

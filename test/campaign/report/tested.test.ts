@@ -45,3 +45,13 @@ test("a search that was cut off in its first run says how far it has come", () =
     "Scale-out: compared 2 of 3 sequences of requests on one instance and on two",
   ]);
 });
+
+test("the headline counts a write once if any search has judged it, and names the other writes", () => {
+  const writes = ["POST /a", "POST /b", "POST /c"];
+  const counts = { pairs: 1, pairsInAll: 1, orders: 1, ordersExpected: 1, ordersInAll: 1, writes };
+  const rows = [
+    { races: { ...counts, searched: ["POST /a"] } },
+    { faults: { ...counts, searched: ["POST /a", "POST /c"] } },
+  ].map((tally) => ({ policy: "a.sim.ts", tally }) as unknown as CampaignRow);
+  expect(testedLines(rows).slice(0, 2)).toEqual(["Writes searched: 2 of 3", "Not searched: POST /b"]);
+});

@@ -7,7 +7,7 @@ import { BUG_KINDS } from "../../../services/machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../search/document/document.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { count, span } from "../text/units.ts";
-import type { TrialCounts } from "../../search/trial-tally.ts";
+import { type TrialCounts, trialCountsOf } from "../../search/trial-tally.ts";
 
 const NAMES_MAX = 8;
 /** A kind of bug only where some runs leave that start out. */
@@ -25,8 +25,13 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
     const others = mergeRoutes(own.flatMap(({ tally }) => tally.routes ?? [])).filter(
       (each) => !each.hasWorked,
     );
-    const neverWorked = others.flatMap(({ request, refusals }) => (refusals.length > 0 ? request : []));
-    const neverSent = others.flatMap(({ request, refusals }) => (refusals.length > 0 ? [] : request));
+    const rejectedInSurvey = own
+      .flatMap(({ tally }) => trialCountsOf(tally)?.skipped ?? [])
+      .flatMap(({ request, why }) => (why.startsWith("never accepted") ? request : []));
+    const neverWorked = others.flatMap(({ request, refusals }) =>
+      refusals.length > 0 || rejectedInSurvey.includes(request) ? request : [],
+    );
+    const neverSent = others.flatMap(({ request }) => (neverWorked.includes(request) ? [] : request));
     const kinds = [
       ...BUG_KINDS.map(({ name }) => name),
       ...(firstStarts.includes("skipped") ? [FIRST_START] : []),
@@ -47,13 +52,30 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
   });
 }
 
-type Searched = Pick<ListedTested, "races" | "faults" | "scaleOut">;
+type Searched = Pick<ListedTested, "races" | "faults" | "scaleOut" | "searchedWriteCount" | "notSearched">;
+
+/** The headline count of every format. A write counts once for each variant. Null if no search ran, or no write is known. */
+export function searchedWritesOf(
+  rows: readonly CampaignRow[],
+): { searchedWriteCount: number; notSearched: string[] } | null {
+  const writes = [...groupBy(rows, ({ policy }) => policy).values()].flatMap((own) => {
+    const counts = own.flatMap(({ tally }) => trialCountsOf(tally) ?? []);
+    const searched = new Set(counts.flatMap((each) => each.searched ?? []));
+    return [...new Set(counts.flatMap((each) => each.writes ?? []))].map((label) => ({
+      label,
+      isSearched: searched.has(label),
+    }));
+  });
+  const notSearched = writes.flatMap(({ label, isSearched }) => (isSearched ? [] : label));
+  return writes.length === 0 ? null : { searchedWriteCount: writes.length - notSearched.length, notSearched };
+}
 
 function searchedIn(rows: readonly CampaignRow[]): Searched {
   const [races] = rows.flatMap(({ tally }) => tally.races ?? []);
   const [faults] = rows.flatMap(({ tally }) => tally.faults ?? []);
   const [scaleOut] = rows.flatMap(({ tally }) => tally.scaleOut ?? []);
   return {
+    ...searchedWritesOf(rows),
     ...(races !== undefined && { races: listedCounts(races) }),
     ...(faults !== undefined && { faults: listedCounts(faults) }),
     ...(scaleOut !== undefined && { scaleOut: listedCounts(scaleOut) }),
@@ -77,7 +99,7 @@ export function testedLines(rows: readonly CampaignRow[]): string[] {
 /** Only how far the scenarios of trials have come. */
 export const trialLines = (rows: readonly CampaignRow[]): string[] => [
   ...linesOf(
-    TRIAL_PARTS,
+    [...HEADLINE_PARTS, ...TRIAL_PARTS],
     [...groupBy(rows, ({ policy }) => policy)].map(([policy, own]) => ({ policy, ...searchedIn(own) })),
   ),
   ...unchangedLines(rows),
@@ -111,6 +133,14 @@ function linesOf<T extends { readonly policy: string }>(
   });
 }
 
+const HEADLINE_PARTS: readonly Part<Searched>[] = [
+  ({ searchedWriteCount, notSearched = [] }) =>
+    searchedWriteCount === undefined
+      ? null
+      : `Writes searched: ${count(searchedWriteCount)} of ${count(searchedWriteCount + notSearched.length)}`,
+  ({ notSearched = [] }) => (notSearched.length === 0 ? null : `Not searched: ${notSearched.join(", ")}`),
+];
+
 const TRIAL_PARTS: readonly Part<Searched>[] = [
   ({ races }) =>
     races === undefined
@@ -127,6 +157,7 @@ const TRIAL_PARTS: readonly Part<Searched>[] = [
 ];
 
 const PARTS: readonly Part[] = [
+  ...HEADLINE_PARTS,
   ({ operationCount, workedCount, writeCount, workedWriteCount }) =>
     `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
     (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),

@@ -70,6 +70,8 @@ const trialCounts = {
     .array(z.strictObject({ request: text, why: text }))
     .optional()
     .describe("The requests that are in no trial."),
+  writes: z.array(text).optional().describe("All known writes."),
+  searched: z.array(text).optional().describe("The writes that were in a judged trial."),
   unreached: z
     .array(text)
     .optional()
@@ -347,6 +349,10 @@ export const documentSchema = z
           neverSent: z.array(name).optional().describe("Operations that no run sent."),
           writeCount: count.describe("Operations that write. Generated ones count as in init."),
           workedWriteCount: count,
+          searchedWriteCount: count
+            .optional()
+            .describe("Writes that were in a judged trial of races, partial-failures or scale-out."),
+          notSearched: z.array(text).optional().describe("The other writes."),
           races: z.strictObject({ ...trialCounts, table: raceTable }).optional(),
           faults: z.strictObject({ ...trialCounts, table: faultTable }).optional(),
           scaleOut: z

@@ -102,6 +102,9 @@ export interface ListedTested {
   /** The same counts of those that were seen to write. */
   readonly writeCount: number;
   readonly workedWriteCount: number;
+  /** How many writes were in a judged trial, and the labels of the others. Absent if no search ran. */
+  readonly searchedWriteCount?: number | undefined;
+  readonly notSearched?: readonly string[] | undefined;
   /** Kinds of bugs. */
   readonly lookedFor: readonly string[];
   readonly notLookedFor: readonly string[];

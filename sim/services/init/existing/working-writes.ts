@@ -1,22 +1,27 @@
-/** Notes in a machine file how many writes work. That is known only after the file has been written and tried. */
+/** Notes in a machine file how many writes work and are searched. That is known only after the file has been written and tried. */
 import { type Change, merge } from "./merge.ts";
 import { Source } from "./source.ts";
 
+const COMMENTS = {
+  workingWrites: "A run fails if fewer writing operations work, as when a checkout lacks a file.",
+  searchedWrites: "A search fails if it can try fewer writes.",
+};
+
+type Guard = keyof typeof COMMENTS;
+
 const systemWith = (fields: string): string => `export const system = defineSystem({\n${fields}});\n`;
 
-export const hasWorkingWrites = (file: string, text: string): boolean =>
-  new Source(file, text).field("workingWrites") !== undefined;
+export const hasGuard = (file: string, text: string, guard: Guard): boolean =>
+  new Source(file, text).field(guard) !== undefined;
 
-export const withWorkingWrites = (
+/** A count of 0 leaves its setting as it is. */
+export function withGuards(
   file: string,
   text: string,
-  count: number,
-): { text: string; changes: Change[] } =>
-  merge(file, {
-    own: text,
-    base: systemWith(""),
-    next: systemWith(
-      `  // A run fails if fewer writing operations work, as when a checkout lacks a file.\n  workingWrites: ${count},\n`,
-    ),
-    replaced: [],
-  });
+  counts: Readonly<Record<Guard, number>>,
+): { text: string; changes: Change[] } {
+  const fields = (Object.keys(COMMENTS) as Guard[])
+    .filter((guard) => counts[guard] > 0)
+    .map((guard) => `  // ${COMMENTS[guard]}\n  ${guard}: ${counts[guard]},\n`);
+  return merge(file, { own: text, base: systemWith(""), next: systemWith(fields.join("")), replaced: [] });
+}

@@ -4,14 +4,16 @@ import { shortened } from "../../../engine/text/shortened.ts";
 import { listed } from "../../workloads/generated-workload.ts";
 import type { Writes } from "./writes.ts";
 
-const ANSWER_LENGTH_MAX = 140;
+const ANSWER_LENGTH_MAX = 400;
 
-/** Those that do not work, the first of each cause with its answer. */
+/** The writes that fail, with the service's responses. A rejected body has its own error; other causes show one example. */
 const failedWrites = ({ causes }: Writes): string =>
   causes
-    .map(({ summary, operations }) => {
+    .map(({ cause, summary, operations }) => {
       const labels = operations.map(({ label, answer }, at) =>
-        at > 0 || answer === null ? label : `${label} (${shortened(answer, ANSWER_LENGTH_MAX)})`,
+        (at > 0 && cause !== "body") || answer === null
+          ? label
+          : `${label} (${shortened(answer, ANSWER_LENGTH_MAX)})`,
       );
       return `${summary}: ${listed(labels)}`;
     })
@@ -21,21 +23,31 @@ const failedWrites = ({ causes }: Writes): string =>
  * Undefined if enough of them work.
  *
  * @param missing private files that the operations would use
+ * @param requestFile where the requests are written
  */
 export function shortfallOf(
   writes: Writes,
   expected: number,
   missing: readonly string[],
+  requestFile = "the machine file",
 ): string | undefined {
   const { workedCount, causes } = writes;
   if (workedCount >= expected) return undefined;
   const others = causes.length === 0 ? "The others are gone" : `The others: ${failedWrites(writes)}`;
+  const lower = `set workingWrites: ${workedCount}`;
+  const rejected = causes.find(({ cause }) => cause === "body")?.operations.map(({ label }) => label);
   const copy =
-    missing.length === 0
-      ? ""
-      : ` This checkout lacks ${listed(missing)}, which git does not get: copy it here.`;
-  return (
-    `workingWrites expects ${counted(expected, "writing operation")} to work without faults, and ${workedCount} ${workedCount === 1 ? "does" : "do"}, so a run would test less. ` +
-    `${others}.${copy} To accept that, set workingWrites: ${workedCount}`
-  );
+    missing.length > 0 ? `This checkout lacks ${listed(missing)}, which git does not get: copy it here.` : "";
+  const repair =
+    rejected === undefined
+      ? `If that is intended, ${lower}`
+      : `If the API has changed, edit ${listed(rejected)} in ${requestFile} to fit the service's error, or record again`;
+  return [
+    `workingWrites expects ${counted(expected, "writing operation")} to work without faults, and ${workedCount} ${workedCount === 1 ? "does" : "do"}, so a run would test less.`,
+    `${others}.`,
+    copy,
+    repair,
+  ]
+    .filter(Boolean)
+    .join(" ");
 }

@@ -55,6 +55,8 @@ function writesAmong(outcomes: readonly Outcome[]): Outcome[] {
 /** What a run is measured against, by labels such as `POST /notes`. */
 export interface Inventory {
   readonly writes: readonly string[];
+  /** The reads and writes that succeeded in the run without faults. */
+  readonly working?: readonly string[];
   /** Reads too. */
   readonly unsent: readonly string[];
   /** The writes whose answers look like a success, though they have done nothing in the run without faults. */
@@ -67,6 +69,7 @@ export function inventoryOf(outcomes: readonly Outcome[]): Inventory {
   const sent = new Set(labelsOf(outcomes.filter(isSent)));
   return {
     writes: labelsOf(writes),
+    working: labelsOf(outcomes.filter((each) => causeOf(each) === undefined)),
     unsent: labelsOf(outcomes).filter((label) => !sent.has(label)),
     withoutEffect: labelsOf(writes.filter((each) => ["no-effect", "redirect"].includes(causeOf(each) ?? ""))),
   };

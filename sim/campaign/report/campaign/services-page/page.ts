@@ -14,7 +14,7 @@ import { propertiesOf } from "../properties.ts";
 import { routeTableOf } from "../route-table.ts";
 import type { PageLinks } from "../run-link.ts";
 import { SEVERITIES, severityOf } from "../severity.ts";
-import { testedLines, trialLines } from "../tested.ts";
+import { searchedWritesOf, testedLines, trialLines } from "../tested.ts";
 import { campaignWarnings } from "../warnings.ts";
 import { findingHtml, warningHtml } from "./findings.ts";
 import { servicesStyle } from "./style.ts";
@@ -180,13 +180,18 @@ function routesPart(document: CampaignDocument): Part {
   // Starts and jobs have rows too, with their names in parentheses.
   const routes = all.flatMap(({ rows }) => rows).filter(({ request }) => !request.startsWith("("));
   const workedCount = routes.filter(({ problem }) => problem === null).length;
+  const writes = searchedWritesOf(document.rows);
+  const [doneCount, totalCount] =
+    writes === null
+      ? [workedCount, routes.length]
+      : [writes.searchedWriteCount, writes.searchedWriteCount + writes.notSearched.length];
   const progress = trialLines(document.rows).map((line) => `${textHtml(line)}.`);
   return {
     id: "routes",
     title: "Routes",
-    figure: `${count(workedCount)} of ${count(routes.length)}`,
-    caption: "worked",
-    ...(workedCount < routes.length && { means: "notable" }),
+    figure: `${count(doneCount)} of ${count(totalCount)}`,
+    caption: writes === null ? "worked" : "writes searched",
+    ...(doneCount < totalCount && { means: "notable" }),
     html: `<p>${progress.join(" ") || "The scenarios races and partial-failures did not run."}</p>${html}`,
   };
 }

@@ -1,0 +1,53 @@
+/** Which writes the searches try, out of all that are known, and the guard `searchedWrites`. */
+import { counted } from "../../../engine/check/wording.ts";
+import { sortedNames } from "../../../engine/contract/tested.ts";
+import type { SurveyedRequests, TrialCatalog } from "../../../engine/contract/trial-catalog.ts";
+import type { Inventory } from "./writes.ts";
+
+/**
+ * Adds what the run without faults has shown, so that a write which the survey dropped still counts in the total.
+ *
+ * @param labels of the generated operations, by name
+ */
+export function withInventory(
+  surveyed: SurveyedRequests,
+  labels: ReadonlyMap<string, string> = new Map(),
+  inventory?: Inventory,
+): SurveyedRequests {
+  const { working = [], withoutEffect = [] } = inventory ?? {};
+  const generated = new Set(inventory && labels.values());
+  const writes = sortedNames([
+    ...(inventory?.writes ?? []),
+    ...surveyed.writes.filter((label) => !generated.has(label)),
+  ]);
+  const names = [
+    ...surveyed.worked,
+    ...[...labels].flatMap(([f, label]) => (working.includes(label) ? f : [])),
+  ];
+  const routes = names.map((f) => labels.get(f) ?? f).filter((label) => !withoutEffect.includes(label));
+  return {
+    worked: sortedNames([...names, ...routes]),
+    writes,
+    searchable: writes.filter((label) => surveyed.searchable.includes(label)),
+  };
+}
+
+/** Undefined if enough writes can be searched, or if the time budget has cut the survey short. */
+export function searchShortfallOf(
+  { requests, skipped = [], isCut }: Pick<TrialCatalog, "requests" | "skipped" | "isCut">,
+  expected: number,
+): string | undefined {
+  const { writes = [], searchable = [], worked = [] } = requests ?? {};
+  if (isCut === true || searchable.length >= expected) return undefined;
+  const reasonOf = (label: string): string =>
+    skipped.find(({ request }) => request === label)?.why ??
+    (worked.includes(label) ? "no effect was seen" : "it has no working request");
+  const others = writes
+    .filter((label) => !searchable.includes(label))
+    .map((label) => `${label}: ${reasonOf(label)}`);
+  return [
+    `searchedWrites expects ${counted(expected, "write")} to be searched, but ${searchable.length} can be.`,
+    ...(others.length === 0 ? [] : [`${others.join("; ")}. Repair these requests, or record them again.`]),
+    `If a write was removed on purpose, set searchedWrites: ${searchable.length}`,
+  ].join(" ");
+}

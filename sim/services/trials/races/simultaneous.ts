@@ -1,0 +1,28 @@
+/** A write of one atomic step cannot be held halfway. It is sent twice at once, so that its verdict also rests on a trial. */
+import { type ListedPair, listedPair } from "../listed-pair.ts";
+import type { Survey } from "../survey.ts";
+import { hasEffect, isPlainWrite } from "../surveyed.ts";
+
+/** Lists one pair for each write that is in none of `pairs`. */
+export function listSimultaneous(survey: Survey, pairs: readonly ListedPair[]): ListedPair[] {
+  const paired = new Set(
+    pairs.flatMap(({ pair, requests }) =>
+      requests.flatMap(({ id, f }) => (pair.requests.includes(id) ? f : [])),
+    ),
+  );
+  return survey.operations
+    .filter((each) => isPlainWrite(each) && hasEffect(each) && !paired.has(each.request.f))
+    .map((write) => {
+      const { before, request } = write;
+      const reads = survey.readsFor(write);
+      const involved = survey.operations.filter((each) =>
+        [...before, request, ...reads].some(({ f }) => f === each.request.f),
+      );
+      const rest = {
+        settleMs: Math.max(...involved.map(({ settleMs }) => settleMs)),
+        isSimultaneous: true,
+        ...(involved.some(({ isRemembered }) => isRemembered) && { restarts: true }),
+      };
+      return listedPair({ before, requests: [request], reads }, rest, 1, involved);
+    });
+}

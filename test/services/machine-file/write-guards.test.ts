@@ -1,0 +1,40 @@
+import { expect, test } from "vitest";
+import {
+  searchShortfallOf,
+  withInventory,
+} from "../../../sim/services/machine-file/tested/searched-writes.ts";
+import { shortfallOf } from "../../../sim/services/machine-file/tested/working-writes.ts";
+import { inventoryOf, writesOf } from "../../../sim/services/machine-file/tested/writes.ts";
+
+const labels = new Map([
+  ["pay", "POST /pay"],
+  ["refund", "POST /refund"],
+  ["balance", "GET /balance"],
+]);
+const requests = withInventory(
+  { worked: ["pay"], writes: ["POST /pay"], searchable: ["POST /pay"] },
+  labels,
+  inventoryOf([...labels.values()].map((label) => ({ label }))),
+);
+
+test("a write that the survey dropped stays in the total, and a read that no trial needs has worked", () => {
+  expect(requests).toMatchObject({ writes: ["POST /pay", "POST /refund"], searchable: ["POST /pay"] });
+  expect(requests.worked).toContain("GET /balance");
+});
+
+test("searchedWrites names a write that works but cannot be searched", () => {
+  const catalog = { requests, skipped: [{ request: "POST /refund", why: "never accepted (HTTP 409)" }] };
+  expect(searchShortfallOf(catalog, 2)).toContain("but 1 can be. POST /refund: never accepted (HTTP 409).");
+  expect(searchShortfallOf(catalog, 1)).toBeUndefined();
+  expect(searchShortfallOf({ ...catalog, isCut: true }, 2)).toBeUndefined();
+});
+
+test("a rejected body gets the service's error and the request to edit, and no advice to lower the guard", () => {
+  const writes = writesOf([
+    { label: "POST /pay", refusal: { status: 400, text: "currency is required" } },
+    { label: "POST /refund", refusal: { status: 422, text: "reason is required" } },
+  ]);
+  const text = String(shortfallOf(writes, 2, [], "./requests.yaml"));
+  expect(text).toMatch(/currency is required.*reason is required.*edit POST \/pay.* in \.\/requests\.yaml/);
+  expect(text).not.toContain("set workingWrites");
+});
