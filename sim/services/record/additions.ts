@@ -1,10 +1,11 @@
 /** Adds what is new in a recording to a file of requests or of providers that people have edited, or that comes from another computer. */
 import { type Document, isMap, isSeq, parseDocument, type YAMLMap } from "yaml";
 import { WorkloadError } from "../workloads/generated-workload.ts";
+import { fieldsOf } from "../workloads/openapi/json.ts";
 import { labelOf } from "../workloads/recorded/http-request.ts";
 import { renamed } from "../workloads/recorded/script/draft.ts";
 import { parseScript, scriptText } from "../workloads/recorded/script/script-file.ts";
-import { sourcesOf, type Step, uniqueName } from "../workloads/recorded/script/script.ts";
+import { isMeantToFail, sourcesOf, type Step, uniqueName } from "../workloads/recorded/script/script.ts";
 
 export interface Versions {
   readonly own: string;
@@ -51,13 +52,24 @@ export function withMoreCalls({ own, last = "", next }: Versions): Added {
   };
 }
 
+/** The same for all accounts. JSON-RPC has its route in the body. */
+function routeOf(step: Step): string {
+  const { jsonrpc, method } = fieldsOf(step.body);
+  return JSON.stringify([
+    step.isSignIn,
+    isMeantToFail(step),
+    labelOf(step),
+    jsonrpc === undefined ? "" : method,
+  ]);
+}
+
 /** @throws WorkloadError */
 export function withMoreRequests({ own, last, next }: Versions): Added {
   const [mine, steps] = [parseScript(own), parseScript(next)];
-  const kindOf = (step: Step): string => `${step.isSignIn} ${step.account} ${labelOf(step)}`;
+  const kindOf = (step: Step): string => `${step.account} ${routeOf(step)}`;
   const kept = new Map(mine.toReversed().map((step) => [kindOf(step), step.name]));
-  const removed = new Set((last === undefined ? [] : parseScript(last)).map(kindOf));
-  const isNew = (step: Step): boolean => !kept.has(kindOf(step)) && !removed.has(kindOf(step));
+  const known = new Set([...mine, ...(last === undefined ? [] : parseScript(last))].map(routeOf));
+  const isNew = (step: Step): boolean => !known.has(routeOf(step));
   const wanted = new Set(steps.filter((step) => !step.isSignIn && step.isSignOut !== true && isNew(step)));
   // Each needs the requests that it links to, and the sign-in of its account.
   for (const step of wanted)

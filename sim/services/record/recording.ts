@@ -163,6 +163,7 @@ export function withEarlier(
     copies.push({ peer, file: copyNameOf(peer, copies) });
     carried.set(file, (copies.at(-1) as Copy).file);
   }
+  const session = (earlier.requests.at(-1)?.session ?? 0) + 1;
   const moved = earlier.requests.map((each) => ({ ...each, url: each.url.replace(/:\d+/, `:${now.port}`) }));
   return {
     recording: {
@@ -170,7 +171,7 @@ export function withEarlier(
       programs,
       copies,
       code: [...new Set([...earlier.code, ...now.code])],
-      requests: [...moved, ...now.requests],
+      requests: [...moved, ...now.requests.map((each) => ({ ...each, session }))],
       calls: [...earlier.calls, ...now.calls],
     },
     carried,

@@ -179,7 +179,7 @@ describe("other HAR files", () => {
     expect(notes).toEqual(["left out, since they failed in the recording: POST /domains"]);
   });
 
-  test("have an operation for each call of GraphQL and tRPC, without those that failed", async () => {
+  test("have an operation for each call of GraphQL and tRPC, without the reads that failed", async () => {
     const input = encodeURIComponent('{"0":{"json":{"id":7}},"1":{"json":null}}');
     const { requests, notes } = await written(
       harOf(
@@ -209,14 +209,13 @@ describe("other HAR files", () => {
     expect(requests).toMatchObject([
       { name: "addNote", json: { query: 'mutation { addNote(title: "{{text.10}}") { id } }' } },
       { name: "Pin", json: { variables: { id: "{{addNote.body.data.addNote.id|text}}" } } },
+      { name: "Share", status: 403, onlyIfStored: true },
       {
         request: "GET /trpc/note.get",
         query: { input: { json: { id: "{{addNote.body.data.addNote.id}}" } } },
       },
     ]);
-    expect(notes).toEqual([
-      "left out, since they failed in the recording: POST /graphql Share, GET /trpc/note.list",
-    ]);
+    expect(notes).toEqual(["left out, since they failed in the recording: GET /trpc/note.list"]);
   });
 
   test("keep the project's choices and small amounts, and lose personal data wherever it is", async () => {
@@ -390,10 +389,11 @@ test("the actions of a page are told apart, and their refusals are seen", async 
   );
   expect(requests).toMatchObject([
     { query: { "/create": "" } },
+    { query: { "/pin": "" }, status: 400, onlyIfStored: true },
     { headers: { "next-action": "7f3a".repeat(10) } },
     { headers: { "next-action": "40c1".repeat(10) } },
   ]);
-  expect(notes).toContain("left out, since they failed in the recording: POST /notes pin, POST /join");
+  expect(notes).toContain("left out, since they failed in the recording: POST /join");
 });
 
 test("values inside of cookies and strings are links, also in a cookie that a script sets", async () => {

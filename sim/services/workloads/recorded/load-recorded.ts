@@ -31,8 +31,14 @@ import {
   routeOutcomes,
 } from "./outcomes.ts";
 import { readScript, readSource, type Source } from "./read-script.ts";
-import { type Baseline, measureBaseline } from "./replay/baseline.ts";
+import { type Baseline, measureBaseline, replayOnce } from "./replay/baseline.ts";
 import { finalCheck } from "./replay/check-target.ts";
+import {
+  type Behaviours,
+  idleRejections,
+  observeFaithfully,
+  withNeededValues,
+} from "./replay/faithful-values.ts";
 import type { Origins } from "./replay/find-links.ts";
 import { learnedLinksOf } from "./replay/learned-links.ts";
 import { type Log, Player } from "./replay/player.ts";
@@ -124,7 +130,12 @@ export async function loadRecorded(
   const named = [
     ...new Set(chosen.flatMap(placeholdersIn).flatMap((text) => /^env\.(\w+)/.exec(text)?.[1] ?? [])),
   ];
-  async function replay(steps: readonly Step[], variant: string): Promise<Baseline> {
+  async function replayFor<T>(
+    purpose: string,
+    steps: readonly Step[],
+    variant: string,
+    work: (...args: Parameters<typeof replayOnce>) => Promise<T>,
+  ) {
     const env = context.envOf(variant);
     const values = new Map<string, string>();
     for (const name of named.flatMap((each) => [each, `${each}_2`])) {
@@ -134,30 +145,50 @@ export async function loadRecorded(
       if (value !== env[name]) givenSecrets.add(value);
     }
     const service = { machines, port, variable: (name: string) => values.get(name) };
-    const key = ["recorded", steps, [...values]];
-    const { templates, ...found } = await onceWithoutFaults(
-      context,
-      variant,
-      { key, shared: steps },
-      async (client) => {
-        const { service: learned, ...rest } = await measureBaseline(
-          client,
-          steps,
-          service,
-          originsOf(env, machines[0], port),
-        );
-        return { ...rest, templates: learned.templates };
-      },
+    const key = [purpose, steps, [...values]];
+    const found = await onceWithoutFaults(context, variant, { key, shared: steps }, (client) =>
+      work(client, steps, service, originsOf(env, machines[0], port)),
     );
-    return { ...found, service: { ...service, templates } };
+    return { found, service };
   }
+  async function replay(steps: readonly Step[], variant: string): Promise<Baseline> {
+    const { found, service } = await replayFor("recorded", steps, variant, async (...args) => {
+      const { service: learned, ...rest } = await measureBaseline(...args);
+      return { ...rest, templates: learned.templates };
+    });
+    const { templates, ...rest } = found;
+    return { ...rest, service: { ...service, templates } };
+  }
+  const observe = async (steps: readonly Step[]): Promise<Behaviours> =>
+    (
+      await replayFor(
+        "behaviours",
+        steps,
+        variants[0],
+        async (...args) => (await replayOnce(...args)).behaviours,
+      )
+    ).found;
   const subscriptions = chosen.some(({ method }) => isMessage(method))
     ? subscriptionsIn(await replay(onOpenConnections(chosen), variants[0]))
     : [];
-  const steps = withSubscriptions(chosen, subscriptions);
+  const subscribed = withSubscriptions(chosen, subscriptions);
+  // A caller inside of a run cannot start the system anew.
+  const faithful: Behaviours = read === script ? new Map() : await observeFaithfully(subscribed, observe);
+  const idle = idleRejections(subscribed, faithful);
+  const simplified = subscribed.filter((step) => !idle.includes(step));
+  const tried = await replay(simplified, variants[0]);
+  const { steps, differing } = await withNeededValues(
+    simplified,
+    { faithful, simplified: tried.behaviours },
+    observe,
+  );
   const operations = operationsOf(steps);
   const baselines = new Map<string, Baseline>();
-  for (const variant of variants) baselines.set(variant, await replay(steps, variant));
+  for (const variant of variants)
+    baselines.set(
+      variant,
+      steps === simplified && variant === variants[0] ? tried : await replay(steps, variant),
+    );
 
   const first = baselines.get(variants[0]) as Baseline;
   // Nobody has recorded a second sign-up, and a first administrator has none.
@@ -217,6 +248,13 @@ export async function loadRecorded(
       ),
       ...noteOf("taken for subscriptions, since they store nothing", [
         ...new Set(steps.filter(({ isSubscription }) => isSubscription).map(labelOf)),
+      ]),
+      ...noteOf(
+        "left out, since they were rejected in the recording and no rejection was seen to store anything",
+        [...new Set(idle.map(labelOf))],
+      ),
+      ...noteOf("sent with made-up values, although the recorded ones lead to another response or effect", [
+        ...new Set(differing.map(labelOf)),
       ]),
       ...noteOf("set these variables, which the requests need", unset),
       ...noteOf("sent only in the search for races, since they are refused or end the session", [

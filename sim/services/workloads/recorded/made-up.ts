@@ -22,6 +22,9 @@ const FORMS: Readonly<Record<string, readonly [before: string, pattern: string, 
   token: ["", "x".repeat(32)],
 };
 
+/** A longer text repeats itself, since each letter costs a draw. */
+const DRAWN_MAX = 10_000;
+
 /** Equal seeds give equal values. */
 export function madeUp(form: string, seed: string): string {
   const [, name = "", rest = ""] = /^(\w+)\.?(.*)$/.exec(form) ?? [];
@@ -34,9 +37,9 @@ export function madeUp(form: string, seed: string): string {
           .replace(/ $/, "a")
           .replaceAll(/(?<=.)A/g, " ");
   const draw = createDraw(seed);
-  const drawn = pattern.replaceAll(/./g, (sign, at: number) => {
+  const drawn = pattern.slice(0, DRAWN_MAX).replaceAll(/./g, (sign, at: number) => {
     const alphabet = ALPHABETS[sign] ?? sign;
     return alphabet.charAt(draw.at(at).int("letter", 0, alphabet.length - 1));
   });
-  return before + drawn + after;
+  return before + drawn.padEnd(pattern.length, drawn) + after;
 }

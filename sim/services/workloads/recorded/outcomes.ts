@@ -107,7 +107,11 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
     ),
     ...noteOf(
       "sent with recorded values, which git does not get, since made-up ones are refused",
-      labelsWhere((each) => each.isRefused !== true && hasRecorded(each)),
+      labelsWhere((each) => each.isRefused !== true && hasRecorded(each) && each.step.pinned === undefined),
+    ),
+    ...noteOf(
+      "sent with recorded values, which git does not get, since made-up ones change a response or an effect",
+      labelsWhere(({ step }) => step.pinned !== undefined),
     ),
     ...(secondSignIn === undefined
       ? []

@@ -69,7 +69,7 @@ export async function readScript(
             notRecorded: notRecordedIn(file.text),
             notes: [],
           };
-    if (script.steps.every(({ isSignIn }) => isSignIn))
+    if (script.steps.every(({ isSignIn, onlyIfStored }) => isSignIn || onlyIfStored === true))
       throw new WorkloadError(
         ["it has no request to test besides signing in: record what a user does next", ...script.notes].join(
           "; ",

@@ -6,6 +6,8 @@ import type { RawResponse } from "../response-parts.ts";
 export type FormField = readonly [name: string, value: string | { readonly $file: string }];
 
 export interface RecordedRequest {
+  /** How many runs of `record` came before the one that saw this request. */
+  readonly session?: number;
   /** When it was answered, or else sent, in milliseconds since 1970. */
   readonly atMs?: number | undefined;
   readonly method: string;

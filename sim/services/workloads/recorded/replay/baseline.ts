@@ -6,6 +6,7 @@ import type { ReadResult } from "../../read-back.ts";
 import { onlyAsks } from "../http-request.ts";
 import { nounsOf } from "../script/offers.ts";
 import { type Step, VISITOR } from "../script/script.ts";
+import { type Behaviours, behavioursOf } from "./faithful-values.ts";
 import { LinkFinder, type Origins } from "./find-links.ts";
 import { learnLinks } from "./learn-links.ts";
 import { createNumberLinker } from "./link-numbers.ts";
@@ -21,6 +22,7 @@ export interface Baseline {
   /** With the links that work. */
   readonly service: Service;
   readonly refused: ReadonlyMap<Step, Sent>;
+  readonly behaviours: Behaviours;
   /** The steps that have worked, and have never failed since. */
   readonly healthy: ReadonlySet<string>;
   /** By the step that creates a resource: what its reader shows later, in a new session. */
@@ -39,12 +41,13 @@ const TIMEOUT_MS = 10_000;
 const NEEDS_MAX = 4;
 const READS_MAX = 3;
 
-export async function measureBaseline(
+/** Signs in and replays the steps once, in their order. */
+export async function replayOnce(
   client: Client,
   steps: readonly Step[],
   given: Omit<Service, "templates">,
   origins: Origins,
-): Promise<Baseline> {
+) {
   const templates = new Map<string, Template>();
   const service = { ...given, templates };
   const user = new User(service, client);
@@ -61,9 +64,23 @@ export async function measureBaseline(
     steps.filter(({ isSignOut }) => isSignOut !== true),
     learning,
   );
+  return { service, learning, refused, behaviours: behavioursOf(player.changes) };
+}
+
+export async function measureBaseline(
+  client: Client,
+  steps: readonly Step[],
+  given: Omit<Service, "templates">,
+  origins: Origins,
+): Promise<Baseline> {
+  const { service, learning, refused, behaviours } = await replayOnce(client, steps, given, origins);
+  const { player, numbers, templates, caller } = learning;
+  const { user } = player;
+  // Repeating a rejected request may lock the account.
   const working = (): Template[] =>
     [...templates.values()].filter(
-      ({ step, isRefused }) => !step.isSignIn && step.isSignOut !== true && isRefused !== true,
+      ({ step, isRefused }) =>
+        !step.isSignIn && step.isSignOut !== true && step.onlyIfStored !== true && isRefused !== true,
     );
   const signOut = await findSignOut(working(), player, caller);
   if (signOut !== undefined)
@@ -135,6 +152,7 @@ export async function measureBaseline(
   return {
     service,
     effective,
+    behaviours,
     unanswered: player.log.played.flatMap(({ reply, template }, at, all) =>
       reply.status === 0 && all[at - 1]?.reply.status !== 0 ? template.label : [],
     ),

@@ -125,7 +125,9 @@ export function templateOf(step: Step): Template {
     isRead: isRead(step),
     slots: withRecorded(slots, step)
       .map(withRecordedId)
-      .map((slot) => (isSubscribing(slot, step) ? asRecorded(slot) : slot)),
+      .map((slot) =>
+        isSubscribing(slot, step) || step.pinned?.includes(slot.key) === true ? asRecorded(slot) : slot,
+      ),
   };
 }
 

@@ -15,11 +15,12 @@ const NOTE =
 /**
  * A request calls the route that has most of its words: `/notes/archive` is no call of `/notes/:id`.
  *
+ * @param requests one that the recording rejected does not count
  * @param routes such as `PUT /notes/:id`. `ANY` is each method, and a final `/*` the path with all below it
  */
 export function uncalledAmong(
   routes: readonly string[],
-  requests: readonly { readonly method: string; readonly path: string }[],
+  requests: readonly Pick<Step, "method" | "path" | "onlyIfStored">[],
 ): string[] {
   const partsOf = (text: string): string[] => text.toLowerCase().split(/[ /]+/).filter(Boolean);
   const patterns = routes
@@ -35,14 +36,16 @@ export function uncalledAmong(
         a.route.split(":").length - b.route.split(":").length,
     );
   const called = new Set(
-    requests.map(({ method, path }) => {
-      const words = partsOf(`${method} ${path}`);
-      return patterns.find(
-        ({ parts, hasRest }) =>
-          (hasRest ? parts.length <= words.length : parts.length === words.length) &&
-          parts.every((part, at) => part.includes(":") || part === words[at]),
-      )?.route;
-    }),
+    requests
+      .filter(({ onlyIfStored }) => onlyIfStored !== true)
+      .map(({ method, path }) => {
+        const words = partsOf(`${method} ${path}`);
+        return patterns.find(
+          ({ parts, hasRest }) =>
+            (hasRest ? parts.length <= words.length : parts.length === words.length) &&
+            parts.every((part, at) => part.includes(":") || part === words[at]),
+        )?.route;
+      }),
   );
   return [...new Set(routes)].filter((route) => !called.has(route));
 }

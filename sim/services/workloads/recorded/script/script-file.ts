@@ -37,6 +37,7 @@ const entrySchema = z.strictObject({
   multipart: fields.optional(),
   text: z.string().optional(),
   status: z.int().min(200).max(499).optional(),
+  onlyIfStored: z.boolean().optional(),
   answer: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
   redirect: z
     .string()
@@ -91,6 +92,7 @@ export function scriptText(steps: readonly Step[], recordedMs = 0): string {
     status,
     answer,
     redirect,
+    onlyIfStored,
   }: Step) => ({
     name,
     request: `${method} ${path}`,
@@ -99,6 +101,7 @@ export function scriptText(steps: readonly Step[], recordedMs = 0): string {
     ...(Object.keys(headers).length > 0 && { headers }),
     ...(encoding !== undefined && { [encoding]: body }),
     status,
+    onlyIfStored,
     answer,
     redirect,
   });
@@ -184,6 +187,7 @@ export function parseScript(text: string): Step[] {
       isSignIn: at < (signIn?.length ?? 0),
       ...(at >= entries.length - (signOut?.length ?? 0) && { isSignOut: true }),
       status: entry.status,
+      onlyIfStored: entry.onlyIfStored,
       answer: entry.answer,
       redirect: entry.redirect,
     });

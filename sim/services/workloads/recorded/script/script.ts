@@ -19,6 +19,10 @@ export interface Step extends HttpRequest {
   readonly sendsMail?: boolean | undefined;
   /** The recorded status, if it was no 2xx. */
   readonly status?: number | undefined;
+  /** The recording rejected this request. It is left out unless its replay stores something, such as a failed attempt. */
+  readonly onlyIfStored?: boolean | undefined;
+  /** The keys of the slots that get their recorded values, because the service treats made-up ones differently. */
+  readonly pinned?: readonly string[];
   /** Fields that its answer must have, with these values. Of those with `*`, one is enough. */
   readonly answer?: Fields | undefined;
   /** The path that it must redirect to, with `*` for any segment, or `back` for any path. */
@@ -90,7 +94,7 @@ export function placeholderOf(text: string): Placeholder | undefined {
   const as = type as Typed["as"];
   const [first = "", second = "", ...rest] = plain.split(".");
   if (plain === "origin") return { kind: "origin" };
-  if (MADE_UP.some((form) => form === plain) || /^(?:like\..+|(?:text|word)\.[1-9]\d{0,3})$/.test(plain))
+  if (MADE_UP.some((form) => form === plain) || /^(?:like\..+|(?:text|word)\.[1-9]\d{0,4})$/.test(plain))
     return { kind: "made-up", form: plain, as };
   if (/^user\d*\.(?:email|name|phone|password)$/.test(plain))
     return { kind: "user", field: second, as, ...(first !== MAIN_ACCOUNT && { account: first }) };

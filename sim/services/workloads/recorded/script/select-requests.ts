@@ -13,6 +13,10 @@ export interface Exchange {
   /** With all of its recorded headers. */
   readonly request: HttpRequest;
   readonly reply: Reply | undefined;
+  /** See `RecordedRequest`. */
+  readonly session?: number | undefined;
+  /** A rejected request gives no values to later ones. */
+  readonly isRejected?: boolean;
 }
 
 export interface Selection {
@@ -22,7 +26,7 @@ export interface Selection {
 }
 
 interface Host {
-  readonly kept: Decoded[];
+  readonly kept: (Decoded & Pick<Exchange, "session">)[];
   readonly counts: Map<string, number>;
   score: number;
   textLength: number;
@@ -77,6 +81,7 @@ export class Selector {
       const hasRoom = (host.textLength += response?.text?.length ?? 0) <= TEXT_LENGTH_MAX;
       host.kept.push({
         request,
+        session: recorded.session,
         response: response && (hasRoom ? response : { ...response, text: undefined }),
       });
     }
@@ -96,8 +101,9 @@ export class Selector {
       throw new WorkloadError(`it has no request to ${wanted}, but to ${names.join(", ")}`);
     return {
       host,
-      exchanges: found.kept.map(({ request, response }) => ({
+      exchanges: found.kept.map(({ request, response, session }) => ({
         request,
+        session,
         reply: response && replyOf(request, response),
       })),
       notes: [

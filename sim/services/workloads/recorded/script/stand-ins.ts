@@ -31,12 +31,20 @@ const FORMATS: readonly (readonly [format: RegExp, sample: string])[] = [
   [/^#[\da-f]{3,8}$/i, "#336699"],
 ];
 
+const HEX = /^(?=.*[a-f])[\da-f]{12,128}$/;
+const PATTERN_LENGTH_MAX = 64;
+/** Made-up values are a part of plans and reports. */
+const LENGTH_MAX = 99_999;
+
+export const textOfLength = (form: "text" | "word", length: number): string =>
+  `{{${form}.${Math.min(LENGTH_MAX, length)}}}`;
+
 /** The form of made-up values that look like the text. */
 export function formLike(text: string): string {
   if (UUID.test(text)) return "uuid";
-  if (/^(?=.*[a-f])[\da-f]{12,128}$/.test(text)) return `like.${"x".repeat(text.length)}`;
+  if (HEX.test(text)) return `like.${"x".repeat(text.length)}`;
   return `like.${text
-    .slice(0, 64)
+    .slice(0, PATTERN_LENGTH_MAX)
     .replaceAll(/[^A-Z\d_.:+/-]/g, "a")
     .replaceAll(/[A-Z]/g, "A")
     .replaceAll(/\d/g, "0")}`;
@@ -90,8 +98,9 @@ export class StandIns {
     if (sample !== undefined) return `{{${sampleText(sample)}}}`;
     if (/^\w+:\/\//.test(text)) return "{{url}}";
     if (FILE.test(text)) return `{{word}}${FILE.exec(text)?.[0]}`;
-    if (/\s/.test(text) && /\p{L}/u.test(text)) return `{{text.${Math.min(200, Math.max(8, text.length))}}}`;
+    if (/\s/.test(text) && /\p{L}/u.test(text)) return textOfLength("text", Math.max(8, text.length));
+    if (text.length > PATTERN_LENGTH_MAX && !HEX.test(text)) return textOfLength("word", text.length);
     if (!/^\p{L}\p{Ll}{2,}$/u.test(text)) return `{{${formLike(text)}}}`;
-    return text.length > 9 ? `{{word.${Math.min(200, text.length)}}}` : "{{word}}";
+    return text.length > 9 ? textOfLength("word", text.length) : "{{word}}";
   }
 }

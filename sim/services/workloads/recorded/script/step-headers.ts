@@ -9,7 +9,7 @@ import type { Attributed } from "./accounts.ts";
 
 /** What a browser, a proxy or a tracer adds. */
 const DROPPED_PREFIX =
-  /^(?:sec-(?!websocket-protocol)|accept-|x-forwarded-|x-b3-|x-datadog-|cf-|proxy-|hx-(?!request|boosted))/;
+  /^(?:sec-(?!websocket-protocol)|accept-(?:encoding|language|charset)$|x-forwarded-|x-b3-|x-datadog-|cf-|proxy-|hx-(?!request|boosted))/;
 
 const DROPPED_HEADERS = new Set(
   `cache-control pragma if-none-match if-modified-since if-range range
@@ -21,9 +21,28 @@ const DROPPED_HEADERS = new Set(
 export const cookiePairs = (header: string): [name: string, value: string][] =>
   header.split(/; */).map((pair) => [pair.replace(/=.*/, ""), unescape(pair.replace(/^[^=]*=?/, ""))]);
 
+/** The replay's default prefers JSON and takes anything. That is the same if the client took anything too, and got JSON. */
+const isLikeDefault = (accept: string, reply: Attributed["reply"]): boolean =>
+  /^(?:application\/json, *(?:text\/plain, *)?)?\*\/\*(?:;q=[\d.]+)?$/.test(accept) &&
+  (!accept.startsWith("*") ||
+    reply === undefined ||
+    (reply.redirect === undefined && textOf(reply.parts.body) === ""));
+
+/** A list of media types, without the parameters that may be private. */
+export function publicMediaTypes(header: string, isPublic: (text: string) => boolean): string {
+  const mayStay = (parameter: string): boolean => {
+    const [, value] = /^; *[\w-]+="?([^"]*)"? *$/.exec(parameter) ?? [];
+    return value !== undefined && (/^\d{1,2}(?:\.\d{1,3})?$/.test(value) || isPublic(value));
+  };
+  const parameters = /;(?:"[^"]*"|[^;,])*/g;
+  const types = header.replaceAll(parameters, "").split(",");
+  if (!types.every((type) => /^ *[\w.+*/-]+ *$/.test(type))) return "*/*";
+  return header.replaceAll(parameters, (parameter) => (mayStay(parameter) ? parameter : ""));
+}
+
 /** @param cookies the names of those that responses have set */
 export function headersOf(
-  { request, account }: Attributed,
+  { request, reply, account }: Attributed,
   cookies: ReadonlySet<string>,
   isOffered: (text: string) => boolean,
 ): Fields {
@@ -31,14 +50,16 @@ export function headersOf(
   const headers: Record<string, unknown> = Object.fromEntries(
     Object.entries(others).filter(([name]) => !DROPPED_PREFIX.test(name) && !DROPPED_HEADERS.has(name)),
   );
-  const [first = "*/*"] = textOf(accept).match(/^[^,;]+/) ?? [];
-  if (first !== "*/*" && first !== "application/json") headers["accept"] = first;
-  const media = textOf(type).replace(/;.*/, "");
+  if (accept !== undefined && !isLikeDefault(textOf(accept), reply)) headers["accept"] = accept;
+  // Bodies are sent as UTF-8, whatever they were recorded in.
+  const media = textOf(type).replace(/; *charset=[^;]*/i, "");
   if (
     request.encoding === "text" ||
     (request.encoding === "json" && media !== "application/json" && !/urlencoded|^$/.test(media))
   )
     headers["content-type"] = media || "text/plain";
+  // On a write this is a precondition, and has nothing to do with the browser's cache.
+  if (!isRead(request) && others["if-none-match"] === "*") headers["if-none-match"] = "*";
   if (origin !== undefined && (!isRead(request) || isOnSocket(request.method))) headers["origin"] = origin;
   // The recording began after the login, so its cookie may be all that lets it in.
   const sessions = textOf(cookie)

@@ -5,16 +5,26 @@ import { leavesOf, textOf } from "../../openapi/json.ts";
 import { LOGIN_PAGE } from "../../request-names.ts";
 import { isRead, labelOf } from "../http-request.ts";
 import { isRefusal, pendingTokensOf } from "../response-parts.ts";
-import { attribute } from "./accounts.ts";
+import { attribute, type Attributed } from "./accounts.ts";
 import { withCreationsApart } from "./created-accounts.ts";
 import { type Draft, renamed, withMadeUpAccount } from "./draft.ts";
+import { withoutSuperseded } from "./earlier-sessions.ts";
 import { expectedOf } from "./expected-answer.ts";
 import { valuesOf } from "./inner-values.ts";
 import { isCredentialName } from "./offers.ts";
 import { PrivateValues } from "./private-values.ts";
 import type { Sources } from "./project-sources.ts";
+import { withRejectedWrites } from "./rejected-writes.ts";
 import type { Times } from "./samples.ts";
-import { placeholdersIn, type RecordedValues, sourcesOf, type Step, uniqueName, VISITOR } from "./script.ts";
+import {
+  isMeantToFail,
+  placeholdersIn,
+  type RecordedValues,
+  sourcesOf,
+  type Step,
+  uniqueName,
+  VISITOR,
+} from "./script.ts";
 import type { Exchange, Selection } from "./select-requests.ts";
 import { PASSWORD } from "./stand-ins.ts";
 import { StepWriter } from "./write-step.ts";
@@ -42,7 +52,7 @@ const STEPS_MAX = 300;
 const WIZARD_STEPS_MAX = 6;
 /** Of the reads before a step of the sign-in that may have a value for it. */
 const SOURCES_MAX = 3;
-/** Of writes that differ only in their values. Others stay if a later request links to them. */
+/** Of writes that differ only in their values. Others stay if a later request links to them, or if the limit allows. */
 const REPEATS_MAX = 2;
 
 export function toScript(
@@ -54,10 +64,20 @@ export function toScript(
   const failed = new Set(
     selection.exchanges.filter((each, at, all) => isRefused(each) && !leadsOn(each, all.slice(at + 1))),
   );
-  const exchanges = attribute(withFormPages(selection.exchanges.filter((each) => !failed.has(each))));
+  const accepted = attribute(withFormPages(selection.exchanges.filter((each) => !failed.has(each))));
   const privateValues = new PrivateValues(selection.exchanges);
-  const writer = new StepWriter(exchanges, { host: selection.host, env, privateValues, sources, times });
-  const linked = exchanges.map((exchange, at) => writer.stepOf(exchange, `s${at}`));
+  function write(all: readonly Attributed[]): { writer: StepWriter; linked: Step[] } {
+    const writer = new StepWriter(all, { host: selection.host, env, privateValues, sources, times });
+    return { writer, linked: all.map((exchange, at) => writer.stepOf(exchange, `s${at}`)) };
+  }
+  let exchanges = withRejectedWrites(accepted, selection.exchanges);
+  if (exchanges.some(({ session }) => session !== undefined))
+    exchanges = withoutSuperseded(
+      exchanges,
+      write(exchanges).linked,
+      (step) => `${step.status} ${formOf({ ...step, account: "" })}`,
+    );
+  const { writer, linked } = write(exchanges);
   const routeWords = new Set(linked.flatMap(({ path }) => path.split("/")));
   const mayStay = {
     field: writer.names.isKnown,
@@ -73,32 +93,39 @@ export function toScript(
     setsCookie: exchange.reply === undefined || Object.keys(exchange.reply.parts.cookie ?? {}).length > 0,
   }));
   drafts = withCreationsApart(drafts);
-  markSignIn(drafts);
+  markSignIn(drafts.filter(({ step }) => step.onlyIfStored !== true));
   mergeAccounts(drafts);
   drafts = withoutRepeatedSignIn(drafts);
   const harmful = drafts.filter((each) => !each.step.isSignIn && endsSession(each, drafts));
   const signedIn = new Set(drafts.flatMap(({ step }) => (step.isSignIn ? step.account : [])));
   const logout = harmful.find(({ step, role }) => role === "logout" && signedIn.has(step.account));
-  const kept = withoutRepeats(
-    drafts.filter((each) => each === logout || !harmful.includes(each)).map(({ step }) => step),
-    drafts,
-  );
+  const harmless = drafts
+    .filter((each) => each === logout || !harmful.includes(each))
+    .map(({ step }) => step);
+  const essential = withoutRepeats(harmless, drafts);
+  const kept = withOtherWrites(essential, harmless, drafts);
   const requests = kept.filter((step) => !step.isSignIn && step !== logout?.step);
   const signIn = kept.filter(({ isSignIn }) => isSignIn);
   const signUp = drafts.find(({ role, step }) => role === "sign-up" && step.isSignIn)?.step;
   const signOut = requests.length > STEPS_MAX ? undefined : kept.find((step) => step === logout?.step);
-  const steps = named([
-    ...signIn,
-    ...requests.slice(0, STEPS_MAX),
-    ...(signUp === undefined ? [] : asVisitor(signUp, signIn)),
-    ...(signOut === undefined ? [] : [{ ...signOut, isSignOut: true }]),
-  ]);
+  const steps = named(
+    [
+      ...signIn,
+      ...requests.slice(0, STEPS_MAX),
+      ...(signUp === undefined ? [] : asVisitor(signUp, signIn)),
+      ...(signOut === undefined ? [] : [{ ...signOut, isSignOut: true }]),
+    ],
+    new Set(kept.filter((step) => !essential.includes(step))),
+  );
   const [labels, used] = [new Set(steps.map(labelOf)), new Set(steps.flatMap(placeholdersIn))];
   const missing = (all: readonly string[]): string[] =>
     [...new Set(all)].filter((label) => !labels.has(label));
   // Their labels must be without personal data too.
   const refused = [...failed].map((each) =>
-    writer.stepOf({ ...each, account: undefined, role: undefined, issued: new Set() }, "refused"),
+    writer.stepOf(
+      { ...each, account: undefined, role: undefined, issued: new Set(), isRejected: true },
+      "refused",
+    ),
   );
   const damaged = drafts.filter(
     ({ step }) => step.encoding === "text" && String(step.recorded).includes("\uFFFD"),
@@ -159,7 +186,7 @@ function withFormPages(exchanges: readonly Exchange[]): Exchange[] {
       query: {},
       headers: { accept: "text/html" },
     };
-    return [{ request: page, reply: undefined }, exchange];
+    return [{ request: page, reply: undefined, session: exchange.session }, exchange];
   });
 }
 
@@ -336,7 +363,7 @@ function withoutRepeats(steps: readonly Step[], all: readonly Draft[]): Step[] {
   const counts = new Map<string, number>();
   const needed = new Set<string>();
   const signedInAt = steps.findIndex((step) => step.isSignIn && !isRead(step));
-  const workAt = steps.findIndex((step) => !step.isSignIn && !isRead(step));
+  const workAt = steps.findIndex((step) => !step.isSignIn && !isRead(step) && step.onlyIfStored !== true);
   for (const [at, step] of steps.entries()) {
     // A second one matters if it is about something else, as when each of two orders is paid before its next step.
     const form = `${step.isSignIn} ${formOf(step)}`;
@@ -346,7 +373,7 @@ function withoutRepeats(steps: readonly Step[], all: readonly Draft[]): Step[] {
       isRead(step) &&
       (LOGIN_PAGE.test(step.path) ||
         (signedInAt >= 0 && at < workAt && SETUP.test(step.path)) ||
-        (at < signedInAt && step.headers["accept"] === "text/html"));
+        (at < signedInAt && textOf(step.headers["accept"]).startsWith("text/html")));
     const isWanted = step.isSignIn || ((step.status ?? 0) < 400 && !isEntrance);
     if (!isWanted) continue;
     counts.set(form, (counts.get(form) ?? 0) + 1);
@@ -355,6 +382,28 @@ function withoutRepeats(steps: readonly Step[], all: readonly Draft[]): Step[] {
   for (const { step } of all.toReversed())
     if (needed.has(step.name)) for (const name of sourcesOf(step)) needed.add(name);
   return all.map(({ step }) => step).filter(({ name }) => needed.has(name));
+}
+
+/** Up to the limit, adds one rejected write of each form, and all repeated writes: a purchase may need the third top-up. */
+function withOtherWrites(essential: readonly Step[], steps: readonly Step[], all: readonly Draft[]): Step[] {
+  const byName = new Map(all.map(({ step }) => [step.name, step]));
+  const kept = new Set(essential);
+  const used = new Set(essential.flatMap(placeholdersIn));
+  const rejections = new Set<string>();
+  for (const step of steps.filter((each) => !each.isSignIn && !isRead(each))) {
+    if (step.onlyIfStored === true) {
+      const form = `${step.status} ${formOf(step)}`;
+      // Nobody should have to set a variable to an expired token.
+      const needsVariable = placeholdersIn(step).some((text) => text.startsWith("env.") && !used.has(text));
+      if (rejections.has(form) || needsVariable) continue;
+      rejections.add(form);
+    } else if (isMeantToFail(step)) continue;
+    const needed = new Set([step]);
+    for (const each of needed) for (const name of sourcesOf(each)) needed.add(byName.get(name) ?? each);
+    const added = [...needed].filter((each) => !kept.has(each));
+    if (kept.size + added.length <= STEPS_MAX) for (const each of added) kept.add(each);
+  }
+  return [...byName.values()].filter((step) => kept.has(step));
 }
 
 /** Signing up is an operation too, since two visitors may choose the same name at once. */
@@ -377,8 +426,10 @@ function asVisitor(signUp: Step, signIn: readonly Step[]): Step[] {
   }));
 }
 
-function named(steps: readonly Step[]): Step[] {
+/** Saved plans refer to steps by name, so the steps in `extra` take their names last. */
+function named(steps: readonly Step[], extra: ReadonlySet<Step>): Step[] {
   const taken = new Set<string>();
-  const names = new Map(steps.map((step) => [step.name, uniqueName(labelOf(step), taken)]));
+  const inOrder = steps.toSorted((a, b) => Number(extra.has(a)) - Number(extra.has(b)));
+  const names = new Map(inOrder.map((step) => [step.name, uniqueName(labelOf(step), taken)]));
   return steps.map((step) => ({ ...renamed(step, names), name: names.get(step.name) as string }));
 }

@@ -2,7 +2,7 @@
 import { memoized } from "../../../../engine/kernel/collections.ts";
 import { isCommon, isRandom, isSecret } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
-import { type Id, stemOf, textOf } from "../../openapi/json.ts";
+import { fieldsOf, type Id, stemOf, textOf } from "../../openapi/json.ts";
 import { isUnknown } from "../formats/recorded-request.ts";
 import { type HttpRequest, isGenerated, isRead, labelOf, type Place } from "../http-request.ts";
 import { madeUp } from "../made-up.ts";
@@ -25,8 +25,8 @@ import type { Sources } from "./project-sources.ts";
 import { isSmall } from "./samples.ts";
 import { MAIN_ACCOUNT, PLACEHOLDER, RECORDED_ID, sampleText, type Step } from "./script.ts";
 import type { Times } from "./samples.ts";
-import { EMAIL, formLike, GENERIC, PASSWORD, StandIns, UUID } from "./stand-ins.ts";
-import { cookiePairs, headersOf } from "./step-headers.ts";
+import { EMAIL, formLike, GENERIC, PASSWORD, StandIns, textOfLength, UUID } from "./stand-ins.ts";
+import { cookiePairs, headersOf, publicMediaTypes } from "./step-headers.ts";
 
 export interface Surroundings {
   /** The recorded one. */
@@ -44,6 +44,7 @@ const SMALL_ID = /^[1-9]\d{0,5}$/;
 const OBJECT_ID = /^[\da-f]{24}$/;
 /** Of `{{word}}`. */
 const WORD_LENGTH = 9;
+const WRONG_PASSWORD = "{{like.Aaaaaaa-0000}}";
 const HEADER_VALUES_MAX = 5;
 const FIXED_KEY = /key|secret|application|client/i;
 
@@ -83,8 +84,8 @@ export class StepWriter {
       surroundings.times,
     );
     const firstUses = new Map<string, { readonly at: number; readonly use: string }>();
-    for (const [at, { request }] of exchanges.entries()) {
-      const label = isRead(request) ? undefined : labelOf(request);
+    for (const [at, { request, isRejected }] of exchanges.entries()) {
+      const label = isRead(request) || isRejected === true ? undefined : labelOf(request);
       for (const { text, place } of values[at] ?? []) {
         // A client may ask whether a slug is free before it sends the title.
         if (place.part === "body" && /\w \w/.test(text) && !sources.has(text))
@@ -101,6 +102,7 @@ export class StepWriter {
   stepOf(exchange: Attributed, name: string): Step {
     const { request, reply, account, role } = exchange;
     const isSignIn = role === "sign-up" || role === "login";
+    const variables = new Map(this.variables);
     const replaced = new Set<string>();
     const chosen = new Set<string>();
     const keys = new Set<string>();
@@ -140,6 +142,11 @@ export class StepWriter {
       status,
       recorded,
     };
+    if (exchange.isRejected === true) {
+      // A rejected token or key must not replace the one that works.
+      for (const [variable, value] of variables) this.variables.set(variable, value);
+      return { ...step, onlyIfStored: true };
+    }
     this.linker.note(step, exchange, { replaced, chosen });
     for (const cookie of Object.keys(reply?.parts.cookie ?? {})) this.cookies.add(cookie);
     for (const word of kindOf([labelOf(request)], request)) {
@@ -183,12 +190,20 @@ export class StepWriter {
     const { privateValues } = this.surroundings;
     if (name === "$file") return `file${/\.\w{1,4}$/.exec(text)?.[0].toLowerCase() ?? ".txt"}`;
     if (part === "headers" && name === "origin") return "{{origin}}";
+    if (part === "headers" && (name === "accept" || name === "content-type"))
+      return publicMediaTypes(
+        text,
+        (each) => this.surroundings.sources.has(each) && !privateValues.isIn(each),
+      );
+    if (this.isRpcEnvelope(text, place, exchange.request)) return value;
     if (part === "headers" && name === "cookie" && exchange.account !== undefined)
       return cookiePairs(text)
         .map(([key, each]) => `${key}=${this.linker.linkTo(each, place, exchange.request, true) ?? ""}`)
         .join("; ");
     const own = this.ofAccount(text, place, exchange);
     if (own !== undefined) return own;
+    // `{{password}}` is the password of every made-up account, so it would be accepted.
+    if (exchange.isRejected === true && part === "body" && PASSWORD.test(name)) return WRONG_PASSWORD;
     const usual = part === "path" ? this.inPath(text, place) : this.standInFor(value, place);
     const isPrivate = privateValues.isIn(text, part === "path");
     const hidden = typeof value === "number" ? `{{${formLike(text)}|number}}` : "{{token}}";
@@ -207,12 +222,30 @@ export class StepWriter {
     if (link !== undefined) return link;
     if (this.isChosenByClient(text, place, request)) return `{{${formLike(text)}}}`;
     if (part === "headers") return this.unlinkedHeader(value, place, request, standIn);
+    // Headers or earlier requests may state the length of a raw body, in bytes.
+    if (
+      request.encoding === "text" &&
+      part === "body" &&
+      place.path.length === 0 &&
+      /^\{\{(?:text|word)[.\d]*\}\}$/.test(String(standIn))
+    )
+      return textOfLength(/\s/.test(text) ? "text" : "word", byteLengthOf(text, request));
     if (part !== "path") return this.unlinkedField(value, place, request, standIn);
     return standIn === undefined
       ? value
       : EMAIL.test(text) || isSample(standIn)
         ? standIn
         : this.find(value, place);
+  }
+
+  /** JSON-RPC has its route in the body, so a method name stays by the rule for the words of a path. */
+  private isRpcEnvelope(text: string, { part, path, name }: Place, { body }: HttpRequest): boolean {
+    const isBatch = Array.isArray(body);
+    const call = fieldsOf(isBatch ? body[Number(path[0])] : body);
+    if (part !== "body" || path.length !== (isBatch ? 2 : 1) || !("jsonrpc" in call)) return false;
+    if (this.surroundings.privateValues.isIn(text)) return false;
+    if (name === "method") return text.split("/").every((word) => this.names.isRouteWord(word));
+    return name === "jsonrpc" ? /^[12]\.0$/.test(text) : name === "id" && isSmall(text);
   }
 
   /** The id of a new resource, which no response has given. */
@@ -300,7 +333,6 @@ export class StepWriter {
 
   private unlinkedHeader(value: Id, place: Place, request: HttpRequest, standIn: Id | undefined): Id {
     const [text, name] = [String(value), place.name];
-    if (name === "accept" || name === "content-type") return /^[\w.+/-]+$/.test(text) ? text : "*/*";
     if (CSRF.test(name) || name === "if-match") return this.find(value, place);
     if (isCredential(name, text))
       return this.isIssued(text, place, request) ? this.find(value, place) : this.variable(name, text);
@@ -370,6 +402,11 @@ function replacedBy(written: string, value: Id, { part, name }: Place): (Id | nu
       : null;
   });
 }
+
+/** Bytes that are not UTF-8 were replaced when the body was decoded, so then only the header has the length. */
+const byteLengthOf = (text: string, { headers }: HttpRequest): number =>
+  (text.includes("\uFFFD") && Number(headers["content-length"])) ||
+  Buffer.byteLength(text.replaceAll("\uFFFD", "?"));
 
 const isSample = (written: Id): boolean => String(written).startsWith("{{sample.");
 

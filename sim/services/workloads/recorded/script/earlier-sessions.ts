@@ -1,0 +1,43 @@
+/**
+ * Leaves out the requests that a later run of `record` has repeated, under any account. The later ones stay, because the
+ * copy of the databases is the one that they started from.
+ */
+import { isRead } from "../http-request.ts";
+import type { Attributed } from "./accounts.ts";
+import { sourcesOf, type Step } from "./script.ts";
+
+/**
+ * @param steps one for each exchange
+ * @param formOf equal for steps that repeat each other
+ */
+export function withoutSuperseded(
+  exchanges: readonly Attributed[],
+  steps: readonly Step[],
+  formOf: (step: Step) => string,
+): Attributed[] {
+  const all = exchanges.map((exchange, at) => ({
+    exchange,
+    step: steps[at] as Step,
+    session: exchange.session ?? 0,
+  }));
+  const lastSessions = new Map(all.map(({ step, session }) => [formOf(step), session]));
+  const linked = new Set<string>();
+  const senders = new Set<string>();
+  /** A write may depend on any earlier write of its session, and a login on the cookie of any earlier read. */
+  const [needWrites, needReads] = [new Set<number>(), new Set<number>()];
+  const kept = new Set<Attributed>();
+  for (const { exchange, step, session } of all.toReversed()) {
+    const isNeeded =
+      lastSessions.get(formOf(step)) === session ||
+      linked.has(step.name) ||
+      (step.isSignIn && senders.has(step.account)) ||
+      (isRead(step) ? needReads : needWrites).has(session);
+    if (!isNeeded) continue;
+    kept.add(exchange);
+    senders.add(step.account);
+    for (const name of sourcesOf(step)) linked.add(name);
+    if (step.isSignIn) needReads.add(session);
+    if (!isRead(step) && exchange.role !== "logout") needWrites.add(session);
+  }
+  return exchanges.filter((each) => kept.has(each));
+}

@@ -1,0 +1,41 @@
+/** A rejected write may still store something, such as a failed login or a declined payment. Only its replay can tell. */
+import { isRead } from "../http-request.ts";
+import type { Attributed } from "./accounts.ts";
+import { valuesOf } from "./inner-values.ts";
+import type { Exchange } from "./select-requests.ts";
+
+/** A 429 depends on the pace of the recording, and a 5xx is no behaviour to expect. */
+function isRejectedWrite({ request, reply }: Exchange): boolean {
+  const status = reply?.status ?? 0;
+  return !isRead(request) && status >= 400 && status < 500 && status !== 429;
+}
+
+/** Puts the rejected writes back among the accepted requests, in the recorded order and with their senders. */
+export function withRejectedWrites(accepted: readonly Attributed[], all: readonly Exchange[]): Attributed[] {
+  const byRequest = new Map(accepted.map((each) => [each.request, each]));
+  const merged = [...accepted];
+  let previous: Attributed | undefined;
+  for (const exchange of all) {
+    const { request } = exchange;
+    previous = byRequest.get(request) ?? previous;
+    if (byRequest.has(request) || !isRejectedWrite(exchange)) continue;
+    const header = "authorization" in request.headers ? "authorization" : "cookie";
+    const credential = request.headers[header];
+    const texts = valuesOf(request).map(({ text }) => text);
+    const sender =
+      accepted.find((each) => credential !== undefined && each.request.headers[header] === credential) ??
+      accepted.find(({ account }) => texts.some((text) => account?.fields.has(text))) ??
+      previous ??
+      accepted[0];
+    const at = previous === undefined ? 0 : merged.indexOf(previous) + 1;
+    previous = {
+      ...exchange,
+      account: sender?.account,
+      role: undefined,
+      issued: new Set(),
+      isRejected: true,
+    };
+    merged.splice(at, 0, previous);
+  }
+  return merged;
+}
