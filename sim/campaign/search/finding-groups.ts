@@ -5,6 +5,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { causeOf, principalsAmong, trialCauseOf, widestOf } from "./finding-causes.ts";
 import type { Finding } from "./findings.ts";
 import { marksOf } from "./same-bug.ts";
+import { severityOf } from "./severity.ts";
 import { comparableShape, formerShapeOf } from "../../engine/shrink/signature.ts";
 import { splitCause } from "../../engine/contract/trial-cause.ts";
 import { isTrialScenario } from "../../engine/contract/trials.ts";
@@ -23,7 +24,7 @@ export interface FindingGroup {
 }
 
 /**
- * Groups findings by cause, in the order in which the causes first occur.
+ * Groups findings by cause, in the order in which the causes first occur. If trials have observed damage, the worst comes first.
  *
  * @param among all findings of the campaign, if `findings` is a part of them; they may show which causes are
  *   the same
@@ -46,7 +47,9 @@ export function groupFindings(
       seedCount: seedsOf(group.filter(({ name }) => name === toLookAt.name)),
     };
   });
-  return joinedByBug(all);
+  const joined = joinedByBug(all);
+  const hasDamage = findings.some(({ violation }) => violation?.damage !== undefined);
+  return hasDamage ? joined.sort((a, b) => severityOf(a).rank - severityOf(b).rank) : joined;
 }
 
 /** Trials know their cause, so two of them are never joined, and they lead. What fits two of them stays apart. */

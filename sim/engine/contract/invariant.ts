@@ -9,7 +9,7 @@ import type { Plan } from "./plan.ts";
 import type { ProgramReports } from "./program-reports.ts";
 import type { Hit, StepKind } from "./program-steps.ts";
 import type { Blocked, Route, Tested } from "./tested.ts";
-import type { Damage, PairResult, SuspectTrial } from "./trials.ts";
+import type { Damage, Impact, PairResult, SuspectTrial } from "./trials.ts";
 import type { OriginRecord } from "./application.ts";
 
 /** A key as one machine stored it when the run ended. */
@@ -258,6 +258,8 @@ export interface Violation {
   readonly code?: CodeExcerpt | undefined;
   /** Of a trial: what it has done to the service or its users. */
   readonly damage?: Damage | undefined;
+  /** Of a trial: an observation that decides its severity in place of `damage`. */
+  readonly impact?: Impact | undefined;
   /** Of a trial: the rule of its judge that it breaks, as the manual names it. */
   readonly rule?: string | undefined;
   /** Of a trial: what its plan has beyond that of its seed. */

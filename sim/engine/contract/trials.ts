@@ -284,6 +284,10 @@ export const DAMAGES = [
 ] as const;
 export type Damage = (typeof DAMAGES)[number];
 
+/** Observations that make a finding worse or milder than others with the same kind of damage. */
+export const IMPACTS = ["wrong provider call", "wrong amount", "bypassed check", "temporary damage"] as const;
+export type Impact = (typeof IMPACTS)[number];
+
 /** What the page of a run shows of the trial that has failed. It may hold secrets. */
 export interface Evidence {
   /** By their `sentAt.order`. A mark is the fault that has hit the call, or `again` for a call of the retry. */

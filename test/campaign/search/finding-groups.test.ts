@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { severityOf } from "../../../sim/campaign/search/severity.ts";
 import type { Violation } from "../../../sim/engine/contract/invariant.ts";
 import {
   damageIdentities,
@@ -190,6 +191,22 @@ describe("findings of trials", () => {
         formerCause,
       },
     });
+
+  test("are listed by the harm that was seen, the worst first", () => {
+    const harms: Partial<Violation>[] = [
+      { damage: "inconsistent data", impact: "temporary damage" },
+      { damage: "lost data" },
+      { damage: "inconsistent data", impact: "wrong amount" },
+    ];
+    const findings = harms.map((harm, at): Finding => {
+      const plain = race(`lost-update: table${at}`);
+      return { ...plain, violation: { ...(plain.violation as Violation), ...harm } };
+    });
+    const groups = groupFindings(findings);
+    expect(groups.map((group) => findings.indexOf(group.finding))).toEqual([2, 1, 0]);
+    expect(groups.map((group) => severityOf(group).name)).toEqual(["critical", "high", "medium"]);
+  });
+
   const baseline = (...shapes: string[]) => new Set(shapes.flatMap((shape) => damageIdentities(race(shape))));
 
   test.each([

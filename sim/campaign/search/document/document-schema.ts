@@ -3,7 +3,7 @@ import { parseBound } from "../../../engine/check/measures/bounds.ts";
 import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
 import { FINDING_KINDS } from "../findings.ts";
 import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
-import { suspectSchema, DAMAGES, TRIAL_FAULTS } from "../../../engine/contract/trials.ts";
+import { suspectSchema, DAMAGES, IMPACTS, TRIAL_FAULTS } from "../../../engine/contract/trials.ts";
 import { codeSchema, toldStorySchema, diagnosisSchema } from "../diagnosis.ts";
 
 /** The schema of a campaign's report. It is published as docs/schemas/campaign.schema.json. */
@@ -50,6 +50,10 @@ const violation = z.strictObject({
     .describe("The line that is nearest to the bug."),
   code: codeSchema.optional(),
   damage: z.enum(DAMAGES).optional().describe("Of a trial: what it has done to the service or its users."),
+  impact: z
+    .enum(IMPACTS)
+    .optional()
+    .describe("Of a trial: an observation that decides its severity in place of `damage`."),
   rule: name.optional().describe("Of a trial: the rule of its judge that it breaks."),
   suspect: suspectSchema.optional().describe("Of a trial: the order or the fault that its plan tries first."),
   error: text.optional().describe("The error that nobody has caught, or that has ended a program."),

@@ -12,6 +12,7 @@ import { causeOf, routeCauseOf } from "./cause.ts";
 import { damageOf } from "./harm.ts";
 import type { Fault } from "./points.ts";
 import { firstAnswerOf } from "./attempt.ts";
+import { impactOf } from "./impact.ts";
 import { blamedLine, chosenCalls } from "./story.ts";
 import { jobSummary, requestSummary } from "./summary.ts";
 import { checkOf, kindOf, type Suspect, type Verdict } from "./verdict.ts";
@@ -58,6 +59,7 @@ function sharedParts(suspect: Suspect, name: string, calls: readonly Call[], wor
     invariant: checkOf(verdict),
     rule: verdict.rule,
     damage: DAMAGES[verdict.kind],
+    impact: impactOf(verdict),
     notes: damageOf(suspect, wording),
     repairs: repairOf(
       kindOf(verdict),

@@ -18,6 +18,7 @@ import {
 import { settingText, type TrialFinding, trialFinding } from "../results.ts";
 import { causeOf } from "./cause.ts";
 import { differencesIn, harmOf } from "./harm.ts";
+import { impactOf } from "./impact.ts";
 import { repairsOf } from "./repairs.ts";
 import { RULES } from "./rules.ts";
 import { blamedCall, chosenCalls, inShort } from "./story.ts";
@@ -73,6 +74,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
     rule: verdict.kind,
     cause,
     damage: RULES[verdict.kind].damage,
+    impact: impactOf(suspect),
     evidence: evidenceOf(observation, (table) => !wording.isIgnored(table), shown),
     summary: summaryOf(suspect, nameOf),
     source: waiting.at(-1) ?? blamedCall(calls, shown, suspect)?.source,
@@ -83,7 +85,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
       ),
     ),
     notes: [...(verdict.kind === "hang" ? openTransactionsIn(observation) : []), ...harmOf(suspect, wording)],
-    repairs: repairsOf(suspect),
+    repairs: repairsOf(suspect, calls),
     accept: settingText("races", cause) + ignore,
     operations: (observation.order.kind === "burst" ? answers.filter(hasFailed).slice(0, 1) : answers).map(
       ({ operation }) => operation,

@@ -1,5 +1,12 @@
 /** The usual repairs of a race, in the terms of the store that it has damaged. */
+import type { Call } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
+import { differByAmount, numberIn } from "../amounts.ts";
+import { lastNameOf, type Outcome } from "../outcome.ts";
+import { placeOf } from "../steps.ts";
+import { columnName, differencesOf } from "./differences.ts";
+import { oneSidedLock } from "./one-sided-lock.ts";
+import type { Repeated } from "./values.ts";
 import type { RuleName } from "./rules.ts";
 import type { Suspect } from "./verdict.ts";
 
@@ -81,7 +88,7 @@ function repairsWith({
     deadlock: "take locks in one order, such as by id, or retry the transaction",
     leak: shared,
     "type-error": `expect that a row is gone by the next call; and ${shared}`,
-    "both-accepted": `${unique}, ${condition}, or ${lock}${caveat === undefined ? "" : `. ${caveat}`}`,
+    "both-accepted": `${condition}, or ${lock}${caveat === undefined ? "" : `. ${caveat}`}`,
     "double-grant": `use it up first, and answer only if that has changed something: ${condition}`,
     "duplicate-value": `${lock}; or, for a value that must be unique, ${counter} or ${unique} with a retry`,
     "stale-read": cached,
@@ -96,9 +103,58 @@ function repairsWith({
   };
 }
 
-export function repairsOf({ verdict, race: { observation } }: Suspect): string {
-  if (observation.order.kind === "delay")
+export function repairsOf(suspect: Suspect, calls: readonly Call[]): string {
+  const { verdict, race, controls } = suspect;
+  if (race.observation.order.kind === "delay")
     return "hand work over only after the commit, or store it in the same transaction (an outbox)";
+  const partial = oneSidedLock(calls, suspect);
+  if (partial !== undefined) {
+    const [lock, read] = [partial.lock, partial.read].map((call) => placeOf(call) || `"${call.kind}"`);
+    return `take the same lock for the read at ${read}. The lock at ${lock} holds back only requests that take it too`;
+  }
+  const means = meansFor(suspect);
+  const usual = repairsWith(means)[verdict.kind];
+  if (verdict.kind === "duplicate-value") return repairOfDerived(verdict, controls.orders, means) ?? usual;
+  if (verdict.kind !== "both-accepted") return usual;
+  // A unique index can only prevent a surplus row. It does not protect a balance or a status.
+  const differences = [verdict.difference, ...differencesOf(race, controls.orders)];
+  const changesAmount = race.rows.some(({ before, after }) =>
+    [...(after ?? [])].some(([field, value]) => differByAmount(before?.get(field), value, race.observation)),
+  );
+  const isCreation = differences.every(({ table, key }) =>
+    race.rows.every((row) => row.table !== table || row.key !== key || row.before === null),
+  );
+  return isCreation && !changesAmount ? `${means.unique}, ${usual}` : usual;
+}
+
+/** A copy of a balance, or a running total, may rightly occur twice, so it must not be made unique. Null for other values. */
+function repairOfDerived(
+  { field, value }: Repeated,
+  [order]: readonly Outcome[],
+  { lock }: Means,
+): string | null {
+  if (order === undefined) return null;
+  const values = order.rows.flatMap(({ before, after }) =>
+    [...(after ?? [])].flatMap(([name, each]) =>
+      lastNameOf(name) === lastNameOf(field) && each !== before?.get(name) ? each : [],
+    ),
+  );
+  const numbers = [value, ...values].map(numberIn);
+  const isCopied = (text: string | undefined): boolean => numbers.some((each) => each === numberIn(text));
+  const [origin] = order.rows.flatMap(({ table, before, after }) =>
+    [...(before ?? [])]
+      .filter(([name, old]) => old !== after?.get(name) && [old, after?.get(name)].some(isCopied))
+      .map(([name]) => columnName({ table, field: name })),
+  );
+  const isInNewRows = order.rows.some(({ before }) => before === null);
+  if (origin !== undefined && isInNewRows)
+    return `${field} follows ${origin}, so protect that with ${lock}, or change it in one step and use the value that this returns`;
+  return differByAmount(values[0], values[1], order.observation)
+    ? `${field} is computed from earlier data, so protect the owner of that data with ${lock}`
+    : null;
+}
+
+function meansFor({ verdict, race: { observation } }: Suspect): Means {
   const table = "difference" in verdict ? verdict.difference.table : undefined;
   const damaged = observation.effects.filter((effect) => effect.table === table);
   const calls = observation.calls.filter(
@@ -111,5 +167,5 @@ export function repairsOf({ verdict, race: { observation } }: Suspect): string {
       ({ machine }) => calls.find(({ to }) => to === machine || to.replace(/-\d+$/, "") === machine) ?? [],
     )
     .at(0);
-  return repairsWith(BY_PROTOCOL[call?.request.protocol ?? ""] ?? LOCAL)[verdict.kind];
+  return BY_PROTOCOL[call?.request.protocol ?? ""] ?? LOCAL;
 }

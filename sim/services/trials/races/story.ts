@@ -6,6 +6,7 @@ import { answersOf, hasFailed, holdKindOf, type Observation } from "../observati
 import { patternOf } from "../orders.ts";
 import { leavesOf } from "../outcome.ts";
 import { inOrder, STEPS_MAX, uncutSummaryOf } from "../steps.ts";
+import { oneSidedLock } from "./one-sided-lock.ts";
 import type { Suspect } from "./verdict.ts";
 
 const OBJECT_ID = /\{"\$oid":"[\da-f]{20}([\da-f]{4})"\}/g;
@@ -44,12 +45,11 @@ export function inShort(call: Call, fields: readonly string[]): Call {
   };
 }
 
-/** The call that failed; or else the last read whose result was no longer true when its request went on. */
-export function blamedCall(
-  all: readonly Call[],
-  shown: readonly Call[],
-  { race, verdict }: Suspect,
-): Call | undefined {
+/** The read that lacks the lock of the other request; or the call that failed; or else the last read whose result was no longer true when its request went on. */
+export function blamedCall(all: readonly Call[], shown: readonly Call[], suspect: Suspect): Call | undefined {
+  const { race, verdict } = suspect;
+  const unlocked = oneSidedLock(all, suspect)?.read;
+  if (unlocked?.source) return unlocked;
   const known = shown.filter(({ source }) => source !== null);
   const isOfError = !("difference" in verdict) && verdict.kind !== "double-grant";
   const failed = known.find(({ answer }) => answer?.isError === true && answer.status !== "NOSCRIPT");

@@ -10,7 +10,7 @@ import { counted } from "../../text/units.ts";
 import { findingCommand, scenarioFileOf } from "../cases.ts";
 import { groupOthers, groupSeeds, groupTitle } from "../group-text.ts";
 import { type PageLinks, runLink } from "../run-link.ts";
-import { severityOf } from "../severity.ts";
+import { severityOf } from "../../../search/severity.ts";
 
 interface Entry {
   readonly id: string | null;
@@ -35,7 +35,7 @@ export function findingHtml(
 ): string {
   const { id, finding } = group;
   const { diagnosis, violation } = finding;
-  const { name, damage } = severityOf(finding);
+  const { name, damage } = severityOf(group);
   const entry = {
     id,
     level: name,

@@ -13,7 +13,7 @@ import { gatesSection, keptPlansSection, rowsTable, verdictHtml, withoutPages } 
 import { propertiesOf } from "../properties.ts";
 import { routeTableOf } from "../route-table.ts";
 import type { PageLinks } from "../run-link.ts";
-import { SEVERITIES, severityOf } from "../severity.ts";
+import { SEVERITIES, severityOf } from "../../../search/severity.ts";
 import { searchedWritesOf, testedLines, trialLines } from "../tested.ts";
 import { campaignWarnings } from "../warnings.ts";
 import { findingHtml, warningHtml } from "./findings.ts";
@@ -77,7 +77,7 @@ function findingsPart(document: CampaignDocument, comparison: BaselineComparison
   const expected = groupFindings(findings.filter(({ isExpected }) => isExpected));
   const list = (groups: readonly FindingGroup[], opensFirst = false, from = links): string =>
     groups
-      .toSorted((a, b) => severityOf(a.finding).rank - severityOf(b.finding).rank)
+      .toSorted((a, b) => severityOf(a).rank - severityOf(b).rank)
       .map((group, at) => findingHtml(group, document, from, opensFirst && at === 0))
       .join("\n");
   const titled = (title: string, groups: readonly FindingGroup[], from = links): string =>
@@ -85,7 +85,7 @@ function findingsPart(document: CampaignDocument, comparison: BaselineComparison
       ? ""
       : `<h3 class="list">${title} (${groups.length})</h3>${list(groups, false, from)}`;
   const levels = SEVERITIES.flatMap(({ name }) => {
-    const { length } = news.filter(({ finding }) => severityOf(finding).name === name);
+    const { length } = news.filter((group) => severityOf(group).name === name);
     return length === 0 ? [] : `${length} ${name}`;
   });
   const isListed = news.length + known.length + vanished.length + expected.length > 0;

@@ -7,7 +7,7 @@ import type { CodeSummary } from "../code-coverage.ts";
 import { faultCellText } from "../fault-table.ts";
 import type { Property } from "../properties.ts";
 import type { RouteTable } from "../route-table.ts";
-import { SEVERITIES } from "../severity.ts";
+import { SEVERITIES } from "../../../search/severity.ts";
 
 export const severityTable = (): string =>
   htmlTable({

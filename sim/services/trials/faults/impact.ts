@@ -1,0 +1,24 @@
+/** Says how harmful a partial failure was seen to be. Reports rank findings by it. */
+import type { Impact } from "../../../engine/contract/trials.ts";
+import { differByAmount } from "../amounts.ts";
+import type { Left } from "./effect-diff.ts";
+import type { Verdict } from "./verdict.ts";
+
+export function impactOf({ kind, stage: { diff, seen } }: Verdict): Impact | undefined {
+  if (kind === "repaired") return "temporary damage";
+  const wrongRows: Partial<Record<Verdict["kind"], readonly Left[]>> = {
+    twice: diff.doubled,
+    lost: diff.missing,
+    incomplete: diff.missing,
+    unfinished: diff.missing,
+    "half-done": [...diff.rows, ...diff.missing],
+  };
+  const rows = wrongRows[kind] ?? [];
+  if (rows.some(({ isCritical }) => isCritical)) return "wrong provider call";
+  // A counter that was raised twice has moved by two.
+  const changesAmount = ({ before, after }: Left): boolean =>
+    [...(after ?? [])].some(([field, value]) =>
+      differByAmount(before?.get(field), value, seen, kind === "twice" ? 2 : 1),
+    );
+  return rows.some(changesAmount) ? "wrong amount" : undefined;
+}
