@@ -57,6 +57,8 @@ export interface Observation {
   /** Those that the requests have caused, and the requests themselves. */
   readonly calls: readonly LiveCall[];
   readonly waits?: readonly Wait[];
+  /** Writes to files and to SQLite. Only a race that traces source lines has them. */
+  readonly diskWrites?: readonly LiveCall[];
   /** The last words of a program that has ended. */
   readonly crash: string | null;
   /** What the programs have printed or answered of their own mistakes, until the requests had settled. */
@@ -107,3 +109,21 @@ export function idleTransactionsIn({ calls }: Observation): LiveCall[] {
 
 /** Such as a session that a restart has ended. */
 export const isTurnedAway = ({ status }: Answer): boolean => [401, 403, 429].includes(status);
+
+/**
+ * The calls of a rejected request to data that an accepted one has written. A 429 with such calls comes from a stored quota, which is
+ * undone with the trial. A rate limiter in memory makes none.
+ */
+export function quotaCallsOf({ operation }: Answer, seen: Observation): LiveCall[] {
+  if (seen.effects.length === 0) return [];
+  const accepted = answersOf(seen).flatMap((answer) => (answer.isAccepted ? answer.operation : []));
+  const calls = seen.calls.filter(({ from }) => from !== CLIENTS);
+  const written = calls.flatMap(({ activity, request }) =>
+    accepted.includes(activity) ? (request.access?.writes ?? []) : [],
+  );
+  return calls.filter(
+    ({ activity, request: { access } }) =>
+      activity === operation &&
+      written.some((name) => access?.reads.includes(name) || access?.writes.includes(name)),
+  );
+}

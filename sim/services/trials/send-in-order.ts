@@ -22,6 +22,8 @@ export interface Trial {
   readonly endsAtRefusal?: boolean;
   /** The rows that the requests have written to this table are deleted before the reads. */
   readonly deletes?: string | undefined;
+  /** Runs when the requests have their responses. Its effects are undone with theirs. */
+  readonly followUp?: () => Promise<void>;
 }
 
 export const alone = (request: PlanOperation, settleMs = 0): Trial => ({
@@ -35,7 +37,7 @@ export const alone = (request: PlanOperation, settleMs = 0): Trial => ({
 export async function sendInOrder(
   site: Site,
   requester: Requester,
-  { requests, order, isApart, settleMs, pauseMs = settleMs, endsAtRefusal }: Trial,
+  { requests, order, isApart, settleMs, pauseMs = settleMs, endsAtRefusal, followUp }: Trial,
 ) {
   const open: (Open | undefined)[] = requests.map(() => undefined);
   const send = (index: number): Open =>
@@ -88,6 +90,10 @@ export async function sendInOrder(
     await requester.until(() => first.sent.ended !== null);
     // Work that it does not wait for may come to the point just after the answer, as when a connection must be opened first.
     if (!isAsOrdered) await requester.untilQuiet([first.operation], first.callUs);
+  }
+  if (followUp !== undefined) {
+    await requester.answersTo(open, 0);
+    await followUp();
   }
   return { open, isAsOrdered: () => isAsOrdered, release };
 }

@@ -16,7 +16,7 @@ import {
   type Surveyed,
 } from "./surveyed.ts";
 import type { TrialRunner } from "./trial-runner.ts";
-import { type Answer, sentCallsIn } from "./observation.ts";
+import { type Answer, quotaCallsOf, sentCallsIn } from "./observation.ts";
 import { conflict, profileOf } from "./orders.ts";
 
 /** Of the reads that follow a trial. */
@@ -183,9 +183,13 @@ export class Survey {
       this.planned(of.source.request(of.request.f, choice) as TrialRequest),
     );
     await this.afterEffects.enter(of.before);
-    const { answers } = await this.afterEffects.observe(requests, [], 0, true);
-    const count = answers.findIndex((answer) => answer?.isAccepted !== true);
-    if (count < 1 || answers[count]?.status === 429) return null;
+    const seen = await this.afterEffects.observe(requests, [], 0, true);
+    const count = seen.answers.findIndex((answer) => answer?.isAccepted !== true);
+    const rejected = seen.answers[count];
+    if (count < 1 || rejected === undefined) return null;
+    // A rate limit can race only if it is checked by a read, and not by the write that counts.
+    if (rejected.status === 429 && quotaCallsOf(rejected, seen)[0]?.request.access?.writes.length !== 0)
+      return null;
     const before = [...of.before, ...requests.slice(0, count - 1)];
     const [last, next] = [
       await this.variant(of, choices[count - 1] ?? {}, before),

@@ -65,6 +65,18 @@ export interface RequestSource {
   prepare(keep: (request: TrialRequest) => Promise<Accepted | null>): Promise<number>;
   /** Null if the operation has no such form. */
   request(f: string, choice: RequestChoice): TrialRequest | null;
+  /** The input of a request with another value in one field of its body. */
+  readonly withField?: (input: Data, field: BodyField) => Data;
+}
+
+export type BodyField = { readonly path: readonly string[]; readonly value: string | number };
+
+/** A copy with the value of the field. Data that lacks the field stays as it is. */
+export function withFieldSet(data: Data, { path: [name, ...path], value }: BodyField): Data {
+  if (name === undefined) return value;
+  if (typeof data !== "object" || data === null || !Object.hasOwn(data, name)) return data;
+  const inner = withFieldSet(Reflect.get(data, name) as Data, { path, value });
+  return Array.isArray(data) ? data.with(Number(name), inner) : { ...data, [name]: inner };
 }
 
 /** The values of the setup, which no trial uses. */

@@ -209,6 +209,7 @@ describe("pairs", () => {
       ...profile(steps, { f, tookMs: 2 }),
       request: requestOf(f),
       choice: USUAL_CHOICE,
+      source: {},
       before: [],
       isRead: false,
       isRemembered: false,

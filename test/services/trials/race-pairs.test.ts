@@ -49,7 +49,7 @@ function tried({ inTurn, race }: Script, confirms = true, isTriedAlone = false):
     });
   }
   const runner = {
-    site: { calls: { traceSources() {} }, machines: ["api-1", "api-2"] },
+    site: { calls: { traceSources() {}, listenToDisks() {} }, machines: ["api-1", "api-2"] },
     setup: [],
     before: [],
     accountOf() {},

@@ -6,7 +6,7 @@ import { finishCalls } from "../../../sim/services/calls/live-call.ts";
 import type { Observation } from "../../../sim/services/trials/observation.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { harmOf } from "../../../sim/services/trials/races/harm.ts";
-import { blamedCall, inShort } from "../../../sim/services/trials/races/story.ts";
+import { blamedCall, diskWriteLine, inShort } from "../../../sim/services/trials/races/story.ts";
 import { judge, type Suspect } from "../../../sim/services/trials/races/verdict.ts";
 import { stepLines } from "../../../sim/services/trials/steps.ts";
 import { added, answer, call, seen } from "./race-data.ts";
@@ -77,4 +77,14 @@ test.each([
   const suspect = { race: { observation }, verdict: { difference: { table: "Zork" } } } as Suspect;
   const all = finishCalls(calls, new Secrets());
   expect(blamedCall(all, all, suspect)?.source?.line).toBe(steps.findIndex((step) => step.includes("!")) + 1);
+});
+
+test("a race on a file is placed at the write to that file, not at a later write to a log", () => {
+  const diskWrites = [
+    call("A#1", "writeFile data/zork.json", { line: 4 }),
+    call("A#1", "appendFile out.log"),
+  ];
+  const observation = seen([200, 200], [], { diskWrites });
+  const suspect = { race: { observation }, verdict: { difference: { key: '"data/zork.json"' } } } as Suspect;
+  expect(diskWriteLine(suspect)?.line).toBe(4);
 });

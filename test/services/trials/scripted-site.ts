@@ -51,6 +51,9 @@ export const SETUP = "POST /setup";
 /** This runs whenever the program starts. */
 export const BOOT = "boot";
 
+/** The rows of this table count as keys with a TTL. */
+export const EXPIRING = "expiring";
+
 const ROLES: Record<string, Role> = { clients: "clients", api: "program", db: "store", out: "provider" };
 
 export interface ScriptedSite extends Site {
@@ -161,7 +164,14 @@ export function scriptedSite(routes: Routes): ScriptedSite {
         for (const [table, fields] of Object.entries(rows)) {
           const row = { id: fields["id"] ?? ++idCount, ...fields };
           const old = rowsIn(table).filter((each) => each.row["id"] === row.id);
-          const now = { machine: "db", table, row, keyFields: ["id"], count: 1 };
+          const now = {
+            machine: "db",
+            table,
+            row,
+            keyFields: ["id"],
+            count: 1,
+            ...(table === EXPIRING && { isTemporary: true }),
+          };
           store(...old.map((each) => ({ ...each, count: -1 })), now);
         }
       }),

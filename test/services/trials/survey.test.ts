@@ -140,7 +140,7 @@ describe("a survey", () => {
   test.each([
     [3, 409, ["a", "b", "c", "d"]],
     [1, 409, ["a", "b"]],
-    [3, 429, null],
+    [3, 429, ["a", "b", "c", "d"]],
     [20, 409, null],
   ])("with %i seats and then %i, stops before the last: %j", async (seats, status, names) => {
     const { survey, of } = await surveyed({
@@ -151,6 +151,16 @@ describe("a survey", () => {
     expect(
       limit && [...limit[0].before, limit[0].request, limit[1].request].map(({ input }) => input),
     ).toEqual(names && names.map((name) => ({ body: { name } })));
+  });
+
+  test("does not go to a rate limit that is kept in memory", async () => {
+    const { survey, of } = await surveyed({
+      async "POST /a"({ memory, write, body }) {
+        memory.set("count", Number(memory.get("count") ?? 0) + 1);
+        return Number(memory.get("count")) > 6 ? 429 : write({ a: body });
+      },
+    });
+    expect(await survey.atLimit(of("POST /a"))).toBeNull();
   });
 
   test("reaches a large limit with the largest amount that is accepted", async () => {

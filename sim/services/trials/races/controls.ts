@@ -1,4 +1,12 @@
 import type { Outcome } from "../outcome.ts";
+import type { Difference } from "./differences.ts";
+
+/** How many requests were accepted until the first rejection, and the counter that is wrong. */
+export interface LimitCounts {
+  readonly difference: Difference;
+  readonly countWithOverlap: number;
+  readonly countInSequence: number;
+}
 
 /** What a race is compared with. */
 export interface Controls {
@@ -14,4 +22,6 @@ export interface Controls {
   readonly sentValues?: ReadonlySet<unknown>;
   /** The places that other races of the pair have damaged. See `placeOf`. */
   readonly blamed?: ReadonlySet<string>;
+  /** Counted only if an expiring key has missed one of the requests. */
+  readonly limit?: LimitCounts;
 }

@@ -21,7 +21,7 @@ import { differencesIn, harmOf } from "./harm.ts";
 import { impactOf } from "./impact.ts";
 import { repairsOf } from "./repairs.ts";
 import { RULES } from "./rules.ts";
-import { blamedCall, chosenCalls, inShort } from "./story.ts";
+import { blamedCall, chosenCalls, diskWriteLine, inShort } from "./story.ts";
 import { LONG_SETTLE_MS, type Suspect } from "./verdict.ts";
 import { counted } from "../../../engine/check/wording.ts";
 import type { TrialContext, Wording } from "../trial-context.ts";
@@ -69,6 +69,8 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
   const fields = differencesIn(suspect).flatMap(({ field }) => field || []);
   const waiting = verdict.kind === "hang" ? waitingLinesIn(observation) : [];
   const cause = causeOf(suspect, wording);
+  const source = waiting.at(-1) ?? blamedCall(calls, shown, suspect)?.source;
+  const onDisk = source ? undefined : diskWriteLine(suspect);
   return trialFinding({
     invariant: NO_RACES,
     rule: verdict.kind,
@@ -77,14 +79,18 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
     impact: impactOf(suspect),
     evidence: evidenceOf(observation, (table) => !wording.isIgnored(table), shown),
     summary: summaryOf(suspect, nameOf),
-    source: waiting.at(-1) ?? blamedCall(calls, shown, suspect)?.source,
+    source: source ?? onDisk,
     steps: withoutMiddle(
       stepLines(
         shown.map((call) => inShort(call, fields)),
         ({ activity }) => activity.charAt(0),
       ),
     ),
-    notes: [...(verdict.kind === "hang" ? openTransactionsIn(observation) : []), ...harmOf(suspect, wording)],
+    notes: [
+      ...(verdict.kind === "hang" ? openTransactionsIn(observation) : []),
+      ...harmOf(suspect, wording),
+      ...(onDisk ? [`The last write is at ${onDisk.file}:${onDisk.line}.`] : []),
+    ],
     repairs: repairsOf(suspect, calls),
     accept: settingText("races", cause) + ignore,
     operations: (observation.order.kind === "burst" ? answers.filter(hasFailed).slice(0, 1) : answers).map(
@@ -123,6 +129,8 @@ function summaryOf({ verdict, race, controls }: Suspect, nameOf: (answer: Answer
       const statuses = new Set(refusals.map(({ status }) => (status < 400 ? "an error" : status)));
       return `${both} ${got}. One after the other, the second gets ${[...statuses].join(" or ")}.`;
     }
+    case "limit-exceeded":
+      return `${overlap} and count as one, so ${verdict.countWithOverlap} requests get through before the limit applies. One after the other, ${verdict.countInSequence} do.`;
     case "lost-update":
       return `${both} ${got}, but ${order.kind === "delay" ? "a part of its work is" : "an acknowledged change is"} lost.`;
     case "repeated-effect":

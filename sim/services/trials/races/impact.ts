@@ -7,7 +7,7 @@ import type { Suspect } from "./verdict.ts";
 
 export function impactOf({ verdict, race, controls }: Suspect): Impact | undefined {
   const { kind } = verdict;
-  if (kind === "double-grant") return "bypassed check";
+  if (kind === "double-grant" || kind === "limit-exceeded") return "bypassed check";
   if (!("difference" in verdict) && kind !== "duplicate-value") return undefined;
 
   // A number that still has its old value is an edit that was overwritten, not a wrong sum.

@@ -2,9 +2,10 @@
 import { answersOf, inSequence, type Observation, statusesOf } from "../observation.ts";
 import { type Outcome, valuesIn, withReadsAsState } from "../outcome.ts";
 import type { TrialContext } from "../trial-context.ts";
-import type { Controls } from "./controls.ts";
-import { differencesOf, placeOf, placesIn } from "./differences.ts";
+import type { Controls, LimitCounts } from "./controls.ts";
+import { type Difference, differencesOf, placeOf, placesIn } from "./differences.ts";
 import { ExpiringKeys } from "./expiring-keys.ts";
+import { countToLimit } from "./limits.ts";
 import { isSound, type PairRuns } from "./pair-runs.ts";
 import { isWarning, judge, needsReads, type Suspect } from "./verdict.ts";
 
@@ -29,6 +30,8 @@ export class PairJudge {
   private readonly keys: ExpiringKeys;
   /** All that the failures have damaged. */
   private readonly blamed = new Set<string>();
+  /** The patterns of keys for which requests were repeated up to a limit. */
+  private readonly counted = new Set<string>();
 
   constructor(context: TrialContext, runs: PairRuns) {
     this.context = context;
@@ -44,6 +47,26 @@ export class PairJudge {
 
   /** Null for a race that is right. */
   async examine(race: Observation): Promise<Suspect | null | typeof UNRELIABLE> {
+    const suspect = await this.compare(race);
+    if (suspect === UNRELIABLE || this.isNewFailure(suspect) || race.order.kind !== "overlap") return suspect;
+    // Each operation that counts is paired with itself, so its other pairs need not repeat it.
+    if (this.runs.pair.isTriedAlone !== true || !answersOf(race).every(({ isAccepted }) => isAccepted))
+      return suspect;
+    const lost = this.keys.lostCountIn(race, ordersFor(race, this.runs.sequences));
+    if (lost === undefined || this.counted.has(lost.table)) return suspect;
+    this.counted.add(lost.table);
+    return (await this.judgeLimit(race, lost, false)) ?? suspect;
+  }
+
+  /** Null unless the overlap lets more requests through than the sequential orders. @param difference the counter that it has damaged */
+  async judgeLimit(race: Observation, difference: Difference, isFromBoot: boolean): Promise<Suspect | null> {
+    const counts = await countToLimit(this.context.runner, this.runs, race.order, isFromBoot);
+    const suspect =
+      counts && this.judgeAs((seen) => seen, race, this.runs.sequences, { ...counts, difference });
+    return suspect?.verdict.kind === "limit-exceeded" ? suspect : null;
+  }
+
+  private async compare(race: Observation): Promise<Suspect | null | typeof UNRELIABLE> {
     const { runs } = this;
     const { order } = race;
     if (order.kind === "delay") await runs.sequence(0);
@@ -70,7 +93,7 @@ export class PairJudge {
     if (runs.sendsAllReads || !wantsReads) return suspect;
     runs.sendAllReads();
     const again = await runs.observe(order);
-    return again.isAsOrdered ? this.examine(again) : suspect;
+    return again.isAsOrdered ? this.compare(again) : suspect;
   }
 
   /** After a failure, other orders are worth trying while the requests change something that it has left intact. */
@@ -147,6 +170,7 @@ export class PairJudge {
     view: (seen: Observation) => Observation,
     observation: Observation,
     sequences: ReadonlyMap<string, Observation>,
+    limit?: LimitCounts,
   ): Suspect | null {
     const { variation } = this.context;
     const idle = sequences.get("");
@@ -168,6 +192,7 @@ export class PairJudge {
       privateTexts: this.runs.pair.isPrivate === true ? texts : null,
       sentValues: new Set([...texts.values()].flatMap((each) => [...each])),
       blamed: this.blamed,
+      ...(limit && { limit }),
     };
     const race = outcomeOf(observation);
     const verdict = judge(race, controls);

@@ -1,7 +1,16 @@
 /** Runs the orders of one pair. A sequential order runs once for all pairs that need it. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../engine/contract/trials.ts";
-import { answersOf, hasHung, inSequence, type Observation, type Order, statusesOf } from "../observation.ts";
+import type { LiveCall } from "../../calls/live-call.ts";
+import {
+  answersOf,
+  hasHung,
+  inSequence,
+  type Observation,
+  type Order,
+  quotaCallsOf,
+  statusesOf,
+} from "../observation.ts";
 import type { Trial } from "../send-in-order.ts";
 import type { TrialContext } from "../trial-context.ts";
 
@@ -14,7 +23,7 @@ interface Control {
 /** The sequential orders of a run, by all that they depend on. */
 export type SharedControls = Map<string, Control>;
 
-interface Timing extends Partial<Pick<Trial, "settleMs" | "pauseMs" | "inSecondAfter">> {
+interface Timing extends Partial<Pick<Trial, "settleMs" | "pauseMs" | "inSecondAfter" | "followUp">> {
   /** Finds the source lines of its calls, which takes several times as long. */
   readonly hasSources?: boolean;
   /** Opens two connections first. Default: if the second request is sent by the clock. */
@@ -24,7 +33,10 @@ interface Timing extends Partial<Pick<Trial, "settleMs" | "pauseMs" | "inSecondA
 export const isTimed = (order: Order): boolean => order.kind === "overlap" && typeof order.at === "number";
 
 export const isSound = (seen: Observation): boolean =>
-  seen.crash === null && answersOf(seen).every((answer) => answer.status !== 429 && !hasHung(answer));
+  seen.crash === null &&
+  answersOf(seen).every(
+    (answer) => (answer.status !== 429 || quotaCallsOf(answer, seen).length > 0) && !hasHung(answer),
+  );
 
 export class PairRuns {
   readonly pair: TrialPair;
@@ -64,6 +76,10 @@ export class PairRuns {
     const { runner } = this.context;
     await (pair.restarts === true ? runner.enterAfterRestart(runner.before) : runner.enter(runner.before));
     runner.site.calls.traceSources(hasSources);
+    const diskWrites: LiveCall[] = [];
+    const stopListening = hasSources
+      ? runner.site.calls.listenToDisks((call) => void diskWrites.push(call))
+      : undefined;
     const seen = await runner.observe({
       requests,
       order,
@@ -74,9 +90,10 @@ export class PairRuns {
       isApart: pair.isPrivate !== true,
       ...timing,
     });
+    stopListening?.();
     runner.site.calls.traceSources(false);
     if (pair.restarts === true) runner.requireEmptyMemory();
-    return seen;
+    return hasSources ? { ...seen, diskWrites } : seen;
   }
 
   async sequence(...requests: number[]): Promise<Observation> {

@@ -5,6 +5,8 @@ import { idsOf, type ListedPair, listedPair } from "../listed-pair.ts";
 import { conflict, ordersOf } from "../orders.ts";
 import type { Survey } from "../survey.ts";
 import { type Candidate, referencesOf, type Surveyed } from "../surveyed.ts";
+import { readsOfOwners } from "./owned-data.ts";
+import { findRival } from "./stored-fields.ts";
 
 export async function listPairs(
   survey: Survey,
@@ -88,7 +90,9 @@ export async function listPairs(
     if (writes.includes(each) || each.writes.size > 0 || each.calls.length > 2)
       add(each, each, { isTriedAlone: true });
   for (const each of writes) {
-    add(each, await withOtherValues(each, {}));
+    const varied = await withOtherValues(each, {});
+    add(each, varied);
+    add(each, await findRival(survey, each, varied));
     add(await survey.variant(each, { half: 0 }), await survey.variant(each, { half: 1, values: 1 }));
     const limit = await survey.atLimit(each);
     if (limit !== null) add(...limit);
@@ -112,6 +116,8 @@ export async function listPairs(
     const isShared = (variant: Candidate | null): boolean =>
       referencesOf(each.request).some((id) => variant !== null && referencesOf(variant.request).includes(id));
     add(each, own, { isPrivate: !isShared(own) });
+    const owners = each.isRead && !isShared(own) ? await readsOfOwners(survey, each, own) : null;
+    if (owners !== null) add(...owners, { isPrivate: true });
     if (!writes.includes(each)) continue;
     add(each, await survey.variant(each, { user: other, owner: other }));
     add(each, await survey.variant(each, { user: other }));

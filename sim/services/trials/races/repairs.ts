@@ -91,6 +91,7 @@ function repairsWith({
     "both-accepted": `${condition}, or ${lock}${caveat === undefined ? "" : `. ${caveat}`}`,
     "double-grant": `use it up first, and answer only if that has changed something: ${condition}`,
     "duplicate-value": `${lock}; or, for a value that must be unique, ${counter} or ${unique} with a retry`,
+    "limit-exceeded": `count first, and compare the result with the limit: ${inPlace}`,
     "stale-read": cached,
     "wrong-read": `delete a cached value instead of changing it, ${cached}`,
     "write-after-revocation": `check the right in the write itself: ${condition}`,

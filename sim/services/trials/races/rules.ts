@@ -3,7 +3,7 @@ import type { Damage } from "../../../engine/contract/trials.ts";
 import { type Answer, answersOf, hasFailed, hasHung, onlyReads, type Order } from "../observation.ts";
 import { patternOf } from "../orders.ts";
 import { MISSING, type Outcome, textOf } from "../outcome.ts";
-import type { Controls } from "./controls.ts";
+import type { Controls, LimitCounts } from "./controls.ts";
 import {
   type Difference,
   differencesOf,
@@ -41,6 +41,7 @@ export const RULES = {
   "both-accepted": { ...OF_PAIR, damage: "inconsistent data", find: bothAccepted },
   "double-grant": { ...OF_PAIR, damage: "duplicate effect", find: doubleGrant, needsReads: true },
   "duplicate-value": { ...OF_PAIR, damage: "inconsistent data", find: duplicateValue },
+  "limit-exceeded": { ...OF_PAIR, damage: "inconsistent data", find: limitExceeded },
   "stale-read": { ...OF_PAIR_OR_ONE, damage: "stale read", find: staleRead },
   "wrong-read": { ...OF_PAIR, damage: "wrong response", find: wrongRead },
   "write-after-revocation": { ...WARNING, damage: "inconsistent data", find: writeAfterRevocation },
@@ -128,6 +129,10 @@ function duplicateValue(race: Outcome, controls: Controls) {
   const found = repeatedInAnswers(race, orders);
   if (found !== null || onlyReads(race.observation) || unblamed(race, controls).length > 0) return found;
   return repeatedInColumn(race, orders);
+}
+
+function limitExceeded(_race: Outcome, { limit }: Controls): LimitCounts | null {
+  return limit !== undefined && limit.countWithOverlap > limit.countInSequence ? limit : null;
 }
 
 /** Where the stored state is right: the fields of reads that are like those of no order with that state, and whether they are as before. */

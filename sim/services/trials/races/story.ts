@@ -1,5 +1,5 @@
 /** The calls of a race that a finding shows, and the one that it blames. */
-import type { Call } from "../../../engine/contract/call.ts";
+import type { Call, SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
 import { answersOf, hasFailed, holdKindOf, type Observation } from "../observation.ts";
@@ -70,6 +70,16 @@ export function blamedCall(all: readonly Call[], shown: readonly Call[], suspect
     stale.at(-1) ??
     held
   );
+}
+
+/** For a race without calls: the line of the last write to the damaged file, or else to any file or to SQLite. */
+export function diskWriteLine({ race: { observation }, verdict }: Suspect): SourceLine | undefined {
+  const writes = (observation.diskWrites ?? []).filter(
+    ({ activity, origin }) =>
+      origin.stack.length > 0 && answersOf(observation).some(({ operation }) => operation === activity),
+  );
+  const file = "difference" in verdict ? verdict.difference.key.replaceAll(/^.*\/|"/g, "") : "";
+  return (writes.findLast(({ request }) => request.summary.includes(file)) ?? writes.at(-1))?.origin.stack[0];
 }
 
 const overlap = (a: readonly string[], b: readonly string[]): boolean => a.some((name) => b.includes(name));

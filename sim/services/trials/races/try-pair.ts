@@ -113,7 +113,11 @@ async function tryRuns(
     }
     if (tried.filter(({ verdict }) => verdict.kind === suspect.verdict.kind).length >= SUSPECTS_MAX) continue;
     const fromBoot = (order === known && knownFromBoot) || (await runFromBoot(context, runs, order));
-    const confirmed = await confirm(context, runs, judge, race, fromBoot);
+    // The extra request has got through, so it does not matter whether the counter outlasts the long wait.
+    const confirmed =
+      suspect.verdict.kind === "limit-exceeded"
+        ? ((await judge.judgeLimit(fromBoot, suspect.verdict.difference, true)) ?? NOT_REPEATED)
+        : await confirm(context, runs, judge, race, fromBoot);
     if (confirmed !== NOT_REPEATED && confirmed !== null && judge.isNewFailure(confirmed)) {
       judge.blame(confirmed);
       continue;

@@ -32,9 +32,13 @@ export function leakIn(race: Outcome, { orders, privateTexts }: Controls): Shown
     ]);
     for (const answer of seenBy(race, user)) {
       const value = valuesIn(answer.body).find(
-        (each) => privateTexts.get(3 - user)?.has(each) === true && !allowed.has(each),
+        (each): each is string =>
+          typeof each === "string" &&
+          isDistinctive(each) &&
+          privateTexts.get(3 - user)?.has(each) === true &&
+          !allowed.has(each),
       );
-      if (typeof value === "string" && isDistinctive(value)) return { answer, value };
+      if (value !== undefined) return { answer, value };
     }
   }
   return null;

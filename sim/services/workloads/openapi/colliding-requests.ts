@@ -12,6 +12,7 @@ import {
   SETUP_VALUES,
   type TrialRequest,
   USUAL_CHOICE,
+  withFieldSet,
 } from "../request-source.ts";
 import { findId, itemsIn, REFERENCE } from "./ids.ts";
 import { drawInput } from "./inputs.ts";
@@ -431,6 +432,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       .map(({ name }) => name),
     listeners: routes.filter(({ method }) => isListener(method)).map(({ name }) => name),
     styleCount: STYLES.length,
+    withField: (input, { path, value }) => withFieldSet(input, { path: ["body", ...path], value }),
     prepare,
     request,
   };

@@ -2,6 +2,7 @@
 import type { Data } from "../../../../engine/contract/history.ts";
 import { CSRF } from "../../login-visit.ts";
 import { fieldsOf, type Id, isId } from "../../openapi/json.ts";
+import { type BodyField, withFieldSet } from "../../request-source.ts";
 import { type HttpRequest, isRead, labelOf, mapValues, type Place } from "../http-request.ts";
 import { ID_NAME, isCredentialName, KEY_NAME, VERSION } from "../script/offers.ts";
 import {
@@ -50,7 +51,7 @@ export interface Template {
   readonly isRefused?: boolean;
 }
 
-/** The values of the slots by their keys. `$omit` lists fields of the body that are left out. */
+/** The values of the slots by their keys. `$omit` lists fields of the body that are left out; or `$set` replaces one. */
 export type Input = Readonly<Record<string, Data>>;
 
 export const AMOUNT = /^(?:amount|quantity|qty|count|seats|units|points|credits)(?:_?cents)?$/i;
@@ -173,6 +174,7 @@ export function filled(
     const slot = slots[at++] as Slot;
     return converted(valueOf(slot), slot.content.as);
   });
+  if ("$set" in input) return { ...request, body: withFieldSet(request.body, input["$set"] as BodyField) };
   const omitted = [input["$omit"] ?? []].flat();
   if (omitted.length === 0) return request;
   return {

@@ -211,6 +211,7 @@ export function createRecordedRequests(
       others.map(({ step }) => [step.name, isMeantToFail(step) ? (step.status as number) : null]),
     ),
     styleCount: STYLE_COUNT,
+    withField: (input, field) => ({ ...fieldsOf(input), $set: field }),
     prepare,
     request(f, choice) {
       const template = operations.get(f) as Template;
