@@ -5,6 +5,7 @@ import { memoized } from "../../engine/kernel/collections.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import type { RecordedRequest } from "../workloads/recorded/formats/recorded-request.ts";
 import { type Event, type FileUse, isAlive, type Launch, type TestEvent } from "./events.ts";
+import { createCallLimit } from "./providers/call-limit.ts";
 import type { RecordedCall } from "./providers/watch-calls.ts";
 import { kindOf, requestOf } from "./served.ts";
 import type { Peer } from "./stores/peer.ts";
@@ -38,7 +39,7 @@ export interface SeenProcess {
   readonly commands: Map<string, string>;
 }
 
-/** Of one kind of request or call, so that a page which polls does not fill the memory. */
+/** Of one kind of request, so that a page which polls does not fill the memory. */
 const REPEATS_MAX = 50;
 const CHUNK_BYTES = 1_048_576;
 const NEWLINE = 10;
@@ -51,6 +52,7 @@ export class Processes {
   /** Those that have not been handled yet. */
   readonly ofTests: (readonly [SeenProcess, TestEvent])[] = [];
   private readonly sockets = new SocketRequests();
+  private readonly keepsCall = createCallLimit();
   private readonly counts = new Map<string, number>();
   private readonly logs = new Map<string, { offset: number; rest: Buffer[] }>();
 
@@ -113,8 +115,7 @@ export class Processes {
     else if (event.type === "command") seen.commands.set(event.line, event.output);
     else if (event.type === "variable") seen.variables.set(event.name, event.value);
     else if (event.type === "call") {
-      const { method, url } = event.call;
-      if (this.isRare(`${method} ${url.replace(/\?.*/, "")}`)) seen.calls.push(event.call);
+      if (this.keepsCall(event.call)) seen.calls.push(event.call);
     } else if (event.type === "socket") this.serve(seen, this.sockets.ofEvent(event));
     else if (isPolling(event.exchange)) this.serve(seen, this.sockets.ofPolling(event.port, event.exchange));
     else this.serve(seen, [{ port: event.port, request: requestOf(event.exchange) }]);

@@ -4,9 +4,10 @@ import { Document, isMap, isScalar, visit } from "yaml";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { noteOf } from "../../workloads/generated-workload.ts";
 import { leavesOf, parsedJson } from "../../workloads/openapi/json.ts";
-import { nameAt, sentCallOf } from "../../workloads/recorded/providers/sent-values.ts";
+import { nameAt } from "../../workloads/recorded/providers/sent-values.ts";
 import type { Sources } from "../../workloads/recorded/script/project-sources.ts";
 import { valuesText } from "../../workloads/recorded/script/values-file.ts";
+import { decodeRequest } from "./call-limit.ts";
 import { chooseCalls } from "./choose-calls.ts";
 import { type DecodedCall, linkCalls } from "./link-calls.ts";
 import { Privacy } from "./privacy.ts";
@@ -42,19 +43,10 @@ export interface ProviderFile {
 const OF_TRANSPORT = /^(?:content-(?:length|encoding)|transfer-encoding|connection|keep-alive|date)$/;
 
 function decoded(recorded: RecordedCall, { sources }: ProviderContext): DecodedCall {
-  const { atMs, method, status } = recorded;
-  const { origin, pathname: path, searchParams } = new URL(recorded.url);
-  const [sent, bytes] = [recorded.body, recorded.answer].map((body) => Buffer.from(body, "base64")) as [
-    Buffer,
-    Buffer,
-  ];
-  const call = sentCallOf({
-    method,
-    path,
-    searchParams,
-    headers: Object.fromEntries(recorded.headers),
-    text: sent.toString(),
-  });
+  const { atMs, status } = recorded;
+  const { origin } = new URL(recorded.url);
+  const bytes = Buffer.from(recorded.answer, "base64");
+  const call = decodeRequest(recorded);
   const text = isUtf8(bytes) ? bytes.toString() : "";
   const json = parsedJson(text);
   const type = recorded.answerHeaders.find(([name]) => name === "content-type")?.[1] ?? "";
