@@ -39,9 +39,9 @@ jobs:
           node-version: __NODE__
           package-manager-cache: false
       - name: Install
-        __SECRETS__
         run: |
           __INSTALL__
+      __RECORD_STEPS__
       # A cache is never written twice: each night saves its own, and the next one takes the latest.
       - uses: actions/cache/restore@v5
         with:

@@ -57,9 +57,9 @@ jobs:
           node-version: __NODE__
           package-manager-cache: false
       - name: Install
-        __SECRETS__
         run: |
           __INSTALL__
+      __RECORD_STEPS__
       - name: Replay the regressions, and search
         run: |
           __CD__

@@ -157,8 +157,10 @@ test.runIf(isFull)(
     const jobs = await cli(["init", "ci", "github", "--prepare", "test -f data/shop.json"], { cwd });
     expect(jobs.stdout).toContain("to fit the test database: CACHE_SIM_USER, CACHE_SIM_PASSWORD");
     const { steps } = parse(readFileSync(join(cwd, ".github/workflows/cache-sim.yml"), "utf8")).jobs.test;
-    const install = steps.find(({ name }: { name: string }) => name === "Install");
-    expect(install.env.CACHE_SIM_PASSWORD).toBe("${{ secrets.CACHE_SIM_PASSWORD }}");
+    const [prepare, recording] = steps.filter(({ name }: { name: string }) =>
+      /^(?:Prepare|Record)/.test(name),
+    );
+    expect(recording.env.CACHE_SIM_PASSWORD).toBe("${{ secrets.CACHE_SIM_PASSWORD }}");
 
     const tester = { email: "tester@example.com", password: "another-one-5512" };
     const clone = shop(tester);
@@ -167,9 +169,12 @@ test.runIf(isFull)(
       code: 2,
       stderr: expect.stringContaining("npx cache-sim record --send"),
     });
-    const script = `npx() { shift; "${process.execPath}" "${bin}" "$@"; }\n${install.run.slice(install.run.indexOf("test -f"))}`;
+    const script = `npx() { shift; "${process.execPath}" "${bin}" "$@"; }\n${prepare.run}${recording.run}`;
     const secrets = { CACHE_SIM_USER: tester.email, CACHE_SIM_PASSWORD: tester.password };
-    const made = await execute("sh", ["-ec", script], { cwd: clone, env: { ...env, ...secrets } });
+    const made = await execute("sh", ["-ec", script], {
+      cwd: clone,
+      env: { ...env, ...secrets, RUNNER_TEMP: clone },
+    });
     expect(made).toMatchObject({
       code: 0,
       stderr: expect.stringContaining("cache-sim: sent shop.requests.yaml\n"),

@@ -10,6 +10,8 @@ import { shellWords } from "./shell-words.ts";
 
 /** Commands are for the folder of the project. */
 export interface RecordedState {
+  /** They start and seed the databases. */
+  readonly preparation: readonly string[];
   readonly commands: readonly string[];
   /** They give the state to the checkout in `$project`. */
   readonly sharing: readonly string[];
@@ -32,11 +34,7 @@ export async function recordedStateOf(
     .map((file) => resolve(cwd, file))
     .filter((path) => isRecorded(dirname(path), basename(path)));
   if (paths.length === 0) return undefined;
-  const [commands, sharing, variables] = [
-    prepare.length === 0 ? [PLACE] : [...prepare],
-    [] as string[],
-    new Set<string>(),
-  ];
+  const [commands, sharing, variables] = [[] as string[], [] as string[], new Set<string>()];
   for (const path of paths) {
     const [root, file, shown] = [dirname(path), basename(path), `./${relative(cwd, path)}`];
     const { command = [], programs = [] } = readRecording(root, file) ?? {};
@@ -81,6 +79,8 @@ export async function recordedStateOf(
     sharing.push(`[ ! -f ${there} ] || cp -R --parents ${state} ${shellWords([shown])} "$project"`);
   }
   return {
+    // `set -e` ignores a failure of `a` in `a && b`, but not that of the `eval` around it.
+    preparation: prepare.length === 0 ? [PLACE] : prepare.map((command) => shellWords(["eval", command])),
     commands,
     // Such as the `.env` that the job has written.
     sharing: [

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { CONDA_PREFIX } from "../../services/backends/installed/software.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
+import type { RecordedState } from "./recorded-state.ts";
 import type { CiServer } from "./servers.ts";
 import type { Setup, SystemPackages } from "./setup.ts";
 import { shellWords } from "./shell-words.ts";
@@ -20,6 +21,17 @@ export interface CiCampaign extends Pick<Targets, "needsAllRegressions"> {
 }
 
 type Values = Readonly<Record<string, string>>;
+
+/** Debian's container images, in which GitLab's job runs, have this policy already. */
+const NO_AUTOSTART = [
+  "# Packages must not start their servers, whose ports your test databases may need.",
+  "policy=/usr/sbin/policy-rc.d",
+  'if [ ! -e "$policy" ]; then',
+  `  printf '#!/bin/sh\\nexit 101\\n' | sudo tee "$policy" >/dev/null`,
+  '  sudo chmod +x "$policy"',
+  `  trap 'sudo rm "$policy"' EXIT`,
+  "fi",
+];
 
 export function ciFiles(
   server: CiServer,
@@ -48,13 +60,20 @@ export function ciFiles(
     }).trimEnd(),
   });
   if (server === "github") {
-    const secrets = (state?.variables ?? []).map((name) => `  ${name}: \${{ secrets.${name} }}`);
     const values = {
-      ...checkoutValues(setup, "sudo "),
+      ...checkoutValues(setup),
+      INSTALL: [
+        ...(setup.debianPackages.length > 0 ? NO_AUTOSTART : []),
+        ...systemCommands(setup, "sudo "),
+        ...installCommands(setup),
+      ].join("\n"),
       ...changeValues(
         '--output github=- --output "markdown=$to/summary.md" --output "sarif=$to/findings.sarif"',
       ),
-      SECRETS: secrets.length === 0 ? "" : ["env:", ...secrets].join("\n"),
+      RECORD_STEPS:
+        state === undefined
+          ? ""
+          : text("github/record-steps.yml", { ...checkoutValues(setup), ...recordValues(state) }).trimEnd(),
       BRANCHES: JSON.stringify(setup.defaultBranches),
       TARGETS: targets.map(matrixEntry).join("\n"),
     };
@@ -62,7 +81,8 @@ export function ciFiles(
   }
   if (server === "gitlab") {
     return files(".gitlab", ["cache-sim.yml"], {
-      ...checkoutValues(setup, ""),
+      ...checkoutValues(setup),
+      INSTALL: [...systemCommands(setup, ""), ...installCommands(setup), ...recordCommands(setup)].join("\n"),
       ...changeValues('--output "junit=$to/junit.xml"'),
       NAMES: `[${targets.map(({ name }) => `"${name}"`).join(", ")}]`,
       TARGETS: targets.map(caseBranch).join("\n"),
@@ -103,14 +123,26 @@ export function systemCommands({ debianPackages, condaPackages }: SystemPackages
   return [...(debianPackages.length > 0 ? apt : []), ...(condaPackages.length > 0 ? conda : [])];
 }
 
+function recordValues({ variables, preparation, commands }: RecordedState): Values {
+  const secrets = variables.map((name) => `  ${name}: \${{ secrets.${name} }}`);
+  return {
+    SECRETS: secrets.length === 0 ? "" : ["env:", ...secrets].join("\n"),
+    PREPARE: preparation.join("\n"),
+    RECORD: commands.join("\n"),
+  };
+}
+
+/** For GitLab, whose job is a single script. */
+function recordCommands({ folder, state }: Setup): string[] {
+  if (state === undefined) return [];
+  const commands = [...state.preparation, ...state.commands];
+  return folder === "" ? commands : ["(", cd(folder), ...commands, ")"];
+}
+
 /** For a job that begins in the root of a new checkout. */
-function checkoutValues(setup: Setup, sudo: string): Values {
-  const { folder, nodeMajor, state } = setup;
-  const made =
-    state === undefined ? [] : folder === "" ? state.commands : ["(", cd(folder), ...state.commands, ")"];
+function checkoutValues({ folder, nodeMajor }: Setup): Values {
   return {
     NODE: String(nodeMajor),
-    INSTALL: [...systemCommands(setup, sudo), ...installCommands(setup), ...made].join("\n"),
     CD: folder === "" ? "" : cd(folder),
     ROOT: folder === "" ? "" : "../".repeat(folder.split("/").length),
   };
