@@ -19,6 +19,7 @@ import { noteLinks, noteRoutes, writeFiles, type Written } from "../../services/
 import { WorkloadError } from "../../services/workloads/generated-workload.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
+import { containerAdvice } from "../record/container-advice.ts";
 import { recordSession, type Recorded } from "../record/record-session.ts";
 import { onSignals } from "../record/watch-command.ts";
 import type { RecordFlags } from "../routes/record.ts";
@@ -80,6 +81,8 @@ async function writeTests(
     status.clear(),
   );
   const works = tried.workedCount > 0;
+  // The replay of tests also finds the providers that they mock, so it has to be repeated.
+  const advice = works ? undefined : await containerAdvice(path, ["record"]);
   const lines = [
     "",
     ...wroteLines(written),
@@ -88,16 +91,18 @@ async function writeTests(
     "In the simulator:",
     ...items(tried.notes),
     "",
-    works
-      ? "Next, search for races and partial failures:"
-      : "No write works. The recording is kept. After a repair, such as an edit of the file or another --entry FILE, this replays it again:",
-    `  ${commandLine(["npx", "cache-sim", works ? "run" : "record", "--system", path])}`,
+    ...(advice?.lines ?? [
+      works
+        ? "Next, search for races and partial failures:"
+        : "No write works. The recording is kept. After a repair, such as an edit of the file or another --entry FILE, this replays it again:",
+      `  ${commandLine(["npx", "cache-sim", works ? "run" : "record", "--system", path])}`,
+    ]),
   ];
   printLines(
     context.process.stdout,
     lines.map((line) => shownLine(line, root)),
   );
-  return works ? EXIT.ok : EXIT.violation;
+  return advice?.code ?? (works ? EXIT.ok : EXIT.violation);
 }
 
 /** Writes the files, tries them, and says what works. */
@@ -146,6 +151,13 @@ async function writeAndReplay(
   const writes = writesOf(tried);
   const ofLibraries = libraryWrites(routes);
   const isBlocked = proof.share === 0 || writes.workedCount === 0;
+  const hasNoWrite = writes.count === 0 && proof.problem === undefined;
+  const advice =
+    isBlocked && !hasNoWrite ? await containerAdvice(path, ["run", "--time-budget", "2m"]) : undefined;
+  if (advice !== undefined) {
+    print(["In the simulator:", ...items(proof.lines), "", ...advice.lines]);
+    return advice.code;
+  }
   const searchedWrites = isBlocked ? 0 : await countSearchedWrites(stderr, path);
   const text = readUserText(join(root, file), file);
   if (!isBlocked)
@@ -168,12 +180,10 @@ async function writeAndReplay(
       : []),
     ...(isBlocked
       ? [
-          writes.count === 0 && proof.problem === undefined
+          hasNoWrite
             ? "No write was recorded. Record again, and create, change and delete something."
             : "The recording is kept. After a repair, such as an edit of the file, this replays it again:",
-          ...(writes.count === 0 && proof.problem === undefined
-            ? []
-            : [`  ${commandLine(["npx", "cache-sim", "record", "--system", path])}`]),
+          ...(hasNoWrite ? [] : [`  ${commandLine(["npx", "cache-sim", "record", "--system", path])}`]),
         ]
       : [
           "Next, look for bugs. This searches for races and partial failures, then injects random faults:",

@@ -77,5 +77,6 @@ export const HIDDEN_BY = {
 /** The advice for a machine that runs in place of this server. */
 export function howToUse(kind: "postgres" | "redis"): string {
   const problem = serverProblem(NEEDS[kind].server);
-  return `You can change it to ${NEEDS[kind].title}${problem === undefined ? "" : `, but ${problem}`}`;
+  const { title } = NEEDS[kind];
+  return problem === undefined ? `You can change it to ${title}` : `${title} cannot run here: ${problem}`;
 }

@@ -18,7 +18,7 @@ import {
 } from "./code-text.ts";
 import type { Discovery } from "./discover.ts";
 import { type Draft, isSecret, variablesOf } from "./draft.ts";
-import { backendCall, programOf, settingsOf } from "./machines.ts";
+import { backendCall, programOf, settingsOf, writtenCall } from "./machines.ts";
 import { SECRET_VARIABLE } from "./placeholders.ts";
 
 const SECRET_LENGTH_MIN = 8;
@@ -92,7 +92,7 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
           hasSecret(draft, part) || isInSecret(draft, part) || isGiven(part) ? `:key${at}` : part,
         ),
       );
-      const { maker, settings } = backendCall(draft, { ...backend, routes: new Set(routes) });
+      const { maker, settings } = writtenCall(draft, { ...backend, routes: new Set(routes) });
       const setup = settings.setup?.map((each) => new Code(programText(each, true)));
       const line = `${keyOf(backend.name)}: ${call(maker, literal({ ...settings, ...(setup && { setup }) }))}`;
       const mark =

@@ -132,3 +132,14 @@ export function backendCall(draft: Draft, backend: Backend): BackendCall {
     },
   };
 }
+
+/** A machine file names the real server, also where this computer has to use a fallback. */
+export function writtenCall(draft: Draft, backend: Backend): BackendCall {
+  const call = backendCall(draft, backend);
+  if (call.maker === "cache") return { maker: "redis", settings: { fallback: true, ...backend.settings } };
+  if (backend.isPglite === true || !runsOnPglite(backend)) return call;
+  return {
+    ...call,
+    settings: { server: "installed", fallback: true, ...backend.settings, ...call.settings },
+  };
+}

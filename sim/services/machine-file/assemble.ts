@@ -66,9 +66,9 @@ export function assemble(
       ...bound.workload,
       machines: calledMachines(deployment),
     },
-    notes: [...backends].flatMap(([name, { notes = [] }]) =>
-      notes.map((note) => `${file}: system.machines.${name}: ${note}`),
-    ),
+    notes: [...backends]
+      .flatMap(([name, { notes = [] }]) => notes.map((note) => `${file}: system.machines.${name}: ${note}`))
+      .concat(deployment.notes ?? []),
     survives: (loss, machine) =>
       loss === "disk-loss" && services.survives?.includes(loss) === true && programMachines.includes(machine),
     wallStartMs: startMs,

@@ -7,6 +7,7 @@ import { WorkloadError } from "../workloads/generated-workload.ts";
 import { assemble } from "./assemble.ts";
 import type { BindListeners } from "./bind-generated.ts";
 import type { Deployment } from "./deployment.ts";
+import { fallbackNotes, findMissingServers, withFallbacks } from "./fallbacks.ts";
 import { noteCopiedRows, noteFileSecrets, noteSystemSecrets } from "./given-secrets.ts";
 import { forwardsOf, loadBackends, loadPrograms } from "./load-machines.ts";
 import { readDefinition } from "./service-definition.ts";
@@ -52,10 +53,12 @@ export async function bindServices(
   usesOtherAddresses = true,
 ): Promise<System> {
   const { module, program } = await readDefinition(file);
-  const services = servicesOf(file, module);
+  const declared = servicesOf(file, module);
+  const missing = await findMissingServers(file, declared);
+  const services = withFallbacks(declared, missing);
   const machines = machinesOf(file, services);
-  noteSystemSecrets(file, services, machines);
-  await noteCopiedRows(file, services, machines);
+  noteSystemSecrets(file, declared, machines);
+  await noteCopiedRows(file, declared, machines);
   const opened =
     "$recorded" in services.operations
       ? await (
@@ -76,6 +79,7 @@ export async function bindServices(
     programs: await loadPrograms(file, machines),
     clients: program,
     backends,
+    notes: fallbackNotes(file, missing),
     startMs,
     ...(services.startsAt === undefined &&
       recording?.recordedMs !== undefined && {

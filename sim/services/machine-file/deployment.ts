@@ -39,6 +39,8 @@ export interface Deployment {
   readonly decodesCalls?: boolean;
   /** The backends, by the name of their service. */
   readonly backends: ReadonlyMap<string, BackendMachine>;
+  /** For the user: how this deployment differs from the machine file. */
+  readonly notes?: readonly string[];
   /** What only a generated workload knows. */
   readonly generatedIntent?: Partial<Intent>;
   /** If it is given, a loop of commands that `cache()` refuses does not end the run: its connection gets no more answers. */

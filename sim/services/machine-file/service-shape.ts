@@ -186,6 +186,7 @@ const BACKENDS = {
     .strictObject({
       schema: z.string().optional(),
       server: z.literal("installed").optional(),
+      fallback: z.boolean().optional(),
       connectionsMax: z.int().min(1).max(10_000).optional(),
       ...installed,
     })
@@ -197,6 +198,7 @@ const BACKENDS = {
   redis: z
     .strictObject({
       persistence: z.enum(["none", "rdb", "everysec", "always"]).optional(),
+      fallback: z.boolean().optional(),
       replica: z.boolean().optional(),
       failoverMs: z.number().min(10).optional(),
       password: z

@@ -122,7 +122,7 @@ function backendsOf(
     const store = kind === "http" ? undefined : backends.find(({ call }) => call === kind);
     if (store !== undefined) store.ports.set(address, usualPort(kind));
     else if (kind === "redis")
-      add(kind, { call: kind, options: {}, ports: new Map([[address, usualPort(kind)]]) });
+      add(kind, { call: kind, options: { fallback: true }, ports: new Map([[address, usualPort(kind)]]) });
     else if (kind === "http") {
       const routes = { "*": new Code("() => ({ id: crypto.randomUUID() })") };
       add(isHostName(host) ? host : "provider", {

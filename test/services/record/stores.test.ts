@@ -62,21 +62,14 @@ test.each([
   [
     ["postgres://a:secret@db/postgres", "postgres://a:secret@db/shop"],
     "postgres",
-    { data: ["1", "0"] },
-    /PGlite/,
+    { server: "installed", fallback: true, data: ["1", "0"] },
   ],
-  [["redis://db"], "cache", {}, /starts empty/],
-  [["redis://:secret@db"], "redis", { data: "0" }, /--container/],
-  [["mysql://db/shop"], "mysql", { database: "shop", data: "0" }, /--container/],
-  [["mongodb://db/shop?replicaSet=dev"], "mongodb", { replicaSet: "dev", data: "0" }, /--container/],
-])("where no server can run, %j is %s()", (urls, call, options, note) => {
-  const copies = urls.map((url, index) => ({ peer: peer(url), file: String(index) }));
-  const machine = storeMachineOf(copies, { platform: "darwin", env: {} });
-  expect([machine.call, machine.options, machine.notes]).toEqual([
-    call,
-    options,
-    [expect.stringMatching(note)],
-  ]);
+  [["redis://:secret@db"], "redis", { fallback: true, data: "0" }],
+  [["mysql://db/shop"], "mysql", { database: "shop", data: "0" }],
+  [["mongodb://db/shop?replicaSet=dev"], "mongodb", { replicaSet: "dev", data: "0" }],
+])("the machine for %j is the real %s()", (urls, call, options) => {
+  const machine = storeMachineOf(urls.map((url, index) => ({ peer: peer(url), file: String(index) })));
+  expect([machine.call, machine.options, machine.notes]).toEqual([call, options, []]);
 });
 
 test.each(["missing", "dump.sql", "other"])("the copy %s says to record", (name) => {

@@ -16,7 +16,7 @@ import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { runCountOf } from "../../search/trial-tally.ts";
 import { testedLines } from "./tested.ts";
-import { isOutOfTime } from "./verdict.ts";
+import { hiddenKindsText, isOutOfTime } from "./verdict.ts";
 import { type Diagnosis, ownStoryOf } from "../../search/diagnosis.ts";
 import { causeWithNotes } from "./cause-text.ts";
 
@@ -211,7 +211,7 @@ export function campaignSummary(
       ? style.notable("NOTHING RUN")
       : isOutOfTime(report)
         ? style.notable("NOTHING TESTED")
-        : style.good(`OK: no unexpected violation${old}`);
+        : style.good(`OK: no unexpected violation${old}${hiddenKindsText(rows)}`);
   const verdict = failed.length > 0 ? style.bad(`FAILED: ${failed.join(", ")}${old}`) : passed;
   const partial = why === null ? "" : style.notable(`PARTIAL, ${why}; `);
   const tested = testedLines(rows).flatMap((line) => wrap(visible(line), page.width));

@@ -3,6 +3,7 @@ import type { CampaignDocument } from "../../search/document/document.ts";
 import type { CampaignReport } from "../../search/ledger.ts";
 import { hasResult, runCountOf } from "../../search/trial-tally.ts";
 import { counted, span } from "../text/units.ts";
+import { visible } from "../text/visible.ts";
 
 const STOPPED = {
   signal: "interrupted",
@@ -13,6 +14,12 @@ const STOPPED = {
 /** Whether its time has ended before anything was tested. */
 export const isOutOfTime = ({ stoppedBy, rows }: Pick<CampaignReport, "stoppedBy" | "rows">): boolean =>
   stoppedBy === "time" && !rows.some(({ tally }) => hasResult(tally));
+
+/** Continues a passing verdict with the bugs that a backend such as PGlite cannot show. Empty if there are none. */
+export function hiddenKindsText(rows: CampaignReport["rows"]): string {
+  const kinds = new Set(rows.flatMap(({ tally }) => tally.tested?.hiddenKinds ?? []));
+  return kinds.size === 0 ? "" : `, but unable to find ${visible([...kinds].join(" or "))}`;
+}
 
 /** How a campaign ended, in a sentence without colours. */
 export function verdictText(document: CampaignDocument, comparison: BaselineComparison): string {
@@ -27,7 +34,7 @@ export function verdictText(document: CampaignDocument, comparison: BaselineComp
       ? `FAILED, ${counted(problems, "new problem")}`
       : isOutOfTime(document)
         ? "NOTHING TESTED"
-        : "nothing unexpected";
+        : `nothing unexpected${hiddenKindsText(rows)}`;
   const why = missingText(document) ?? (stoppedBy === null ? null : STOPPED[stoppedBy]);
   const partial = why === null ? "" : ` (partial: ${why})`;
   return `${verdict}${old}${partial}; ${counted(runs, "run")}, ${span(virtualUs / 1000)} of virtual time`;

@@ -27,6 +27,8 @@ export interface PostgresSettings {
    * runs one after the other.
    */
   readonly server?: "installed";
+  /** Where the installed server cannot run, use PGlite instead of failing. The verdict then says what it could not find. */
+  readonly fallback?: boolean;
   /** How many connections it accepts, 100 by default. */
   readonly connectionsMax?: number;
   /** For an installed server: lines of `postgresql.conf`, as `{ statement_timeout: "5s" }`. */

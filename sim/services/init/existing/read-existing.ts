@@ -1,5 +1,6 @@
 /** A machine file that is there already, as a draft to go on from. It is evaluated, so it may be written in any way. */
 import { readEnvFile, readUserText } from "../../../engine/files/env-file.ts";
+import { findMissingServers, withFallbacks } from "../../machine-file/fallbacks.ts";
 import { readDefinition } from "../../machine-file/service-definition.ts";
 import { environmentOf, foldersOf, locateProgram, textsOf } from "../../machine-file/service-machines.ts";
 import { servicesOf } from "../../machine-file/service-shape.ts";
@@ -42,7 +43,11 @@ export async function readExisting(
 ): Promise<{ existing: Existing; draft: Draft }> {
   const text = readUserText(file, file);
   const { module, program } = await readDefinition(file);
-  const { machines, operations, startsAt } = servicesOf(file, module);
+  const declared = servicesOf(file, module);
+  const { machines, operations, startsAt } = withFallbacks(
+    declared,
+    await findMissingServers(file, declared),
+  );
   const entries = Object.entries(machines);
   const apps = entries.flatMap(([name, machine]) =>
     "program" in machine ? appOf(file, text, name, machine, project) : [],

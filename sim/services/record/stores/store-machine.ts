@@ -1,11 +1,10 @@
 /** The machine that starts from the copies of one server. */
-import { type Computer, serverProblem } from "../../backends/installed/software.ts";
-import { HIDDEN_BY, NEEDS } from "../../backends/needs.ts";
+import { NEEDS } from "../../backends/needs.ts";
 import { addressOf, type Peer, STORE_PORTS, type StoreProtocol } from "./peer.ts";
 
 export interface StoreMachine {
-  /** The function of `cache-sim/node`. It is `cache` only where no Redis can run. */
-  readonly call: StoreProtocol | "cache";
+  /** The function of `cache-sim/node`. */
+  readonly call: StoreProtocol;
   readonly options: Record<string, unknown>;
   readonly port: number;
   /** All that `forward` must lead to the machine, as `host:port` or the path of a socket. */
@@ -17,13 +16,9 @@ const EXTENSIONS = { postgres: ".sql", mysql: ".sql", mongodb: ".mongodb", redis
 
 export const copyExtension = ({ protocol }: Peer): string => EXTENSIONS[protocol as StoreProtocol];
 
-/**
- * @param copies of one `serverKey`, the earliest first
- * @param computer decides which servers are installed
- */
+/** The result is the same on every computer. @param copies of one `serverKey`, the earliest first */
 export function storeMachineOf(
   copies: readonly { readonly peer: Peer; readonly file: string }[],
-  computer: Computer = process,
 ): StoreMachine {
   // Checks see the first database, and programs visit `postgres` only to create their own.
   const ordered = copies.toSorted(
@@ -33,11 +28,11 @@ export function storeMachineOf(
   const { protocol, database } = peers[0] as Peer & { readonly protocol: StoreProtocol };
   const files = [...new Set(ordered.map(({ file }) => file))];
   const replicaSet = peers.find((peer) => peer.replicaSet !== undefined)?.replicaSet;
-  const problem = serverProblem(NEEDS[protocol].server, computer);
-  const machine = {
+  return {
     call: protocol,
     options: {
-      ...(protocol === "postgres" && problem === undefined && { server: "installed" }),
+      ...(protocol === "postgres" && { server: "installed" }),
+      ...((protocol === "postgres" || protocol === "redis") && { fallback: true }),
       ...(protocol === "mysql" && { database }),
       ...(replicaSet !== undefined && { replicaSet }),
       data: files.length === 1 ? files[0] : files,
@@ -50,13 +45,4 @@ export function storeMachineOf(
         ]
       : [],
   };
-  if (problem === undefined) return machine;
-  const noting = (note: string) => ({ ...machine, notes: [...machine.notes, note] });
-  if (protocol === "postgres")
-    return noting(`It runs on PGlite, which hides ${HIDDEN_BY.pglite}. To use PostgreSQL: ${problem}`);
-  // Its password would have to stand in the machine file.
-  if (protocol !== "redis" || peers.some(({ password }) => password !== undefined))
-    return noting(`${NEEDS[protocol].title} cannot run here: ${problem}`);
-  const note = `It runs on \`cache()\`, which starts empty, and hides ${HIDDEN_BY["cache()"]}. To use Redis: ${problem}`;
-  return { ...noting(note), call: "cache", options: {} };
 }

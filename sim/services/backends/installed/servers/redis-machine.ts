@@ -9,6 +9,8 @@ export interface RedisSettings {
    * `appendfsync`. `none`: only what `setup` wrote.
    */
   readonly persistence?: "none" | "rdb" | "everysec" | "always";
+  /** Where Redis cannot run, use an empty `cache()` instead of failing. The verdict then says what it could not find. */
+  readonly fallback?: boolean;
   /** Adds a second machine with an asynchronous replica. The service's name leads to the current primary. */
   readonly replica?: boolean;
   /** How long the primary must be silent before the replica is promoted, 1000 by default. */

@@ -1,0 +1,44 @@
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { headLine } from "../../../sim/services/backends/copies.ts";
+import { findMissingServers } from "../../../sim/services/machine-file/fallbacks.ts";
+import type { Machine } from "../../../sim/services/machine-file/service-system.ts";
+import { folderOf } from "../../support/folder-of.ts";
+
+async function fallbackOnMac(db: Machine): Promise<unknown> {
+  const folder = folderOf({
+    password: headLine({ kind: "redis", password: "sesame" }),
+    user: headLine({ kind: "redis", user: "shop", password: "sesame" }),
+  });
+  const missing = await findMissingServers(
+    join(folder, "a.sim.ts"),
+    { machines: { db } },
+    { platform: "darwin", env: {} },
+  );
+  expect(missing).toMatchObject([{ name: "db", problem: expect.stringContaining("--container") }]);
+  const machine = missing[0]?.fallback?.machine;
+  return machine !== undefined && "named" in machine ? machine.named("db") : machine;
+}
+
+test("PostgreSQL falls back to PGlite with the same data", async () => {
+  const postgres = { server: "installed", fallback: true, data: "a.sql", config: { jit: "off" } } as const;
+  expect(await fallbackOnMac({ postgres })).toEqual({ postgres: { fallback: true, data: "a.sql" } });
+});
+
+test("Redis falls back to cache() with the recorded password", async () => {
+  expect(await fallbackOnMac({ redis: { fallback: true, data: "password" } })).toMatchObject({
+    program: "phyxius-cache",
+    env: { PHYXIUS_PASSWORD: "sesame" },
+  });
+});
+
+test.each<Machine>([
+  { postgres: { server: "installed" } },
+  { redis: {} },
+  { redis: { fallback: true, replica: true } },
+  { redis: { fallback: true, data: "user" } },
+  { mysql: {} },
+  { mongodb: {} },
+])("%j has no fallback", async (machine) => {
+  expect(await fallbackOnMac(machine)).toBeUndefined();
+});
