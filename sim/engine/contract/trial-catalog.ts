@@ -5,7 +5,14 @@ import type { TrialPair, Trials, TrialScenario } from "./trials.ts";
 /** All pairs that are worth trying in a system. Plain data. The pair at index 0 has seed 1. */
 export interface TrialCatalog extends Pick<
   Trials,
-  "readyMs" | "setup" | "ignoredTables" | "bookkeeping" | "refusals" | "storedReads" | "keepsSetup"
+  | "readyMs"
+  | "setup"
+  | "ignoredTables"
+  | "bookkeeping"
+  | "refusals"
+  | "storedReads"
+  | "keepsSetup"
+  | "recording"
 > {
   readonly scenario: TrialScenario;
   /** Only if trials begin after the first start: when that one is over. */

@@ -217,6 +217,17 @@ export const trialsSchema = z.strictObject({
   storedReads: z.array(z.string()).optional(),
   /** All that the setup leaves is stored, so programs can restart without it being sent again. */
   keepsSetup: z.boolean().optional(),
+  /** How to replay the recorded requests that lead to the checkpoint of a pair. */
+  recording: z
+    .strictObject({
+      /** By operation, how long its work goes on after the response. */
+      settleMs: z.record(z.string(), z.number().min(0)),
+      /** The operations that change a program's memory, so that undoing them takes a restart. */
+      remembered: z.array(z.string()),
+      /** The ids of the requests that must create their rows with the same ids as in the recording. */
+      withOriginalIds: z.array(z.string()),
+    })
+    .optional(),
   /** A search only nominates suspects. Otherwise each is tried again from a new start, and judged. */
   isSearch: z.boolean().optional(),
 });

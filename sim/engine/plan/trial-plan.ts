@@ -92,6 +92,7 @@ export function trialPlan(
     bookkeeping = [],
     refusals,
     keepsSetup,
+    recording,
   }: Pick<
     TrialCatalog,
     | "scenario"
@@ -102,6 +103,7 @@ export function trialPlan(
     | "bookkeeping"
     | "refusals"
     | "keepsSetup"
+    | "recording"
   >,
   seed: number,
   trials: Pick<Trials, "setup" | "pairs" | "storedReads" | "isSearch">,
@@ -132,6 +134,7 @@ export function trialPlan(
       bookkeeping,
       ...(refusals && { refusals }),
       ...(keepsSetup === true && { keepsSetup }),
+      ...(recording && { recording }),
       ...trials,
     },
     faults: [],

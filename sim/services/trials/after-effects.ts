@@ -1,6 +1,7 @@
 /** What a request leaves besides stored state: something in memory, cached values, and work that follows its answer. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import { isReplayed } from "../workloads/request-source.ts";
 import {
   type Answer,
   holdKindOf,
@@ -47,7 +48,7 @@ export class AfterEffects {
 
   /** The reads that make the same calls each time, and have followed each change of the stores. */
   get storedReads(): string[] {
-    const reads = this.operations.filter(({ isRead, before }) => isRead && before.length === 0);
+    const reads = this.operations.filter(({ isRead, before }) => isRead && before.every(isReplayed));
     return [...new Set(reads.map(({ request }) => request.f))].filter((f) => !this.cachedReads.has(f));
   }
 
@@ -65,6 +66,11 @@ export class AfterEffects {
       const again = await runner.observe(alone(request));
       isKept = statusesOf(again) === statusesOf(seen) && again.effects.length === seen.effects.length;
     }
+    const last = this.operations.findLast(({ before }) => before.some(isReplayed));
+    if (isKept && last !== undefined) {
+      const { answer } = await runner.replay(last.before, last.request, 0);
+      isKept = runner.isAtCheckpoint && answer?.isAccepted === true;
+    }
     runner.requireRestart();
     return isKept;
   }
@@ -77,10 +83,12 @@ export class AfterEffects {
    */
   async learn(first: Surveyed, reads: readonly PlanOperation[]): Promise<boolean> {
     const { request, before, isRead } = first;
-    const hasOtherState = !isRead && before.length > 0 && reads.length > 0;
+    const hasOtherState =
+      !isRead && (before.length > 0 || first.source.session !== undefined) && reads.length > 0;
     const atFirst = hasOtherState ? await this.observe([], reads) : undefined;
-    // A test's reads have not been sent before.
-    if (atFirst && first.source.ofTests) this.variation.learn(atFirst, await this.observe([], reads, 1000));
+    // The reads of a recording have not been sent in this state before.
+    if (atFirst && first.source.checkpointsOf)
+      this.variation.learn(atFirst, await this.observe([], reads, 1000));
     const again = await this.observe([request], isRead ? [] : reads, isRead ? 0 : LONGEST_MS);
     if (sentCallsIn(again).length !== 1) return false;
     const isRemembered = !isRead && (await this.isKeptInMemory(again, reads, atFirst));
@@ -148,6 +156,12 @@ export class AfterEffects {
         writes: profileOf(whole, 0, this.isIgnored).writes,
       });
     this.runner.setupSettleMs = Math.max(this.runner.setupSettleMs, operation.settleMs);
+    const { recording } = this.runner;
+    if (recording === undefined) return;
+    for (const f of operation.source.session?.repeatsOf(request.f) ?? []) {
+      if (operation.isRemembered) recording.remembered.push(f);
+      if (settleMs > (recording.settleMs[f] ?? 0)) recording.settleMs[f] = settleMs;
+    }
   }
 
   private showsUntouched(read: PlanOperation, seen: Observation, usual = this.untouched.get(read)): boolean {
@@ -172,8 +186,8 @@ export class AfterEffects {
   }
 
   enter(before: readonly PlanOperation[]): Promise<void> {
-    if (this.isRemembered(this.runner.before) && this.runner.before !== before)
-      this.runner.requireEmptyMemory();
+    const added = this.runner.before.filter((request) => !isReplayed(request));
+    if (this.isRemembered(added) && this.runner.before !== before) this.runner.requireEmptyMemory();
     return this.runner.enter(before);
   }
 

@@ -16,7 +16,7 @@ import { listAway } from "./faults/away.ts";
 import { listJobs } from "./jobs/list-jobs.ts";
 import { findSchedule } from "./jobs/schedule.ts";
 import { findLeftOut, leftOutOf } from "./left-out.ts";
-import { idsOf, type ListedPair } from "./listed-pair.ts";
+import { idsOf, latestFirst, type ListedPair } from "./listed-pair.ts";
 import { type Candidate, hasEffect, isPlainWrite, referencesOf, type Surveyed } from "./surveyed.ts";
 import { TrialRunner, NotReadyError } from "./trial-runner.ts";
 import type { Answer } from "./observation.ts";
@@ -81,10 +81,11 @@ export async function findPairs(
     });
     userCount = Math.max(userCount, count);
   }
-  await runner.idle(SETTLE_MS);
+  for (const source of sources) await survey.replay(source);
+  await runner.settle(SETTLE_MS);
   background.push(
     ...new Set(
-      (await runner.idle(IDLE_MS)).filter(({ isTemporary }) => !isTemporary).map(({ table }) => table),
+      (await runner.settle(IDLE_MS)).filter(({ isTemporary }) => !isTemporary).map(({ table }) => table),
     ),
   );
 
@@ -173,6 +174,7 @@ export async function findPairs(
       ...(refusals.size > 0 && { refusals: Object.fromEntries(refusals) }),
       storedReads: survey.afterEffects.storedReads,
       ...(runner.keepsSetup && { keepsSetup: true }),
+      ...(runner.recording && { recording: runner.recording }),
       setup: idsOf(runner.setup),
       // Sequences have requests of their own, besides those of the survey.
       operations: [
@@ -268,7 +270,13 @@ export async function findPairs(
       ...jobs.kills,
     ]),
     ...(listsRaces
-      ? [catalogOf(RACES, [...likelyFirst(pairs), ...jobs.overlaps, ...listSimultaneous(survey, pairs)])]
+      ? [
+          catalogOf(RACES, [
+            ...likelyFirst(latestFirst(pairs)),
+            ...jobs.overlaps,
+            ...listSimultaneous(survey, pairs),
+          ]),
+        ]
       : []),
     catalogOf(SCALE_OUT, listSequences(survey, sources, runner.setup)),
   ];

@@ -2,7 +2,7 @@
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { CatalogPair } from "../../engine/contract/trial-catalog.ts";
 import type { TrialPair } from "../../engine/contract/trials.ts";
-import type { TrialRequest } from "../workloads/request-source.ts";
+import { isReplayed, type TrialRequest } from "../workloads/request-source.ts";
 import type { Candidate } from "./surveyed.ts";
 
 export interface ListedPair extends Omit<CatalogPair, "setup"> {
@@ -12,6 +12,13 @@ export interface ListedPair extends Omit<CatalogPair, "setup"> {
 }
 
 export const idsOf = (requests: readonly PlanOperation[]): string[] => requests.map(({ id }) => id);
+
+/** Groups pairs by their checkpoints, the latest first: going back to an earlier checkpoint sends no request. */
+export function latestFirst(pairs: readonly ListedPair[]): ListedPair[] {
+  const depthOf = ({ candidates: [first] }: ListedPair): number =>
+    first?.before.filter(isReplayed).length ?? 0;
+  return pairs.toSorted((a, b) => depthOf(b) - depthOf(a));
+}
 
 /** For a request that no survey has named. */
 export const planned = (request: TrialRequest, id: string): PlanOperation => ({

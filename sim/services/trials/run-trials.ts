@@ -58,6 +58,7 @@ export async function runTrials(
   started?.();
   for (const [f, status] of Object.entries(trials.refusals ?? {})) runner.requester.refusals.set(f, status);
   runner.setupSettleMs = Math.max(0, ...trials.pairs.map(({ settleMs }) => settleMs));
+  runner.recording = trials.recording;
   runner.keepsSetup = trials.keepsSetup === true;
   for (const request of trials.setup.map(requestOf)) await runner.keep(request);
   await runner.idle(runner.setupSettleMs);

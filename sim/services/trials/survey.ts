@@ -1,6 +1,7 @@
 /** Finds out which requests a service accepts, in which state, and what each of them touches. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import {
+  isReplayed,
   type RequestChoice,
   type RequestSource,
   type TrialRequest,
@@ -11,10 +12,13 @@ import {
   type Candidate,
   enablersFor,
   isPlainRead,
+  isPlainWrite,
   referencesOf,
+  requestIn,
   storesMoreThan,
   type Surveyed,
 } from "./surveyed.ts";
+import { replayOn, replaySession } from "./replay-session.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 import { type Answer, quotaCallsOf, sentCallsIn } from "./observation.ts";
 import { conflict, profileOf } from "./orders.ts";
@@ -39,6 +43,7 @@ export class Survey {
   private readonly candidates = new Map<string, Candidate | Answer>();
   /** By operation, the first refusal after which something was stored. */
   private readonly storingRefusals = new Map<string, Candidate>();
+  private hasLeftReplay = false;
 
   constructor(runner: TrialRunner, isIgnored: (table: string) => boolean) {
     this.runner = runner;
@@ -62,6 +67,22 @@ export class Survey {
     return this.requests.get(identity) as PlanOperation;
   }
 
+  private readonly plannedAnew = (request: TrialRequest): PlanOperation => this.planned(request, true);
+
+  /** Finds the checkpoints of a source that has a recorded session. */
+  async replay({ session, onlyForRaces }: RequestSource): Promise<void> {
+    if (session === undefined) return;
+    for (const [f, status] of onlyForRaces ?? [])
+      if (status !== null) this.runner.requester.refusals.set(f, status);
+    await replaySession(this.runner, session, this.plannedAnew);
+  }
+
+  private checkpointsOf(source: RequestSource, f: string): PlanOperation[][] {
+    return (source.checkpointsOf?.(f) ?? []).map((state) =>
+      state.map((each) => ("id" in each ? each : this.planned(each))),
+    );
+  }
+
   /** @returns the operations that were never accepted, each with a refusal */
   async survey(
     all: Iterable<readonly [RequestSource, string]>,
@@ -80,9 +101,10 @@ export class Survey {
     for (const [source, f] of all) {
       const status = source.onlyForRaces?.get(f) ?? null;
       if (status !== null) refusals.set(f, status);
-      if (source.ofTests !== undefined) {
-        const answer = await this.addOfTest(source, f, [this.planned(source.ofTests.stateBefore(f))]);
-        if (answer !== undefined) refused.set(f, { source, choices: [], answer });
+      if (source.checkpointsOf !== undefined) {
+        const answer = await this.addRecorded(source, f, source.session ? places.slice(1) : []);
+        if (answer !== undefined)
+          refused.set(f, { source, choices: source.session ? [USUAL_CHOICE] : [], answer });
         continue;
       }
       const styles = Array.from({ length: source.styleCount }, (_, style) => ({ ...USUAL_CHOICE, style }));
@@ -123,13 +145,35 @@ export class Survey {
     return new Map([...refused].map(([f, { answer }]) => [f, answer]));
   }
 
-  /** It has worked in a replay, so a refusal may be due to what programs remember of another state. @returns the refusal */
-  private async addOfTest(source: RequestSource, f: string, before: readonly PlanOperation[]) {
+  /**
+   * Surveys a request of a recorded session or test at its checkpoint.
+   *
+   * @param places other resources and users, which are tried last
+   * @returns the rejection, or undefined if the request is accepted
+   */
+  private async addRecorded(
+    source: RequestSource,
+    f: string,
+    places: readonly Partial<RequestChoice>[],
+  ): Promise<Answer | null | undefined> {
+    const { session } = source;
     this.ofTests = source.ofTests;
-    if ((await this.addFirst(source, f, [USUAL_CHOICE], before)) === null) return undefined;
-    this.forget(f);
-    this.runner.requireEmptyMemory();
-    return (await this.addFirst(source, f, [USUAL_CHOICE], before))?.[0];
+    // It is not yet known which writes of the replay have changed the memory of a program.
+    if (session?.isWrite(f) === true && !this.hasLeftReplay) {
+      this.hasLeftReplay = true;
+      this.runner.requireRestart();
+    }
+    const styles = Array.from({ length: source.styleCount }, (_, style) => ({ ...USUAL_CHOICE, style }));
+    const states = this.checkpointsOf(source, f);
+    for (const before of states)
+      if ((await this.addFirst(source, f, styles, before)) === null) return undefined;
+    // It has worked in a replay, so the programs may remember something of another state.
+    if (session?.hasWorked(f) !== false) {
+      this.forget(f);
+      this.runner.requireEmptyMemory();
+    }
+    const choices = [{}, ...places].map((place) => ({ ...USUAL_CHOICE, ...place }));
+    return (await this.addFirst(source, f, choices, states.at(-1) ?? []))?.[0];
   }
 
   private forget(f: string): void {
@@ -162,10 +206,24 @@ export class Survey {
     );
   }
 
-  /** Another request of an operation, or the same in another state. Null if it is refused. */
+  /** Another request of an operation, or the same in another state. Null if it is rejected. Its `before` may be longer than the given one. */
   async variant(of: Surveyed, change: Partial<RequestChoice>, before = of.before): Promise<Candidate | null> {
     const found = await this.attempt(of.source, of.request.f, { ...of.choice, ...change }, before);
     return found !== null && "choice" in found ? found : null;
+  }
+
+  /** Two operations of a recorded session at the checkpoint of one of them: if possible the earlier, where neither has happened. */
+  async atSharedCheckpoint(a: Surveyed, b: Surveyed): Promise<[Candidate | null, Candidate | null]> {
+    const [early, late] = a.before.length >= b.before.length ? [b, a] : [a, b];
+    let found: [Candidate | null, Candidate | null] = [null, null];
+    for (const { before } of isPlainWrite(early) ? [early, late] : [late, early]) {
+      const [first, second] = [await this.variant(a, {}, before), await this.variant(b, {}, before)];
+      if (first === null || second === null) continue;
+      found = [first, second];
+      // An undo may be accepted before the request that it undoes, but does nothing there.
+      if (this.stores(first) === this.stores(a) && this.stores(second) === this.stores(b)) break;
+    }
+    return found;
   }
 
   /** Repeats a request with other values until it is refused, and goes back one step. @returns the last that fits, and the next */
@@ -200,6 +258,11 @@ export class Survey {
 
   /** The reads that may show what these requests change. */
   readsFor(...writes: readonly Candidate[]): PlanOperation[] {
+    return this.readsIn(writes[0]?.before ?? [], writes);
+  }
+
+  /** As `readsFor`, for another state than that of the first request. */
+  readsIn(before: readonly PlanOperation[], writes: readonly Candidate[]): PlanOperation[] {
     const later = writes.flatMap(({ request }) => this.ofTests?.readsAfter(request.input as string) ?? []);
     if (later.length > 0) return [...new Set(later.map((read) => this.planned(read)))];
     const named = new Set(writes.flatMap(({ request }) => referencesOf(request)));
@@ -210,7 +273,12 @@ export class Survey {
       Number(read.calls.every(({ request }) => kinds.has(request.kind))) +
       Number(referencesOf(read.request).some((id) => named.has(id))) +
       4 * Number(writes.some(({ request }) => request.f === read.request.f));
-    const reads = this.operations.filter((each) => isPlainRead(each) && score(each) > 0);
+    const reads = this.operations
+      .filter(isPlainRead)
+      .flatMap((read) =>
+        requestIn(read, before, (made) => this.planned(made)).map((request) => ({ ...read, request })),
+      )
+      .filter((each) => score(each) > 0);
     return reads
       .toSorted((a, b) => score(b) - score(a))
       .slice(0, READS_MAX)
@@ -233,7 +301,27 @@ export class Survey {
     return refusals;
   }
 
+  /** A recording has one user and may have one resource of a kind. For other choices, more requests follow its checkpoint. */
   private async attempt(
+    source: RequestSource,
+    f: string,
+    choice: RequestChoice,
+    before: readonly PlanOperation[],
+  ): Promise<Candidate | Answer | null> {
+    const { session } = source;
+    if (session === undefined) return this.send(source, f, choice, before);
+    const extended = async (repeatsWrites: boolean): Promise<Candidate | Answer | null> => {
+      const replay = replayOn(this.runner, this.plannedAnew);
+      const state = await session.extend(replay, f, { ...choice, before }, { repeatsWrites });
+      return this.send(source, f, { ...choice, before: state }, state);
+    };
+    const found = await extended(false);
+    if (found === null || "choice" in found || choice.user === 1) return found;
+    const isForbidden = choice.owner !== choice.user && [401, 403, 404].includes(found.status);
+    return isForbidden ? found : extended(true);
+  }
+
+  private async send(
     source: RequestSource,
     f: string,
     choice: RequestChoice,
@@ -266,7 +354,7 @@ export class Survey {
     const isOnlyForRaces =
       source.onlyForRaces?.has(request.f) === true || this.runner.requester.refusals.has(request.f);
     const operation = { ...first, source, isRead, isOnlyForRaces, isRemembered: false, settleMs: 0 };
-    const reads = !isRead ? this.readsFor(first) : before.length === 0 ? [request] : [];
+    const reads = !isRead ? this.readsFor(first) : before.every(isReplayed) ? [request] : [];
     if (!(await this.afterEffects.learn(operation, reads))) this.composite.push(request.f);
   }
 }

@@ -1,6 +1,12 @@
 /** What a survey knows of an operation, and how operations relate. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import { referencesIn, type RequestChoice, type RequestSource } from "../workloads/request-source.ts";
+import {
+  isReplayed,
+  type TrialRequest,
+  referencesIn,
+  type RequestChoice,
+  type RequestSource,
+} from "../workloads/request-source.ts";
 import type { Observation } from "./observation.ts";
 import type { Profile } from "./orders.ts";
 import { lastingIn } from "./settings.ts";
@@ -30,9 +36,40 @@ export const referencesOf = ({ input }: PlanOperation): string[] => referencesIn
 export const isPlainWrite = (of: Pick<Surveyed, "isRead" | "isOnlyForRaces">): boolean =>
   !of.isRead && !of.isOnlyForRaces;
 
-/** It works right after the setup, and all searches may send it. */
+/** It works right after the setup or at a checkpoint of a recorded session, and all searches may send it. */
 export const isPlainRead = ({ isRead, isOnlyForRaces, before }: Surveyed): boolean =>
-  isRead && !isOnlyForRaces && before.length === 0;
+  isRead && !isOnlyForRaces && before.every(isReplayed);
+
+/**
+ * The request of an operation for another state. In a recorded session, the resources that exist depend on the checkpoint.
+ *
+ * @returns nothing if the state lacks a resource that the request needs
+ */
+export function requestIn(
+  { source, request, choice }: Surveyed,
+  before: readonly PlanOperation[],
+  plan: (made: TrialRequest) => PlanOperation = (made) => ({
+    ...request,
+    ...made,
+    id: `${request.id}-after-${before.at(-1)?.id ?? "setup"}`,
+  }),
+): PlanOperation[] {
+  if (source.session === undefined) return [request];
+  const made = source.request(request.f, { ...choice, before });
+  return made === null ? [] : [plan(made)];
+}
+
+/** The id of the resource that `read` refers to, if `write` creates such resources and the read needs nothing else that it lacks. */
+export function createdIdIn(
+  read: Candidate,
+  write: Candidate,
+  setup: readonly PlanOperation[],
+): string | undefined {
+  const named = referencesOf(read.request);
+  const created = [...setup, ...read.before].find(({ id, f }) => f === write.request.f && named.includes(id));
+  const isKnown = (each: PlanOperation): boolean => each === created || write.before.includes(each);
+  return read.before.filter(({ id }) => named.includes(id)).every(isKnown) ? created?.id : undefined;
+}
 
 /** The requests that are tried before one that is refused. */
 const ENABLERS_MAX = 8;

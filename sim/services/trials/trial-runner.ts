@@ -1,5 +1,6 @@
 /** Keeps a system in a known state, sends it requests in a given order, and puts it back afterwards. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { Trials } from "../../engine/contract/trials.ts";
 import type { Effect, SystemEffects } from "../effects/effect.ts";
 import { STARTS_MAX, STARTUP_MS } from "../workloads/listening.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";
@@ -9,7 +10,7 @@ import { Requester } from "./requester.ts";
 import { sendInOrder, type Trial } from "./send-in-order.ts";
 import type { RecordedTests, Site } from "./site.ts";
 import { typeErrorsIn } from "./type-errors.ts";
-import { LOAD_STATE } from "../workloads/request-source.ts";
+import { isReplayed, LOAD_STATE, LOG_IN } from "../workloads/request-source.ts";
 import { trialClock } from "./trial-clock.ts";
 
 /** The system does not come up, or not again. Trials cannot go on. */
@@ -26,6 +27,13 @@ const WARM_UP_MS = 500;
 export const SETUP_AGE_MS = 60_000;
 const STILL_STARTING = /\bECONNREFUSED\b|^HTTP 50[23]\b/;
 
+/** A request of `before` that has been sent. Undoing its effects leads back to the state before it. */
+interface Entry {
+  readonly request: PlanOperation;
+  readonly answer?: Answer;
+  effects: Effect[];
+}
+
 export class TrialRunner {
   readonly setup: PlanOperation[] = [];
   /** What has followed the setup. See `enter`. */
@@ -36,12 +44,16 @@ export class TrialRunner {
   upUs: number;
   /** Whether all that the setup leaves is stored. */
   keepsSetup = false;
+  /** Only if the requests are those of a recorded session. */
+  recording: Trials["recording"];
   /** No trial can have left anything in memory since the latest start. */
   isFresh = true;
   readonly site: Site;
   readonly effects: SystemEffects;
   readonly requester: Requester;
-  private effectsOfBefore: Effect[] = [];
+  private entries: Entry[] = [];
+  /** One for each request of `before`: see `stateId`. */
+  private stateIds: number[] = [];
   /** What each request of the setup and of `before` gave: at first, and since the last restart. */
   private readonly firstResults = new Map<PlanOperation, unknown>();
   private readonly results = new Map<PlanOperation, unknown>();
@@ -96,6 +108,14 @@ export class TrialRunner {
     return this.effects.take();
   }
 
+  /** As `idle`, but the effects are undone with the last request of `before`. */
+  async settle(ms: number): Promise<Effect[]> {
+    const effects = await this.idle(ms);
+    const last = this.entries.at(-1);
+    if (last !== undefined) last.effects = last.effects.concat(effects);
+    return effects;
+  }
+
   /** Meanwhile the setup gets this time for its work. Trials that begin at another age of it need another start. */
   async withSetupSettled<T>(ms: number, work: () => Promise<T>): Promise<T> {
     const usualMs = this.setupSettleMs;
@@ -126,15 +146,14 @@ export class TrialRunner {
     if (!this.isFresh) this.requireRestart();
   }
 
-  /** Equal for trials that begin with the same rows. Those of `before` have other ids each time that it is entered. */
+  /** Equal for trials that begin with the same rows. A request of `before` creates other ids each time that it is sent. */
   get stateId(): number {
-    return this.before.length === 0 ? 0 : this.entryCount;
+    return this.stateIds.at(-1) ?? 0;
   }
 
   /** Restarts only the programs, on the stored state of the setup. False if their start changes that. */
   async restartPrograms(): Promise<boolean> {
-    if (!(await this.effects.undo(this.effectsOfBefore))) return false;
-    this.effectsOfBefore = [];
+    if (!(await this.rewind(0))) return false;
     await this.effects.restartPrograms();
     this.remembersSetup = false;
     await untilListening(this.site);
@@ -144,42 +163,114 @@ export class TrialRunner {
 
   /** Brings the system to the state after the setup and these requests. Trials return to it. */
   async enter(before: readonly PlanOperation[]): Promise<void> {
-    const isThere =
-      before.length === this.before.length && before.every((each, at) => each === this.before[at]);
-    const isCurrent = isThere && this.site.nowUs() - this.loadedUs <= SETUP_AGE_MS * 1000;
-    const forgets = this.needsEmptyMemory;
-    this.needsEmptyMemory = false;
-    if (!isThere) {
-      for (const request of this.before) this.firstResults.delete(request);
-      this.before = before;
-      this.entryCount++;
+    const sent = await this.moveTo(before);
+    if (sent === null) return;
+    // These requests have worked before, so the programs may remember something of another state.
+    if (!this.isFresh && sent.some(isRejectedReplay)) {
+      this.requireRestart();
+      await this.moveTo(before);
     }
-    if (!this.needsRestart && forgets) {
-      const isKept = this.keepsSetup && this.site.nowUs() - this.setupUs <= SETUP_AGE_MS * 1000;
-      this.needsRestart = !isKept || !(await this.restartPrograms());
-    } else if (!this.needsRestart && !isCurrent)
-      this.needsRestart = !(await this.effects.undo(this.effectsOfBefore));
-    if (this.needsRestart) await this.restart();
-    else if (isCurrent && !forgets && this.hasSeparateIds) return;
-    if (!this.hasSeparateIds) await this.effects.separateIds();
-    this.hasSeparateIds = true;
-    this.effectsOfBefore = [];
-    this.loadedUs = Infinity;
-    for (const request of before) {
-      const { tests } = this.site;
-      const effects =
-        tests && request.f === LOAD_STATE
-          ? await this.load(tests, request)
-          : (await this.prepare(request)).effects;
-      this.effectsOfBefore = this.effectsOfBefore.concat(effects);
-    }
-    if (before.some(({ f }) => f !== LOAD_STATE))
-      this.effectsOfBefore.push(...(await this.idle(this.setupSettleMs)));
+    await this.separateIds();
+    if (before.some(({ f }) => f !== LOAD_STATE)) await this.settle(this.setupSettleMs);
     const prepared = [...this.setup, ...before];
     this.aliases = aliasesBetween(
       prepared.map((request) => this.results.get(request)),
       prepared.map((request) => this.firstResults.get(request)),
     );
+  }
+
+  /** Sends a recorded request for the first time, `waitMs` after `before`. Call `enter` before the next trial. */
+  async replay(before: readonly PlanOperation[], request: PlanOperation, waitMs: number): Promise<Entry> {
+    await this.moveTo(before);
+    if (waitMs > 0) await this.settle(waitMs);
+    await this.moveTo([...before, request]);
+    return this.entries.at(-1) as Entry;
+  }
+
+  /** Whether the service has accepted all recorded requests that lead to the current state. */
+  get isAtCheckpoint(): boolean {
+    return !this.entries.some(isRejectedReplay);
+  }
+
+  /** Whether undoing and sending requests cannot reach this checkpoint without changing the memory of a program. */
+  changesMemory(before: readonly PlanOperation[]): boolean {
+    const count = this.sharedCount(before);
+    const added = before.slice(count);
+    return (
+      [...this.before.slice(count), ...added].some(this.isRemembered) || added.some(this.needsOriginalIds)
+    );
+  }
+
+  private readonly isRemembered = (request: PlanOperation): boolean =>
+    isReplayed(request) && this.recording?.remembered.includes(request.f) === true;
+
+  private readonly needsOriginalIds = ({ id }: PlanOperation): boolean =>
+    this.recording?.withOriginalIds.includes(id) === true;
+
+  /** The number of requests up to the last checkpoint that this state shares with the current one. */
+  private sharedCount(before: readonly PlanOperation[]): number {
+    const at = before.findIndex((each, index) => !isReplayed(each) || each !== this.before[index]);
+    return at < 0 ? before.length : at;
+  }
+
+  /** Goes back to the last shared checkpoint, and sends the rest. @returns what it has sent, or null if the system was there already */
+  private async moveTo(before: readonly PlanOperation[]): Promise<Entry[] | null> {
+    const isThere =
+      before.length === this.before.length && before.every((each, at) => each === this.before[at]);
+    const isCurrent = isThere && this.site.nowUs() - this.loadedUs <= SETUP_AGE_MS * 1000;
+    const count = this.sharedCount(before);
+    const forgets =
+      this.needsEmptyMemory ||
+      (!isThere && this.entries.slice(count).some(({ request }) => this.isRemembered(request)));
+    this.needsEmptyMemory = false;
+    if (!isThere) {
+      for (const request of this.before.slice(count)) this.firstResults.delete(request);
+      this.before = before;
+      this.stateIds = [...this.stateIds.slice(0, count), ...before.slice(count).map(() => ++this.entryCount)];
+    }
+    // Only a restart resets the sequences.
+    const unsent = before.slice(forgets ? 0 : Math.min(count, this.entries.length));
+    if (this.hasSeparateIds && unsent.some(this.needsOriginalIds)) this.requireRestart();
+    if (!this.needsRestart && forgets) {
+      const isKept = this.keepsSetup && this.site.nowUs() - this.setupUs <= SETUP_AGE_MS * 1000;
+      this.needsRestart = !isKept || !(await this.restartPrograms());
+    } else if (!this.needsRestart && !isCurrent) this.needsRestart = !(await this.rewind(count));
+    if (this.needsRestart) await this.restart();
+    else if (isCurrent && !forgets && this.hasSeparateIds) return null;
+    this.loadedUs = Infinity;
+    const from = this.entries.length;
+    for (const request of before.slice(from)) await this.advance(request);
+    return this.entries.slice(from);
+  }
+
+  private async advance(request: PlanOperation): Promise<void> {
+    const { tests } = this.site;
+    if (!this.needsOriginalIds(request)) await this.separateIds();
+    const sent =
+      tests && request.f === LOAD_STATE
+        ? { effects: await this.load(tests, request) }
+        : await this.prepare(request);
+    this.entries.push({ request, ...sent });
+    const settleMs = isReplayed(request) ? (this.recording?.settleMs[request.f] ?? 0) : 0;
+    if (settleMs > 0) await this.settle(settleMs);
+  }
+
+  /** Undoes all but the first `count` requests of `before`. @returns false if that is impossible */
+  private async rewind(count: number): Promise<boolean> {
+    const undone = this.entries.splice(count);
+    const restores = undone[0]?.answer?.operation;
+    if (this.recording !== undefined && restores !== undefined) {
+      // Cookies and tokens belong to a checkpoint too.
+      const request = { id: LOG_IN, client: "setup", atMs: 0, f: LOG_IN, key: "k1", input: { restores } };
+      await this.requester.answerTo(this.requester.send(request, "setup", 0));
+      this.isFresh = false;
+    }
+    return this.effects.undo(undone.flatMap(({ effects }) => effects));
+  }
+
+  private async separateIds(): Promise<void> {
+    if (!this.hasSeparateIds) await this.effects.separateIds();
+    this.hasSeparateIds = true;
   }
 
   /** As `enter`, from a new start. @param whileStarting begins with the programs, and the setup follows it */
@@ -296,9 +387,7 @@ export class TrialRunner {
 
   private async untilSecondAfter(timeUs: number): Promise<void> {
     const waitMs = Math.ceil(((Math.floor(timeUs / 1e6) + 1) * 1e6 - this.site.nowUs()) / 1000);
-    if (waitMs <= 0) return;
-    const effects = await this.idle(waitMs);
-    if (this.before.length > 0) this.effectsOfBefore.push(...effects);
+    if (waitMs > 0) await this.settle(waitMs);
   }
 
   /** A request whose effects stay, and whose output others may refer to. */
@@ -341,7 +430,7 @@ export class TrialRunner {
   /** Call `enter` afterwards. @param atUs the programs stay down until then */
   async restart(atUs?: number, whileStarting?: () => Promise<void>): Promise<void> {
     await this.effects.reboot(atUs);
-    this.effectsOfBefore = [];
+    this.entries = [];
     await whileStarting?.();
     await untilListening(this.site);
     this.upUs = this.site.nowUs();
@@ -352,6 +441,9 @@ export class TrialRunner {
     await this.idle(this.setupSettleMs);
   }
 }
+
+const isRejectedReplay = ({ request, answer }: Entry): boolean =>
+  isReplayed(request) && answer?.isAccepted === false;
 
 const notListening = (site: Site): NotReadyError =>
   new NotReadyError(`${site.machines[0]} did not start listening${site.troubles()}`);

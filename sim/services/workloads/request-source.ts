@@ -23,6 +23,8 @@ export interface RequestChoice {
   readonly style: number;
   /** The id of another request of its kind, which a test has sent. */
   readonly recorded?: string;
+  /** The requests that have followed the setup. A recorded session takes its ids from their responses. */
+  readonly before?: readonly PlanOperation[];
 }
 
 /** The operation that calls `login`. Its output has what the service answered meanwhile, for later requests to refer to. */
@@ -39,6 +41,54 @@ export interface Accepted {
   readonly output: Data;
 }
 
+/** An accepted request of a recorded session. */
+export interface ReplayedRequest {
+  readonly request: PlanOperation;
+  readonly output: Data;
+  /** The rows that it has added, or removed if the count is negative. */
+  readonly effects: readonly { readonly table: string; readonly count: number }[];
+}
+
+/** Sends a request in the state after `before`. @returns null if it is rejected */
+export type Replay = (
+  before: readonly PlanOperation[],
+  request: TrialRequest,
+  options?: { readonly waitsFirst: boolean },
+) => Promise<ReplayedRequest | null>;
+
+/** The result of replaying a whole session. */
+export interface SessionReplay {
+  readonly requests: readonly PlanOperation[];
+  /** The number of requests that were rejected, plus the number of writes that stored nothing. */
+  readonly missCount: number;
+  /** Takes the checkpoints from this replay. */
+  adopt(): void;
+}
+
+export interface RecordedSession {
+  /** Sends the requests in their recorded order. Reads without an effect or a link to them stay only with `keepsReads`. */
+  replay(send: Replay, options: { readonly keepsReads: boolean }): Promise<SessionReplay>;
+  /**
+   * Creates the resources that a choice needs and the recording lacks, such as those of the second user.
+   *
+   * @returns `choice.before`, followed by the requests that have created them
+   */
+  extend(
+    send: Replay,
+    f: string,
+    choice: RequestChoice,
+    options: { readonly repeatsWrites: boolean },
+  ): Promise<readonly PlanOperation[]>;
+  isWrite(f: string): boolean;
+  /** Whether the replay got the operation accepted. */
+  hasWorked(f: string): boolean;
+  /** The recorded requests that an operation stands for, including itself. None for the sign-in and the logout. */
+  repeatsOf(f: string): string[];
+}
+
+/** Whether a request in `before` replays a recorded session. The state after each such request is a checkpoint. */
+export const isReplayed = ({ client }: PlanOperation): boolean => client === "setup";
+
 export interface RequestSource {
   /** The names of its operations. Those that only read come first, if that is known. */
   readonly operations: readonly string[];
@@ -47,9 +97,11 @@ export interface RequestSource {
   /** Further operations, which connect a client that stays. What it receives is an effect on the machine of the clients. */
   readonly listeners?: readonly string[];
   readonly styleCount: number;
-  /** Only if each request has a stored state of its own. Its input is then its id, as is the name of an operation. */
+  /** Only for recordings: the states in which an operation is searched, the best first. Each is given by the requests that lead to it. */
+  readonly checkpointsOf?: (f: string) => (readonly (TrialRequest | PlanOperation)[])[];
+  readonly session?: RecordedSession;
+  /** Only for recorded tests. The input of a request is then its id, as is the name of an operation. */
   readonly ofTests?: {
-    stateBefore(id: string): TrialRequest;
     readsAfter(id: string): TrialRequest[];
     /** Two requests of one test, for the state before the first. Of each list, one pair is enough. */
     readonly pairs: readonly (readonly (readonly [TrialRequest, TrialRequest])[])[];
@@ -83,10 +135,13 @@ export function withFieldSet(data: Data, { path: [name, ...path], value }: BodyF
 export const SETUP_VALUES = 1000;
 
 /** @returns the login of each user. A login that knows no users has one */
-export async function logInUsers(keep: Parameters<RequestSource["prepare"]>[0]): Promise<Accepted[]> {
-  const first = await keep({ f: LOG_IN, key: "k1", user: 1 });
+export async function logInUsers(
+  keep: Parameters<RequestSource["prepare"]>[0],
+  rest: Pick<TrialRequest, "input"> = {},
+): Promise<Accepted[]> {
+  const first = await keep({ f: LOG_IN, key: "k1", user: 1, ...rest });
   const knowsUsers = Reflect.get(Object(first?.output), "knowsUsers") === true;
-  const second = knowsUsers ? await keep({ f: LOG_IN, key: "k1", user: 2 }) : null;
+  const second = knowsUsers ? await keep({ f: LOG_IN, key: "k1", user: 2, ...rest }) : null;
   return [first, second].filter((each) => each !== null);
 }
 

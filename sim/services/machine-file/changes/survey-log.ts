@@ -13,6 +13,7 @@ interface LoggedTrial {
   readonly before: readonly PlanOperation[];
   readonly trial: Trial;
   readonly setupSettleMs: number;
+  readonly recording: TrialRunner["recording"];
   /** Whether the programs restarted since the trial before. */
   readonly restarts: boolean;
   readonly shown: string;
@@ -37,10 +38,10 @@ export function logSurvey(runner: TrialRunner, { setup, trials }: SurveyLog): vo
   runner.observe = async (trial) => {
     isInSetup = false;
     const seen = await observe(trial);
-    const { before, setupSettleMs, requester } = runner;
+    const { before, setupSettleMs, recording, requester } = runner;
     const [restarts, shown] = [runner.upUs !== upUs, shownBy(trial, seen, runner.site.calls.all)];
     const refusals = new Map(requester.refusals);
-    trials.push({ before, trial, setupSettleMs, restarts, shown, waits: waitsIn(seen), refusals });
+    trials.push({ before, trial, setupSettleMs, recording, restarts, shown, waits: waitsIn(seen), refusals });
     ({ upUs } = runner);
     return seen;
   };
@@ -68,6 +69,7 @@ export async function showsTheSame(
     if (!wasSent) continue;
     hasSentSinceStart = true;
     runner.setupSettleMs = each.setupSettleMs;
+    runner.recording = each.recording;
     runner.requester.refusals.clear();
     for (const [f, status] of refusals) runner.requester.refusals.set(f, status);
     await runner.enter(before);

@@ -38,8 +38,10 @@ const givenIn = ({ sources, readyMs }: CatalogOptions): string =>
   JSON.stringify([readyMs, sources.map(({ operations, styleCount }) => [operations, styleCount])]);
 
 async function withCode(run: RunSurvey, surveyor: Surveyor): Promise<[Catalogs, SurveyCode]> {
+  // The requests that lead to a checkpoint matter only to the pairs that name them.
+  let replayed: readonly string[] = [];
   const begin = () => {
-    const use = new CodeUse(({ client }) => client === "setup");
+    const use = new CodeUse(({ client, f }) => client === "setup" && !replayed.includes(f));
     return { ...watchCode(use), use };
   };
   let watch = begin();
@@ -49,6 +51,9 @@ async function withCode(run: RunSurvey, surveyor: Surveyor): Promise<[Catalogs, 
     () => (watch = begin()),
     () =>
       run(async (site, options) => {
+        replayed = options.sources.flatMap(({ session, operations }) =>
+          session ? operations.flatMap((f) => session.repeatsOf(f)) : [],
+        );
         const catalogs = await surveyor(site, options);
         for (const id of watch.use.take().code) ran.add(id);
         ranOnce = watch.use.ranOnce();

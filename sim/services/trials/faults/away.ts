@@ -7,6 +7,7 @@ import { type Answer, onlyReads } from "../observation.ts";
 import { faultCount, reported, settingText, trialFinding, type TriedPair, UNTESTED } from "../results.ts";
 import type { Site } from "../site.ts";
 import { placeOf, stepLines, withoutMiddle } from "../steps.ts";
+import { requestIn } from "../surveyed.ts";
 import type { Survey } from "../survey.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { NotReadyError } from "../trial-runner.ts";
@@ -39,16 +40,17 @@ export function listAway(site: Site, { operations }: Survey): ListedPair[] {
     ({ from, to }) => site.roleOf(from) === "program" && site.roleOf(to) === "store",
   );
   const usable = operations.filter(({ isOnlyForRaces }) => !isOnlyForRaces);
-  // Each request of a recorded test has a state of its own.
-  const { before = [] } = usable[0] ?? {};
+  // Each request of a recorded test has a state of its own. A recorded session has the most resources near its end.
+  const { before = [] } =
+    usable.find(({ source }) => !source.session) ?? usable.findLast(({ isRead }) => !isRead) ?? {};
   return [...new Set(called.map(({ to }) => site.services.get(to) as string))].sort().flatMap((store) => {
     const rankOf = ({ calls, settleMs }: (typeof usable)[number]): number =>
       2 * Number(calls.some(({ to }) => site.services.get(to) === store)) + Math.sign(settleMs);
     const candidates = usable
-      .filter((each) => each.before.at(-1) === before.at(-1))
+      .filter((each) => each.source.session !== undefined || each.before.at(-1) === before.at(-1))
       .toSorted((a, b) => rankOf(b) - rankOf(a))
       .slice(0, REQUESTS_MAX);
-    const requests = candidates.map(({ request }) => request);
+    const requests = candidates.flatMap((each) => requestIn(each, before));
     if (requests[0] === undefined) return [];
     const settleMs = Math.max(...candidates.map((each) => each.settleMs));
     const sent = { before, requests: [requests[0]], reads: requests } as const;

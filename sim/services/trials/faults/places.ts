@@ -7,7 +7,7 @@ import { runningInstance } from "../../nodejs/program-instance.ts";
 import { noteOf } from "../../workloads/generated-workload.ts";
 import { IDEMPOTENCY_KEY } from "../../workloads/openapi/idempotency-key.ts";
 import { type ListedPair, listedPair } from "../listed-pair.ts";
-import { type Candidate, isPlainWrite, referencesOf, type Surveyed } from "../surveyed.ts";
+import { type Candidate, createdIdIn, isPlainRead, isPlainWrite, type Surveyed } from "../surveyed.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 import type { Observation } from "../observation.ts";
 import { isSamePair, lastingIn } from "../settings.ts";
@@ -187,10 +187,8 @@ export async function listPlaces(
 
   /** The usual reads, and those of what the request creates. */
   function readsAfter(of: Surveyed, request: PlanOperation): PlanOperation[] {
-    const created = new Set(runner.setup.filter(({ f }) => f === request.f).map(({ id }) => id));
-    const ofNew = survey.operations.flatMap(({ isRead, before, request: read }) => {
-      const id =
-        isRead && before.length === 0 ? referencesOf(read).find((each) => created.has(each)) : undefined;
+    const ofNew = survey.operations.filter(isPlainRead).flatMap((each) => {
+      const [read, id] = [each.request, createdIdIn(each, of, runner.setup)];
       if (id === undefined) return [];
       const input = aimedAtLatest(read, id);
       return survey.planned({ f: read.f, key: read.key, input, ...(request.user && { user: request.user }) });

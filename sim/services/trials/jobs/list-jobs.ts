@@ -9,6 +9,7 @@ import { idsOf, type ListedPair, listedPair } from "../listed-pair.ts";
 import { conflictsWith, namesIn } from "../orders.ts";
 import { lastingIn } from "../settings.ts";
 import { TIMER_MS_MAX } from "../skip-time.ts";
+import { isReplayed } from "../../workloads/request-source.ts";
 import type { Survey } from "../survey.ts";
 import { isPlainWrite, type Surveyed } from "../surveyed.ts";
 import type { TrialRunner } from "../trial-runner.ts";
@@ -136,7 +137,7 @@ export async function listJobs(
     for (const run of certain.length > 0 ? certain : runs) {
       const { job, before, settleMs } = run;
       const listed = ({ request }: Surveyed, orderCount: number, own: Partial<TrialPair>): ListedPair => {
-        const sent = { before, requests: [request], reads: survey.readsFor(...writers) } as const;
+        const sent = { before, requests: [request], reads: survey.readsIn(before, writers) } as const;
         return listedPair(sent, { settleMs, job, restarts: true, ...own }, orderCount, writers);
       };
       for (const at of run.durable)
@@ -145,7 +146,15 @@ export async function listJobs(
             JSON.stringify(at),
             listed(writers[0] as Surveyed, 1, { fault: { kind: "process", at } }),
           );
-      for (const of of writes.filter((each) => idsOf(each.before).join() === idsOf(before).join())) {
+      for (const each of writes) {
+        const isThere = idsOf(each.before).join() === idsOf(before).join();
+        const mayMove =
+          each.source.session !== undefined &&
+          before.every(isReplayed) &&
+          holdsOf(runner, run, each).length > 0;
+        const moved = isThere ? each : mayMove ? await survey.variant(each, {}, before) : null;
+        if (moved?.before.length !== before.length) continue;
+        const of = { ...each, ...moved };
         const holds = holdsOf(runner, run, of);
         if (holds.length > 0) overlaps.push(listed(of, holds.length, { job: { ...job, holds } }));
       }

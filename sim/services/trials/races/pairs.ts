@@ -1,6 +1,12 @@
 /** Lists the pairs of requests that collide, the most promising first. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { RequestChoice, RequestSource, TrialRequest } from "../../workloads/request-source.ts";
+import {
+  isReplayed,
+  type RequestChoice,
+  type RequestSource,
+  type TrialRequest,
+} from "../../workloads/request-source.ts";
+import { stateBefore } from "../../workloads/recorded-tests/choose.ts";
 import { idsOf, type ListedPair, listedPair } from "../listed-pair.ts";
 import { conflict, ordersOf } from "../orders.ts";
 import type { Survey } from "../survey.ts";
@@ -24,7 +30,7 @@ export async function listPairs(
     };
     for (const samples of tests.pairs)
       for (const [first, second] of samples) {
-        const state = survey.planned(tests.stateBefore(first.input as string));
+        const state = survey.planned(stateBefore(first.input as string));
         const b = await sentTo(state, second);
         const a = b && (await sentTo(state, first));
         if (a === null || b === null) continue;
@@ -52,7 +58,8 @@ export async function listPairs(
     )
       return;
     const before = a.before.length >= b.before.length ? a.before : b.before;
-    add(await survey.variant(a, {}, before), await survey.variant(b, {}, before));
+    if (before.some(isReplayed)) add(...(await survey.atSharedCheckpoint(a, b)));
+    else add(await survey.variant(a, {}, before), await survey.variant(b, {}, before));
   }
 
   function withoutLogs<T extends Candidate>(candidate: T): T {
@@ -65,11 +72,13 @@ export async function listPairs(
     flags: { isTriedAlone?: boolean; isPrivate?: boolean } = {},
   ): void {
     if (a === null || b === null) return;
-    const name = JSON.stringify([idsOf(a.before), idsOf([a.request, b.request]).sort()]);
+    // A variant may add its own resources to the state.
+    const { before } = b.before.length > a.before.length ? b : a;
+    const name = JSON.stringify([idsOf(before), idsOf([a.request, b.request]).sort()]);
     if (names.has(name)) return;
     names.add(name);
     const involved = operations.filter(({ request }) =>
-      [a.request, b.request, ...a.before].some(({ f }) => f === request.f),
+      [a.request, b.request, ...before.filter((each) => !isReplayed(each))].some(({ f }) => f === request.f),
     );
     const reads = survey.readsFor(a, b);
     const rest = {
@@ -80,7 +89,7 @@ export async function listPairs(
     };
     const orderCount = ordersOf(withoutLogs(a), withoutLogs(b), rest).length;
     const candidates = [a, b, ...involved, ...operations.filter(({ request }) => reads.includes(request))];
-    const sent = { before: a.before, requests: [a.request, b.request], reads } as const;
+    const sent = { before, requests: [a.request, b.request], reads } as const;
     if (orderCount > 0) all.push(listedPair(sent, rest, orderCount, candidates));
   }
 
@@ -102,7 +111,7 @@ export async function listPairs(
   for (const each of writes) {
     // With two resources of one kind in a request, this is the opposite direction.
     const resource = each.choice.resource === 0 ? 1 : 0;
-    if (each.before.length > 0) continue;
+    if (!each.before.every(isReplayed)) continue;
     const second = await survey.variant(each, { resource });
     add(each, second);
     const third = await survey.variant(each, { resource: 2 });

@@ -2,7 +2,7 @@
 import type { FileCoverage } from "../../../engine/contract/code-coverage.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Effect } from "../../effects/effect.ts";
-import { LOAD_STATE } from "../../workloads/request-source.ts";
+import { isReplayed, LOAD_STATE } from "../../workloads/request-source.ts";
 import type { Answer } from "../observation.ts";
 import type { Site, Size } from "../site.ts";
 import type { TrialRunner } from "../trial-runner.ts";
@@ -37,13 +37,15 @@ export class Cluster {
   }
 
   /**
-   * Further instances join after the setup. So they know what it has stored, and do not race with the first to migrate.
+   * Further instances join after the setup and the recorded requests. So they know what those have stored, and do not race with the first to migrate.
    *
    * @param atUs when a new start begins
    * @throws NotReadyError
    */
   async begin(size: Size, before: readonly PlanOperation[], atUs?: number): Promise<void> {
     const { runner, site } = this;
+    const checkpoint = before.filter((_, at) => before.slice(0, at + 1).every(isReplayed));
+    if (this.size !== null && runner.changesMemory(checkpoint)) runner.requireRestart();
     if (!runner.willRestart) await this.undo();
     if (runner.willRestart || (this.size !== size && this.size !== "one")) {
       this.size = "one";
@@ -53,7 +55,7 @@ export class Cluster {
       await runner.restart(atUs);
     }
     this.effects = [];
-    await runner.enter([]);
+    await runner.enter(checkpoint);
     if (this.size !== size) {
       this.size = size;
       await site.scale(size);
@@ -63,7 +65,7 @@ export class Cluster {
     runner.isFresh = false;
     // The state of a test is loaded when all have started, so that they remember the same.
     if (before[0]?.f === LOAD_STATE) return runner.enter(before);
-    for (const request of before) await this.write(request, 0, runner.setupSettleMs);
+    for (const request of before.slice(checkpoint.length)) await this.write(request, 0, runner.setupSettleMs);
   }
 
   /** Finds the lines of calls and of requests, which takes time. */

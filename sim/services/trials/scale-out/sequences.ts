@@ -2,11 +2,18 @@
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Sequence } from "../../../engine/contract/trials.ts";
 import { sumOf } from "../../../engine/kernel/collections.ts";
-import { type RequestSource, USUAL_CHOICE } from "../../workloads/request-source.ts";
+import { isReplayed, type RequestSource, USUAL_CHOICE } from "../../workloads/request-source.ts";
 import { aimedAtLatest } from "../faults/open-trial.ts";
 import { idsOf, type ListedPair, listedPair, planned } from "../listed-pair.ts";
 import type { Survey } from "../survey.ts";
-import { enablersFor, isPlainRead, isPlainWrite, referencesOf, type Surveyed } from "../surveyed.ts";
+import {
+  enablersFor,
+  isPlainRead,
+  isPlainWrite,
+  createdIdIn,
+  requestIn,
+  type Surveyed,
+} from "../surveyed.ts";
 
 export const JOBS = "jobs";
 
@@ -24,8 +31,9 @@ export function listSequences(
   sources: readonly RequestSource[],
   setup: readonly PlanOperation[],
 ): ListedPair[] {
-  const reads = operations.filter(isPlainRead).map(({ request }) => request);
-  const listeners = sources.flatMap(listenersOf);
+  const reads = operations.filter(isPlainRead);
+  const readsIn = (before: readonly PlanOperation[]): PlanOperation[] =>
+    reads.flatMap((read) => requestIn(read, before));
   const writes = operations.filter(isPlainWrite);
   const keeping = writes.filter((each) => !deletes(each));
 
@@ -34,9 +42,9 @@ export function listSequences(
     const later = Array.from({ length: of.settleMs > 0 ? 1 : REPEATS }, () => of.request);
     return listed("request", [of], {
       later,
-      listeners,
+      listeners: sources.flatMap((source) => listenersOf(source, of.before)),
       reads: [
-        ...reads,
+        ...readsIn(of.before),
         ...readsOfCreated(of, reads, setup),
         ...ofTest.map((read, at) => planned(read, `${of.request.id}-read-${at}`)),
       ],
@@ -45,22 +53,33 @@ export function listSequences(
 
   /** The others fill the memory of the first instance, and then depend on it. */
   function amongOthers(of: Surveyed): ListedPair[] {
-    const rest = keeping.filter(({ request, before }) => request.f !== of.request.f && before.length === 0);
+    const rest = keeping.filter(
+      (each) =>
+        each.request.f !== of.request.f &&
+        each.before.every(isReplayed) &&
+        requestIn(each, of.before).length > 0,
+    );
     const others = enablersFor(of.request.input, rest);
     if (of.isRead || others.length === 0) return [];
     const withValues = (values: number): PlanOperation[] =>
       others.map(({ source, request, choice }) =>
         planned(
-          source.request(request.f, { ...choice, values }) ?? request,
-          `${request.id}-values-${values}`,
+          source.request(request.f, { ...choice, values, before: of.before }) ?? request,
+          `${request.id}-values-${values}${suffixOf(of.before)}`,
         ),
       );
     return [listed("request", [of, ...others], { earlier: withValues(1), later: withValues(2) })];
   }
 
   function beforeJobs(all: readonly Surveyed[]): ListedPair[] {
-    const earlier = [...new Set(all.flatMap(({ before, request }) => [...before, request]))];
-    return all.length === 0 ? [] : [listed(JOBS, all, { earlier, reads })];
+    // A recorded session is sent again from the first of these writes to the last.
+    const checkpoint = all[0]?.before.filter(isReplayed) ?? [];
+    const replayed = new Set(all.flatMap(({ before }) => before.filter(isReplayed).map(({ f }) => f)));
+    const sent = all.flatMap(({ before, request }) =>
+      replayed.has(request.f) ? before : [...before, request],
+    );
+    const earlier = [...new Set(sent)].filter((request) => !checkpoint.includes(request));
+    return all.length === 0 ? [] : [listed(JOBS, all, { earlier, reads: readsIn(checkpoint) })];
   }
 
   // Each request of a test suite has a state of its own.
@@ -70,7 +89,7 @@ export function listSequences(
     ...operations
       .filter(isPlainRead)
       .slice(0, 1)
-      .map((of) => listed("request", [of], { reads })),
+      .map((of) => listed("request", [of], { reads: readsIn(of.before) })),
     ...others.map(repeated),
     ...others.flatMap(amongOthers),
     ...beforeJobs(keeping),
@@ -85,7 +104,7 @@ function listed(
   { earlier = [], later = [], reads = [], listeners = [] }: Parts,
 ): ListedPair {
   const [{ request, before: enablers }] = operations as [Surveyed];
-  const before = kind === JOBS ? [] : enablers;
+  const before = kind === JOBS ? enablers.filter(isReplayed) : enablers;
   const rest = {
     settleMs: Math.max(...operations.map(({ settleMs }) => settleMs)),
     ...(operations.some(({ isRemembered }) => isRemembered) && { restarts: true }),
@@ -95,24 +114,33 @@ function listed(
   return { ...own, requests: [...before, request, ...earlier, ...later, ...reads, ...listeners] };
 }
 
-/** The reads of a resource of the setup, aimed at the one that this request creates. */
+/** The reads of an existing resource, aimed at the one that this request creates. */
 function readsOfCreated(
-  { request }: Surveyed,
-  reads: readonly PlanOperation[],
+  of: Surveyed,
+  reads: readonly Surveyed[],
   setup: readonly PlanOperation[],
 ): PlanOperation[] {
   return reads.flatMap((read) => {
-    const like = setup.find(({ id, f }) => f === request.f && referencesOf(read).includes(id));
-    if (like === undefined) return [];
-    const input = aimedAtLatest(read, like.id);
-    return planned({ ...read, input }, `${read.id}-new-${setup.indexOf(like)}`);
+    const id = createdIdIn(read, of, setup);
+    if (id === undefined) return [];
+    const input = aimedAtLatest(read.request, id);
+    return planned(
+      { ...read.request, input },
+      `${read.request.id}-new-${idsOf([...setup, ...read.before]).indexOf(id)}`,
+    );
   });
 }
 
-function listenersOf(source: RequestSource): PlanOperation[] {
+/** A request of a recorded session differs from one checkpoint to the next, so its id must too. */
+const suffixOf = (before: readonly PlanOperation[]): string =>
+  before.some(isReplayed) ? `-after-${before.findLast(isReplayed)?.id}` : "";
+
+function listenersOf(source: RequestSource, before: readonly PlanOperation[]): PlanOperation[] {
   return (source.listeners ?? []).flatMap((f) =>
     Array.from({ length: source.styleCount }, (_, style) =>
-      source.request(f, { ...USUAL_CHOICE, style }),
-    ).flatMap((request, style) => (request === null ? [] : planned(request, `${f}-style-${style}`))),
+      source.request(f, { ...USUAL_CHOICE, style, before }),
+    ).flatMap((request, style) =>
+      request === null ? [] : planned(request, `${f}-style-${style}${suffixOf(before)}`),
+    ),
   );
 }

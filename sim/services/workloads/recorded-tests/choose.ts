@@ -95,8 +95,8 @@ export function createSource(requests: readonly TestRequest[], replays: Replays)
     prepare: () => Promise.resolve(1),
     request: (f, { half, hasKey, recorded }) =>
       half !== undefined || hasKey === true ? null : trialRequestOf(f, recorded),
+    checkpointsOf: (id) => [[stateBefore(id)]],
     ofTests: {
-      stateBefore,
       pairs: [...groupBy(pairs, (pair) => pair.map(kindOf).join()).values()].map((same) =>
         same.slice(0, SAMPLES_MAX).map(([a, b]) => [planned(a), planned(b)]),
       ),

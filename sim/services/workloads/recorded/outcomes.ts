@@ -102,7 +102,7 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
     ),
     ...noteOf("got no answer at least once, without any fault", [...new Set(baseline.unanswered)]),
     ...noteOf(
-      "sent only with the sign-in, since they work only once",
+      "outside of searches, sent only with the sign-in, since they work only once",
       labelsWhere(({ isSetup }) => isSetup === true),
     ),
     ...noteOf(

@@ -247,7 +247,7 @@ async function learnToRepeat(
       if ((await player.playAnew(again, caller, known)).refusal === undefined)
         return { learned: again, witness };
     }
-    return { learned: { ...learned, isOnce: true }, witness };
+    return { learned, witness };
   }
   return { learned: template, isUnique: true };
 }

@@ -21,6 +21,16 @@ export function sourcesOf(template: Template, { templates }: Service): Template[
   return [...templates.values()].filter(({ step }) => names.has(step.name) && !step.isSignIn);
 }
 
+/** Ordinary runs send a write that works only once with the sign-in. Trials can undo it, so for them it stays a request of its own. */
+export function inRecordedOrder(service: Service): Service {
+  const restored = ({ isSetup, ...template }: Template): Template =>
+    isSetup === undefined ? template : { ...template, step: { ...template.step, isSignIn: false } };
+  return {
+    ...service,
+    templates: new Map([...service.templates].map(([name, each]) => [name, restored(each)])),
+  };
+}
+
 /** Whether all that it links to is known. @param known by the names of steps */
 export const isReady = (template: Template, known: ReadonlyMap<string, unknown>, service: Service): boolean =>
   sourcesOf(template, service).every(({ step }) => known.has(step.name));

@@ -1,0 +1,218 @@
+/** The checkpoints of a recorded session: for each request, the earlier requests that lead to the state in which it worked. */
+import type { PlanOperation } from "../../../../engine/contract/plan.ts";
+import { groupBy, sumOf } from "../../../../engine/kernel/collections.ts";
+import {
+  type RecordedSession,
+  type Replay,
+  type ReplayedRequest,
+  type RequestChoice,
+  type SessionReplay,
+  SETUP_VALUES,
+  USUAL_CHOICE,
+} from "../../request-source.ts";
+import { onlyAsks } from "../http-request.ts";
+import { isMeantToFail, VISITOR } from "../script/script.ts";
+import { formOf } from "../script/to-script.ts";
+import { type Adjustment, isOriginal, type RequestBuilder } from "./request-builder.ts";
+import { lineageOf, needsOf, sourcesOf } from "./sources.ts";
+import { hasKeys, linksOf, type Template } from "./template.ts";
+
+interface Checkpoint {
+  readonly before: readonly PlanOperation[];
+  /** The rows that `before` has added. */
+  readonly rowCount: number;
+  /** Null if the request was rejected. */
+  readonly result: ReplayedRequest | null;
+}
+
+/** The second user repeats at most so many of the writes before a request, besides those that it links to. */
+const REPEATED_WRITES_MAX = 12;
+/** Of the links of a rejected request that are dropped one by one. */
+const UNLINKED_MAX = 6;
+
+/** First the request as it was recorded. Only small numbers are equal by chance, as seat 1 and room 1. */
+function adjustmentsOf(template: Template): Adjustment[] {
+  const doubtful = linksOf(template).flatMap(({ key, recorded }) =>
+    /^\d{1,5}$/.test(String(recorded)) ? key : [],
+  );
+  return [
+    {},
+    ...(hasKeys(template) ? [{ variesKeys: true }] : []),
+    ...doubtful.slice(0, UNLINKED_MAX).map((key) => ({ unlinked: [key] })),
+    ...(doubtful.length > 1 ? [{ unlinked: doubtful }] : []),
+  ];
+}
+
+export class Checkpoints implements RecordedSession {
+  private readonly builder: RequestBuilder;
+  private readonly templates: readonly Template[];
+  private byName = new Map<string, Checkpoint>();
+  /** By the state and the request. Null if it was rejected. */
+  private readonly copies = new Map<string, PlanOperation | null>();
+
+  /** @param templates in their recorded order, without the sign-in and the logout */
+  constructor(builder: RequestBuilder, templates: readonly Template[]) {
+    [this.builder, this.templates] = [builder, templates];
+  }
+
+  async replay(send: Replay, { keepsReads }: { readonly keepsReads: boolean }): Promise<SessionReplay> {
+    const { builder, templates } = this;
+    const linked = new Set(
+      [...builder.service.templates.values()].flatMap((each) => sourcesOf(each, builder.service)),
+    );
+    const adjustments = (builder.adjustments = new Map<Template, Adjustment>());
+    const byName = new Map<string, Checkpoint>();
+    let before: readonly PlanOperation[] = [];
+    let [rowCount, missCount] = [0, 0];
+    for (const template of templates) {
+      const { step, isRead, isRefused } = template;
+      const result = await this.replayOne(send, template, before);
+      byName.set(step.name, { before, rowCount, result });
+      const stores = (result?.effects.length ?? 0) > 0;
+      const isWrite = !isRead && !onlyAsks(step) && !isMeantToFail(step);
+      if (isRefused !== true) missCount += Number(result === null) + Number(isWrite && !stores);
+      if (result === null || !(keepsReads || isWrite || stores || linked.has(template))) continue;
+      before = before.concat(result.request);
+      rowCount += sumOf(result.effects, ({ count }) => count);
+    }
+    const adopt = (): void => {
+      [this.byName, builder.replayed, builder.adjustments] = [byName, before, adjustments];
+    };
+    return { requests: before, missCount, adopt };
+  }
+
+  private async replayOne(
+    send: Replay,
+    template: Template,
+    before: readonly PlanOperation[],
+  ): Promise<ReplayedRequest | null> {
+    const { builder } = this;
+    const choice = { ...USUAL_CHOICE, values: SETUP_VALUES, before };
+    const attempts = [...adjustmentsOf(template), {}];
+    for (const adjustment of attempts) {
+      builder.adjustments.set(template, adjustment);
+      const request = builder.build(template, choice);
+      const result = request && (await send(before, request, { waitsFirst: adjustment === attempts.at(-1) }));
+      if (result === null) continue;
+      builder.note(template, choice, { id: result.request.id, output: result.output });
+      return result;
+    }
+    return null;
+  }
+
+  /** A list shows the most where the most rows exist, so a read without links is first tried there. */
+  statesOf(f: string): (readonly PlanOperation[])[] {
+    const own = this.byName.get(f);
+    if (own === undefined) return [[]];
+    if (this.isWrite(f) || sourcesOf(this.templateOf(f), this.builder.service).length > 0)
+      return [own.before];
+    const fullest = [...this.byName.values()].reduce(
+      (best, each) => (each.rowCount > best.rowCount ? each : best),
+      own,
+    );
+    return [fullest.before, own.before];
+  }
+
+  /** Requests of one form are one operation, unless they change different tables, or one inserts where the other updates. */
+  groups(): [Template, ...Template[]][] {
+    const changesOf = ({ step, isRead }: Template): string => {
+      const effects = isRead ? [] : (this.byName.get(step.name)?.result?.effects ?? []);
+      return [...new Set(effects.map(({ table, count }) => `${table} ${Math.sign(count)}`))].sort().join();
+    };
+    const byForm = groupBy(this.templates, ({ step }) => `${isMeantToFail(step)} ${formOf(step)}`);
+    return [...byForm.values()]
+      .flatMap((same) => {
+        const working = same.filter(({ step }) => this.hasWorked(step.name));
+        return [...groupBy(working.length > 0 ? working : same, changesOf).values()];
+      })
+      .sort(([a], [b]) => this.templates.indexOf(a) - this.templates.indexOf(b));
+  }
+
+  repeatsOf(f: string): string[] {
+    return (
+      this.groups()
+        .find(([first]) => first.step.name === f)
+        ?.map(({ step }) => step.name) ?? []
+    );
+  }
+
+  isWrite(f: string): boolean {
+    return !this.templateOf(f).isRead;
+  }
+
+  hasWorked(f: string): boolean {
+    return Boolean(this.byName.get(f)?.result);
+  }
+
+  async extend(
+    send: Replay,
+    f: string,
+    given: RequestChoice,
+    { repeatsWrites }: { readonly repeatsWrites: boolean },
+  ): Promise<readonly PlanOperation[]> {
+    const { builder } = this;
+    const template = this.templateOf(f);
+    const choice: RequestChoice = builder.isReversed(template, given) ? { ...given, resource: 0 } : given;
+    let { before = [] } = choice;
+    if (
+      (isOriginal(choice) && choice.user === 1) ||
+      choice.resource === 2 ||
+      template.step.account === VISITOR
+    )
+      return before;
+    const originals = builder
+      .createdIn(choice)
+      .filter(isOriginal)
+      .map((each) => each.template);
+    const linked = this.withNeeds(
+      [...builder.originalsFor(template, choice).values()].flatMap(lineageOf).map((each) => each.template),
+    );
+    const repeated = this.withNeeds(
+      repeatsWrites ? originals.filter(({ isRead }) => !isRead).slice(-REPEATED_WRITES_MAX) : [],
+    );
+    for (const source of originals.filter(({ step }) => step.account !== VISITOR)) {
+      if (!linked.has(source) && !repeated.has(source)) continue;
+      const holder = source.isRead ? builder.holderOf(source, choice) : choice;
+      const { owner, resource } = repeated.has(source)
+        ? ({ owner: choice.user, resource: 0 } as const)
+        : holder;
+      const own = {
+        ...USUAL_CHOICE,
+        user: owner,
+        owner,
+        resource,
+        before,
+        values: SETUP_VALUES + 10 * this.templates.indexOf(source) + 2 * owner + resource,
+      };
+      const copy = builder.copyOf(source, own, own) === undefined ? await this.copy(send, source, own) : null;
+      if (copy !== null) before = before.concat(copy);
+    }
+    return before;
+  }
+
+  private async copy(send: Replay, template: Template, choice: RequestChoice): Promise<PlanOperation | null> {
+    const { before = [], values } = choice;
+    const key = [...before.map(({ id }) => id), values].join();
+    if (!this.copies.has(key)) {
+      const request = this.builder.build(template, choice);
+      const result = request && (await send(before, request));
+      if (result !== null)
+        this.builder.note(template, choice, { id: result.request.id, output: result.output });
+      this.copies.set(key, result?.request ?? null);
+    }
+    return this.copies.get(key) ?? null;
+  }
+
+  /** These requests, and all that must be sent again before they work a second time. */
+  private withNeeds(templates: readonly Template[]): Set<Template> {
+    const { service } = this.builder;
+    const all = new Set(templates);
+    for (const each of all)
+      for (const needed of [...sourcesOf(each, service), ...needsOf(each, service)]) all.add(needed);
+    return all;
+  }
+
+  private templateOf(f: string): Template {
+    return this.builder.service.templates.get(f) as Template;
+  }
+}

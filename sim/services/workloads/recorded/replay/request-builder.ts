@@ -1,0 +1,188 @@
+/** Builds a recorded request for a given state: its links refer to the responses of the requests that lead there. */
+import type { Data } from "../../../../engine/contract/history.ts";
+import type { PlanOperation } from "../../../../engine/contract/plan.ts";
+import { fieldsOf, isObject } from "../../openapi/json.ts";
+import {
+  type Accepted,
+  referenceTo,
+  type RequestChoice,
+  SETUP_VALUES,
+  type TrialRequest,
+} from "../../request-source.ts";
+import { madeUp } from "../made-up.ts";
+import type { Parts } from "../response-parts.ts";
+import { ID_NAME, VERSION } from "../script/offers.ts";
+import { linkText } from "../script/script.ts";
+import { inputOf, locate } from "./inputs.ts";
+import { inherited, lineageOf, linksTo, type Resource, shiftOf, sourcesOf } from "./sources.ts";
+import { isToken, linksOf, type Template } from "./template.ts";
+import type { Service } from "./user.ts";
+
+/** The recording's own resources are number 0 of user 1. All others are copies. */
+type Holder = Pick<RequestChoice, "owner" | "resource">;
+
+interface Created extends Resource, Holder {
+  /** Of its request in the plan. */
+  readonly id: string;
+}
+
+/** What the replay had to change for the service to accept a request. */
+export interface Adjustment {
+  readonly variesKeys?: boolean;
+  /** The slots whose links are wrong: the value was equal by chance, and stays as recorded. */
+  readonly unlinked?: readonly string[];
+}
+
+export const isOriginal = ({ owner, resource }: Holder): boolean => owner === 1 && resource === 0;
+
+/** The steps of the sign-in from whose mails a later one takes a link or a code. */
+export const handoversOf = (template: Template, { templates }: Service): Template[] =>
+  template.step.isSignIn
+    ? linksOf(template).flatMap((slot) => {
+        const source = templates.get(slot.content.step);
+        return slot.content.path[0] === "mail" ? (source ?? []) : [];
+      })
+    : [];
+
+/** The fields of a body, without its ids and versions. */
+export const optionalFields = ({ step: { body }, slots }: Template): string[] =>
+  Object.keys(isObject(body) ? body : {}).filter(
+    (name) =>
+      !ID_NAME.test(name) &&
+      !VERSION.test(name) &&
+      !slots.some((slot) => slot.place.name === name && isToken(slot, undefined)),
+  );
+
+export class RequestBuilder {
+  logins: readonly Accepted[] = [];
+  /** The requests of the replay that lead from one checkpoint to the next. */
+  replayed: readonly PlanOperation[] = [];
+  adjustments = new Map<Template, Adjustment>();
+  readonly service: Service;
+  private readonly created = new Map<string, Created>();
+
+  constructor(service: Service) {
+    this.service = service;
+  }
+
+  /** Lets later requests link to an accepted one. */
+  note(template: Template, choice: RequestChoice, { id, output }: Accepted): void {
+    const { owner, resource } = choice;
+    const parts = fieldsOf(output) as Parts;
+    const shift = isOriginal(choice) ? 0 : shiftOf(template, parts, this.createdIn(choice), this.service);
+    const sources = this.sourcesFor(template, choice);
+    this.created.set(id, { id, template, parts, shift, sources, owner, resource });
+  }
+
+  createdIn({ before = [] }: RequestChoice): Created[] {
+    return before.flatMap(({ id }) => this.created.get(id) ?? []);
+  }
+
+  /** Whose copy of `source` a request takes. A page that only gives a token is always that of the sender. */
+  holderOf(source: Template, { user, owner, resource }: RequestChoice): Holder {
+    return linksTo(source, this.service).length === 0 ? { owner: user, resource: 0 } : { owner, resource };
+  }
+
+  copyOf(source: Template, holder: Holder, choice: RequestChoice): Created | undefined {
+    return this.createdIn(choice).find(
+      ({ template, owner, resource }) =>
+        template === source && owner === holder.owner && resource === holder.resource,
+    );
+  }
+
+  /** With two resources of one kind in a request, as in a transfer, the second choice is the opposite direction. */
+  isReversed(template: Template, { resource, values }: RequestChoice): boolean {
+    const kinds = sourcesOf(template, this.service).flatMap(({ kind, isRead }) => (isRead ? [] : kind));
+    return resource === 1 && values < SETUP_VALUES && new Set(kinds).size < kinds.length;
+  }
+
+  /**
+   * The recording's resources for each link, by the name of its step. At the checkpoint of another request, the resources of that
+   * request come first, so that the two collide.
+   */
+  originalsFor(template: Template, choice: RequestChoice): Map<string, Created> {
+    const existing = this.createdIn(choice).filter(isOriginal);
+    const next = this.created.get(this.replayed[existing.length]?.id ?? "");
+    const isMoved = choice.values < SETUP_VALUES && choice.style === 0 && next?.template !== template;
+    const shared = isMoved && next !== undefined ? lineageOf(next).slice(1) : [];
+    const chosen = new Map<string, Created>();
+    for (const source of sourcesOf(template, this.service).toReversed()) {
+      const isFree = (each: Created): boolean =>
+        each.template.kind === source.kind && ![...chosen.values()].includes(each);
+      const isExact = (each: Created): boolean => each.template === source && isFree(each);
+      const parent = isMoved ? inherited(source, chosen, this.service) : undefined;
+      const found =
+        parent ??
+        shared.find(isExact) ??
+        shared.find(isFree) ??
+        existing.find(isExact) ??
+        existing.findLast(isFree);
+      if (found !== undefined) chosen.set(source.step.name, found);
+    }
+    return chosen;
+  }
+
+  private sourcesFor(template: Template, choice: RequestChoice): Map<string, Created> {
+    const originals = this.originalsFor(template, choice);
+    const isReversed = this.isReversed(template, choice);
+    const chosen = new Map<string, Created>();
+    for (const [name, own] of originals) {
+      const alike = [...originals.values()].filter((each) => each.template.kind === own.template.kind);
+      const original = isReversed ? (alike.at(-1 - alike.indexOf(own)) as Created) : own;
+      const holder = this.holderOf(original.template, isReversed ? { ...choice, resource: 0 } : choice);
+      chosen.set(name, this.copyOf(original.template, holder, choice) ?? original);
+    }
+    for (const source of handoversOf(template, this.service)) {
+      const found = [...this.created.values()].find(
+        (each) => each.template === source && each.owner === choice.user,
+      );
+      if (found !== undefined) chosen.set(source.step.name, found);
+    }
+    return chosen;
+  }
+
+  /** @returns null if the state lacks a resource that it needs */
+  build(template: Template, choice: RequestChoice): TrialRequest | null {
+    const { service, logins } = this;
+    const { values, style, amount } = choice;
+    const { variesKeys = false, unlinked = [] } = this.adjustments.get(template) ?? {};
+    const stepOf = (name: string) => service.templates.get(name)?.step;
+    const sources = this.sourcesFor(template, choice);
+    const isMissing = linksOf(template).some(
+      (slot) =>
+        stepOf(slot.content.step)?.isSignIn === false &&
+        !sources.has(slot.content.step) &&
+        !isToken(slot, undefined) &&
+        !unlinked.includes(slot.key),
+    );
+    if (isMissing) return null;
+    const existing = this.createdIn(choice).filter(isOriginal);
+    const isAsRecorded =
+      (values === 0 || values === SETUP_VALUES) && !existing.some((each) => each.template === template);
+    const hasText = template.slots.some(({ content }) => content.kind === "made-up");
+    const input: Record<string, Data> = {
+      ...inputOf(isAsRecorded || variesKeys ? { ...template, variesKeys } : template, {
+        seed: `${template.isRead ? 0 : existing.length} ${values}`,
+        amount: amount === 1 ? undefined : amount,
+        offset: values >= SETUP_VALUES || hasText ? 0 : values,
+        stepOf,
+        linked(link) {
+          const source = sources.get(link.step);
+          if (source !== undefined)
+            return referenceTo(source.id, locate(source.parts, link, source.shift)?.path ?? link.path);
+          const login = stepOf(link.step)?.isSignIn === true ? logins[choice.owner - 1]?.id : undefined;
+          return login && referenceTo(login, ["given", linkText(link)]);
+        },
+      }),
+    };
+    for (const key of unlinked) input[key] = null;
+    if (unlinked.length > 0) input["$recorded"] = [...unlinked];
+    // A sign-up needs a name that is not taken.
+    for (const { key, content } of template.step.isSignIn && style > 0 ? template.slots : [])
+      if (content.kind === "user" && content.field !== "password")
+        input[key] = madeUp(content.field === "name" ? "word" : content.field, `new user ${values}`);
+    if (choice.half !== undefined)
+      input["$omit"] = optionalFields(template).filter((_, at) => at % 2 !== choice.half);
+    return { f: template.step.name, key: "k1", input, ...(choice.user === 2 && { user: 2 }) };
+  }
+}

@@ -1,0 +1,92 @@
+/** Sends the requests of trials for a recorded session. */
+import type { Client, WorkloadCall } from "../../generated-workload.ts";
+import { fieldsOf } from "../../openapi/json.ts";
+import { LOG_IN } from "../../request-source.ts";
+import { linkText } from "../script/script.ts";
+import { inRecordedOrder, linksTo } from "./sources.ts";
+import type { Input, Template } from "./template.ts";
+import { isFailure, namesNewAccount, newUserState, type Service, unexpectedIn, User } from "./user.ts";
+
+/** `$recorded` lists the slots that keep their recorded values. Those are private, so a plan has only their keys. */
+function withRecordedValues({ slots }: Template, input: Input): Input {
+  const keys = [input["$recorded"] ?? []].flat();
+  const kept = slots.filter(({ key }) => keys.includes(key));
+  return { ...input, ...Object.fromEntries(kept.map(({ key, recorded = null }) => [key, recorded])) };
+}
+
+/** Sends the requests of trials as they are, each as its user. Unlike other clients it never signs in again by itself. */
+export function createTrialClient(
+  learned: Service,
+  operations: ReadonlyMap<string, Template>,
+  client: Client,
+): (call: WorkloadCall) => Promise<unknown> {
+  const users = new Map<number, User>();
+  const { versions } = newUserState();
+  // In plans from before checkpoints, the login also sends the writes that work only once.
+  let service = learned;
+  /** By the id of an operation: puts cookies, tokens and versions back to what they were before it. */
+  const restorers = new Map<unknown, () => void>();
+  function saveSessions(): () => void {
+    const saved = [...users.values()].map(({ state }) => [state, structuredClone(state.sessions)] as const);
+    const savedVersions = structuredClone(versions);
+    return () => {
+      for (const [state, sessions] of saved) state.sessions = sessions;
+      versions.clear();
+      for (const [field, known] of savedVersions) versions.set(field, known);
+    };
+  }
+  const hasSecondAccount = ({ slots }: Template): boolean =>
+    slots.some(
+      ({ content }) => content.kind === "env" && service.variable(`${content.variable}_2`) !== undefined,
+    );
+
+  return async ({ f, id, input, machine, signal, user: number = 1 }) => {
+    const caller = { id, machine, signal: () => signal };
+    const { restores, inOrder } = f === LOG_IN ? fieldsOf(input) : {};
+    if (restores !== undefined) {
+      restorers.get(restores)?.();
+      restorers.delete(restores);
+      return { status: 200, body: {} };
+    }
+    if (inOrder === true) service = inRecordedOrder(learned);
+    if (f === LOG_IN || !users.has(number))
+      users.set(number, new User(service, client, number, { ...newUserState(), versions }));
+    const user = users.get(number) as User;
+    if (f === LOG_IN) {
+      const refused = await user.signIn(caller);
+      // A page may refuse with 200, which must not pass for the status of the operation.
+      if (refused !== undefined)
+        throw new Error(`${isFailure(refused) ? "" : "login failed: "}${refused.refusal}`);
+      const signIn = user.signInSteps;
+      const links = signIn.flatMap((template) => linksTo(template, service));
+      return {
+        status: 200,
+        body: {},
+        account: signIn.some(namesNewAccount) ? [user.identity("email"), user.identity("name")] : [],
+        knowsUsers:
+          user.hasOwnLogin || signIn.some((each) => namesNewAccount(each) || hasSecondAccount(each)),
+        given: Object.fromEntries(links.map((link) => [linkText(link), user.linked(link)])),
+      };
+    }
+    const isSetup = id.startsWith("setup#");
+    const template = service.templates.get(operations.get(f)?.step.name ?? f);
+    if (template === undefined) throw new Error(`the recording has no request "${f}"`);
+    if (isSetup) restorers.set(id, saveSessions());
+    // The stored state is put back after a trial, so the session must not move on either.
+    const sent = await user.send(template, withRecordedValues(template, fieldsOf(input) as Input), caller, {
+      keepsSession: isSetup && !template.step.isSignIn,
+      awaitsMail: isSetup,
+    });
+    if (isFailure(sent)) throw new Error(sent.refusal);
+    const { status, parts } = sent.reply;
+    const linked = Object.fromEntries(
+      linksTo(template, service).map(({ path: [part] }) => [part, parts[part]]),
+    );
+    return {
+      ...linked,
+      ...unexpectedIn(sent),
+      status,
+      body: sent.refusal !== undefined && status < 400 ? { error: sent.refusal } : parts.body,
+    };
+  };
+}

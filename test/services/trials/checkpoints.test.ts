@@ -1,0 +1,199 @@
+/** Each request of a recorded session is searched from the state in which it worked. */
+import { expect, test } from "vitest";
+import type { Data } from "../../../sim/engine/contract/history.ts";
+import type { TrialCatalog } from "../../../sim/engine/contract/trial-catalog.ts";
+import { findPairs } from "../../../sim/services/trials/catalog.ts";
+import { TrialRunner } from "../../../sim/services/trials/trial-runner.ts";
+import type { Client, WorkloadCall } from "../../../sim/services/workloads/generated-workload.ts";
+import { type Template, templateOf } from "../../../sim/services/workloads/recorded/replay/template.ts";
+import { createTrialClient } from "../../../sim/services/workloads/recorded/replay/trial-client.ts";
+import { createRecordedRequests } from "../../../sim/services/workloads/recorded/replay/trial-requests.ts";
+import type { Service } from "../../../sim/services/workloads/recorded/replay/user.ts";
+import type { Step } from "../../../sim/services/workloads/recorded/script/script.ts";
+import { LOG_IN } from "../../../sim/services/workloads/request-source.ts";
+import { defined } from "../../support/defined.ts";
+import { listing, type Routes, scriptedSite } from "./scripted-site.ts";
+
+/** The steps `pay` and `pay2` both go to the route `pay`. */
+const routeOf = (name: string): string => name.replace(/\d$/, "");
+
+const post = (name: string, body: object = {}, rest: Partial<Step> = {}): Template =>
+  templateOf({
+    name,
+    method: "POST",
+    path: `/${routeOf(name)}`,
+    query: {},
+    headers: {},
+    body,
+    account: "user",
+    isSignIn: false,
+    ...rest,
+  });
+
+const serviceOf = (templates: readonly Template[]): Service => ({
+  machines: ["api"],
+  port: 80,
+  variable: () => undefined,
+  templates: new Map(templates.map((each) => [each.step.name, each])),
+});
+
+/** Handlers get the values of the slots as their body. */
+async function racesOf(routes: Routes, ...templates: Template[]): Promise<TrialCatalog> {
+  const site = scriptedSite({ ...routes, [LOG_IN]: listing() });
+  const send = site.driver.send.bind(site.driver);
+  site.driver.send = (request, machine) =>
+    send({ ...request, f: routeOf(request.f), input: { body: request.input ?? null } }, machine);
+  const sources = [createRecordedRequests(serviceOf(templates), new Map(), false)];
+  const catalogs = await findPairs(site, {
+    sources,
+    readyMs: 0,
+    labelOf: routeOf,
+    settings: {},
+    listsRaces: true,
+  });
+  return defined(catalogs.find(({ scenario }) => scenario === "races"));
+}
+
+/** Such as `order: pay + cancel`, with the checkpoint before the colon. */
+function pairsIn({ pairs, operations }: TrialCatalog): string[] {
+  const named = (ids: readonly string[]): string[] =>
+    ids.map((id) => defined(operations.find((each) => each.id === id)).f);
+  return pairs.map(({ pair }) => `${named(pair.before).join(", ")}: ${named(pair.requests).join(" + ")}`);
+}
+
+const creating =
+  (table: string): Routes[string] =>
+  async ({ write, read }) => {
+    await write({ [table]: { state: "open" } });
+    return (await read(table)).at(-1);
+  };
+
+const closing =
+  (table: string, fixedId?: number): Routes[string] =>
+  async ({ read, write, body }) => {
+    const row = (await read(table)).find(({ id }) => id === (fixedId ?? body["id"]));
+    return row?.["state"] === "open" ? write({ [table]: { ...row, state: "closed" } }) : 409;
+  };
+
+test("a request follows all earlier writes, although no link points to them", async () => {
+  const catalog = await racesOf(
+    {
+      deposit: creating("deposits"),
+      order: async (handling) =>
+        (await handling.read("deposits")).length < 3 ? 402 : creating("orders")(handling),
+      refund: closing("orders"),
+    },
+    ...["deposit", "deposit2", "deposit3", "order"].map((name) => post(name)),
+    post("refund", { id: "{{order.body.id}}" }),
+  );
+  expect(pairsIn(catalog)).toContain("deposit, deposit2, deposit3, order: refund + refund");
+  expect(catalog.skipped).toEqual([]);
+});
+
+test("requests that were recorded for two resources overlap on one", async () => {
+  const catalog = await racesOf(
+    { order: creating("orders"), pay: closing("orders"), cancel: closing("orders") },
+    post("order"),
+    post("pay", { id: "{{order.body.id}}" }),
+    post("order2"),
+    post("cancel", { id: "{{order2.body.id}}" }),
+  );
+  expect(pairsIn(catalog)).toContain("order: pay + cancel");
+  expect(pairsIn(catalog)).toContain("order, order: pay + pay");
+});
+
+test("a link that was equal by chance gives way to the recorded value", async () => {
+  const catalog = await racesOf(
+    {
+      room: creating("rooms"),
+      book: async (handling) =>
+        JSON.stringify(handling.body["$recorded"]) === '["seat"]' ? closing("rooms")(handling) : 404,
+    },
+    post("room"),
+    post("book", { id: "{{room.body.id}}", seat: "{{room.body.id}}" }, { recorded: [1, 1] }),
+  );
+  expect(pairsIn(catalog)).toContain("room: book + book");
+  expect(defined(catalog.recording).withOriginalIds).toEqual([]);
+});
+
+test("rows keep their recorded ids if a request names one without a link", async () => {
+  const catalog = await racesOf(
+    { order: creating("orders"), pay: closing("orders", 1) },
+    post("order"),
+    post("pay"),
+  );
+  expect(pairsIn(catalog)).toContain("order: pay + pay");
+  expect(defined(catalog.recording).withOriginalIds).toHaveLength(2);
+});
+
+test("the replay waits for background work that the next request needs", async () => {
+  const catalog = await racesOf(
+    {
+      upload: (handling) => Promise.resolve(handling.after(3000, () => creating("scans")(handling))),
+      publish: async (handling) =>
+        (await handling.read("scans")).length === 0 ? 409 : creating("scans")(handling),
+    },
+    post("upload"),
+    post("publish"),
+  );
+  expect(pairsIn(catalog)).toContain("upload: publish + publish");
+});
+
+const ONCE: Template = { ...post("claim", {}, { isSignIn: true }), isSetup: true };
+
+test("a write that works only once is searched", async () => {
+  const claim: Routes[string] = async ({ read, write }) =>
+    (await read("claims")).length > 0 ? 409 : write({ claims: {} });
+  expect(pairsIn(await racesOf({ claim }, ONCE))).toContain(": claim + claim");
+});
+
+test.each([
+  [[], ["a", "b", "c", "b"]],
+  [["c"], ["a", "b", "c", "reboot", "a", "b"]],
+])("with %j in memory, going back two checkpoints and forward one sends %j", async (remembered, sent) => {
+  const site = scriptedSite({ a: creating("a"), b: creating("b"), c: creating("c"), [LOG_IN]: listing() });
+  const runner = await TrialRunner.open(site, 0);
+  runner.recording = { settleMs: {}, remembered, withOriginalIds: [] };
+  const all = ["a", "b", "c"].map((f) => ({ id: f, f, key: "k1", client: "setup", atMs: 0 }));
+  for (const count of [3, 1, 2]) await runner.enter(all.slice(0, count));
+  expect(site.log.filter((f) => f !== LOG_IN)).toEqual(sent);
+  expect(site.stored().map(({ table }) => table)).toEqual(["a", "b"]);
+});
+
+/** Each response sets a new cookie. */
+function clientOf(...templates: Template[]) {
+  const received: Request[] = [];
+  function fetch(url: string, init: RequestInit): Promise<Response> {
+    const count = received.push(new Request(url, init));
+    return Promise.resolve(Response.json({}, { headers: { "set-cookie": `sid=${count}; Path=/` } }));
+  }
+  const client = { declared: { $recorded: {} }, fetch } as unknown as Client;
+  const perform = createTrialClient(serviceOf(templates), new Map(), client);
+  const send = (id: string, f: string, input: Data = {}) =>
+    perform({ id, f, input, machine: "api" } as WorkloadCall);
+  return { received, send };
+}
+
+test("a client gets back the cookies that it had at a checkpoint", async () => {
+  const { received, send } = clientOf(post("rotate"));
+  await send("setup#1", "rotate");
+  await send("setup#2", "rotate");
+  await send("setup#3", LOG_IN, { restores: "setup#2" });
+  await send("A#4", "rotate");
+  expect(received.map(({ headers }) => headers.get("cookie"))).toEqual([null, "sid=1", "sid=1"]);
+});
+
+test("a client fills in the recorded value of a dropped link", async () => {
+  const { received, send } = clientOf(
+    post("book", { seat: "{{room.body.id}}" }, { encoding: "json", recorded: [7] }),
+  );
+  await send("A#1", "book", { seat: null, $recorded: ["seat"] });
+  expect(await defined(received[0]).json()).toEqual({ seat: 7 });
+});
+
+test("only the login of a plan without checkpoints sends a write that works only once", async () => {
+  const [earlier, current] = [clientOf(ONCE), clientOf(ONCE)];
+  await earlier.send("setup#1", LOG_IN, null);
+  await current.send("setup#1", LOG_IN, { inOrder: true });
+  expect([earlier.received.length, current.received.length]).toEqual([1, 0]);
+});
