@@ -542,3 +542,26 @@ test("days are past or future as seen from the recording, whose end the file of 
   const { recordedMs } = await readScript(fileOf(text), { name: "requests.yaml" });
   expect(recordedMs).toBe(Date.parse("2031-06-02T09:00:02Z"));
 });
+
+describe("a transfer that is confirmed with an email and a password", () => {
+  const account = { email: "ida@bank.test", password: "Wq4-long-secret" };
+  const token = "c2Vzc2lvbi1vZi1pZGEtMDAx77";
+  const signUp = entry("POST /register", account, { ok: true });
+  const login = entry("POST /login", account, { token });
+
+  test.each([
+    ["POST /transfers", [signUp, login]],
+    ["POST /auth/transfer", [signUp, login]],
+    ["POST /transfers", [signUp]],
+    ["POST /transfers", []],
+  ])("is a request and no login: %s (%#)", async (route, earlier) => {
+    const headers = earlier.includes(login) ? { authorization: `Bearer ${token}` } : {};
+    const transfer = entry(route, { ...account, amount: 5 }, { ok: true }, { headers });
+    const { signIn = [], requests } = await written(
+      harOf(...earlier, transfer, entry("GET /balance", undefined, {})),
+    );
+    expect(signIn).toHaveLength(earlier.length);
+    const password = earlier.length > 0 ? "{{user.password}}" : "{{env.CACHE_SIM_PASSWORD}}";
+    expect(requests[0]).toMatchObject({ json: { password, amount: 5 } });
+  });
+});

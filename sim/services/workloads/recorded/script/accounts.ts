@@ -38,6 +38,7 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
   const byToken = new Map<string, Account>();
   const signUpLabels = new Set<string>();
   const signInLabels = new Set<string>();
+  const loginLabels = new Set<string>();
   const issued = issuedPasswords(exchanges);
   const credentials = exchanges.map(({ request }) => credentialsIn(request, issued));
   const hasCookies = exchanges.some(({ reply }) => Object.keys(reply?.parts.cookie ?? {}).length > 0);
@@ -107,6 +108,19 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
       (current === undefined || (known !== undefined && fields.size === 2))
     )
       role = "login";
+    // The recording may lack the cookie of a login, so a first one is also known by its name or its redirect.
+    const isLoginRoute =
+      loginLabels.has(label) ||
+      says("sign-in", label) ||
+      (loginLabels.size === 0 && (suggestsSignIn(label) || reply?.redirect !== undefined));
+    const lacksSession = reply === undefined ? loginLabels.size > 0 : !givesSession(exchange);
+    // Credentials beside other data, as in a transfer, only confirm the request.
+    if (role === "login" && hasPassword && lacksSession && !isLoginRoute && hasOtherData(request, fields)) {
+      const account = sender ?? known ?? { signsUp: false, fields };
+      if (!accounts.includes(account)) accounts.push(account);
+      return { ...exchange, account, role: undefined, issued };
+    }
+    if (role === "login") loginLabels.add(label);
     if (role === "login" && !hasPassword) signInLabels.add(label);
     if (role === "logout") loggedOut.add(sender);
     const isCreation =
@@ -157,6 +171,18 @@ function givesSession({ request, reply }: Exchange): boolean {
     ) || leavesOf([body, header]).some((leaf) => !CSRF.test(leaf[0]) && isToken(leaf))
   );
 }
+
+/** Whether its body has more than the credentials, a CSRF token and checkboxes. */
+const hasOtherData = (request: HttpRequest, credentials: Account["fields"]): boolean =>
+  valuesOf(request).some(
+    ({ text, place }) =>
+      place.part === "body" &&
+      place.isKey !== true &&
+      !credentials.has(text) &&
+      !credentials.has(passwordKey(text)) &&
+      !CSRF.test(place.name) &&
+      !/^(?:true|false|on|)$/.test(text),
+  );
 
 /** It is short, and is about no resource. */
 const isLoginForm = (request: HttpRequest): boolean =>
