@@ -6,7 +6,9 @@ import { routesOfTable } from "../../../sim/services/init/observe/given-operatio
 import { learnRequests } from "../../../sim/services/init/observe/learn-requests.ts";
 import { watchMethods } from "../../../sim/services/init/observe/served-methods.ts";
 import { withCreations } from "../../../sim/services/workloads/openapi/routes.ts";
+import { passwordLogin } from "../../../sim/services/workloads/password-login.ts";
 import type { Shape } from "../../../sim/services/workloads/route-table.ts";
+import { defined } from "../../support/defined.ts";
 
 function createDatabase(isNumeric: boolean) {
   const rows: { table: string; id: string }[] = [{ table: "leute", id: "leute_0" }];
@@ -192,3 +194,58 @@ test.each([
   );
   expect({ ...login }.headers).toEqual(expected);
 });
+
+test.each(["rejects", "ignores"])(
+  "an optional list gets its source when the service %s unknown ids",
+  async (reaction) => {
+    const handle: Handler = ({ db, body }) => {
+      const properties = {
+        text: { type: "string" },
+        wo: { type: "array", minItems: 2, items: { type: "integer" } },
+      };
+      noteValidation(body, () => ({ properties, required: ["text"] }));
+      if (body["text"] === undefined) return 400;
+      const wanted = [body["wo"] ?? []].flat().slice(-1);
+      const found = wanted.filter((id) => db.has("katzen", id));
+      if (found.length < wanted.length && reaction === "rejects") return 404;
+      if (found.length > 0) db.insert("paare");
+      return db.insert("junge");
+    };
+    const { ids } = await learned({ ...CREATIONS, "POST /c": [{}, handle] }, { isNumeric: true });
+    expect(ids).toEqual({ "POST /c": { wo: "POST /b/neu" } });
+  },
+);
+
+test.each(["nummer", "username"])(
+  "two users sign up and in with a field %s that has a pattern",
+  async (name) => {
+    const pattern = /^K[1-4]{6}$/;
+    const users = new Set<unknown>();
+    const validated = (handle: (user: unknown) => unknown): Service[string] => [
+      {},
+      ({ body }) => {
+        noteValidation(body, () => ({
+          properties: { [name]: { pattern: pattern.source } },
+          required: [name, "password"],
+        }));
+        return pattern.test(String(body[name])) ? handle(body[name]) : 400;
+      },
+    ];
+    const service: Service = {
+      "POST /signup": validated((user) => (users.has(user) ? 409 : users.add(user))),
+      "POST /login": validated((user) => (users.has(user) ? { token: user } : 401)),
+      "GET /a": [null, ({ headers }) => (users.has(headers["authorization"]?.slice(7)) ? [] : 401)],
+    };
+    const routes = routesOfTable({ "POST /signup": {}, "POST /login": {}, "GET /a": null }, "");
+    await withCaller(service, false, async (caller) => {
+      const login = await findLogin(caller, routes, routes, {
+        accounts: [],
+        variables: {},
+        texts: [],
+      } as never);
+      users.clear();
+      for (const user of [1, 2]) await passwordLogin(defined(login?.settings))({ ...caller, user } as never);
+    });
+    expect(users.size).toBe(2);
+  },
+);

@@ -1,9 +1,10 @@
 /** Finds the routes for signing up, confirming an address and signing in, and the bodies that they take. */
-import { isObject, leavesOf, mapFields } from "../../workloads/openapi/json.ts";
+import { fieldsOf, isObject, leavesOf, mapFields } from "../../workloads/openapi/json.ts";
 import { fullPath, type Route, routesOf, SLOT } from "../../workloads/openapi/routes.ts";
+import { createSchemaCheck } from "../../workloads/openapi/schema-check.ts";
 import type { PasswordLoginSettings } from "../../workloads/password-login.ts";
 import { says, SET_UP_PATHS, SIGN_IN_PATHS, SIGN_UP_PATHS } from "../../workloads/request-names.ts";
-import { descriptionOf, type Shape } from "../../workloads/route-table.ts";
+import { descriptionOf, schemaOf, type Shape } from "../../workloads/route-table.ts";
 import { type Answer, isAccepted } from "./answer.ts";
 import type { Caller } from "./caller.ts";
 import { learnBody, shapeOf } from "./learn-body.ts";
@@ -123,8 +124,31 @@ export interface KnownAccount {
 export interface SignUp {
   readonly path: string;
   readonly body: object;
+  /** The body for another account, with newly drawn values. */
+  readonly bodyFor: (account: KnownAccount) => object;
   /** The fields that the program has read besides. */
   readonly optional: readonly string[];
+}
+
+/** Takes the drawn value wherever the pattern or length of a schema rules out that of the account. */
+function withinShape(wanted: unknown, drawn: unknown, shape: unknown): unknown {
+  if (isObject(wanted))
+    return mapFields(wanted, (field, key) => withinShape(field, fieldsOf(drawn)[key], fieldsOf(shape)[key]));
+  const schema = fieldsOf(schemaOf(shape as Shape));
+  const isLimited = ["pattern", "minLength", "maxLength"].some((keyword) => keyword in schema);
+  return isLimited && createSchemaCheck()(schema, wanted) !== undefined ? drawn : wanted;
+}
+
+/** A field that both the sign-up and the sign-in take identifies the account, whatever its name is. */
+export function asSignedUp(signIn: object, account: KnownAccount, signUp: object): object {
+  const given = new Map(leavesOf(signUp).toReversed());
+  const usual = fieldsOf(asAccount(signIn, account));
+  const fields = mapFields(signIn, (field, key) => {
+    if (isObject(field)) return asSignedUp(field, account, signUp);
+    // A constant such as a grant type belongs to its own route.
+    return usual[key] === field && field !== PASSWORD ? field : (given.get(key) ?? usual[key]);
+  });
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
 
 /** Creates the account while it learns the body, since the first user is often the administrator. */
@@ -138,12 +162,16 @@ export async function learnSignUp(
   async function ask(shape: Shape): Promise<Answer> {
     if (!hasPassword(shape)) return caller.call(route, shape);
     hasSentPassword = true;
-    const body = asAccount(caller.draw(shape), account, true);
+    function bodyFor(as: KnownAccount): object {
+      const drawn = caller.draw(shape);
+      return withinShape(asAccount(drawn, as, true), drawn, shape) as object;
+    }
+    const body = bodyFor(account);
     const answer = await caller.call(route, body as Shape);
     const isSure = isAccepted(answer) || answer.status === 302 || answer.status === 303;
     // It may fail after it has stored the user, as when it cannot send a mail.
     if (isSure || (best === undefined && answer.status >= 500))
-      best = { path: targetOf(route), body, optional: answer.reads, isSure };
+      best = { path: targetOf(route), body, bodyFor, optional: answer.reads, isSure };
     return isSure ? { ...answer, status: 200, reads: [] } : answer;
   }
   await learnBody(shapeOf(route.body?.media["schema"]), ask);

@@ -125,7 +125,7 @@ type Ask = (shape: Shape) => Promise<Answer>;
  */
 export async function learnAgain(earlier: Attempt | undefined, start: Shape, ask: Ask): Promise<Attempt> {
   if (earlier !== undefined) {
-    const now = { shape: earlier.shape, answer: await ask(earlier.shape) };
+    const now = { ...earlier, answer: await ask(earlier.shape) };
     if (
       now.answer.status === earlier.answer.status &&
       (isAccepted(now.answer) || saidIn(now) === saidIn(earlier))
@@ -162,10 +162,33 @@ async function withOptional(least: Attempt, all: readonly Optional[], ask: Ask):
     }
   }
   // The service may want at least one of them.
-  return { shape: withAll(kept, !isAccepted(least.answer)), answer };
+  const optional = (isAccepted(least.answer) ? open : [])
+    .slice(0, OPTIONAL_MAX)
+    .map((each): OptionalField => {
+      const [path, field] = each;
+      return {
+        names: [path.at(-1) ?? "", ...pathsIn(withoutOptional(field)).map(lastName)],
+        isRejected: !kept.includes(each),
+        required: withAll([each], true),
+        addTo: (shape) => withField(shape, path.toSpliced(-1, 0, "$optional"), field) ?? {},
+      };
+    });
+  return { shape: withAll(kept, !isAccepted(least.answer)), answer, optional };
+}
+
+/** An optional field of a schema, which may turn out to take ids. */
+export interface OptionalField {
+  /** Its name, and those of the fields inside it. */
+  readonly names: readonly string[];
+  /** Whether the service rejected a made-up value. */
+  readonly isRejected: boolean;
+  /** The smallest body that has the field. */
+  readonly required: Shape;
+  readonly addTo: (shape: Shape) => Shape;
 }
 
 export interface Attempt {
+  readonly optional?: readonly OptionalField[];
   readonly shape: Shape;
   readonly answer: Answer;
 }

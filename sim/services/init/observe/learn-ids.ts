@@ -7,10 +7,12 @@ import { findId, itemsIn, REFERENCE } from "../../workloads/openapi/ids.ts";
 import { type Id, leavesOf, plainName, stemOf, textsIn, wordsOf } from "../../workloads/openapi/json.ts";
 import { canGiveIds, overrideOf, type Overrides, requestOf } from "../../workloads/openapi/overrides.ts";
 import type { Route } from "../../workloads/openapi/routes.ts";
+import type { Shape } from "../../workloads/route-table.ts";
 import { isOnSocket } from "../../workloads/sockets/methods.ts";
 import { isAboutAccounts } from "./account-routes.ts";
 import { mentions } from "./answer.ts";
 import type { Caller, Explored } from "./caller.ts";
+import type { OptionalField } from "./learn-body.ts";
 
 type Sources = Overrides["ids"][string];
 
@@ -30,8 +32,11 @@ export interface IdSearch {
   readonly given: Overrides["ids"];
   /** The texts with which the clients sign in. */
   readonly account: readonly string[];
-  /** Once, with the best body so far. */
-  readonly send: (route: Route) => Promise<unknown>;
+  /** Once, by default with the best body so far. */
+  readonly send: (route: Route, shape?: Shape) => Promise<unknown>;
+  readonly optionalFieldsOf: (route: Route) => readonly OptionalField[];
+  /** Adds a field to the route's body, once its ids have a source. */
+  readonly keep: (route: Route, field: OptionalField) => void;
   /** A handler may look at the body only when it has found the resource. */
   readonly learnBody: (route: Route) => Promise<unknown>;
 }
@@ -109,6 +114,43 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
     caller.useIds(search.routes, ids);
   }
 
+  /** A request works without an optional reference, but then misses the code that links the two resources. */
+  async function findOptionalSource(route: Route, field: OptionalField): Promise<void> {
+    const candidatesIn = (call: Explored) =>
+      leavesOf([call.input.query, call.input.body]).filter(
+        ([name, value]) =>
+          field.names.includes(name) &&
+          (field.isRejected || (!REFERENCE.test(name) && tablesWith(call, value).length > 0)),
+      );
+    const first = callsOf(route).findLast((call) => candidatesIn(call).length > 0);
+    // A field that ends the program would cost a restart for each source.
+    if (first === undefined || first.status === 0) return;
+    const send = (): Promise<Explored> => bestOf(route, () => search.send(route, field.required));
+    const insertsOf = ({ queries }: Explored): number => queries.filter(({ isInsert }) => isInsert).length;
+    const madeUp = await send();
+    for (const each of routes) if (caller.exchanges.length < end) await addSource(each);
+    const request = requestOf(route.label);
+    const known = [...sources.values()].flatMap((each) => (each?.route === route ? [] : (each ?? [])));
+    // Where queries are seen, a value that none of them looks up is no id.
+    const lookedUp = candidatesIn(madeUp).filter(
+      ([, value]) =>
+        tablesWith(madeUp, value).length > 0 || (madeUp.status === 404 && madeUp.queries.length === 0),
+    );
+    const choices = [...new Map(lookedUp)].flatMap(([name, value]) =>
+      ranked(known, madeUp, name, value).map((source) => ({ [name]: requestOf(source.route.label) })),
+    );
+    for (const choice of choices.slice(0, SOURCES_MAX)) {
+      const own = { ...ids[request], ...choice };
+      caller.useIds(search.routes, { ...ids, [request]: own });
+      const call = await send();
+      if (!isSuccess(call) || (!field.isRejected && insertsOf(call) <= insertsOf(madeUp))) continue;
+      ids[request] = own;
+      search.keep(route, field);
+      break;
+    }
+    caller.useIds(search.routes, ids);
+  }
+
   for (let round = 0, openCount = Infinity; round < ROUNDS_MAX; round++) {
     const open = routes.filter(isOpen);
     if (open.length === 0 || open.length === openCount) break;
@@ -121,6 +163,9 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
       await addSource(route);
     }
   }
+  for (const route of routes.filter((each) => each.method !== "GET" && overrideOf(each, given) === undefined))
+    for (const field of search.optionalFieldsOf(route))
+      if (caller.exchanges.length < end) await findOptionalSource(route, field);
   return ids;
 }
 

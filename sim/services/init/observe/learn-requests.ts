@@ -96,7 +96,7 @@ export async function learnRequests(
     if (route.creates !== undefined && !isAccepted(await visit(route))) again.push(route);
   for (const route of routes) if (route.creates === undefined || again.includes(route)) await visit(route);
 
-  const send = (route: Route): Promise<Answer> => caller.call(route, shapeFor(route));
+  const send = (route: Route, shape = shapeFor(route)): Promise<Answer> => caller.call(route, shape);
   const ids = {
     ...(await learnIds({
       caller,
@@ -105,6 +105,13 @@ export async function learnRequests(
       account,
       send,
       learnBody,
+      optionalFieldsOf: (route) =>
+        shapeFor(route) === undefined ? [] : (learned.get(route.label)?.optional ?? []),
+      keep(route, field) {
+        const [request, shape] = [entryOf(route, table), field.addTo(shapeFor(route) ?? {})];
+        if (request === undefined) bodies[requestOf(route.label)] = shape;
+        else table[request] = shape;
+      },
     })),
   };
   const accepted = new Set(caller.exchanges.filter(isSuccess).map(({ route }) => route.label));

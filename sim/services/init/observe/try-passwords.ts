@@ -9,6 +9,7 @@ import { passwordLogin, type PasswordLoginSettings, withToken } from "../../work
 import { LOGIN_PAGE, SET_UP_PATHS, SIGN_UP_PATHS } from "../../workloads/request-names.ts";
 import {
   asAccount,
+  asSignedUp,
   findConfirmations,
   findSignIns,
   type KnownAccount,
@@ -92,10 +93,24 @@ export async function tryPasswords(search: Search): Promise<void> {
     ...(csrf !== undefined && { csrf }),
     ...(isForm && { isForm }),
   });
-  async function tryAccount(account: KnownAccount, more?: Pick<PasswordLoginSettings, "signUp" | "confirm">) {
+  /** @param second makes the sign-up of a second user */
+  async function tryAccount(
+    account: KnownAccount,
+    more?: Pick<PasswordLoginSettings, "signUp" | "confirm">,
+    second?: SignUp["bodyFor"],
+  ) {
     for (const signIn of signIns) {
-      const body = signIn === leads.signIn ? signIn.body : asAccount(signIn.body, account);
-      const tried = await trySettings(search, { ...more, ...settingsOf(signIn, body) }, account.isPrivate);
+      const usual = signIn === leads.signIn ? signIn.body : asAccount(signIn.body, account);
+      const body =
+        signIn === leads.signIn || more?.signUp === undefined
+          ? usual
+          : asSignedUp(signIn.body, account, more.signUp[1]);
+      // The default second user only changes names and addresses, and knows no schema.
+      const other = { ...account, email: `second.${account.email}`, name: `${account.name}b` };
+      const secondUser =
+        second && !isDeepStrictEqual(body, usual) && asSignedUp(signIn.body, other, second(other));
+      const settings = { ...more, ...settingsOf(signIn, body), ...(secondUser && { secondUser }) };
+      const tried = await trySettings(search, settings, account.isPrivate);
       if (tried === undefined) continue;
       // Other accounts sign in the same way.
       if (tried.score > search.guards.length) signIns.splice(0, Infinity, signIn);
@@ -128,9 +143,10 @@ export async function tryPasswords(search: Search): Promise<void> {
     const signUp = await learnSignUp(caller, route, account);
     if (signUp === undefined) continue;
     count ||= 1;
-    const signUpOf = (as: KnownAccount, body = signUp.body) =>
-      [signUp.path, asAccount(body, as, true)] as const;
-    const tried = await tryAccount(account, { signUp: signUpOf(account) });
+    const { bodyFor } = signUp;
+    const signUpOf = (as: KnownAccount, role: Role = (body) => body) =>
+      [signUp.path, role(as === account ? signUp.body : bodyFor(as))] as const;
+    const tried = await tryAccount(account, { signUp: signUpOf(account) }, bodyFor);
     let confirm: Pick<PasswordLoginSettings, "confirm"> = {};
     if (tried === undefined || tried.isUnconfirmed) {
       const { mailbox } = leads;
@@ -147,15 +163,16 @@ export async function tryPasswords(search: Search): Promise<void> {
             ...(request && { request: filled ? ([path, filled] as const) : request }),
           },
         };
-        if ((await tryAccount(as, { signUp: signUpOf(as), ...how }))?.isUnconfirmed !== false) continue;
+        if ((await tryAccount(as, { signUp: signUpOf(as), ...how }, bodyFor))?.isUnconfirmed !== false)
+          continue;
         if (!JSON.stringify(how).includes("@")) confirm = how;
         break;
       }
     }
-    for (const body of asAdministrator(signUp)) {
+    for (const role of asAdministrator(signUp)) {
       if (isDone(search)) return;
       const as = fresh();
-      await tryAccount(as, { signUp: signUpOf(as, body), ...confirm });
+      await tryAccount(as, { signUp: signUpOf(as, role), ...confirm }, (other) => role(bodyFor(other)));
     }
     if (bestOf(search)?.login.settings?.signUp !== undefined) return;
   }
@@ -178,8 +195,10 @@ function addSecondUser({ tried }: Search, seeded: readonly Tried[]): void {
   }
 }
 
-/** The bodies that ask for more rights, if signing up reads a role. */
-function asAdministrator({ body, optional }: SignUp): object[] {
+type Role = (signUpBody: object) => object;
+
+/** The ways to ask for more rights, if signing up reads a role. */
+function asAdministrator({ body, optional }: SignUp): Role[] {
   const present = Object.entries(body).flatMap(([name, field]) =>
     isObject(field) ? Object.keys(field).map((inner) => `${name}.${inner}`) : name,
   );
@@ -190,7 +209,7 @@ function asAdministrator({ body, optional }: SignUp): object[] {
     : path.endsWith("s")
       ? [["admin"], ["ADMIN"]]
       : ["admin", "ADMIN"];
-  return values.map((value) => withValue(body, path.split("."), value) as object);
+  return values.map((value) => (own) => withValue(own, path.split("."), value) as object);
 }
 
 /** If there is one, the caller keeps its token. */

@@ -137,7 +137,9 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     function draw(count: number): Input {
       const seed = 4 * createDraw(`${f} ${choice.style} ${count}`).int("seed", 0, 1e8);
       const amount = isSmall ? choice.amount : undefined;
-      return drawInput(route, values, seed + (usesExamples ? 3 : 0), { amount, isMinimal });
+      // Requests meet at the resources that they name, so the first style has the optional references too.
+      const included = choice.style === 0 ? route.idKinds : undefined;
+      return drawInput(route, values, seed + (usesExamples ? 3 : 0), { amount, isMinimal, included });
     }
     // Two halves of a POST have other names, and the same tags.
     const isShared = choice.half !== undefined && route.method === "POST";

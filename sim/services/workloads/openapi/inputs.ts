@@ -13,7 +13,7 @@ import {
 
 type Values = Generation["values"];
 
-interface Limits {
+interface Limits extends Pick<Generation, "included"> {
   /** Every number is the allowed one that is nearest to it. */
   readonly amount?: number | undefined;
   /** Only what is required. */
@@ -32,10 +32,10 @@ function inputArbitrary(
   route: Route,
   values: Values,
   seed: number,
-  { amount, isMinimal = false }: Limits = {},
+  { amount, isMinimal = false, included }: Limits = {},
 ): Arbitrary<Input> {
   const numbers = amount === undefined ? { numbersFrom: 1 } : { numbersFrom: amount, numberCount: 1 };
-  const usual: Generation = { values, usesExamples: seed % 4 === 3, isMinimal, ...numbers };
+  const usual: Generation = { values, usesExamples: seed % 4 === 3, isMinimal, included, ...numbers };
   const places = ["path", "query", "header", "cookie"].flatMap((place) => {
     const isGuarded = place === "path" && route.isItem && route.method !== "GET";
     const fields = route.parameters.flatMap((parameter) => {

@@ -15,6 +15,8 @@ export interface Generation {
   readonly numberCount?: number;
   /** Leaves out optional fields, unless they have a frequency. */
   readonly isMinimal?: boolean;
+  /** The names of optional fields that are always present. */
+  readonly included?: Pick<ReadonlySet<string>, "has"> | undefined;
 }
 
 /** Below the first depth only what is required is generated, and below the second nothing. That ends recursive schemas. */
@@ -146,6 +148,7 @@ function objectArbitrary(schema: Fields, how: Generation, depth: number): Arbitr
   );
   const needed = new Set(required);
   for (const name of names) if (needed.size < numberOr(schema["minProperties"], 0)) needed.add(name);
+  for (const name of names) if (depth < DEPTH.optional && how.included?.has(name) === true) needed.add(name);
   // Many descriptions do not say what is required.
   const usual = required.length === 0 && names.length <= 8 ? 9 : 5;
   const weightOf = (name: string): number =>
