@@ -58,7 +58,7 @@ export function headersOf(
     (request.encoding === "json" && media !== "application/json" && !/urlencoded|^$/.test(media))
   )
     headers["content-type"] = media || "text/plain";
-  // On a write this is a precondition, and has nothing to do with the browser's cache.
+  // On a write this header is a precondition: create the resource only if it does not exist.
   if (!isRead(request) && others["if-none-match"] === "*") headers["if-none-match"] = "*";
   if (origin !== undefined && (!isRead(request) || isOnSocket(request.method))) headers["origin"] = origin;
   // The recording began after the login, so its cookie may be all that lets it in.
