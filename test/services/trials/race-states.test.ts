@@ -49,7 +49,7 @@ test.each([
     async [SETUP]({ write }) {
       for (const id of [1, 2]) await write({ seats: { id, name: null } });
     },
-    async "POST /a"({ read, swap, body: { seat: id, name } }) {
+    async "POST /a"({ read, swap, body: { seat: id = null, name = null } }) {
       if ((await read("seats")).find((row) => row["id"] === id)?.["name"] !== null) return 409;
       return (await swap("seats", { id, ...(isAtomic && { name: null }) }, { name })) ? 200 : 409;
     },
@@ -61,7 +61,7 @@ test.each([
 
 describe("reads of two users", () => {
   const notes = (kind: "leaky" | "private" | "public"): Routes => ({
-    async "GET /a"({ read, memory, body: { user } }) {
+    async "GET /a"({ read, memory, body: { user = null } }) {
       memory.set("user", user);
       const rows = await read("notes");
       const reader = kind === "leaky" ? memory.get("user") : user;

@@ -172,7 +172,8 @@ export function filled(
     const slot = slots[at++] as Slot;
     return converted(valueOf(slot), slot.content.as);
   });
-  if ("$set" in input) return { ...request, body: withFieldSet(request.body, input["$set"] as BodyField) };
+  if ("$set" in input)
+    return { ...request, body: withFieldSet(request.body as Data, input["$set"] as BodyField) };
   const omitted = [input["$omit"] ?? []].flat();
   if (omitted.length === 0) return request;
   return {
