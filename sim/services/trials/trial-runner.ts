@@ -172,11 +172,6 @@ export class TrialRunner {
     }
     await this.separateIds();
     if (before.some(({ f }) => f !== LOAD_STATE)) await this.settle(this.setupSettleMs);
-    const prepared = [...this.setup, ...before];
-    this.aliases = aliasesBetween(
-      prepared.map((request) => this.results.get(request)),
-      prepared.map((request) => this.firstResults.get(request)),
-    );
   }
 
   /** Sends a recorded request for the first time, `waitMs` after `before`. Call `enter` before the next trial. */
@@ -192,7 +187,7 @@ export class TrialRunner {
     return !this.entries.some(isRejectedReplay);
   }
 
-  /** Whether undoing and sending requests cannot reach this checkpoint without changing the memory of a program. */
+  /** Whether moving to this checkpoint restarts the programs, or changes what they remember. */
   changesMemory(before: readonly PlanOperation[]): boolean {
     const count = this.sharedCount(before);
     const added = before.slice(count);
@@ -240,6 +235,11 @@ export class TrialRunner {
     this.loadedUs = Infinity;
     const from = this.entries.length;
     for (const request of before.slice(from)) await this.advance(request);
+    const prepared = [...this.setup, ...before];
+    this.aliases = aliasesBetween(
+      prepared.map((request) => this.results.get(request)),
+      prepared.map((request) => this.firstResults.get(request)),
+    );
     return this.entries.slice(from);
   }
 
