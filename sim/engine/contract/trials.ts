@@ -93,6 +93,7 @@ export const TRIAL_FAULTS = [
   "read",
   "start",
   "away",
+  "cold",
 ] as const;
 export type TrialFault = (typeof TRIAL_FAULTS)[number];
 
@@ -107,6 +108,8 @@ const faultSchema = z.union([
   z.strictObject({ kind: z.enum(["repeat", "reorder", "start"]) }),
   /** The store is away while the programs start. The `reads` of its pair are all requests that are sent afterwards. */
   z.strictObject({ kind: z.literal("away"), store: z.string() }),
+  /** The programs restart, and a call that only the first request makes fails. `call` is the kind of that call. */
+  z.strictObject({ kind: z.literal("cold"), backend: z.string(), call: z.string() }),
 ]);
 
 const holdMs = z.number().min(0).max(3_600_000);
@@ -192,6 +195,8 @@ const pairSchema = z.strictObject({
   isSimultaneous: z.boolean().optional(),
   /** Makes it a trial of partial failures. */
   fault: faultSchema.optional(),
+  /** The kinds of statements that were seen to change stored data, although their text names no table that they write. */
+  observedWrites: z.array(z.string()).optional(),
   /** Makes it a trial of scale-out. */
   sequence: sequenceSchema.optional(),
   /** It meets the fault in place of the request, or else overlaps the request. */
@@ -247,6 +252,7 @@ export const requestsOfPair = ({ before, requests, reads, sequence }: TrialPair)
 export function ownNameOf({ fault, job, sequence }: TrialPair): string | undefined {
   if (sequence?.kind === "jobs") return sequence.kind;
   if (fault?.kind === "away") return `start without ${fault.store}`;
+  if (fault?.kind === "cold") return `first use of ${fault.backend}`;
   return fault?.kind === "start" ? fault.kind : fault && job?.name;
 }
 

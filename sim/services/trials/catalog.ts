@@ -13,6 +13,7 @@ import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
 import { listPlaces } from "./faults/places.ts";
 import { listAway } from "./faults/away.ts";
+import { listColdStarts } from "./faults/cold-start.ts";
 import { listJobs } from "./jobs/list-jobs.ts";
 import { findSchedule } from "./jobs/schedule.ts";
 import { findLeftOut, leftOutOf } from "./left-out.ts";
@@ -23,6 +24,7 @@ import type { Answer } from "./observation.ts";
 import { likelyFirst } from "./races/likelihood.ts";
 import { listPairs } from "./races/pairs.ts";
 import { listSimultaneous } from "./races/simultaneous.ts";
+import { listDependents } from "./scale-out/dependents.ts";
 import { listSequences } from "./scale-out/sequences.ts";
 import { isSamePair, SETTINGS_FIELD, stateFilter, trialName, type TrialSettings } from "./settings.ts";
 import type { Site } from "./site.ts";
@@ -115,6 +117,7 @@ export async function findPairs(
     runner,
     (table) => !isIgnored(table) && survey.operations.some(({ writes }) => writes.has(table)),
   );
+  const coldStarts = listColdStarts(site, survey);
   const { places, notes: undecided } = await listPlaces(runner, survey, {
     labelOf,
     isIgnored,
@@ -158,7 +161,7 @@ export async function findPairs(
     const names = listed.map((each) => trialName(each.pair, labelsOf(each)));
     const isKnown = (entry: string): boolean => names.some((name) => isSamePair(entry, name));
     const isStart = (entry: string): boolean =>
-      ["start", "away"].includes(listed[names.indexOf(entry)]?.pair.fault?.kind ?? "");
+      ["start", "away", "cold"].includes(listed[names.indexOf(entry)]?.pair.fault?.kind ?? "");
     const used = new Set([...runner.setup, ...listed.flatMap(({ requests }) => requests)]);
     const labelsWhere = (test: (each: Surveyed) => boolean): string[] => [
       ...new Set(survey.operations.filter(test).map(({ request }) => labelOf(request.f))),
@@ -268,6 +271,7 @@ export async function findPairs(
       ...places.filter((place) => !labelsOf(place).some(isMessage)),
       ...listAway(site, survey),
       ...jobs.kills,
+      ...(places.length > 0 ? coldStarts : []),
     ]),
     ...(listsRaces
       ? [
@@ -278,7 +282,10 @@ export async function findPairs(
           ]),
         ]
       : []),
-    catalogOf(SCALE_OUT, listSequences(survey, sources, runner.setup)),
+    catalogOf(SCALE_OUT, [
+      ...listSequences(survey, sources, runner.setup),
+      ...listDependents(survey.operations, runner.setup),
+    ]),
   ];
 }
 

@@ -79,7 +79,7 @@ test.runIf(isFull)(
       '"POST /messages" gets the same data 6 times; with one instance, 3 times.',
       `api and api-2 each do it at ${placeOf("board.mjs", '"/messages"')}`,
       "A restart resets the number",
-      "Scale-out: compared 10 of 10 sequences of requests on one instance and on two, and jobs for 1 d",
+      "Scale-out: compared 11 of 11 sequences of requests on one instance and on two, and jobs for 1 d",
     ])
       expect(text).toContain(expected);
     expect(code).toBe(1);
@@ -101,7 +101,7 @@ test.runIf(isFull)("a finding replays twice alike, and after its repair a cache 
 
 test.runIf(isFull)("the repaired service passes", async () => {
   const { code, text } = await search("./board.sim.ts", "fixed", "scale-out");
-  expect(text).toContain("compared 10 of 10 sequences");
+  expect(text).toContain("compared 11 of 11 sequences");
   expect(text).not.toContain("unconfirmed");
   expect(code).toBe(0);
 });

@@ -25,11 +25,13 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
     const others = mergeRoutes(own.flatMap(({ tally }) => tally.routes ?? [])).filter(
       (each) => !each.hasWorked,
     );
-    const rejectedInSurvey = own
-      .flatMap(({ tally }) => trialCountsOf(tally)?.skipped ?? [])
-      .flatMap(({ request, why }) => (why.startsWith("never accepted") ? request : []));
+    const rejectedInSurvey = new Set(
+      own
+        .flatMap(({ tally }) => trialCountsOf(tally)?.skipped ?? [])
+        .flatMap(({ request, why }) => (why.startsWith("never accepted") ? request : [])),
+    );
     const neverWorked = others.flatMap(({ request, refusals }) =>
-      refusals.length > 0 || rejectedInSurvey.includes(request) ? request : [],
+      refusals.length > 0 || rejectedInSurvey.has(request) ? request : [],
     );
     const neverSent = others.flatMap(({ request }) => (neverWorked.includes(request) ? [] : request));
     const kinds = [

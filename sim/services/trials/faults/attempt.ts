@@ -29,6 +29,8 @@ export interface Attempt {
   readonly retry: Stage | null;
   /** How long the system had to settle. */
   readonly waitedMs: number;
+  /** The programs were restarted before the reads, since their memory hid what was stored. */
+  readonly isReadAfterRestart?: boolean;
   /** Its stuck values are still there after a skipped day. */
   readonly outlastsDay?: boolean;
   /** The service itself does without the next step after the fault. Unknown until a rule asks for it. */

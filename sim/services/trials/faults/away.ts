@@ -3,7 +3,6 @@ import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { ALL_OR_NONE, ownNameOf, type TrialPair } from "../../../engine/contract/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { type ListedPair, listedPair } from "../listed-pair.ts";
-import { type Answer, onlyReads } from "../observation.ts";
 import { faultCount, reported, settingText, trialFinding, type TriedPair, UNTESTED } from "../results.ts";
 import type { Site } from "../site.ts";
 import { placeOf, stepLines, withoutMiddle } from "../steps.ts";
@@ -11,8 +10,7 @@ import { requestIn } from "../surveyed.ts";
 import type { Survey } from "../survey.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { NotReadyError } from "../trial-runner.ts";
-import { OpenTrial } from "./open-trial.ts";
-import { changes } from "./points.ts";
+import { harmIn, type Probe, sendProbes } from "./probes.ts";
 
 export const AWAY_RULE = "stays-broken";
 
@@ -58,33 +56,6 @@ export function listAway(site: Site, { operations }: Survey): ListedPair[] {
   });
 }
 
-interface Probe {
-  readonly answer: Answer;
-  /** What it has changed, and the services that have done so. */
-  readonly tables: readonly string[];
-  readonly writers: readonly string[];
-}
-
-/** How a request does less than it does after a usual start. Null if none does. */
-function harmIn(
-  seen: readonly Probe[],
-  usual: readonly Probe[],
-  labelOf: (f: string) => string,
-): string | null {
-  for (const [at, { answer, tables, writers }] of seen.entries()) {
-    const control = usual[at];
-    if (control?.answer.isAccepted !== true || answer.status === 429) continue;
-    const name = labelOf(answer.request.f);
-    if (!answer.isAccepted)
-      return `${name} gets ${answer.status === 0 ? "no answer" : answer.status < 400 ? "an error" : answer.status}`;
-    const table = control.tables.find((each) => !tables.includes(each));
-    if (table !== undefined) return `${name} answers ${answer.status}, but has no effect in ${table}`;
-    const idle = control.writers.find((each) => !writers.includes(each));
-    if (idle !== undefined) return `${name} answers ${answer.status}, but ${idle} does not do its work`;
-  }
-  return null;
-}
-
 class AwayTrials {
   /** Those to the store while it was last away. */
   failedCalls: LiveCall[] = [];
@@ -98,28 +69,8 @@ class AwayTrials {
     this.store = store;
   }
 
-  async probe(
-    requests: readonly PlanOperation[] = this.pair.reads.map(this.context.requestOf),
-  ): Promise<Probe[]> {
-    const { runner, variation } = this.context;
-    const probes: Probe[] = [];
-    for (const request of requests) {
-      const trial = new OpenTrial(runner);
-      const answer = await trial.perform(request, this.pair.settleMs);
-      const seen = await trial.look([]);
-      await trial.end();
-      // What a read stores is optional.
-      const tables = onlyReads(seen) ? [] : variation.stateIn(seen).map(({ table }) => table);
-      const writes = seen.calls.filter(
-        (call) => runner.site.roleOf(call.from) === "program" && changes(call, tables, runner.site),
-      );
-      probes.push({
-        answer,
-        tables,
-        writers: writes.map(({ from }) => runner.site.services.get(from) as string),
-      });
-    }
-    return probes;
+  probe(requests: readonly PlanOperation[] = this.pair.reads.map(this.context.requestOf)): Promise<Probe[]> {
+    return sendProbes(this.context, requests, this.pair.settleMs);
   }
 
   /** Null if the service does not listen. @param isControl the store restarts too, but the programs begin only when it is back */

@@ -66,6 +66,7 @@ export class Baseline {
   private none!: Observation;
   private answers: readonly Answer[] = [];
   private steps: readonly Observation[] | null = null;
+  private isDurable: boolean | undefined;
   /** By the length of the long wait, and whether they had a start of their own. */
   private readonly controls = new Map<string, LongControls>();
   private readonly idleReads: IdleReads;
@@ -103,8 +104,8 @@ export class Baseline {
       runner.requireRestart();
       return false;
     }
-    const others = pointsOf(runner.site, again.soon, isIgnored);
-    this.points = pointsOf(runner.site, all.soon, isIgnored).filter(({ at }) =>
+    const others = pointsOf(runner.site, again.soon, isIgnored, this.pair.observedWrites);
+    this.points = pointsOf(runner.site, all.soon, isIgnored, this.pair.observedWrites).filter(({ at }) =>
       others.some((other) => isSamePoint(other.at, at)),
     );
     this.answers = [all, again].map(({ soon }) => soon.answers[0] as Answer);
@@ -195,6 +196,18 @@ export class Baseline {
       return answer.isAccepted && extent === "all" && unlikeAll === null && trial.crash === null;
     });
     if (!isUsual) runner.requireRestart();
+  }
+
+  /** Whether reads answer from memory, and a restart without a fault changes nothing that they show. */
+  async reloadsMemory(): Promise<boolean> {
+    if (this.pair.restarts !== true || this.reads.length === 0) return false;
+    return (this.isDurable ??= await this.during(false, async (trial) => {
+      await trial.perform(this.requests[0], this.soonMs);
+      await trial.restartPrograms(this.soonMs);
+      const seen = await trial.look(this.reads);
+      const { extent, unlikeAll } = this.stageOf(seen).diff;
+      return extent === "all" && unlikeAll === null && statusesOf(seen) === statusesOf(this.all);
+    }));
   }
 
   /** Whether any read shows the whole effect. */

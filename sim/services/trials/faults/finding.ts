@@ -60,7 +60,12 @@ function sharedParts(suspect: Suspect, name: string, calls: readonly Call[], wor
     rule: verdict.rule,
     damage: DAMAGES[verdict.kind],
     impact: impactOf(verdict),
-    notes: damageOf(suspect, wording),
+    notes: [
+      ...damageOf(suspect, wording),
+      ...(suspect.attempt.isReadAfterRestart === true
+        ? ["The reads were sent after a restart. Until then, they answer from memory and hide this."]
+        : []),
+    ],
     repairs: repairOf(
       kindOf(verdict),
       calls.map(({ protocol }) => protocol),

@@ -114,6 +114,12 @@ export class OpenTrial {
     if (!site.isListening()) await this.runner.untilUp(() => this.crash !== null);
   }
 
+  /** Empties the memory of the programs, and keeps what is stored. */
+  async restartPrograms(settleMs: number): Promise<void> {
+    await this.runner.effects.restartPrograms();
+    await this.settle(settleMs);
+  }
+
   get crash(): string | null {
     return this.runner.crashSince(this.endingCount);
   }

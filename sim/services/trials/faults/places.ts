@@ -14,6 +14,7 @@ import { isSamePair, lastingIn } from "../settings.ts";
 import type { Survey } from "../survey.ts";
 import { type Followed, followWork, QUIET_MS, WORK_MS_MAX } from "./follow-work.ts";
 import { laterEvent } from "./later-event.ts";
+import { mayHideWrite, observeWrites } from "./observed-writes.ts";
 import { aimedAtLatest, OpenTrial } from "./open-trial.ts";
 import { endsProcess, isWrite, type Point, pointsOf } from "./points.ts";
 import { isRedelivered, eventIdIn, keyIn, type KeyUse, mayBeEvent, sentIn, usesKey } from "./repeats.ts";
@@ -52,6 +53,7 @@ export async function listPlaces(
     work: new Set<string>(),
   };
   const others = survey.operations.map(({ seen }) => seen);
+  const observedWrites: string[] = [];
   const readCounts = new Map<string, number>();
 
   async function observe(
@@ -104,7 +106,7 @@ export async function listPlaces(
   }
 
   function workIn(seen: Observation): Work {
-    const points = pointsOf(site, seen, isIgnored);
+    const points = pointsOf(site, seen, isIgnored, observedWrites);
     const lateUs =
       (points.findLast(({ at }) => at.isLate)?.call.sentAt.timeUs ?? 0) - (seen.calls[0]?.sentAt.timeUs ?? 0);
     return { points, lateMs: lateUs / 1000 };
@@ -197,6 +199,7 @@ export async function listPlaces(
   }
 
   function isWorthTrying({ call, at }: Point): boolean {
+    if (observedWrites.includes(call.request.kind)) return true;
     if (isWrite(call) || call.transaction !== null || site.roleOf(call.from) !== "program") return true;
     readCounts.set(at.name, (readCounts.get(at.name) ?? 0) + 1);
     return (readCounts.get(at.name) as number) <= SAME_READS_MAX;
@@ -213,6 +216,11 @@ export async function listPlaces(
     const label = options.labelOf(request.f);
     if (isCut) untried.work.add(label);
     if (countOf(seen) + countOf(whole) === 0 || seen.answers[0]?.isAccepted !== true) continue;
+    if (seen.calls.some((call) => call.activity === seen.answers[0]?.operation && mayHideWrite(call))) {
+      await runner.enter(of.before);
+      observedWrites.push(...(await observeWrites(runner, request, of.settleMs, isIgnored)));
+      if (of.isRemembered) runner.requireEmptyMemory();
+    }
     const { points, lateMs } = workIn(seen);
     const long = await longWorkOf(of, request, whole);
     const reads = readsAfter(of, request);
@@ -225,6 +233,7 @@ export async function listPlaces(
         // A worker that polls may just have done so.
         settleMs: Math.max(of.settleMs, Math.ceil(2 * lateMs)),
         fault,
+        ...(observedWrites.length > 0 && { observedWrites: [...new Set(observedWrites)] }),
         ...((isEvent || keyed !== null) && { identity: isEvent ? "event" : "key" }),
         ...(of.isRemembered && { restarts: true }),
       };

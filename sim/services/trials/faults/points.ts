@@ -115,7 +115,12 @@ export function nameOf(site: Site, call: LiveCall, earlier: readonly LiveCall[])
 }
 
 /** @param seen a trial of the request alone, with all calls of its time */
-export function pointsOf(site: Site, seen: Observation, isIgnored: (table: string) => boolean): Point[] {
+export function pointsOf(
+  site: Site,
+  seen: Observation,
+  isIgnored: (table: string) => boolean,
+  observedWrites: readonly string[] = [],
+): Point[] {
   const { calls, answers, effects } = seen;
   const { operation, status } = answers[0] as Answer;
   const response = sentCallOf(calls, operation);
@@ -208,7 +213,8 @@ export function pointsOf(site: Site, seen: Observation, isIgnored: (table: strin
     const isDurable = isOnDisk(call)
       ? changesStored(call)
       : site.roleOf(call.from) === "program" &&
-        (isEdge(call) || (isWrite(call) && call.transaction === null));
+        (isEdge(call) ||
+          ((isWrite(call) || observedWrites.includes(call.request.kind)) && call.transaction === null));
     return nth < (isOnDisk(call) ? DISK_REPEATS_MAX : isWrite(call) ? REPEATS_MAX : 1) ||
       isCommitPoint({ name })
       ? [{ at: { name, nth, isLate: isLate(call) }, call, isDurable }]

@@ -6,6 +6,7 @@ import { hasHung, isTurnedAway, type Observation } from "../observation.ts";
 import type { PartialFailureSettings } from "../settings.ts";
 import { arm } from "./arm.ts";
 import { causeOf } from "./cause.ts";
+import { tryColdStart } from "./cold-start.ts";
 import { findingOf } from "./finding.ts";
 import type { OpenTrial } from "./open-trial.ts";
 import {
@@ -62,6 +63,8 @@ interface Timing {
   readonly hasSources?: boolean;
   /** The client retries before the long wait, in which its token might expire. */
   readonly retriesAtOnce?: boolean;
+  /** The programs restart after the long wait, so that reads show what is stored. */
+  readonly restartsBeforeReads?: boolean;
 }
 
 /** The controls of a request serve all of its places. */
@@ -83,6 +86,8 @@ export function searchFaults(context: TrialContext, settings: FaultSettings): Tr
     if (pair.fault?.kind === START) return tryStart(context, pair);
     if (pair.fault?.kind === "away")
       return tryAway(context, pair, pair.fault.store, settings.settleMs ?? SETTLE_MS);
+    if (pair.fault?.kind === "cold")
+      return tryColdStart(context, pair, pair.fault, settings.settleMs ?? SETTLE_MS);
     if (pair.workMs === undefined) return tryRequest(pair, confirms);
     return context.runner.withSetupSettled(pair.workMs, () => tryRequest(pair, confirms));
   };
@@ -238,6 +243,21 @@ class FaultTrials {
     }
     const verdict = judge(attempt);
     if (verdict !== null && this.settings.isOff(checkOf(verdict))) return { attempt, verdict: null };
+    const mayBeHidden =
+      verdict?.isFailure === false &&
+      attempt.first.diff.extent === "partial" &&
+      tried.fault !== null &&
+      !endsProcess(tried.fault);
+    if (
+      mayBeHidden &&
+      timing.restartsBeforeReads !== true &&
+      timing.retriesAtOnce !== true &&
+      (await baseline.reloadsMemory())
+    ) {
+      const restarted = await this.judged(tried, { ...timing, restartsBeforeReads: true });
+      if (restarted?.verdict?.isFailure === true)
+        return { ...restarted, attempt: { ...restarted.attempt, isReadAfterRestart: true } };
+    }
     const mayRecover = attempted.hasTimers && this.settings.settleMs === undefined;
     if (tried.fault === null || !mayRecover || !isStuck(attempt, verdict)) return { attempt, verdict };
     if (await this.recoversLate(tried.point, tried.fault, longMs)) return { attempt, verdict: null };
@@ -260,7 +280,7 @@ class FaultTrials {
   private async attempt(
     trial: OpenTrial,
     tried: Tried,
-    { longMs, isFresh, hasSources = isFresh, retriesAtOnce = false }: Timing,
+    { longMs, isFresh, hasSources = isFresh, retriesAtOnce = false, restartsBeforeReads = false }: Timing,
   ): Promise<Attempted | null> {
     const { baseline } = this;
     const { requests, reads, soonMs } = baseline;
@@ -311,6 +331,7 @@ class FaultTrials {
     const mayRunAgain = fault !== null && (tried.point.at.isLate || (hasWorker && endsProcess(fault)));
     if (!isOver() && !(retriesAtOnce && !acknowledged) && (!isSettled || mayRunAgain)) {
       await waitLong();
+      if (restartsBeforeReads) await trial.restartPrograms(soonMs);
       first = await baseline.look(trial, fault);
     }
     const firstWaitedMs = waitedMs;

@@ -78,6 +78,7 @@ export async function play(context: ScaleOutContext, script: Script, size: Size)
   await cluster.connect(script.listeners);
   const readings = script.reads.map((request): Reading => ({ request, before: [], after: [] }));
   const writes: Exchange[] = [];
+  runner.requester.outputs.delete(LATEST);
   for (const [at, { request, instance }] of script.writes.entries()) {
     const own = at === script.main ? readings : [];
     for (const { request: read, before } of own.filter(
@@ -86,7 +87,8 @@ export async function play(context: ScaleOutContext, script: Script, size: Size)
       for (const each of size === "one" ? [0] : [0, 1]) before.push(await cluster.read(read, each));
     const write = await cluster.write(request, instance, script.settleMs);
     writes.push(write);
-    if (at === script.main) runner.requester.outputs.set(LATEST, write.output);
+    // The first write may create the resource with which dependent requests warm an instance.
+    if (at === script.main || at === 0) runner.requester.outputs.set(LATEST, write.output);
     for (const { request: read, before, after } of write.isAccepted ? own : []) {
       const first = await cluster.read(read, 0);
       const isSettled = size === "one" && JSON.stringify(first.body) === JSON.stringify(before[0]?.body);

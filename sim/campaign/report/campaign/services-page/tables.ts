@@ -66,6 +66,7 @@ const FAULTS: Readonly<Record<TrialFault, string>> = {
   read: "the client reads its own write",
   start: "all replicas start at once",
   away: "a store is away while the programs start",
+  cold: "a call of the first request after a start fails",
 };
 
 export function routesTable({ hasRaces, faults, rows }: RouteTable, label: string): string {

@@ -1,0 +1,185 @@
+/** A lazy initializer runs in the first request after a start. If one of its calls fails, a later request must try again. */
+import { ALL_OR_NONE, ownNameOf, type TrialPair } from "../../../engine/contract/trials.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
+import { canFail, finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
+import { type ListedPair, listedPair } from "../listed-pair.ts";
+import { sentCallsIn } from "../observation.ts";
+import { faultCount, reported, settingText, trialFinding, type TriedPair, UNTESTED } from "../results.ts";
+import type { Site } from "../site.ts";
+import { stepLines } from "../steps.ts";
+import type { Survey } from "../survey.ts";
+import type { TrialContext } from "../trial-context.ts";
+import { AWAY_RULE } from "./away.ts";
+import { harmIn, type Probe, sendProbes } from "./probes.ts";
+
+interface Target {
+  readonly backend: string;
+  /** The kind of the call. Without it, the first call to the backend is hit. */
+  readonly call?: string;
+}
+
+/** Each place costs a start of the programs. */
+const PLACES_MAX = 8;
+/** The survey restarts the programs too, so the very next request to a route may also be a first one. */
+const REPEATS_MAX = 6;
+/** Most services have recovered by then. The others get a second trial with the full wait. */
+const FIRST_LOOK_MS = 3000;
+
+/** Finds the calls that were new when a request made them, and that a later request to its route did not make. It sends nothing. */
+export function listColdStarts(site: Site, { operations }: Survey): ListedPair[] {
+  const backendOf = ({ to }: LiveCall): string => site.services.get(to) ?? to;
+  const nameOf = (call: LiveCall): string => `${backendOf(call)} ${call.request.kind}`;
+  const calls = site.calls.all.filter(
+    (call) =>
+      site.roleOf(call.from) === "program" &&
+      site.roleOf(call.to) !== "clients" &&
+      call.request.protocol !== "tcp" &&
+      !isEdge(call),
+  );
+  const byActivity = groupBy(calls, ({ activity }) => activity);
+  const requests = site.calls.all.filter(
+    ({ from, request }) => site.roleOf(from) === "clients" && request.isHousekeeping !== true,
+  );
+  const firsts = [...groupBy(calls, nameOf).values()].map(([first]) => first);
+  const groups = groupBy(firsts, (call) =>
+    JSON.stringify([call.activity, call.to, call.request.isHousekeeping === true]),
+  );
+  const places = [...groups.values()].flatMap((group) => {
+    const [
+      {
+        activity,
+        to,
+        request: { isHousekeeping },
+      },
+    ] = group;
+    const sent = requests.find((each) => each.activity === activity);
+    if (sent === undefined) return [];
+    const next = requests
+      .slice(requests.indexOf(sent) + 1)
+      .filter(
+        (each) =>
+          each.activity !== activity &&
+          each.request.kind === sent.request.kind &&
+          each.answer?.status === sent.answer?.status,
+      )
+      .slice(0, REPEATS_MAX)
+      .map((each) => new Set(byActivity.get(each.activity)?.map(nameOf)));
+    const once = group.filter((call) => next.length === 0 || next.some((names) => !names.has(nameOf(call))));
+    const ofRoute = operations.find(({ seen }) => sentCallsIn(seen)[0]?.request.kind === sent.request.kind);
+    // The setup may have been first, with a route that trials do not send.
+    const of = ofRoute ?? operations.find((each) => each.calls.some((call) => call.to === to));
+    if (of === undefined || once.length === 0 || (next.length === 0 && isHousekeeping !== true)) return [];
+    // One call stands for a handshake, and the two ends for a series of statements.
+    const chosen = new Set([...once.slice(0, 1), ...(isHousekeeping === true ? [] : once.slice(-1))]);
+    return [...chosen].map((call) => {
+      const fault = { kind: "cold", backend: backendOf(call), call: call.request.kind } as const;
+      return listedPair(
+        { before: of.before, requests: [of.request], reads: [] },
+        { settleMs: of.settleMs, fault },
+        1,
+        [of],
+      );
+    });
+  });
+  return places.slice(0, PLACES_MAX);
+}
+
+/** Restarts the programs, sends the request with the fault, and probes after `recoveryMs`. @param target null for a control */
+async function afterColdStart(
+  context: TrialContext,
+  pair: TrialPair,
+  target: Target | null,
+  recoveryMs: number,
+): Promise<{ hit: LiveCall | undefined; probes: Probe[] }> {
+  const { runner, requestOf } = context;
+  const { site } = runner;
+  const probe = (): Promise<Probe[]> => sendProbes(context, [requestOf(pair.requests[0])], pair.settleMs);
+  async function restart(): Promise<void> {
+    await runner.effects.restartPrograms();
+    await runner.untilUp(() => false);
+    await runner.effects.take();
+  }
+  await runner.enter(pair.before.map(requestOf));
+  await restart();
+  let hit: LiveCall | undefined;
+  const endingCount = site.endings().length;
+  const stop = site.calls.listen((call, isAnswer, message) => {
+    if (target === null || hit !== undefined || isAnswer || message === undefined) return;
+    const { from, to, request } = call;
+    if (site.roleOf(from) !== "program" || site.services.get(to) !== target.backend) return;
+    if (target.call !== undefined && request.kind !== target.call) return;
+    hit = call;
+    const effect = canFail(call) && site.roleOf(to) !== "program" ? "fail" : "lose";
+    site.driver.inject(effect, request.kind, { machine: from, message, untilUs: site.nowUs() });
+  });
+  site.calls.traceSources(true);
+  await probe();
+  site.calls.traceSources(false);
+  stop();
+  await runner.idle(recoveryMs);
+  // Exiting is a valid way to recover, also where the machine file has no supervisor.
+  if (
+    site
+      .endings()
+      .slice(endingCount)
+      .some(({ machine }) => !site.isUp(machine))
+  )
+    await restart();
+  const first = await probe();
+  // A program may notice only through a request that it has to initialize again.
+  const probes = first[0]?.answer.isAccepted === true ? first : await probe();
+  runner.requireRestart();
+  return { hit, probes };
+}
+
+/** @param longMs how long the service gets to recover before it is blamed */
+export async function tryColdStart(
+  context: TrialContext,
+  pair: TrialPair,
+  planned: Target,
+  longMs: number,
+): Promise<TriedPair> {
+  const { runner, labelOf, requestOf } = context;
+  const request = requestOf(pair.requests[0]);
+  const works = ([probe]: readonly Probe[]): boolean => probe?.answer.isAccepted === true;
+  const shortMs = Math.min(FIRST_LOOK_MS, longMs);
+  runner.requireFresh();
+  await runner.enter(pair.before.map(requestOf));
+  const warm = await sendProbes(context, [request], pair.settleMs);
+  if (!works(warm)) return UNTESTED;
+  let target = planned;
+  let tried = await afterColdStart(context, pair, target, shortMs);
+  if (tried.hit === undefined) {
+    // A repair may have moved the call into the start.
+    target = { backend: planned.backend };
+    tried = await afterColdStart(context, pair, target, shortMs);
+  }
+  let harm = tried.hit === undefined ? null : harmIn(tried.probes, warm, labelOf);
+  if (harm !== null) {
+    // The restart or the wait alone may end a session.
+    const control = await afterColdStart(context, pair, null, longMs);
+    if (!works(control.probes)) return UNTESTED;
+    tried = await afterColdStart(context, pair, target, longMs);
+    harm = harmIn(tried.probes, control.probes, labelOf);
+  }
+  if (tried.hit === undefined) return UNTESTED;
+  const cause = ownNameOf(pair) as string;
+  const faults = [faultCount(`(${cause})`, "cold", harm === null ? null : { isFailure: true })];
+  if (harm === null) return { orderCount: 1, faults, cause, suspect: null };
+  const calls = finishCalls([tried.hit], context.secrets);
+  const finding = trialFinding({
+    invariant: ALL_OR_NONE,
+    rule: AWAY_RULE,
+    damage: "outage",
+    summary: `When a call to ${target.backend} fails in the first request after a start, the service stays broken: ${longMs / 1000} s later, ${harm}.`,
+    cause,
+    source: calls[0]?.source,
+    steps: stepLines(calls, () => "fails"),
+    notes: [],
+    repairs:
+      "forget a rejected promise of an initialization, so that the next request tries again; or initialize before listening",
+    accept: settingText("partialFailures", cause),
+    operations: [],
+  });
+  return { ...reported(finding, true, `The ${cause}`), faults };
+}

@@ -1,0 +1,56 @@
+/** An instance may remember which resources exist. It then rejects requests for a resource that another instance has created since. */
+import type { PlanOperation } from "../../../engine/contract/plan.ts";
+import { aimedAtLatest } from "../faults/open-trial.ts";
+import { idsOf, type ListedPair, listedPair, planned } from "../listed-pair.ts";
+import { createdIdIn, isPlainWrite, type Surveyed } from "../surveyed.ts";
+
+const DEPENDENTS_MAX = 8;
+
+/**
+ * Lists one sequence for each write whose result other requests refer to. The first instance creates a resource and gets the dependent
+ * requests, which warm it. Then the second instance creates another, and the first gets the same requests for that one.
+ */
+export function listDependents(
+  operations: readonly Surveyed[],
+  setup: readonly PlanOperation[],
+): ListedPair[] {
+  return operations.filter(isPlainWrite).flatMap((creator) => {
+    const { request, before } = creator;
+    const dependents = operations
+      .flatMap((of) => {
+        const id =
+          of.isOnlyForRaces || of.request.f === request.f ? undefined : createdIdIn(of, creator, setup);
+        return id === undefined ? [] : { of, id };
+      })
+      .toSorted((a, b) => Number(b.of.isRead) - Number(a.of.isRead))
+      .slice(0, DEPENDENTS_MAX);
+    if (dependents.length === 0) return [];
+    const withValues = (of: Surveyed, values: number): PlanOperation =>
+      planned(
+        of.source.request(of.request.f, { ...of.choice, values }) ?? of.request,
+        `${of.request.id}-for-${request.id}-${values}`,
+      );
+    const aimed = (some: typeof dependents, values: number): PlanOperation[] =>
+      some.map(({ of, id }) => {
+        const sent = withValues(of, values);
+        return { ...sent, input: aimedAtLatest(sent, id) };
+      });
+    // A change to the resource itself would make the instance drop what it has cached.
+    const warming = dependents.filter(
+      ({ of }) => of.isRead || ![...of.writes].some((table) => creator.writes.has(table)),
+    );
+    const earlier = [
+      withValues(creator, 1),
+      ...aimed((warming.length > 0 ? warming : dependents).toReversed(), 1),
+    ];
+    const later = aimed(dependents, 2);
+    const involved = [creator, ...dependents.map(({ of }) => of)];
+    const rest = {
+      settleMs: Math.max(...involved.map(({ settleMs }) => settleMs)),
+      ...(involved.some(({ isRemembered }) => isRemembered) && { restarts: true }),
+      sequence: { kind: "request" as const, earlier: idsOf(earlier), later: idsOf(later), listeners: [] },
+    };
+    const own = listedPair({ before, requests: [request], reads: [] }, rest, 1, involved);
+    return { ...own, requests: [...before, request, ...earlier, ...later] };
+  });
+}
