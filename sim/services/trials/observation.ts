@@ -116,10 +116,10 @@ export const isTurnedAway = ({ status }: Answer): boolean => [401, 403, 429].inc
  */
 export function quotaCallsOf({ operation }: Answer, seen: Observation): LiveCall[] {
   if (seen.effects.length === 0) return [];
-  const accepted = answersOf(seen).flatMap((answer) => (answer.isAccepted ? answer.operation : []));
+  const accepted = new Set(answersOf(seen).flatMap((answer) => (answer.isAccepted ? answer.operation : [])));
   const calls = seen.calls.filter(({ from }) => from !== CLIENTS);
   const written = calls.flatMap(({ activity, request }) =>
-    accepted.includes(activity) ? (request.access?.writes ?? []) : [],
+    accepted.has(activity) ? (request.access?.writes ?? []) : [],
   );
   return calls.filter(
     ({ activity, request: { access } }) =>

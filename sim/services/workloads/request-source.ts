@@ -128,7 +128,9 @@ export function withFieldSet(data: Data, { path: [name, ...path], value }: BodyF
   if (name === undefined) return value;
   if (typeof data !== "object" || data === null || !Object.hasOwn(data, name)) return data;
   const inner = withFieldSet(Reflect.get(data, name) as Data, { path, value });
-  return Array.isArray(data) ? data.with(Number(name), inner) : { ...data, [name]: inner };
+  return Array.isArray(data)
+    ? data.with(Number(name), inner)
+    : { ...(data as Record<string, Data>), [name]: inner };
 }
 
 /** The values of the setup, which no trial uses. */
