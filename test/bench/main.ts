@@ -112,6 +112,8 @@ else if (process.argv[2] === "planted")
 else if (process.argv[2] === "script") await scriptFigures(print);
 else if (process.argv[2] === "shrink") await shrinking(print);
 else if (process.argv[2] === "installed") await installedFigures(print, process.argv.slice(3));
+else if (process.argv[2] === "database-size")
+  await (await import("./database-size.ts")).databaseSizeFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "searches") searchFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "world") await world(print);
 else if (process.argv[2] === "cache") await cacheFigures(print);
@@ -146,6 +148,7 @@ else {
     "operations",
     "study",
     "page",
+    "database-size",
   ]) {
     execFileSync(process.execPath, ["--expose-gc", bench, section], { stdio: "inherit" });
   }

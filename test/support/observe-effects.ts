@@ -25,10 +25,21 @@ export type Observed = Awaited<ReturnType<typeof exercise>>;
 
 /** @returns what two runs have shown */
 export async function observeEffects(store: StoreUnderTest): Promise<Observed[]> {
-  const system = await loadServices(store.subject.replace(/#.*/, ""));
+  const observe = () => withRunningStore(store.subject, (running) => exercise(store, running));
+  return [await observe(), await observe()];
+}
+
+export type RunningStore = ReturnType<typeof controlsOf>;
+
+/** Starts one run of a machine file, and ends it when the work is done. */
+export async function withRunningStore<T>(
+  subject: string,
+  work: (running: RunningStore) => Promise<T>,
+): Promise<T> {
+  const system = await loadServices(subject.replace(/#.*/, ""));
   const drawn = planOf(
     { systems: [system], invariants: [] },
-    { scenario: loadedScenario("calm"), policy: store.subject },
+    { scenario: loadedScenario("calm"), policy: subject },
     1,
   );
   const plan: Plan = {
@@ -37,7 +48,7 @@ export async function observeEffects(store: StoreUnderTest): Promise<Observed[]>
     phases: { healMs: 0, settleMs: 0, endMs: 300_000 },
     rules: ["strict-syncs"],
   };
-  const all: Observed[] = [];
+  const results: T[] = [];
   const done = new Error("the run has shown all");
   function host(): ServiceHost {
     const own = system.host?.(plan, undefined, {}) as ServiceHost;
@@ -46,30 +57,18 @@ export async function observeEffects(store: StoreUnderTest): Promise<Observed[]>
       ...own,
       begin: (kernel, world) => own.begin((running = kernel), world),
       async ready() {
-        all.push(await exercise(store, own, running));
+        results.push(await work(controlsOf(own, running)));
         throw done;
       },
     };
   }
-  for (const _ of [1, 2]) {
-    await run(plan, { system: { ...system, host }, invariants: [] }).catch((error: Error) => {
-      if (error.message !== done.message) throw error;
-    });
-  }
-  return all;
+  await run(plan, { system: { ...system, host }, invariants: [] }).catch((error: Error) => {
+    if (error.message !== done.message) throw error;
+  });
+  return results[0] as T;
 }
 
-const shown = (effects: readonly Effect[]): Effect[] =>
-  effects.map(({ machine, table, row, keyFields, count, isTemporary }) => ({
-    machine,
-    table,
-    row,
-    keyFields,
-    count,
-    ...(isTemporary && { isTemporary }),
-  }));
-
-async function exercise({ isAppendOnly, holds }: StoreUnderTest, host: ServiceHost, kernel: Kernel) {
+function controlsOf(host: ServiceHost, kernel: Kernel) {
   const wait = (ms: number): Promise<void> => kernel.run(kernel.nowUs + ms * 1000);
   let count = 0;
   async function call(...input: Data[]): Promise<Data> {
@@ -84,6 +83,20 @@ async function exercise({ isAppendOnly, holds }: StoreUnderTest, host: ServiceHo
     return answers[0].output ?? null;
   }
 
+  return { host, kernel, wait, call };
+}
+
+const shown = (effects: readonly Effect[]): Effect[] =>
+  effects.map(({ machine, table, row, keyFields, count, isTemporary }) => ({
+    machine,
+    table,
+    row,
+    keyFields,
+    count,
+    ...(isTemporary && { isTemporary }),
+  }));
+
+async function exercise({ isAppendOnly, holds }: StoreUnderTest, { host, kernel, wait, call }: RunningStore) {
   await wait(3000);
   const seed = await call("insert", "seed");
   const dump = await call("dump");

@@ -2,12 +2,13 @@ import { readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { invariants } from "../../sim/cache/invariants/index.ts";
 import { presentSubjects } from "../../sim/engine/contract/subject-text.ts";
+import { packageFile } from "../../sim/engine/files/package-files.ts";
 import { readScenario } from "../../sim/engine/plan/load/load-file.ts";
 import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
 import { systems } from "../../sim/cache/index.ts";
 import { amount, sampled } from "./depth.ts";
 
-const folder = fileURLToPath(new URL("../../scenarios/", import.meta.url));
+const folder = fileURLToPath(packageFile("scenarios/"));
 
 const known = {
   systems: systems.map(({ name }) => name),

@@ -22,6 +22,8 @@ export interface ServerAccess extends ClientHook {
   /** The database that the machine file names. */
   readonly database?: string | undefined;
   readonly password?: string | undefined;
+  /** Called before an installed server receives bytes of a client, and may use the server. */
+  beforeBytes?: (connection: object, bytes: Buffer) => void;
   /** With a replica: the machine that is the primary now. */
   primary?(): string;
   /** Grows whenever the server receives or sends anything. */

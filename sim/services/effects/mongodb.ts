@@ -1,13 +1,17 @@
-/** The effects on MongoDB. `dbHash` says which collections have changed, and those are read again. */
+/**
+ * The effects on MongoDB. `dbHash` says which small collections have changed, and those are read again. In large collections, only
+ * the documents that `mongodb-writes.ts` finds are read again.
+ */
 import type { Document } from "bson";
 import type { Data } from "../../engine/contract/history.ts";
 import { numberIfExact } from "../backends/final-state/numbers.ts";
 import { askMongodb, bson, findAll } from "../backends/installed/servers/mongodb.ts";
 import { type ServerAccess, UnavailableError } from "../backends/store-access.ts";
-import { Snapshot, type Store, undoSteps } from "./store.ts";
+import { batchesOf, isLarge, KeyedRows } from "./keyed-rows.ts";
+import { ANY_MEMBER, EXACT, followWrites, forget, noWrites, type Writes } from "./mongodb-writes.ts";
+import { type Rows, Snapshot, type Store, undoSteps } from "./store.ts";
 
 const OWN_DATABASES = new Set(["admin", "config", "local"]);
-const ANY_MEMBER = { $readPreference: { mode: "primaryPreferred" } };
 /** A write waits for open transactions that have touched its document. */
 const WRITE = { maxTimeMS: 1, bypassDocumentValidation: true };
 const DUPLICATE_KEY = 11_000;
@@ -18,14 +22,29 @@ const TRANSIENT = new Set([50, 10_107, 11_602, 13_435, 13_436]);
 const partsOf = (table: string) =>
   [table.slice(0, table.indexOf(".")), table.slice(table.indexOf(".") + 1)] as const;
 
+/** How a document begins after its length, if its id is an ObjectId of 12 bytes. */
+const OBJECT_ID = "\x07_id\0";
+
+interface Tracked {
+  readonly uuid: string;
+  readonly rows: KeyedRows;
+  writes: Writes;
+}
+
 export function openMongodb(access: ServerAccess): Store {
   const { deserialize, serialize } = bson();
   const snapshot = new Snapshot();
   const hashes = new Map<string, string | undefined>();
+  const tracked = new Map<string, Tracked>();
+  let collectWrites: (() => void) | undefined;
 
   /** @returns null after the error that is allowed */
   function run(database: string, command: object, allowed?: number): Document | null {
-    const reply = access.use((ask) => askMongodb({ ask }, database, command));
+    const reply = access.use((ask, isNew) => {
+      // A crash may have lost writes.
+      if (isNew) forget(tracked);
+      return askMongodb({ ask }, database, command);
+    });
     const { code, errmsg } = reply["writeErrors"]?.[0] ?? reply;
     if (code === undefined) return reply;
     if (code === allowed) return null;
@@ -33,9 +52,18 @@ export function openMongodb(access: ServerAccess): Store {
   }
 
   /** By collection. The hash is missing while an open transaction keeps `dbHash` out. */
-  function hashesIn(database: string): (readonly [string, string | undefined])[] {
-    const hashed = run(database, { dbHash: 1, maxTimeMS: 1, ...ANY_MEMBER }, 50);
+  function hashesIn(
+    database: string,
+    collections?: readonly string[],
+  ): (readonly [string, string | undefined])[] {
+    if (collections?.length === 0) return [];
+    const hashed = run(
+      database,
+      { dbHash: 1, ...(collections && { collections }), maxTimeMS: 1, ...ANY_MEMBER },
+      50,
+    );
     if (hashed !== null) return Object.entries(hashed["collections"]);
+    if (collections !== undefined) return collections.map((name) => [name, undefined]);
     const listed = run(database, {
       listCollections: 1,
       nameOnly: true,
@@ -45,11 +73,15 @@ export function openMongodb(access: ServerAccess): Store {
     return (listed["cursor"].firstBatch as Document[]).map(({ name }) => [name, undefined]);
   }
 
+  function find(database: string, collection: string, filter: object): string[] {
+    const raw = access.use((ask) => findAll({ ask }, database, collection, filter, true)) as Uint8Array[];
+    return raw.map((bytes) => Buffer.from(bytes).toString("latin1"));
+  }
+
   function read(database: string, collection: string): void {
     const table = `${database}.${collection}`;
-    const raw = access.use((ask) => findAll({ ask }, database, collection, {}, true)) as Uint8Array[];
     snapshot.update(table, {
-      stored: raw.map((bytes) => Buffer.from(bytes).toString("latin1")),
+      stored: find(database, collection, {}),
       describe: (stored) => ({
         table,
         row: JSON.parse(JSON.stringify(deserialize(Buffer.from(stored, "latin1")), plain)) as Record<
@@ -61,33 +93,113 @@ export function openMongodb(access: ServerAccess): Store {
     });
   }
 
-  const documentOf = (stored: string): Document =>
-    deserialize(Buffer.from(stored, "latin1"), { promoteValues: false, bsonRegExp: true });
-  const idOf = ({ _id }: Document): string => Buffer.from(serialize({ _id })).toString("latin1");
+  const documentOf = (stored: string): Document => deserialize(Buffer.from(stored, "latin1"), EXACT);
+  /** The bytes of the field `_id`, without the frame of its document. */
+  const idOf = ({ _id }: Document): string => Buffer.from(serialize({ _id })).toString("latin1").slice(4, -1);
+  const keyOf = (stored: string): string =>
+    stored.startsWith(OBJECT_ID, 4) ? stored.slice(4, 4 + OBJECT_ID.length + 12) : idOf(documentOf(stored));
+
+  function collectionsIn(database: string): Document[] {
+    const listed = run(database, {
+      listCollections: 1,
+      filter: { type: "collection" },
+      ...ANY_MEMBER,
+    }) as Document;
+    return listed["cursor"].firstBatch as Document[];
+  }
+
+  /** Call it when the snapshot of the collection is up to date. */
+  function track(table: string, { type, info, options }: Document): void {
+    // These do not simply append new documents.
+    if (type !== "collection" || options.capped || options.clusteredIndex) return;
+    collectWrites ??= followWrites(access, tracked);
+    const rows = new KeyedRows(snapshot.places.get(table) as Rows, keyOf);
+    snapshot.places.set(table, rows);
+    hashes.delete(table);
+    tracked.set(table, { uuid: String(info.uuid), rows, writes: noWrites() });
+  }
+
+  /** @returns false if the collection has changed in other ways too, as by a TTL index */
+  function readWritten(table: string, state: Tracked): boolean {
+    const [[database, collection], { rows, writes }] = [partsOf(table), state];
+    const limit = writes.appendedCount;
+    const last = {
+      find: collection,
+      sort: { $natural: -1 },
+      projection: { _id: 1 },
+      limit,
+      batchSize: limit,
+      singleBatch: true,
+    };
+    const appended: Document[] =
+      limit === 0 ? [] : access.use((ask) => askMongodb({ ask }, database, last, EXACT))["cursor"].firstBatch;
+    for (const ids of batchesOf([...writes.ids, ...appended.reverse().map(({ _id }) => _id)])) {
+      const stored = find(database, collection, { _id: { $in: ids } });
+      const keys = ids.map((_id) => idOf({ _id }));
+      snapshot.noteReplaced(table, rows.replace(keys, stored), stored);
+    }
+    state.writes = noWrites();
+    // The count of a replica set includes uncommitted documents, and its oplog misses nothing.
+    const hasOplog = access.beforeBytes === undefined;
+    return hasOplog || rows.keyCount === run(database, { count: collection })?.["n"];
+  }
+
+  /** @returns the other collections of the database, or undefined if it has no tracked one */
+  function updateTracked(database: string, present: Set<string>): string[] | undefined {
+    if (![...tracked.keys()].some((table) => partsOf(table)[0] === database)) return undefined;
+    return collectionsIn(database).flatMap((listed) => {
+      const name = listed["name"] as string;
+      const table = `${database}.${name}`;
+      const state = tracked.get(table);
+      if (state === undefined) return name;
+      present.add(table);
+      const isSame = state.uuid === String(listed["info"].uuid) && snapshot.places.has(table);
+      if (isSame && !state.writes.isUnknown && readWritten(table, state)) return [];
+      read(database, name);
+      tracked.delete(table);
+      track(table, listed);
+      return [];
+    });
+  }
+
+  function update(): void {
+    const listed = run("admin", { listDatabases: 1, nameOnly: true, ...ANY_MEMBER })?.[
+      "databases"
+    ] as Document[];
+    collectWrites?.();
+    const present = new Set<string>();
+    for (const { name: database } of listed.filter(({ name }) => !OWN_DATABASES.has(name))) {
+      for (const [collection, hash] of hashesIn(database, updateTracked(database, present))) {
+        if (collection.startsWith("system.")) continue;
+        const table = `${database}.${collection}`;
+        if (hash === undefined || hash !== hashes.get(table) || !snapshot.places.has(table))
+          read(database, collection);
+        hashes.set(table, hash);
+        present.add(table);
+      }
+    }
+    snapshot.keepOnly(present);
+  }
+
+  function trackLarge(): void {
+    for (const [table, rows] of snapshot.places) {
+      if (tracked.has(table) || !isLarge(rows)) continue;
+      const [database, collection] = partsOf(table);
+      track(table, collectionsIn(database).find(({ name }) => name === collection) ?? {});
+    }
+  }
 
   return {
     version: () => access.trafficCount(),
-    take() {
-      const listed = run("admin", { listDatabases: 1, nameOnly: true, ...ANY_MEMBER })?.[
-        "databases"
-      ] as Document[];
-      const tables: string[] = [];
-      for (const { name: database } of listed.filter(({ name }) => !OWN_DATABASES.has(name))) {
-        for (const [collection, hash] of hashesIn(database).filter(([name]) => !name.startsWith("system."))) {
-          const table = `${database}.${collection}`;
-          if (hash === undefined || hash !== hashes.get(table) || !snapshot.places.has(table))
-            read(database, collection);
-          hashes.set(table, hash);
-          tables.push(table);
-        }
-      }
-      snapshot.keepOnly(tables);
-      return snapshot.take();
-    },
+    ...snapshot.readers(update),
     undo(changes) {
       for (const [table, step] of undoSteps(changes)) {
         const [database, collection] = partsOf(table);
         const [added, removed] = [step.added.map(documentOf), step.removed.map(documentOf)];
+        const writes = tracked.get(table)?.writes ?? noWrites();
+        for (const { _id } of [...added, ...removed]) writes.ids.push(_id);
+        // Restored documents may end up behind those that a client has just added.
+        if (writes.appendedCount > 0) writes.appendedCount += removed.length;
         const remove = (documents: readonly Document[]): unknown => {
           const deletes = [{ q: { _id: { $in: documents.map(({ _id }) => _id) } }, limit: 0 }];
           return documents.length > 0 && run(database, { delete: collection, deletes, maxTimeMS: 1 });
@@ -117,10 +229,14 @@ export function openMongodb(access: ServerAccess): Store {
         this.undo([...names].flatMap((name) => snapshot.changesSince(`${database}.${name}`, rowsOf(name))));
       }
     },
-    save: () => (undoAll) => {
-      // A transaction outlives the connection that has begun it.
-      run("admin", { killAllSessions: [] });
-      undoAll();
+    save() {
+      // Only trials call this. Other runs read the collections twice.
+      trackLarge();
+      return (undoAll) => {
+        // A transaction outlives the connection that has begun it.
+        run("admin", { killAllSessions: [] });
+        undoAll();
+      };
     },
   };
 }

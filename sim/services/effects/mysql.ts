@@ -1,53 +1,22 @@
-/** The effects on MariaDB or MySQL. `CHECKSUM TABLE` says which tables have changed, and those are read again. */
-import type { Data } from "../../engine/contract/history.ts";
-import { numberIfExact } from "../backends/final-state/numbers.ts";
+/**
+ * The effects on MariaDB or MySQL. `CHECKSUM TABLE` says which small tables have changed, and those are read again. In large
+ * tables, only the rows that `mysql-writes.ts` finds are read again.
+ */
 import { logIn, quoted, resultOf, runScript } from "../backends/installed/servers/mysql-client.ts";
 import { type ServerAccess, UnavailableError } from "../backends/store-access.ts";
-import { contentOf, jsonOrText, Snapshot, type Store, undoSteps } from "./store.ts";
-
-type Cells = readonly (string | null)[];
-
-/** How a type's values are selected without loss, written back, and shown. */
-interface Encoding {
-  readonly types: RegExp;
-  select(column: string): string;
-  literal(cell: string): string;
-  value(cell: string): Data;
-}
-
-interface Column extends Encoding {
-  readonly name: string;
-  readonly isKey: boolean;
-  readonly isGenerated: boolean;
-}
-
-const hexOf = (text: string): string => `x'${Buffer.from(text).toString("hex")}'`;
-const textLiteral = (text: string): string => `_utf8mb4 ${hexOf(text)}`;
-const TEXT = { select: (column: string) => `convert(${column} using utf8mb4)`, literal: textLiteral };
-const ENCODINGS: readonly Encoding[] = [
-  // A float is printed with six digits only.
-  { types: /^float/, select: (column) => `${column} + 0e0`, literal: String, value: Number },
-  {
-    types: /^(?:(?:tiny|small|medium|big)?int|bit|decimal|double|year) /,
-    select: (column) => `${column} + 0`,
-    literal: String,
-    value: numberIfExact,
-  },
-  {
-    types: /^\w*(?:binary|blob|geom\w+|point|linestring|polygon|vector) /,
-    select: (column) => `hex(${column})`,
-    literal: (cell) => `x'${cell}'`,
-    value: (cell) => (cell.length <= 64 ? cell.toLowerCase() : contentOf(Buffer.from(cell, "hex"))),
-  },
-  // The second is MariaDB's JSON.
-  { types: /^json|^longtext utf8mb4_bin/, ...TEXT, value: jsonOrText },
-  { types: /^(?:datetime|timestamp)/, ...TEXT, value: (cell) => cell.replace(" ", "T") },
-  { types: /^/, ...TEXT, value: String },
-];
-
-/** @param type the data type and the collation, with a space between them */
-export const encodingOf = (type: string): Encoding =>
-  ENCODINGS.find(({ types }) => types.test(type)) as Encoding;
+import {
+  type Cells,
+  cellsOf,
+  type Column,
+  deletion,
+  encodingOf,
+  insertion,
+  placeOf,
+  selectionOf,
+  textLiteral,
+} from "./mysql-rows.ts";
+import { MysqlWrites, OWN_TRIGGER } from "./mysql-writes.ts";
+import { Snapshot, type Store, undoSteps } from "./store.ts";
 
 const SQL_MODE = "set sql_mode = 'NO_AUTO_VALUE_ON_ZERO'";
 const SETTINGS = `${SQL_MODE}, time_zone = '+00:00', autocommit = 1, foreign_key_checks = 0, lock_wait_timeout = 0,
@@ -56,16 +25,17 @@ const OF_USERS = "table_schema not in ('mysql', 'sys', 'information_schema', 'pe
 const TABLES = `from information_schema.tables where ${OF_USERS} and table_type = 'BASE TABLE'`;
 const COUNTERS = `select table_schema, table_name, auto_increment ${TABLES} and auto_increment is not null order by 1, 2`;
 const TRIGGERS = `select trigger_schema, event_object_table, trigger_name, action_timing, event_manipulation, action_statement,
-  sql_mode from information_schema.triggers where trigger_schema <> 'sys' order by action_order`;
+  sql_mode from information_schema.triggers where trigger_schema <> 'sys' and instr(trigger_name, '${OWN_TRIGGER}') <> 1
+  order by action_order`;
+const COMPARABLE = /^(?:(?:tiny|small|medium|big)?int|decimal|(?:var)?(?:char|binary)|date(?:time)?|uuid) /;
 const LOCKED = /^error (?:1040|1205|1213):/;
 const ID_MAX: Readonly<Record<string, number>> = { tinyint: 127, smallint: 32_767, mediumint: 8_388_607 };
-
-const placeOf = ([database, table]: Cells): string => `${quoted(database ?? "")}.${quoted(table ?? "")}`;
 
 export function openMysql(access: ServerAccess): Store {
   const snapshot = new Snapshot();
   const checksums = new Map<string, string | null | undefined>();
   const columnsAt = new Map<string, readonly Column[]>();
+  const writes = new MysqlWrites({ run, snapshot, columnsAt, read });
 
   /** Runs scripts. An error closes the connection, which rolls back. @returns the rows of the last one's first statement */
   function run(...scripts: readonly string[]): Cells[] {
@@ -92,11 +62,10 @@ export function openMysql(access: ServerAccess): Store {
       ...encodingOf(type ?? ""),
       name: column as string,
       isKey: key === "PRI",
+      isComparable: COMPARABLE.test(type ?? ""),
       isGenerated: /(?:VIRTUAL|STORED) GENERATED/.test(extra ?? ""),
     }));
-    const rows = run(
-      `select ${columns.map((column) => column.select(quoted(column.name))).join()} from ${place}`,
-    );
+    const rows = run(selectionOf(place, columns));
     columnsAt.set(place, columns);
     snapshot.update(place, {
       stored: rows.map((cells) => JSON.stringify(cells)),
@@ -117,19 +86,24 @@ export function openMysql(access: ServerAccess): Store {
   const setCounter = (names: Cells, next: unknown): string =>
     `alter table ${placeOf(names)} auto_increment = ${String(next)};`;
 
+  function update(): void {
+    const tables = listTables();
+    for (const place of checksums.keys()) if (writes.has(place)) checksums.delete(place);
+    const isIntact = writes.update();
+    const others = tables.filter((names) => !writes.has(placeOf(names)));
+    const sums = others.length === 0 ? [] : run(`checksum table ${others.map(placeOf).join()}`);
+    others.forEach((names, index) => {
+      const [place, sum] = [placeOf(names), sums[index]?.[1]];
+      if (sum === null || sum !== checksums.get(place) || !snapshot.places.has(place)) read(names);
+      checksums.set(place, sum);
+    });
+    snapshot.keepOnly(tables.map(placeOf));
+    if (!isIntact) writes.begin(tables);
+  }
+
   return {
     version: () => access.trafficCount(),
-    take() {
-      const tables = listTables();
-      const sums = tables.length === 0 ? [] : run(`checksum table ${tables.map(placeOf).join()}`);
-      tables.forEach((names, index) => {
-        const [place, sum] = [placeOf(names), sums[index]?.[1]];
-        if (sum === null || sum !== checksums.get(place) || !snapshot.places.has(place)) read(names);
-        checksums.set(place, sum);
-      });
-      snapshot.keepOnly(tables.map(placeOf));
-      return snapshot.take();
-    },
+    ...snapshot.readers(update),
     undo(changes) {
       const steps = undoSteps(changes);
       const statements = [...steps].flatMap(([place, { added, removed }]) => {
@@ -162,7 +136,10 @@ export function openMysql(access: ServerAccess): Store {
       if (changes.length > 0) this.undo(changes);
     },
     save() {
-      const known = new Set(listTables().map(placeOf));
+      const tables = listTables();
+      const known = new Set(tables.map(placeOf));
+      // Only trials call this. Other runs read the tables twice, and need no triggers.
+      writes.begin(tables);
       const counters = new Map(run(COUNTERS).map((names) => [placeOf(names), names[2]]));
       return (undoAll) => {
         undoAll();
@@ -172,6 +149,9 @@ export function openMysql(access: ServerAccess): Store {
           (names) => (counters.get(placeOf(names)) ?? names[2]) !== names[2],
         );
         run(moved.map((names) => setCounter(names, counters.get(placeOf(names)))).join(""));
+        if (!writes.wasLocked) return;
+        update();
+        writes.begin(listTables());
       };
     },
     separateIds(claim) {
@@ -185,30 +165,4 @@ export function openMysql(access: ServerAccess): Store {
       run(moves.join(""));
     },
   };
-}
-
-type Row = readonly (readonly [Column, string | null])[];
-
-function cellsOf(columns: readonly Column[], stored: string): Row {
-  const cells = JSON.parse(stored) as Cells;
-  return columns.map((column, index) => [column, cells[index] ?? null]);
-}
-
-function deletion(place: string, row: Row): string {
-  const key = row.filter(([{ isKey }]) => isKey);
-  // Without a key, rows may differ only in what a collation ignores.
-  const conditions =
-    key.length > 0
-      ? key.map(([column, cell]) => `${quoted(column.name)} = ${column.literal(cell ?? "")}`)
-      : row.map(
-          ([column, cell]) =>
-            `cast(${column.select(quoted(column.name))} as binary) <=> ${cell === null ? "null" : hexOf(cell)}`,
-        );
-  return `delete from ${place} where ${conditions.join(" and ")} limit 1`;
-}
-
-function insertion(place: string, row: Row): string {
-  const written = row.filter(([{ isGenerated }]) => !isGenerated);
-  const values = written.map(([column, cell]) => (cell === null ? "null" : column.literal(cell)));
-  return `insert into ${place} (${written.map(([{ name }]) => quoted(name)).join()}) values (${values.join()})`;
 }

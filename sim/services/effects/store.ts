@@ -60,17 +60,45 @@ export interface Store {
 /** The rows of one place. */
 export interface Rows {
   readonly stored: readonly string[];
-  describe(stored: string): Description;
+  readonly describe: (stored: string) => Description;
 }
 
 /** For stores without a log: compares what each place has now with what it had. */
 export class Snapshot {
   readonly places = new Map<string, Rows>();
   private readonly changes: Change[] = [];
+  private isSilent = false;
 
   /** @param rows null if the place is gone */
   update(place: string, rows: Rows | null): void {
-    const before = this.places.get(place);
+    if (!this.isSilent) this.compare(place, this.places.get(place), rows);
+    if (rows === null) this.places.delete(place);
+    else this.places.set(place, rows);
+  }
+
+  /** For a caller that has replaced some rows of a place by itself. */
+  noteReplaced(place: string, before: readonly string[], after: readonly string[]): void {
+    const { describe } = this.places.get(place) as Rows;
+    this.compare(place, { stored: before, describe }, { stored: after, describe });
+  }
+
+  /** For a store that may be large: its first `take` describes no rows. @param update brings this snapshot up to date */
+  readers(update: () => void): Required<Pick<Store, "take" | "contents">> {
+    this.isSilent = true;
+    return {
+      take: () => {
+        update();
+        this.isSilent = false;
+        return this.take();
+      },
+      contents: () => {
+        update();
+        return [...this.places.values()].flatMap(({ stored, describe }) => stored.map(describe));
+      },
+    };
+  }
+
+  private compare(place: string, before: Rows | undefined, rows: Rows | null): void {
     const counts = new Map<string, number>();
     for (const stored of before?.stored ?? []) counts.set(stored, (counts.get(stored) ?? 0) - 1);
     for (const stored of rows?.stored ?? []) counts.set(stored, (counts.get(stored) ?? 0) + 1);
@@ -78,8 +106,6 @@ export class Snapshot {
       if (count === 0) continue;
       this.changes.push({ ...((count > 0 ? rows : before) as Rows).describe(stored), count, place, stored });
     }
-    if (rows === null) this.places.delete(place);
-    else this.places.set(place, rows);
   }
 
   /** The changes whose undoing leaves these rows. */

@@ -20,7 +20,7 @@ export interface GatewayOptions {
   /** Without it, the server wakes at each of its deadlines. */
   readonly sleep?: IdleSleep | undefined;
   /** Called before the server gets bytes. */
-  readonly beforeData?: () => void;
+  readonly beforeData?: (connection: object, bytes: Buffer) => void;
   readonly exited: (code: number) => void;
   /** The simulator cannot go on with this server. */
   readonly failed: (error: unknown) => void;
@@ -162,7 +162,7 @@ export class Gateway {
         if (event === "data") {
           this.options.transcript?.add("input", bytes);
           this.catchUp();
-          this.options.beforeData?.();
+          this.options.beforeData?.(socket, bytes);
           this.options.sleep?.requested(id, bytes);
         }
         work(bytes);

@@ -184,7 +184,11 @@ function createMachine(
         }
         surroundings.at(surroundings.now().monoMs + EXIT_MS, () => own.exit(code));
       }
-      const beforeData = (): void => void (pair.primary === machine.id && store.beforeClient?.());
+      function beforeData(connection: object, bytes: Buffer): void {
+        if (pair.primary !== machine.id) return;
+        store.beforeClient?.();
+        store.beforeBytes?.(connection, bytes);
+      }
       const { isHeartbeat } = server;
       const sleep = run.sleepsWhenIdle && isHeartbeat ? new IdleSleep(process, isHeartbeat) : undefined;
       if (!isFork) sleep?.stayAwake(AWAKE_AFTER_START_US);

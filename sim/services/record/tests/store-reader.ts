@@ -1,7 +1,7 @@
 /** Reads the tables of a store that have changed, again and again, while a test waits. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { quoted } from "../../backends/installed/servers/mysql-client.ts";
-import { encodingOf } from "../../effects/mysql.ts";
+import { encodingOf } from "../../effects/mysql-rows.ts";
 import { POSTGRES_FORMATS } from "../../effects/stored-state.ts";
 import { Connection } from "../stores/connection.ts";
 import { withGivenLogin } from "../stores/copy-store.ts";

@@ -1,0 +1,70 @@
+/** The remembered rows of a large table, of which a few can be replaced without going through the others. */
+import { memoized, pushTo } from "../../engine/kernel/collections.ts";
+import type { Rows } from "./store.ts";
+
+/** Below this, a checksum of the whole table costs less than tracking its writes. */
+const LARGE_BYTES = 2 ** 16;
+const KEYS_PER_QUERY = 200;
+
+export function isLarge({ stored }: Rows): boolean {
+  let bytes = 0;
+  return stored.some(({ length }) => (bytes += length) > LARGE_BYTES);
+}
+
+export function batchesOf<T>(keys: Iterable<T>): T[][] {
+  const all = [...keys];
+  return Array.from({ length: Math.ceil(all.length / KEYS_PER_QUERY) }, (_, at) =>
+    all.slice(at * KEYS_PER_QUERY, (at + 1) * KEYS_PER_QUERY),
+  );
+}
+
+type ValueOf = (stored: string) => string;
+
+/** A key need not be unique. */
+export class KeyedRows implements Rows {
+  readonly describe: Rows["describe"];
+  readonly keyOf: ValueOf;
+  private readonly groups = new Map<string, string[]>();
+  private readonly indexes = new Map<ValueOf, Map<string, Set<string>>>();
+
+  constructor({ stored, describe }: Rows, keyOf: ValueOf) {
+    this.describe = describe;
+    this.keyOf = keyOf;
+    for (const row of stored) pushTo(this.groups, keyOf(row), row);
+  }
+
+  get stored(): string[] {
+    return [...this.groups.values()].flat();
+  }
+
+  get keyCount(): number {
+    return this.groups.size;
+  }
+
+  withKey(key: string): readonly string[] {
+    return this.groups.get(key) ?? [];
+  }
+
+  /** The first call with a function builds an index for it. */
+  where(valueOf: ValueOf, value: string): Iterable<string> {
+    return memoized(this.indexes, valueOf, () => addTo(new Map(), valueOf, this.stored)).get(value) ?? [];
+  }
+
+  /** @param rows all that these keys have now, and all of any further keys @returns the rows that they replace */
+  replace(keys: readonly string[], rows: readonly string[]): string[] {
+    const all = [...new Set([...keys, ...rows.map(this.keyOf)])];
+    const before = all.flatMap((key) => this.withKey(key));
+    for (const key of all) this.groups.delete(key);
+    for (const row of rows) pushTo(this.groups, this.keyOf(row), row);
+    for (const [valueOf, index] of this.indexes) {
+      for (const row of before) index.get(valueOf(row))?.delete(row);
+      addTo(index, valueOf, rows);
+    }
+    return before;
+  }
+}
+
+function addTo(index: Map<string, Set<string>>, valueOf: ValueOf, rows: readonly string[]): typeof index {
+  for (const row of rows) memoized(index, valueOf(row), () => new Set<string>()).add(row);
+  return index;
+}

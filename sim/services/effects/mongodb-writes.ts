@@ -1,0 +1,169 @@
+/**
+ * Finds the documents of large collections that may have changed. A replica set names them in its oplog. A standalone server has
+ * none, but has no transactions either, so the filter of each write is evaluated just before the server receives it.
+ */
+import type { Document } from "bson";
+import { memoized } from "../../engine/kernel/collections.ts";
+import { askMongodb, bson } from "../backends/installed/servers/mongodb.ts";
+import { type ServerAccess, UnavailableError } from "../backends/store-access.ts";
+import { Input, withoutWaiting } from "../wire/input.ts";
+import { HEAD_BYTES, OP_MSG, readMongodb } from "../wire/mongodb.ts";
+
+export const ANY_MEMBER = { $readPreference: { mode: "primaryPreferred" } };
+/** Keeps the type of each value. */
+export const EXACT = { promoteValues: false, bsonRegExp: true };
+const OP_QUERY = 2004;
+const MESSAGE_BYTES_MAX = 48_000_000;
+const CHECKSUM_BYTES = 4;
+/** With more matches than this, the whole collection is read. */
+const MATCHES_MAX = 50_000;
+
+/** What has happened to one collection since it was read. */
+export interface Writes {
+  readonly ids: unknown[];
+  /** At most so many further documents have been added at its end. */
+  appendedCount: number;
+  isUnknown: boolean;
+}
+
+export const noWrites = (): Writes => ({ ids: [], appendedCount: 0, isUnknown: false });
+
+/** By `database.collection`. */
+type Tracked = ReadonlyMap<string, { readonly writes: Writes }>;
+
+/** Adds to `writes` from now on. @returns what to call before `writes` is read */
+export function followWrites(access: ServerAccess, tracked: Tracked): () => void {
+  if (ask(access, "admin", { hello: 1 })["setName"] !== undefined) return followOplog(access, tracked);
+  const inputs = new WeakMap<object, Input>();
+  access.beforeBytes = (connection, bytes) => {
+    const input = inputs.get(connection) ?? new Input();
+    inputs.set(connection, input);
+    input.add(bytes);
+    try {
+      for (let message; (message = nextMessage(input)) !== undefined;)
+        noteCommand(access, tracked, commandOf(message));
+    } catch {
+      // Such as a compressed message, or the rest of one that began earlier.
+      inputs.delete(connection);
+      forget(tracked);
+    }
+  };
+  return () => {};
+}
+
+export function forget(tracked: Tracked): void {
+  for (const { writes } of tracked.values()) writes.isUnknown = true;
+}
+
+function ask(access: ServerAccess, database: string, command: object): Document {
+  return access.use((send) => askMongodb({ ask: send }, database, { ...command, ...ANY_MEMBER }, EXACT));
+}
+
+function followOplog(access: ServerAccess, tracked: Tracked): () => void {
+  const fields = ["ns", "o._id", "o2._id"];
+  const projection = Object.fromEntries(
+    ["ts", ...fields, ...fields.map((name) => `o.applyOps.${name}`)].map((name) => [name, 1]),
+  );
+
+  /** Backwards, since a forward scan waits until new entries are durable. */
+  function latest(limit: number): Document[] {
+    const command = {
+      find: "oplog.rs",
+      sort: { $natural: -1 },
+      projection,
+      limit,
+      batchSize: limit,
+      singleBatch: true,
+    };
+    const { cursor, errmsg } = ask(access, "local", command);
+    if (cursor === undefined) throw new UnavailableError(errmsg);
+    return cursor.firstBatch as Document[];
+  }
+
+  function note({ ns, o, o2 }: Document): void {
+    for (const inner of (o?.applyOps ?? []) as Document[]) note(inner);
+    for (const part of [o, o2])
+      if (part?.["_id"] !== undefined) tracked.get(ns)?.writes.ids.push(part["_id"]);
+  }
+
+  let [last] = latest(1);
+  return () => {
+    for (let limit = 16; ; limit *= 8) {
+      const entries = latest(limit);
+      const count = entries.findIndex(({ ts }) => String(ts) === String(last?.["ts"]));
+      if (count < 0 && entries.length === limit) continue;
+      if (count < 0) forget(tracked);
+      else entries.slice(0, count).reverse().forEach(note);
+      [last] = entries;
+      return;
+    }
+  };
+}
+
+/** @throws RangeError for bytes that begin no plain message */
+function nextMessage(input: Input): Buffer | undefined {
+  const head = withoutWaiting(input.peek(HEAD_BYTES));
+  if (head === undefined) return undefined;
+  const [length, code] = [head.readInt32LE(), head.readInt32LE(12)];
+  if (length < HEAD_BYTES || length > MESSAGE_BYTES_MAX || (code !== OP_MSG && code !== OP_QUERY))
+    throw new RangeError("no plain message");
+  return withoutWaiting(readMongodb(input));
+}
+
+/** With the document sequences of its other sections. */
+function commandOf(message: Buffer): Document {
+  const documentAt = (at: number): Document =>
+    bson().deserialize(message.subarray(at, at + message.readInt32LE(at)), EXACT);
+  if (message.readInt32LE(12) === OP_QUERY) {
+    const nameEnd = message.indexOf(0, HEAD_BYTES - 1);
+    // Two counts follow the name of the collection.
+    return {
+      ...documentAt(nameEnd + 9),
+      $db: message.toString("utf8", HEAD_BYTES - 1, nameEnd).split(".")[0],
+    };
+  }
+  const end = message.length - (message.readInt32LE(16) & 1) * CHECKSUM_BYTES;
+  const sequences = new Map<string, Document[]>();
+  let body: Document = {};
+  for (let at = HEAD_BYTES; at < end; at += message.readUInt32LE(at) + 1) {
+    if (message[at - 1] === 0) body = documentAt(at);
+    else {
+      const nameEnd = message.indexOf(0, at + 4);
+      const documents = memoized(sequences, message.toString("utf8", at + 4, nameEnd), (): Document[] => []);
+      for (let next = nameEnd + 1; next < at + message.readInt32LE(at); next += message.readInt32LE(next))
+        documents.push(documentAt(next));
+    }
+  }
+  return { ...body, ...Object.fromEntries(sequences) };
+}
+
+/** Commands that drop or replace a collection need no note, since they change its UUID. */
+function noteCommand(access: ServerAccess, tracked: Tracked, command: Document): void {
+  const [[name, collection]] = Object.entries(command) as [[string, string]];
+  const merges = ((command["pipeline"] ?? []) as Document[]).some((stage) => "$merge" in stage);
+  if (merges || /^(?:bulkWrite|mapReduce|applyOps|renameCollection)$/i.test(name)) return forget(tracked);
+  const writes =
+    typeof collection === "string" ? tracked.get(`${command["$db"]}.${collection}`)?.writes : undefined;
+  if (writes === undefined || writes.isUnknown) return;
+  if (name === "insert") writes.appendedCount += (command["documents"] as Document[]).length;
+  const statements: Document[] = /^findAndModify$/i.test(name)
+    ? [{ ...command, q: command["query"] ?? {} }]
+    : (command["updates"] ?? command["deletes"] ?? []);
+  for (const { q: filter, collation, upsert } of statements) {
+    // A new connection may follow a crash, which can lose writes.
+    if (access.use((_, isNew) => isNew)) return forget(tracked);
+    if (upsert) writes.appendedCount++;
+    const { cursor } = ask(access, command["$db"], {
+      find: collection,
+      filter,
+      ...(collation && { collation }),
+      ...(command["let"] && { let: command["let"] }),
+      projection: { _id: 1 },
+      batchSize: MATCHES_MAX,
+    });
+    // A random filter matches other documents the next time.
+    if (cursor?.id.isZero() !== true || /"\$(?:rand|sampleRate)"/.test(JSON.stringify(filter)))
+      writes.isUnknown = true;
+    else for (const { _id } of cursor.firstBatch as Document[]) writes.ids.push(_id);
+  }
+}

@@ -1,0 +1,94 @@
+/** Rows of MariaDB or MySQL as text without loss, and the SQL that selects, deletes and inserts them. */
+import type { Data } from "../../engine/contract/history.ts";
+import { numberIfExact } from "../backends/final-state/numbers.ts";
+import { quoted } from "../backends/installed/servers/mysql-client.ts";
+import { contentOf, jsonOrText } from "./store.ts";
+
+export type Cells = readonly (string | null)[];
+
+/** How a type's values are selected without loss, written back, and shown. */
+interface Encoding {
+  readonly types: RegExp;
+  select(column: string): string;
+  literal(cell: string): string;
+  value(cell: string): Data;
+}
+
+export interface Column extends Encoding {
+  readonly name: string;
+  readonly isKey: boolean;
+  readonly isGenerated: boolean;
+  /** Its values are short, equal their own literals, and have the same text in every session. */
+  readonly isComparable: boolean;
+}
+
+const hexOf = (text: string): string => `x'${Buffer.from(text).toString("hex")}'`;
+export const textLiteral = (text: string): string => `_utf8mb4 ${hexOf(text)}`;
+const TEXT = { select: (column: string) => `convert(${column} using utf8mb4)`, literal: textLiteral };
+const ENCODINGS: readonly Encoding[] = [
+  // A float is printed with six digits only.
+  { types: /^float/, select: (column) => `${column} + 0e0`, literal: String, value: Number },
+  {
+    types: /^(?:(?:tiny|small|medium|big)?int|bit|decimal|double|year) /,
+    select: (column) => `${column} + 0`,
+    literal: String,
+    value: numberIfExact,
+  },
+  {
+    types: /^\w*(?:binary|blob|geom\w+|point|linestring|polygon|vector) /,
+    select: (column) => `hex(${column})`,
+    literal: (cell) => `x'${cell}'`,
+    value: (cell) => (cell.length <= 64 ? cell.toLowerCase() : contentOf(Buffer.from(cell, "hex"))),
+  },
+  // The second is MariaDB's JSON.
+  { types: /^json|^longtext utf8mb4_bin/, ...TEXT, value: jsonOrText },
+  { types: /^(?:datetime|timestamp)/, ...TEXT, value: (cell) => cell.replace(" ", "T") },
+  { types: /^/, ...TEXT, value: String },
+];
+
+/** @param type the data type and the collation, with a space between them */
+export const encodingOf = (type: string): Encoding =>
+  ENCODINGS.find(({ types }) => types.test(type)) as Encoding;
+
+export const placeOf = ([database, table]: Cells): string =>
+  `${quoted(database ?? "")}.${quoted(table ?? "")}`;
+
+export const selectionOf = (place: string, columns: readonly Column[]): string =>
+  `select ${columns.map((column) => column.select(quoted(column.name))).join()} from ${place}`;
+
+/** A condition that can use an index. It also matches values that the collation takes as equal. */
+export function lookupOf(columns: readonly Column[], cells: Cells): string {
+  const conditions = columns.map((column, index) => {
+    const cell = cells[index] ?? null;
+    return `${quoted(column.name)} <=> ${cell === null ? "null" : column.literal(cell)}`;
+  });
+  return conditions.join(" and ");
+}
+
+type Row = readonly (readonly [Column, string | null])[];
+
+export function cellsOf(columns: readonly Column[], stored: string): Row {
+  const cells = JSON.parse(stored) as Cells;
+  return columns.map((column, index) => [column, cells[index] ?? null]);
+}
+
+export function deletion(place: string, row: Row): string {
+  const key = row.filter(([{ isKey }]) => isKey);
+  // Without a key, rows may differ only in what a collation ignores.
+  const conditions =
+    key.length > 0
+      ? key.map(([column, cell]) => `${quoted(column.name)} = ${column.literal(cell ?? "")}`)
+      : row
+          .map(
+            ([column, cell]) =>
+              `cast(${column.select(quoted(column.name))} as binary) <=> ${cell === null ? "null" : hexOf(cell)}`,
+          )
+          .concat(row.flatMap(([column, cell]) => (column.isComparable ? lookupOf([column], [cell]) : [])));
+  return `delete from ${place} where ${conditions.join(" and ")} limit 1`;
+}
+
+export function insertion(place: string, row: Row): string {
+  const written = row.filter(([{ isGenerated }]) => !isGenerated);
+  const values = written.map(([column, cell]) => (cell === null ? "null" : column.literal(cell)));
+  return `insert into ${place} (${written.map(([{ name }]) => quoted(name)).join()}) values (${values.join()})`;
+}

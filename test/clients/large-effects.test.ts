@@ -1,0 +1,136 @@
+/** In large tables only the written rows are read. The effects must equal the difference between two dumps by a real driver. */
+import { expect, test } from "vitest";
+import type { Data } from "../../sim/engine/contract/history.ts";
+import { type Effect, netOf } from "../../sim/services/effects/effect.ts";
+import { isFull } from "../support/depth.ts";
+import { numbersSql, ordersCommands, ordersSql, storeFile } from "../support/large-stores.ts";
+import { type RunningStore, withRunningStore } from "../support/observe-effects.ts";
+
+type Dump = (readonly [table: string, row: Effect["row"]])[];
+
+const textsOf = (effects: readonly Effect[]): string[] =>
+  netOf(effects)
+    .map(({ table, row, count }) => JSON.stringify([table, count, row]).replaceAll(/x{9,}/g, "x"))
+    .sort();
+const effectsOf = (dump: Dump, count: number): Effect[] =>
+  dump.map(([table, row]) => ({ machine: "db", table, row, keyFields: [], count }));
+
+async function checkerOf({ host, call }: RunningStore, dump: () => Promise<Dump>) {
+  const effects = await host.watchEffects();
+  let before = await dump();
+  const changeTo = (after: Dump): string[] => textsOf([...effectsOf(before, -1), ...effectsOf(after, 1)]);
+  async function check(...input: Data[]): Promise<Effect[]> {
+    await call(...input);
+    const [taken, after] = [await effects.take(), await dump()];
+    expect(textsOf(taken), JSON.stringify(input)).toEqual(changeTo(after));
+    before = after;
+    return taken;
+  }
+  async function checkAndUndo(...input: Data[]): Promise<void> {
+    const start = before;
+    const taken = await check(...input);
+    expect(taken.length, JSON.stringify(input)).toBeGreaterThan(0);
+    before = start;
+    expect(
+      [await effects.undo(taken), await effects.take(), changeTo(await dump())],
+      JSON.stringify(input),
+    ).toEqual([true, [], []]);
+  }
+  return { check, checkAndUndo };
+}
+
+const [ROW_COUNT, NOTE_BYTES] = [100, 700];
+const FILL = `repeat('x', ${NOTE_BYTES}) from ${numbersSql(ROW_COUNT)}`;
+const SCHEMA = `${ordersSql(ROW_COUNT, NOTE_BYTES)};
+  create table codes (code varchar(9) primary key);
+  insert into codes values ('a'), ('é'), ('u');
+  create table parts (of_order int, n int, code varchar(9), note text, primary key (of_order, n),
+    foreign key (of_order) references orders (id) on delete cascade on update cascade,
+    foreign key (code) references codes (code) on delete set null);
+  insert into parts select n, 1, elt(n, 'A', 'e', 'ü'), ${FILL};
+  create table \`no-key\` (n int, word varchar(9), note text, key (n));
+  insert into \`no-key\` select n div 3, if(n % 2, 'a', 'A'), ${FILL};
+  create procedure wipe() truncate \`no-key\``;
+
+test.runIf(isFull)(
+  "MySQL: effects follow cascades, TRUNCATE, tables without a key, and open transactions",
+  () =>
+    withRunningStore(storeFile("sql"), async (running) => {
+      const rowsOf = async (sql: string) => (await running.call("run", sql)) as Effect["row"][];
+      await running.wait(3000);
+      await rowsOf(SCHEMA);
+      const { check, checkAndUndo } = await checkerOf(running, async () => {
+        const dump: Dump = [];
+        for (const table of ["users", "orders", "codes", "parts", "no-key"])
+          for (const row of await rowsOf(`select * from \`${table}\``)) dump.push([table, row]);
+        return dump;
+      });
+      expect(await rowsOf("show triggers")).toHaveLength(5 * 3);
+      for (const sql of [
+        "insert into orders (user) values (1); update orders set amount = last_insert_id() where user = 2",
+        "delete from users where id = 3",
+        "replace into users values (3, 'name')",
+        "update orders set user = 9 where id = 1; delete from users where id = 9",
+        "update orders set id = 5000 where id = 7",
+        ...["a", "é", "u"].map((code) => `delete from codes where code = '${code}'`),
+        "delete from `no-key` where n = 5 limit 1; update `no-key` set word = null where n = 6",
+        "call wipe(); insert into `no-key` values (1, '', '')",
+      ])
+        await checkAndUndo("run", sql);
+      expect(await check("inOtherSession", "begin; delete from users where id = 4")).toEqual([]);
+      await checkAndUndo("run", "update orders set amount = 1 where id = 90");
+      await checkAndUndo("inOtherSession", "commit");
+      await check("run", "alter table `no-key` drop word; delete from `no-key` where n = 1");
+      await checkAndUndo("run", "delete from `no-key` where n = 2");
+    }),
+);
+
+const increment = { $inc: { amount: 1 } };
+const update = (q: Data, more: object = {}): Data => ({
+  update: "orders",
+  updates: [{ q, u: increment, ...more }],
+});
+
+test.runIf(isFull).each(["standalone", "replica-set"])(
+  "MongoDB, %s: effects follow every kind of write",
+  (name) =>
+    withRunningStore(storeFile(name), async (running) => {
+      await running.wait(3000);
+      for (const command of ordersCommands(ROW_COUNT, NOTE_BYTES)) await running.call("run", command);
+      const { check, checkAndUndo } = await checkerOf(running, async () => {
+        const { cursor } = (await running.call("run", { find: "orders", batchSize: 1000 })) as {
+          cursor: { firstBatch: Effect["row"][] };
+        };
+        return cursor.firstBatch.map((row) => ["app.orders", row]);
+      });
+      const rewrite = (last: Data): Data => ({
+        aggregate: "orders",
+        cursor: {},
+        pipeline: [{ $set: { amount: "$n" } }, last],
+      });
+      for (const command of [
+        { insert: "orders", documents: [{ n: 0 }, { _id: "text" }, { _id: { a: 1 } }] },
+        update({ user: 2, amount: 0 }, { multi: true }),
+        update({ user: -1 }, { upsert: true }),
+        { findAndModify: "orders", sort: { n: -1 }, update: increment },
+        { delete: "orders", deletes: [{ q: { user: 3 }, limit: 0 }] },
+        rewrite({ $merge: "orders" }),
+        rewrite({ $out: "orders" }),
+        { drop: "orders" },
+        update({ n: 1 }),
+      ] as Data[])
+        await checkAndUndo("run", command);
+      await checkAndUndo("compressed", update({ n: 2 }));
+      if (name === "replica-set") {
+        expect(await check("begin", update({ n: 3 }))).toEqual([]);
+        await checkAndUndo("commit");
+      }
+      await check("run", update({ n: 4 }, { u: { $currentDate: { at: true } } }));
+      await check("run", {
+        createIndexes: "orders",
+        indexes: [{ key: { at: 1 }, name: "at", expireAfterSeconds: 5 }],
+      });
+      await running.wait(70_000);
+      expect(await check("run", { ping: 1 })).toMatchObject([{ count: -1, row: { n: 4 } }]);
+    }),
+);
