@@ -2,17 +2,26 @@ import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { z } from "zod";
+import { recordedStateOf } from "../../sim/cli/ci/recorded-state.ts";
 import { type CiServer, ciServers } from "../../sim/cli/ci/servers.ts";
 import type { Setup } from "../../sim/cli/ci/setup.ts";
 import { shellWords } from "../../sim/cli/ci/shell-words.ts";
 import { type CiCampaign, ciFiles } from "../../sim/cli/ci/templates.ts";
 import { kubernetesProblems } from "../support/kubernetes-types.ts";
+import { defined } from "../support/defined.ts";
+import { folderOf } from "../support/folder-of.ts";
 import { isFull } from "../support/depth.ts";
 
 const templates = new URL("../../templates/", import.meta.url);
 
 /** Has what a shell, YAML, GitHub, GitLab, Kubernetes or a template would interpret. */
 const ODD = `./it's "a": #b $(c) $$ \${{ d }} $[[ e ]] \`f\` \\ $& __NODE__ é.sim.ts`;
+
+const RECORDED_TESTS = `import { defineSystem, program, recordedTests } from "cache-sim/node";
+export const system = defineSystem({
+  machines: { shop: program("./shop.js", { envFile: "./.cache-sim/shop.recorded/shop.env" }) },
+  operations: recordedTests("./.cache-sim/shop.recorded/tests.json"),
+});`;
 
 const campaign: CiCampaign = {
   targets: [
@@ -59,6 +68,32 @@ describe.runIf(hasLinter)("the workflows for GitHub", () => {
     const text = github[0]?.text ?? "";
     expect(text).toContain(right);
     expect(lint(text.replace(right, wrong))).toMatch(/^<stdin>:\d+:\d+: /);
+  });
+});
+
+describe("the GitHub job of a recorded system", () => {
+  async function jobWith(prepare: string) {
+    const cwd = folderOf({ "shop.sim.ts": RECORDED_TESTS });
+    const state = await recordedStateOf(cwd, ["shop.sim.ts"], { prepare: [prepare], start: "npm test" });
+    const { text } = defined(ciFiles("github", campaign, { ...setup, folder: "", state }, templates)[0]);
+    const steps = parse(text).jobs.test.steps as { name?: string; run: string }[];
+    const script = (name: string): string => defined(steps.find((step) => step.name?.startsWith(name))).run;
+    const env = { PATH: process.env["PATH"], RUNNER_TEMP: cwd };
+    const run = (name: string) =>
+      spawnSync("bash", ["-ec", `npx() { echo "$URL"; }\n${script(name)}`], { cwd, env, encoding: "utf8" });
+    return { text, script, run };
+  }
+
+  test("installs servers without starting them, and stops if a part of --prepare fails", async () => {
+    const { text, script, run } = await jobWith("false && true");
+    expect(script("Install")).toMatch(/policy-rc\.d[^]*exit 101[^]*apt-get install/);
+    expect(run("Prepare").status).toBe(1);
+    if (hasLinter) expect(lint(text)).toBe("");
+  });
+
+  test("records with the variables that --prepare exports", async () => {
+    const { run } = await jobWith("export URL='redis://a b' # the test database");
+    expect([run("Prepare").status, run("Record").stdout]).toEqual([0, "redis://a b\n"]);
   });
 });
 
