@@ -45,9 +45,13 @@ async function recordOnLaptop(setup: string, urls: Record<string, string>) {
   const manifest = { name: "shop", devDependencies: { "cache-sim": "1" } };
   const cwd = projectOf({ "package.json": manifest, "server.mjs": serverWith(setup) }, "test/clients");
   const laptop = { PATH: emptyFolder(), NO_COLOR: "1" };
+  // With a warm disk cache, a server would need no compiler.
   const recorded = await recordCommand(
     [process.execPath, "server.mjs"],
-    { cwd, env: { ...laptop, ...urls, PORT: String((await freePorts(1))[0]) } },
+    {
+      cwd,
+      env: { ...laptop, ...urls, CACHE_SIM_CACHE: emptyFolder(), PORT: String((await freePorts(1))[0]) },
+    },
     (send) => send("POST /orders", {}),
   );
   const PATH = folderOf({ docker: ENGINE });

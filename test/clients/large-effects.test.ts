@@ -15,7 +15,7 @@ const textsOf = (effects: readonly Effect[]): string[] =>
 const effectsOf = (dump: Dump, count: number): Effect[] =>
   dump.map(([table, row]) => ({ machine: "db", table, row, keyFields: [], count }));
 
-async function checkerOf({ host, call }: RunningStore, dump: () => Promise<Dump>) {
+async function checkerOf({ host, call, wait }: RunningStore, dump: () => Promise<Dump>) {
   const effects = await host.watchEffects();
   let before = await dump();
   const changeTo = (after: Dump): string[] => textsOf([...effectsOf(before, -1), ...effectsOf(after, 1)]);
@@ -36,7 +36,13 @@ async function checkerOf({ host, call }: RunningStore, dump: () => Promise<Dump>
       JSON.stringify(input),
     ).toEqual([true, [], []]);
   }
-  return { check, checkAndUndo };
+  async function checkReboot(...input: Data[]): Promise<void> {
+    await call(...input);
+    await effects.reboot();
+    await wait(3000);
+    expect([await effects.take(), changeTo(await dump())]).toEqual([[], []]);
+  }
+  return { check, checkAndUndo, checkReboot };
 }
 
 const [ROW_COUNT, NOTE_BYTES] = [100, 700];
@@ -59,13 +65,14 @@ test.runIf(isFull)(
       const rowsOf = async (sql: string) => (await running.call("run", sql)) as Effect["row"][];
       await running.wait(3000);
       await rowsOf(SCHEMA);
-      const { check, checkAndUndo } = await checkerOf(running, async () => {
+      const { check, checkAndUndo, checkReboot } = await checkerOf(running, async () => {
         const dump: Dump = [];
         for (const table of ["users", "orders", "codes", "parts", "no-key"])
           for (const row of await rowsOf(`select * from \`${table}\``)) dump.push([table, row]);
         return dump;
       });
       expect(await rowsOf("show triggers")).toHaveLength(5 * 3);
+      await checkReboot("run", "delete from users where id = 1; insert into orders () values ()");
       for (const sql of [
         "insert into orders (user) values (1); update orders set amount = last_insert_id() where user = 2",
         "delete from users where id = 3",
@@ -97,7 +104,7 @@ test.runIf(isFull).each(["standalone", "replica-set"])(
     withRunningStore(storeFile(name), async (running) => {
       await running.wait(3000);
       for (const command of ordersCommands(ROW_COUNT, NOTE_BYTES)) await running.call("run", command);
-      const { check, checkAndUndo } = await checkerOf(running, async () => {
+      const { check, checkAndUndo, checkReboot } = await checkerOf(running, async () => {
         const { cursor } = (await running.call("run", { find: "orders", batchSize: 1000 })) as {
           cursor: { firstBatch: Effect["row"][] };
         };
@@ -108,6 +115,7 @@ test.runIf(isFull).each(["standalone", "replica-set"])(
         cursor: {},
         pipeline: [{ $set: { amount: "$n" } }, last],
       });
+      await checkReboot("run", update({ user: 1 }));
       for (const command of [
         { insert: "orders", documents: [{ n: 0 }, { _id: "text" }, { _id: { a: 1 } }] },
         update({ user: 2, amount: 0 }, { multi: true }),

@@ -12,6 +12,7 @@ import { servicesOf } from "../../services/machine-file/service-shape.ts";
 import { UsageError } from "../usage-error.ts";
 import { foldersAbove, repositoryRoot } from "./checkout.ts";
 import type { RecordedState } from "./recorded-state.ts";
+import { type RecordedVersion, recordedVersionsOf } from "./recorded-versions.ts";
 import { hostPath } from "../../services/nodejs/host/paths.ts";
 
 /** Folders are paths from the root of the repository, which is "". */
@@ -24,6 +25,7 @@ export interface Setup {
   readonly debianPackages: readonly string[];
   /** From conda-forge, for servers that Debian does not have. */
   readonly condaPackages: readonly string[];
+  readonly versions?: readonly RecordedVersion[];
   readonly steps: readonly { readonly folder: string; readonly command: string }[];
   readonly state?: RecordedState | undefined;
 }
@@ -79,6 +81,7 @@ export async function setupOf(cwd: string, files: readonly string[], nodeMajor: 
     nodeMajor,
     defaultBranches: defaultBranchesOf(root),
     ...systemPackages(software),
+    versions: needs.flatMap(({ versions }) => versions),
     steps: [
       ...[...tools].map((command) => ({ folder: "", command })),
       ...folders.map((folder) => ({ folder: pathOf(folder), command: installCommand(folder) })),
@@ -105,6 +108,7 @@ export function dependsOn(cwd: string, name: string): boolean {
 interface Needs {
   readonly programs: readonly string[];
   readonly software: readonly Software[];
+  readonly versions: readonly RecordedVersion[];
 }
 
 async function needsOf(file: string): Promise<Needs> {
@@ -117,6 +121,9 @@ async function needsOf(file: string): Promise<Needs> {
   );
   return {
     programs: [...machinesOf(file, services), ...steps].flatMap((each) => each.file ?? []),
+    versions: entries.flatMap((entry) =>
+      installedServerOf(file, entry) ? recordedVersionsOf(file, entry[1]) : [],
+    ),
     software: entries
       .flatMap((entry) => installedServerOf(file, entry) ?? [])
       .flatMap(({ software }) => [software, COMPILER]),

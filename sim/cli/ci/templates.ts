@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { CONDA_PREFIX } from "../../services/backends/installed/software.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import type { RecordedState } from "./recorded-state.ts";
+import { FETCH_MICROMAMBA, versionCommands } from "./recorded-versions.ts";
 import type { CiServer } from "./servers.ts";
 import type { Setup, SystemPackages } from "./setup.ts";
 import { shellWords } from "./shell-words.ts";
@@ -65,6 +66,7 @@ export function ciFiles(
       INSTALL: [
         ...(setup.debianPackages.length > 0 ? NO_AUTOSTART : []),
         ...systemCommands(setup, "sudo "),
+        ...versionCommands(setup.versions ?? [], "sudo "),
         ...installCommands(setup),
       ].join("\n"),
       ...changeValues(
@@ -82,7 +84,12 @@ export function ciFiles(
   if (server === "gitlab") {
     return files(".gitlab", ["cache-sim.yml"], {
       ...checkoutValues(setup),
-      INSTALL: [...systemCommands(setup, ""), ...installCommands(setup), ...recordCommands(setup)].join("\n"),
+      INSTALL: [
+        ...systemCommands(setup, ""),
+        ...versionCommands(setup.versions ?? [], ""),
+        ...installCommands(setup),
+        ...recordCommands(setup),
+      ].join("\n"),
       ...changeValues('--output "junit=$to/junit.xml"'),
       NAMES: `[${targets.map(({ name }) => `"${name}"`).join(", ")}]`,
       TARGETS: targets.map(caseBranch).join("\n"),
@@ -117,7 +124,7 @@ function installCommands({ steps }: Setup): string[] {
 export function systemCommands({ debianPackages, condaPackages }: SystemPackages, sudo: string): string[] {
   const apt = ["update", `install --yes ${debianPackages.join(" ")}`].map((each) => `${sudo}apt-get ${each}`);
   const conda = [
-    "curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/latest | tar -xj -C /tmp bin/micromamba",
+    FETCH_MICROMAMBA,
     `${sudo}/tmp/bin/micromamba create --yes --prefix ${CONDA_PREFIX} --channel conda-forge ${condaPackages.join(" ")}`,
   ];
   return [...(debianPackages.length > 0 ? apt : []), ...(condaPackages.length > 0 ? conda : [])];

@@ -34,7 +34,8 @@ export function installNative(folder: string): void {
     const build = (): Buffer => compile(source, args, wanted);
     const input = cached(["native", args, process.arch, system, texts], build, { isOfTool: true });
     // If we wrote it ourselves while another thread forks, it could not be executed (ETXTBSY).
-    if (!existsSync(wanted)) execFileSync("/bin/sh", ["-c", 'cat > "$0"', wanted], { input, stdio: "pipe" });
+    if (!existsSync(wanted))
+      execFileSync("/bin/sh", ["-c", 'command -p cat > "$0"', wanted], { input, stdio: "pipe" });
   }
 }
 

@@ -43,8 +43,15 @@ export function unsupportedSystem({ platform }: Computer): string | undefined {
   return platform === "darwin" ? "macOS" : platform === "win32" ? "Windows" : platform;
 }
 
-export function locate({ programs, folders }: Software, computer: Computer): string | undefined {
-  return search(programs, [...(folders?.() ?? []), `${CONDA_PREFIX}/bin`], computer);
+/** Where the jobs of `init ci` install the recorded version of a server. It wins over any other version. */
+export const recordedPrefixOf = ({ packages }: Software): string => `${CONDA_PREFIX}-${packages.conda}`;
+
+export function locate(software: Software, computer: Computer): string | undefined {
+  const { programs, folders } = software;
+  return (
+    search(programs, [`${recordedPrefixOf(software)}/bin`], { platform: computer.platform, env: {} }) ??
+    search(programs, [...(folders?.() ?? []), `${CONDA_PREFIX}/bin`], computer)
+  );
 }
 
 /** Why a server cannot run, and what to do. It names the compiler too, if that is missing. */

@@ -1,0 +1,51 @@
+/** Gives a job the major version of each recorded server, where the usual package has another one and conda-forge has that. */
+import { z } from "zod";
+import { readCopies } from "../../services/backends/copies.ts";
+import { CONDA_PREFIX, recordedPrefixOf, type Software } from "../../services/backends/installed/software.ts";
+import { NEEDS } from "../../services/backends/needs.ts";
+import type { Machine } from "../../services/machine-file/service-system.ts";
+
+export const FETCH_MICROMAMBA =
+  "curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/latest | tar -xj -C /tmp bin/micromamba";
+
+/** The product that each conda package has. MariaDB and Valkey get the usual package. */
+const PRODUCTS = { postgres: "PostgreSQL", mysql: "MySQL", mongodb: "MongoDB", redis: "Redis" };
+
+/** The version ends up in a script, so it is checked. */
+const headSchema = z.object({ server: z.object({ product: z.string(), version: z.string().regex(/^\d/) }) });
+
+export interface RecordedVersion {
+  readonly kind: keyof typeof PRODUCTS;
+  readonly major: number;
+}
+
+/** @param machine runs an installed server */
+export function recordedVersionsOf(file: string, machine: Machine): RecordedVersion[] {
+  const [[kind, { data }]] = Object.entries(machine) as [[RecordedVersion["kind"], { data?: string }]];
+  return readCopies(file, kind, data).flatMap((copy) => {
+    const server = headSchema.safeParse(copy).data?.server;
+    return server?.product === PRODUCTS[kind] ? { kind, major: Number.parseInt(server.version, 10) } : [];
+  });
+}
+
+/** They run after the usual packages are installed. A job has one server of each kind, so the newest recorded version wins. */
+export function versionCommands(versions: readonly RecordedVersion[], sudo: string): string[] {
+  const newest = new Map(
+    versions.toSorted((a, b) => a.major - b.major).map(({ kind, major }) => [kind, major]),
+  );
+  return [...newest].flatMap(([kind, major]) => {
+    const software: Software = NEEDS[kind].server;
+    const { "apt-get": debian, conda } = software.packages;
+    const installed =
+      debian === undefined
+        ? `${CONDA_PREFIX}/bin/${software.programs[0]} --version`
+        : `dpkg-query --show ${debian.split(" ")[0]}`;
+    return [
+      `if ! ${installed} | grep -E '[[:space:]:v]${major}[.+]'; then`,
+      `  ${FETCH_MICROMAMBA} &&`,
+      `    ${sudo}/tmp/bin/micromamba create --yes --prefix ${recordedPrefixOf(software)} --channel conda-forge ${conda}=${major} ||`,
+      `    echo "${PRODUCTS[kind]} ${major} was recorded but could not be installed, so the simulator uses another version"`,
+      "fi",
+    ];
+  });
+}
