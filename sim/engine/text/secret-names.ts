@@ -97,6 +97,6 @@ const SETTING =
 /** Whether a value is plainly a setting, such as a port. Any other value from a file that git ignores is secret. */
 export function isSetting(name: string, value: string): boolean {
   if (isSecret(name, value)) return false;
-  if (isCommon(value) || NO_SECRET.test(value)) return true;
+  if (name === "TZ" || isCommon(value) || NO_SECRET.test(value)) return true;
   return !isRandom(value) && (SETTING.test(value) || (ATTRIBUTE.test(wordsOf(name)) && !/:\/\//.test(value)));
 }

@@ -13,6 +13,7 @@ import { calledMachines, type Deployment, variantOf } from "./deployment.ts";
 import { addressingOf, foldersOf, loadSettingsOf, textsOf } from "./service-machines.ts";
 import type { Environment } from "./service-system.ts";
 import { resolve } from "../nodejs/host/paths.ts";
+import { parseNodeOptions } from "../nodejs/program/node-options.ts";
 
 /** @param servers those that the machines need */
 export function createServicePrograms(
@@ -66,6 +67,7 @@ export function createServicePrograms(
         command: process.execPath,
         args: [
           "--enable-source-maps",
+          `--unhandled-rejections=${parseNodeOptions(NODE_OPTIONS?.toString(), [], () => {}).unhandledRejections}`,
           fileURLToPath(builtModule("program")),
           program ?? resolve(file),
           ...args,

@@ -2,6 +2,17 @@
 import type { RecordedCall } from "./providers/watch-calls.ts";
 import type { Peer } from "./stores/peer.ts";
 
+/** What a process reports about its Node.js. */
+export interface Runtime {
+  readonly version: string;
+  readonly locale: string;
+  /** Undefined if the zone has no name. */
+  readonly timeZone: string | undefined;
+  /** How far local time was ahead of UTC at `atMs`. */
+  readonly offsetMinutes: number;
+  readonly atMs: number;
+}
+
 /** How a process was started. Paths are those of this computer. */
 export interface Launch {
   /** The entry and its arguments. A launcher such as ts-node has put its own in their place by now. */
@@ -10,6 +21,7 @@ export interface Launch {
   readonly nodeOptions: string;
   readonly cwd: string;
   readonly isClusterWorker: boolean;
+  readonly runtime?: Runtime;
 }
 
 /** Only `remove` can be of a whole folder. */

@@ -11,6 +11,7 @@ import { type Launch, SESSION } from "./events.ts";
 import { variablesNamedBy } from "./named-variables.ts";
 import type { SeenProcess, Served } from "./processes.ts";
 import { distinctPeers, isStore, type Peer, serverKey } from "./stores/peer.ts";
+import { processDifferences, zoneVariableOf } from "./process-settings.ts";
 
 /** Paths are as a machine file has them. */
 export interface RecordedProgram {
@@ -18,7 +19,7 @@ export interface RecordedProgram {
   readonly entry: string;
   readonly args: readonly string[];
   readonly cwd: string;
-  /** Its preloads and conditions, as `NODE_OPTIONS`. */
+  /** Its preloads, conditions and the flags that change its behaviour, as `NODE_OPTIONS`. */
   readonly nodeOptions: string;
   readonly variables: Readonly<Variables>;
   readonly ports: readonly number[];
@@ -129,6 +130,10 @@ function nodeOptionsOf({ nodeOptions, execArgv, cwd }: Launch): string {
       return `--${name} ${/[\s"]/.test(value) ? JSON.stringify(value) : value}`;
     }),
   );
+  if (options.unhandledRejections !== "throw")
+    words.push(`--unhandled-rejections=${options.unhandledRejections}`);
+  if (options.flags.includes("throwDeprecation") && !options.flags.includes("noDeprecation"))
+    words.push("--throw-deprecation");
   return [...new Set(words)].join(" ");
 }
 
@@ -149,8 +154,13 @@ export function variablesOf(starts: readonly SeenProcess[], { shell, mentions }:
   );
 }
 
+const launchOf = (starts: Starts): Launch => primaryOf(starts.at(-1) as SeenProcess).launch as Launch;
+
+/** Notes on how the simulated program differs from its recorded process. */
+export const differencesOf = (starts: Starts): string[] => processDifferences(launchOf(starts));
+
 export function programOf(starts: Starts, project: Project): RecordedProgram {
-  const launch = primaryOf(starts.at(-1) as SeenProcess).launch as Launch;
+  const launch = launchOf(starts);
   const [entry = "", ...args] = launch.argv;
   const file = resolve(fileOf(entry));
   const program = {
@@ -158,7 +168,7 @@ export function programOf(starts: Starts, project: Project): RecordedProgram {
     args,
     cwd: pathFrom(project.root, launch.cwd),
     nodeOptions: nodeOptionsOf(launch),
-    variables: variablesOf(starts, project),
+    variables: { ...variablesOf(starts, project), ...zoneVariableOf(launch) },
     ports: portsOf(starts),
     peers: distinctPeers(peersOf(starts)),
     commands: Object.fromEntries(starts.flatMap(({ commands }) => [...commands])),

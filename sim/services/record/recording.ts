@@ -12,6 +12,7 @@ import { isLoopback } from "../nodejs/net/addressing.ts";
 import type { RecordedRequest } from "../workloads/recorded/formats/recorded-request.ts";
 import type { Served } from "./processes.ts";
 import {
+  differencesOf,
   type Project,
   programOf,
   type RecordedProgram,
@@ -127,6 +128,7 @@ export function recordingOf(
       .sort((a, b) => a.atMs - b.atMs),
     notes: [
       ...notes,
+      ...chosen.flatMap(differencesOf),
       ...(isTls
         ? ["the service listens with TLS, and the replay sends plain HTTP: record it without TLS"]
         : []),
@@ -150,9 +152,11 @@ export function withEarlier(
     const isReplaced = ({ protocol }: RecordedProgram["peers"][number]): boolean =>
       protocol !== "http" && program.peers.some((peer) => peer.protocol === protocol);
     const peers = [...program.peers, ...(old?.peers ?? []).filter((peer) => !isReplaced(peer))];
+    // A recording without TZ was made in UTC.
+    const { TZ: _, ...oldVariables } = old?.variables ?? {};
     return {
       ...program,
-      variables: { ...old?.variables, ...program.variables },
+      variables: { ...oldVariables, ...program.variables },
       peers: distinctPeers(peers),
     };
   }) as unknown as Recording["programs"];

@@ -151,6 +151,12 @@ export async function writeFiles(
     notes: [
       ...recording.notes,
       ...made.notes,
+      ...noteOf(
+        `the service ran with these flags, which NODE_OPTIONS in ${file} lacks`,
+        recording.programs
+          .flatMap(({ nodeOptions }) => nodeOptions.match(/(?<!\S)--\S+/g) ?? [])
+          .filter((flag) => !text.includes(flag)),
+      ),
       ...(providers?.notes ?? []),
       ...(requests?.notes ?? []),
       ...noteOf(

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { Event } from "../../../sim/services/record/events.ts";
+import { processDifferences } from "../../../sim/services/record/process-settings.ts";
 import { Processes } from "../../../sim/services/record/processes.ts";
 import { choosePrograms, programOf, withoutCompiler } from "../../../sim/services/record/programs.ts";
 import { projectOf } from "../../support/user-project.ts";
@@ -201,5 +202,36 @@ test("what next dev does as a compiler is no part of the service", () => {
   for (const event of events) seen.add(0, event);
   expect(seen.all.map(withoutCompiler)).toMatchObject([
     { files: [{ path: "/shop/data.json" }], calls: [{ url: "https://bank.example/pay" }] },
+  ]);
+});
+
+const RUNTIME = {
+  version: process.versions.node,
+  locale: "en-US",
+  timeZone: "UTC",
+  offsetMinutes: 0,
+  atMs: Date.UTC(2024, 0),
+};
+
+test.each([
+  ["UTC", 0, {}],
+  ["Europe/London", 0, { TZ: "Europe/London" }],
+  ["Asia/Kolkata", 330, { TZ: "Asia/Kolkata" }],
+  [undefined, 540, { TZ: "Etc/GMT-9" }],
+])("a program keeps the time zone %s of its computer", (timeZone, offsetMinutes, variables) => {
+  const runtime = { ...RUNTIME, timeZone, offsetMinutes };
+  expect(programsOf([[launch("api.js", { runtime }), served(80, "GET", "/")]])[0]?.variables).toEqual(
+    variables,
+  );
+});
+
+test("a program keeps the flags that the simulator applies, and other differences are reported without values", () => {
+  const execArgv = ["--unhandled-rejections", "warn", "--env-file=.env", "--tls-keylog=/home/me/keys"];
+  const event = launch("api.js", { execArgv, runtime: { ...RUNTIME, version: "99.1.0", locale: "de-DE" } });
+  expect(programsOf([[event, served(80, "GET", "/")]])[0]?.nodeOptions).toBe("--unhandled-rejections=warn");
+  expect(processDifferences((event as Extract<Event, { type: "launch" }>).launch)).toEqual([
+    "api.js ran with --tls-keylog, which the simulator does not apply",
+    expect.stringContaining(`Node.js 99.1.0, but the simulator runs on ${process.versions.node}`),
+    "api.js had the default locale de-DE, but gets en-US in the simulator",
   ]);
 });

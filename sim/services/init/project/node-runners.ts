@@ -114,6 +114,7 @@ export function runner(follower: Follower, rest: readonly string[], shell: Shell
       return COMPILERS.test(value) ? [] : [name, preload(follower, value, shell)];
     if (name === "-C" || name === "--conditions") return [name, value];
     const option = value === "" ? name : `${name}=${value}`;
+    if (name === "--unhandled-rejections" && value !== "throw" && isAccepted(option)) return [option];
     if (OF_NODE.test(name) && !isAccepted(option)) follower.leaveOut(["node", option]);
     return [];
   });

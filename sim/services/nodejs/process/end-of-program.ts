@@ -4,7 +4,7 @@ import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import { runTicks } from "../internals.ts";
 import { type ProgramInstance, nextTurn } from "../program-instance.ts";
 import { captureOf } from "./process.ts";
-import type { ProgramProcess } from "./program-process.ts";
+import { type ProgramProcess, REJECTION_MODE } from "./program-process.ts";
 import { osConstants } from "../host/constants.ts";
 import type { Ending, EndOfProgram } from "./ending.ts";
 
@@ -94,14 +94,24 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
     },
     reject(reason, promise) {
       if (instance.isOver || reason instanceof MachineStopped) return;
+      const mode = process()[REJECTION_MODE] ?? "throw";
+      const raise = (): void =>
+        own.fail(isErrorLike(reason) ? reason : rejectionError(reason), "unhandledRejection");
+      if (mode === "strict") raise();
+      if (instance.isOver) return;
       try {
-        if (process().emit("unhandledRejection", reason, promise)) return;
+        if (process().emit("unhandledRejection", reason, promise) && mode !== "warn") return;
       } catch (thrown) {
         own.fail(thrown, "uncaughtException");
         return;
       }
-      const isError = typeof reason === "object" && reason !== null && Object.hasOwn(reason, "stack");
-      own.fail(isError ? reason : rejectionError(reason), "unhandledRejection");
+      if (mode === "throw") raise();
+      else if (mode !== "none")
+        process().emitWarning(
+          isErrorLike(reason) ? String(reason.stack) : nameOf(reason),
+          "UnhandledPromiseRejectionWarning",
+        );
+      if (mode === "warn-with-error-code") process().exitCode = UNCAUGHT;
     },
     handle(promise) {
       if (!instance.isOver) process().emit("rejectionHandled", promise);
@@ -128,6 +138,9 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
 
 /** What an operating system ignores when a program does. */
 const UNHEARD: ReadonlySet<string> = new Set(["SIGCHLD", "SIGCONT", "SIGURG", "SIGWINCH"]);
+
+const isErrorLike = (reason: unknown): reason is Error =>
+  typeof reason === "object" && reason !== null && Object.hasOwn(reason, "stack");
 
 function rejectionError(reason: unknown): Error {
   const error = new Error(

@@ -5,7 +5,13 @@ import type { Environment } from "./environment.ts";
 /** Programs may also give it as a text. */
 export type ExitCode = number | string | null | undefined;
 
+/** The values of `--unhandled-rejections`. */
+export const REJECTION_MODES = ["throw", "strict", "warn", "warn-with-error-code", "none"] as const;
+export type RejectionMode = (typeof REJECTION_MODES)[number];
+export const REJECTION_MODE = Symbol("unhandled rejections");
+
 export interface ProgramProcess extends EventEmitter {
+  readonly [REJECTION_MODE]?: RejectionMode;
   readonly pid: number;
   readonly argv: string[];
   readonly env: Environment;

@@ -20,7 +20,11 @@ export function checkProgram(
   requireFile(file);
   try {
     packageAround(projectFiles, file);
-    const { flags: _, ...options } = parseNodeOptions(env["NODE_OPTIONS"]?.toString());
+    const {
+      flags: _,
+      unhandledRejections: _mode,
+      ...options
+    } = parseNodeOptions(env["NODE_OPTIONS"]?.toString());
     const main = projectFiles.realPath(file);
     codeOf(projectFiles, main);
     // Each of these may change what an import means.

@@ -6,6 +6,7 @@ import { EsModules } from "./es-modules.ts";
 import { createHooks, type Hooks, type HookSet, urlOfName } from "./hooks.ts";
 import type { Loader } from "./loader.ts";
 import { codeOf, declaredFormat, isEsModule, type ModuleCode } from "./module-code.ts";
+import { REJECTION_MODE } from "../process/program-process.ts";
 import { parseNodeOptions } from "./node-options.ts";
 import type { ModuleFiles } from "./resolve/module-files.ts";
 import { createResolver } from "./resolve/resolver.ts";
@@ -124,6 +125,8 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
         aliasesOf: given.aliasesOf,
       });
       for (const flag of options.flags) Reflect.set(process, flag, true);
+      if (options.unhandledRejections !== "throw")
+        Reflect.set(process, REJECTION_MODE, options.unhandledRejections);
       if (options.flags.includes("noProcessWarnings")) process.removeAllListeners("warning");
       if (isTypeScript(file)) announceTypeScript();
       Module._initPaths();

@@ -1,5 +1,6 @@
 /** `NODE_OPTIONS` of a program. Each option is followed, or has no bearing on a simulated run, or is refused. */
 import { UnsimulatedError } from "../unsimulated-error.ts";
+import { REJECTION_MODES, type RejectionMode } from "../process/program-process.ts";
 
 export interface NodeOptions {
   readonly require: string[];
@@ -8,9 +9,10 @@ export interface NodeOptions {
   readonly conditions: string[];
   /** Properties of `process` that are true. */
   readonly flags: string[];
+  unhandledRejections: RejectionMode;
 }
 
-const LISTS: Readonly<Record<string, keyof NodeOptions>> = {
+const LISTS: Readonly<Record<string, "require" | "import" | "loader" | "conditions">> = {
   "-r": "require",
   "--require": "require",
   "--import": "import",
@@ -33,7 +35,7 @@ const WITHOUT_BEARING =
   `--max-old-space-size --max-semi-space-size --heap --inspect --report- --trace- --diagnostic-dir --cpu-prof
   --perf- --enable-source-maps --disable-warning --pending-deprecation --experimental-strip-types --experimental-transform-types
   --experimental-require-module --experimental-detect-module --experimental-specifier-resolution --experimental-json-modules
-  --experimental-modules --experimental-fetch --unhandled-rejections=throw --dns-result-order --use-openssl-ca --use-bundled-ca
+  --experimental-modules --experimental-fetch --dns-result-order --use-openssl-ca --use-bundled-ca
   --use-system-ca`.split(/\s+/);
 
 function refuse(word: string, advice: string): void {
@@ -46,7 +48,14 @@ export function parseNodeOptions(
   execArgv: readonly string[] = [],
   onUnknown = refuse,
 ): NodeOptions {
-  const options: NodeOptions = { require: [], import: [], loader: [], conditions: [], flags: [] };
+  const options: NodeOptions = {
+    require: [],
+    import: [],
+    loader: [],
+    conditions: [],
+    flags: [],
+    unhandledRejections: "throw",
+  };
   const words = (text.match(/(?:"(?:\\.|[^"\\])*"|\S)+/g) ?? []).map((word) =>
     word.replaceAll(/\\(.)|"/g, "$1"),
   );
@@ -57,7 +66,9 @@ export function parseNodeOptions(
     const value =
       rest.length > 0 ? rest.join("=") : words[0]?.startsWith("-") === false ? words.shift() : undefined;
     const [list, flag] = name.startsWith("-") ? [LISTS[name], FLAGS[name]] : [];
-    if (list !== undefined && value !== undefined) options[list].push(value);
+    const mode = REJECTION_MODES.find((each) => name === "--unhandled-rejections" && each === value);
+    if (mode !== undefined) options.unhandledRejections = mode;
+    else if (list !== undefined && value !== undefined) options[list].push(value);
     else if (flag !== undefined) options.flags.push(flag);
     else if (!WITHOUT_BEARING.some((start) => `${name}=${value}`.startsWith(start)))
       onUnknown(word, list === undefined ? "leave it out of the machine's env" : "give it a value");

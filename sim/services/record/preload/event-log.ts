@@ -4,11 +4,13 @@ import cluster from "node:cluster";
 import fs from "node:fs";
 import { join } from "node:path";
 import { isMainThread, threadId } from "node:worker_threads";
-import { type Event, isAlive, type Launch, SESSION, type SessionSettings } from "../events.ts";
+import { type Event, isAlive, type Launch, type Runtime, SESSION, type SessionSettings } from "../events.ts";
 
 /** Taken before they are watched, or replaced by the program. */
 const { existsSync, mkdirSync, openSync, utimesSync, writeFileSync } = fs;
 const { stringify } = JSON;
+const { DateTimeFormat } = Intl;
+const RealDate = Date;
 
 const POLL_MS = { first: 0.2, max: 5 };
 
@@ -22,6 +24,18 @@ export interface EventLog {
   readonly hasBegun: () => boolean;
   /** Stands still until the command has copied the stored state that is known by now. False if it has given up. */
   readonly waitForCopies: () => boolean;
+}
+
+function runtime(): Runtime {
+  const { locale, timeZone } = new DateTimeFormat().resolvedOptions();
+  const now = new RealDate();
+  return {
+    version: process.versions.node,
+    locale,
+    timeZone,
+    offsetMinutes: -now.getTimezoneOffset(),
+    atMs: now.getTime(),
+  };
 }
 
 export function createEventLog({ folder, pid }: SessionSettings): EventLog {
@@ -47,7 +61,14 @@ export function createEventLog({ folder, pid }: SessionSettings): EventLog {
   function launch(): Launch {
     const cwd = process.argv[1] === first.entry ? first.cwd : process.cwd();
     const { execArgv } = first;
-    return { argv: process.argv.slice(1), execArgv, nodeOptions, cwd, isClusterWorker: cluster.isWorker };
+    return {
+      argv: process.argv.slice(1),
+      execArgv,
+      nodeOptions,
+      cwd,
+      isClusterWorker: cluster.isWorker,
+      runtime: runtime(),
+    };
   }
 
   function open(): void {

@@ -11,6 +11,7 @@ import { SESSION } from "../events.ts";
 import type { SeenProcess } from "../processes.ts";
 import {
   choosePrograms,
+  differencesOf,
   programOf,
   type Project,
   type RecordedProgram,
@@ -127,7 +128,7 @@ export function testRecordingOf(session: Session, command: readonly string[], pr
     calls: processes
       .flatMap(({ calls }) => calls.filter(({ url }) => isProvider(new URL(url))))
       .sort((a, b) => a.atMs - b.atMs),
-    notes: [...notes, ...session.processes.notes],
+    notes: [...notes, ...chosen.flatMap(differencesOf), ...session.processes.notes],
   };
 }
 
