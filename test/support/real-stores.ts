@@ -37,7 +37,10 @@ async function freePort(from: number): Promise<number> {
 }
 
 /** PostgreSQL has the user `postgres`, MariaDB `app`, and Redis its default one. MongoDB is a set `dev` that is not initiated. */
-export async function startStore(kind: StoreProtocol): Promise<RealStore> {
+export async function startStore(
+  kind: StoreProtocol,
+  { flags = [] as string[], locale = "--no-locale --locale-provider=icu --icu-locale=en-US" } = {},
+): Promise<RealStore> {
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-test-"));
   chmodSync(folder, 0o777);
   const options = { ...NOBODY, cwd: folder };
@@ -61,7 +64,7 @@ export async function startStore(kind: StoreProtocol): Promise<RealStore> {
     postgres() {
       run(
         "initdb",
-        `-D ${data} -N -U postgres -A md5 -E UTF8 --no-locale --locale-provider=icu --icu-locale=en-US --pwfile=${fileOf("password", PASSWORD)}`,
+        `-D ${data} -N -U postgres -A md5 -E UTF8 ${locale} --pwfile=${fileOf("password", PASSWORD)}`,
       );
       return `-D ${data} -p ${port} -k ${folder} -h 127.0.0.1 -F -l --ssl_key_file=${key} --ssl_cert_file=${cert} --password_encryption=scram-sha-256`;
     },
@@ -79,7 +82,7 @@ export async function startStore(kind: StoreProtocol): Promise<RealStore> {
       `${fileOf("redis.conf", `requirepass "${PASSWORD}"\nsave ""`)} --port ${port} --bind 127.0.0.1 --unixsocket ${path} ` +
       `--tls-port ${tlsPort} --tls-key-file ${key} --tls-cert-file ${cert} --tls-auth-clients no`,
   }[kind]();
-  const child = spawn(program, args.split(" "), options);
+  const child = spawn(program, [...args.split(" "), ...flags], options);
   await untilReady(child);
   return {
     port,

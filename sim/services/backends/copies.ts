@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { hashOf } from "../../engine/files/disk-cache.ts";
 import { dirname, resolve } from "../nodejs/host/paths.ts";
 import { BackendError } from "./backend-error.ts";
+import type { ServerProfile } from "./settings/profile.ts";
 
 /** Paths from the folder of the machine file. */
 export type Data = string | readonly string[];
@@ -15,7 +16,9 @@ export interface CopyHead {
   readonly password?: string | undefined;
   /** The settings of the server on which programs depend. Those of the machine file win. */
   readonly config?: Readonly<Record<string, string | number>>;
-  /** PostgreSQL: the roles that row-level security restricts. They log in as themselves. */
+  /** What the recorded server reported about itself. Older copies lack it. */
+  readonly server?: ServerProfile;
+  /** PostgreSQL: the roles that log in as themselves. Any other login becomes the superuser. */
   readonly restrictedRoles?: readonly string[];
   /** PostgreSQL: the locale by which texts sort, unless they sort by their bytes. */
   readonly locale?: string | undefined;

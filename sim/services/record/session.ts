@@ -193,7 +193,8 @@ export class Session {
     const file = copyNameOf(peer, [...this.copies.values()]);
     const draft = join(this.folder, file);
     const without = this.allowed.get(storeKey(peer)) ?? [];
-    await copyStore(peer, draft, { without, bytesMax: COPY_BYTES_MAX, signal });
+    const code = this.processes.all.flatMap((each) => [...each.code]);
+    await copyStore(peer, draft, { without, code, bytesMax: COPY_BYTES_MAX, signal });
     renameSync(draft, join(this.folder, SESSION.state, file));
     return { peer, file };
   }

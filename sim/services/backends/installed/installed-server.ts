@@ -2,6 +2,7 @@
 import type { ServerAccess } from "../store-access.ts";
 import type { Connection } from "./connection.ts";
 import type { Software } from "./software.ts";
+import type { SettingsTarget } from "../settings/match-settings.ts";
 
 export interface InstalledServer {
   readonly software: Software;
@@ -33,6 +34,8 @@ export interface InstalledServer {
   readonly readSchema?: () => unknown;
   /** Runs once, before `setup`. @returns notes for the user */
   prepare?(connect: () => Connection): Promise<readonly string[]>;
+  /** Reads and changes its settings after `setup`, for the copies that have a profile: see `recorded-settings.ts`. */
+  settingsTargets?(connect: () => Connection): readonly SettingsTarget[];
   /** Answers an invariant, on a new connection: see `final-state/`. */
   query(connection: Connection, request: never): unknown;
   /** Changes what passes through one client's connection. Without it, bytes pass as they are. */

@@ -32,7 +32,7 @@ export function createOwnConnection(
       if (server?.process.exitCode !== null || !server.process.isReady)
         throw new UnavailableError("it is down");
       const { process, gateway } = server;
-      if (open?.gateway !== gateway) close();
+      if (open?.gateway !== gateway || open.connection.isClosed?.() === true) close();
       const isNew = open === null;
       const { connection } = (open ??= { ...server, connection: process.connect() });
       try {

@@ -16,6 +16,7 @@ import { BackendError } from "../backend-error.ts";
 import { Gateway, type Surroundings } from "./gateway.ts";
 import { lastLines, type ServerProcess } from "./server-process.ts";
 import { serverProgram, THIS_COMPUTER } from "./surroundings.ts";
+import { applyRecordedSettings, withVersions } from "./recorded-settings.ts";
 
 /** A program of `setup`, with its paths resolved. */
 export interface SetupStep {
@@ -50,7 +51,13 @@ export async function prepareFiles(
   process.start({ isPreparing: true }, { seed: 0, wallMs: startMs - 2 * (server.bootMs ?? 0) });
   try {
     process.runUntil("start", () => process.isReady);
-    const notes = (await server.prepare?.(() => process.connect())) ?? [];
+    const targets = server.settingsTargets?.(() => process.connect()) ?? [];
+    const notes: string[] = [];
+    try {
+      notes.push(...((await server.prepare?.(() => process.connect())) ?? []));
+    } catch (error) {
+      throw await withVersions(targets, error);
+    }
     const program: ServerOf = (report) =>
       serverProgram((surroundings, instance) => {
         const gateway = new Gateway(process, surroundings, gatewayOptions(process, report));
@@ -61,6 +68,7 @@ export async function prepareFiles(
         ? runReal(process, host, step, startMs)
         : runSimulated(program, { host, step, seed, startMs, advice: "give it real: true" }),
     );
+    notes.push(...(await applyRecordedSettings(targets, process.data.path)));
     process.shutDown();
     return { notes, hashed };
   } finally {

@@ -197,6 +197,7 @@ export class ServerProcess {
         this.runUntil("answer", () => isClosed || isComplete(Buffer.concat(received)));
         return Buffer.concat(received.splice(0));
       },
+      isClosed: () => isClosed,
       close: () => this.send("close", id),
     };
   }

@@ -5,12 +5,14 @@
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { applySchema, type AppliedSchema } from "../schema/apply-schema.ts";
 import type { Schema } from "../schema/read-schema.ts";
-import { Session } from "../schema/session.ts";
+import { type Exchange, Session } from "../schema/session.ts";
 import { createLibraries, offerExtensions } from "./extensions.ts";
 import { emptyFiles, loadPGlite, type Surroundings } from "./pglite.ts";
 import { message, messagesOf, STARTUP } from "../../wire/postgres.ts";
 import { offerSleep, SESSION_FUNCTIONS } from "./session-functions.ts";
 import { takeSnapshot } from "./wasm-snapshot.ts";
+import { matchSettings } from "../settings/match-settings.ts";
+import { postgresTarget } from "../settings/postgres.ts";
 
 export interface Database extends AppliedSchema {
   /** Makes it as it was in the beginning, with its schema and nothing else. */
@@ -64,7 +66,7 @@ export async function createDatabase(
   await database.exec(WARM_UP);
   offerExtensions(database.Module, file);
   const exchange = (messages: Uint8Array): Uint8Array => database.execProtocolRawSync(messages);
-  const { notes, defaults } = isSaved ? contents : await applySchema(contents, exchange, EXTENSION_ADVICE);
+  const { notes, defaults } = isSaved ? contents : await load(contents, exchange);
   await database.exec("discard all");
   const greeting = messagesOf(database.execProtocolRawSync(STARTUP)).filter(({ type }) => type === "S");
   const restoreLibraries = libraries.reserve(database.Module);
@@ -89,6 +91,20 @@ export async function createDatabase(
       return database.execProtocolRawSync(messages);
     },
   };
+}
+
+/** Applies the schema, and then the settings of the recorded server. */
+async function load(schema: Schema, exchange: Exchange): Promise<AppliedSchema> {
+  const applied = await applySchema(schema, exchange, EXTENSION_ADVICE);
+  if (schema.original === undefined) return applied;
+  const session = new Session(exchange);
+  const select = (sql: string): Promise<string[][]> => session.reconnect().then(() => session.select(sql));
+  // The machine counts connections itself.
+  const overridden = ["max_connections", "superuser_reserved_connections"];
+  const { notes } = await matchSettings(
+    postgresTarget(select, { ...schema.original, role: "postgres", overridden }),
+  );
+  return { notes: [...applied.notes, ...notes], defaults: await session.defaults() };
 }
 
 /** The same in each process, until a run begins. */

@@ -29,7 +29,7 @@ export interface PostgresSettings {
   readonly server?: "installed";
   /** Where the installed server cannot run, use PGlite instead of failing. The verdict then says what it could not find. */
   readonly fallback?: boolean;
-  /** How many connections it accepts, 100 by default. */
+  /** How many connections it accepts. By default as many as the recorded server, or 100. */
   readonly connectionsMax?: number;
   /** For an installed server: lines of `postgresql.conf`, as `{ statement_timeout: "5s" }`. */
   readonly config?: Readonly<Record<string, string | number>>;
@@ -55,12 +55,12 @@ export async function loadPostgres(
   settings: PostgresSettings,
   setup: PostgresSetup,
 ): Promise<BackendMachine> {
-  const { connectionsMax = 100 } = settings;
   const { startMs } = setup;
   const schema = withCopies(
     readSchema(file, settings.schema ?? ""),
     copiesForPglite(readCopies(file, "postgres", settings.data)),
   );
+  const { connectionsMax = Number(schema.original?.recorded.settings["max_connections"] ?? 100) } = settings;
   const server = await loadBackendProgram("postgres-server");
   const main = findPGlite(file);
   const schemaId = hashOf(JSON.stringify([main, versionOf(main), schema, startMs]));

@@ -7,6 +7,12 @@ import type { Session, SqlError } from "./session.ts";
 const CODE = { foreignKey: "23503", existingObject: "42710", existingSchema: "42P06" };
 const MISSING_COLLATION = /^collation "pg_catalog\.(.+)" for encoding .* does not exist$/;
 const ABOUT_RIGHTS = /^(?:grant|revoke|alter default privileges|alter database) /;
+/** The superuser runs `schema`, and the service's role must be able to use what that creates. */
+const GRANT_NEW_OBJECTS = ["schemas", "tables", "sequences"]
+  .map((kind) => `alter default privileges grant all on ${kind} to public;`)
+  .join("\n");
+/** This privilege exists since PostgreSQL 17. */
+const MAINTAIN = /,MAINTAIN\b|\bMAINTAIN,/;
 
 export const quotedName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
@@ -17,9 +23,16 @@ export function withCopies(schema: Schema, copies: readonly Copy[], database = "
     ...toScript("", name, `\n${body.toString()}`),
     copyInto: database,
   }));
+  const [first] = copies;
+  const needsGrants = first?.server !== undefined && schema.scripts.length > 0;
   return {
     ...schema,
-    scripts: [...scripts, ...schema.scripts],
+    ...(first?.server && { original: { name: first.name, recorded: first.server } }),
+    scripts: [
+      ...scripts,
+      ...(needsGrants ? [toScript("", "default privileges", GRANT_NEW_OBJECTS)] : []),
+      ...schema.scripts,
+    ],
     notes: [...notesOf(copies), ...schema.notes],
   };
 }
@@ -32,7 +45,7 @@ export function copiesForPglite(copies: readonly Copy[]): Copy[] {
       index > 0 && "PGlite has one database, so these tables are beside those of the first copy",
       locale !== undefined && `PGlite sorts texts by their bytes, and not as ${locale}`,
       restrictedRoles.length > 0 &&
-        "PGlite logs in each client as a superuser, whom row-level security does not restrict",
+        "PGlite logs in each client as a superuser, whom privileges and row-level security do not restrict",
     ];
     return { ...copy, notes: [...notes, ...own.filter((note) => note !== false)] };
   });
@@ -51,6 +64,8 @@ export async function runStepOfCopy(session: Session, step: Step, notes: string[
     [CODE.existingObject, CODE.existingSchema].includes(error.code)
   )
     return null;
+  if (error.text.includes('"maintain"') && MAINTAIN.test(sql))
+    return runStepOfCopy(session, { ...step, sql: sql.replace(MAINTAIN, "") }, notes);
   if (ABOUT_RIGHTS.test(`${start} `)) return note(`skipped ${words[0]?.toUpperCase()}: ${error.text}`);
   // The rows to which it refers were left out. It still holds for new rows.
   if (error.code === CODE.foreignKey && words[0] === "alter") {

@@ -5,8 +5,11 @@ import { findMigrations, type Reason } from "./migration-folder.ts";
 import { binaryDump, readScript, readText, type Script, toScript } from "./script.ts";
 import { needsSupabase } from "./supabase.ts";
 import { dirname, join, resolve } from "../../nodejs/host/paths.ts";
+import type { ServerProfile } from "../settings/profile.ts";
 
 export interface Schema {
+  /** The first copy among the scripts, with the profile of its server. */
+  readonly original?: { readonly name: string; readonly recorded: ServerProfile };
   readonly scripts: readonly Script[];
   /** Whether it relies on what Supabase has in every database. */
   readonly isSupabase: boolean;

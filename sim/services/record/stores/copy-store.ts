@@ -16,6 +16,8 @@ export interface CopyOptions {
   /** Tables, collections or keys whose rows are left out. A `*` stands for any text. */
   readonly without: readonly string[];
   readonly bytesMax: number;
+  /** The files that the service has loaded, which may name custom settings. */
+  readonly code?: readonly string[];
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -41,7 +43,7 @@ export function measureStore(peer: Peer, signal?: AbortSignal): Promise<StoreSiz
 
 /** Leaves no file if it fails. @throws CopyTooLargeError */
 export async function copyStore(peer: Peer, file: string, options: CopyOptions): Promise<void> {
-  const { without, bytesMax, signal } = options;
+  const { without, bytesMax, signal, code = [] } = options;
   function check(bytes: number): void {
     if (bytes <= bytesMax) return;
     const limit = `${Number((bytesMax / 1e6).toPrecision(3))} MB`;
@@ -67,6 +69,7 @@ export async function copyStore(peer: Peer, file: string, options: CopyOptions):
       await source.copy({
         begin: (head) => write(headLine({ kind, ...head })),
         write,
+        code,
         isLeftOut: leftOutBy(without),
       });
       flush();

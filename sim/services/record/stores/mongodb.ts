@@ -5,7 +5,8 @@ import { HEAD_BYTES, opMsg, readMongodb } from "../../wire/mongodb.ts";
 import { type Connection, logInByScram } from "./connection.ts";
 import type { Peer } from "./peer.ts";
 import { mongodbDigest } from "./proofs.ts";
-import type { Source, Target } from "./source.ts";
+import { forLogin, type Source, type Target } from "./source.ts";
+import { mongodbProfile } from "../../backends/settings/mongodb.ts";
 
 type Run = (command: Document, isRaw?: boolean) => Promise<Document>;
 
@@ -58,7 +59,8 @@ export async function openMongodb(connection: Connection, recorded: Peer): Promi
     async copy(target) {
       const hasSnapshots = "setName" in hello && hello["maxWireVersion"] >= WIRE_VERSION_WITH_SNAPSHOTS;
       const atClusterTime = hello["lastWrite"]?.opTime.ts;
-      target.begin({ database });
+      const profile = await mongodbProfile((command) => run({ ...command, $db: "admin" }).catch(() => ({})));
+      target.begin({ database, server: forLogin(profile, connection.peer.user === recorded.user) });
       await copy(
         run,
         recorded,
@@ -125,6 +127,9 @@ async function copy(
     const indexes = (await list(run, { listIndexes: name }))
       .filter((index) => index["name"] !== "_id_" && index["clustered"] !== true)
       .map((index) => Object.fromEntries(Object.entries(index).filter(([key]) => !DERIVED.has(key))));
+    // The server omits the simple collation, but a new index without one inherits that of its collection.
+    if (options.collation !== undefined)
+      for (const index of indexes) index["collation"] ??= { locale: "simple" };
     if (indexes.length > 0) write({ createIndexes: name, indexes });
     const find = { find: name, ...(type === "collection" && options.capped !== true && snapshot) };
     // Rows may be older than the validator.

@@ -4,7 +4,9 @@ import { quoted } from "../../backends/installed/servers/mysql-client.ts";
 import { END_OF_STATEMENT } from "../../backends/installed/servers/mysql-copy.ts";
 import type { Connection } from "./connection.ts";
 import { connectMysql, type Select } from "./mysql-client.ts";
-import type { Source } from "./source.ts";
+import { forLogin, type Source } from "./source.ts";
+import { mysqlProfile } from "../../backends/settings/mysql.ts";
+import type { Peer } from "./peer.ts";
 
 const SESSION = [
   "set names utf8mb4, sql_mode = '', time_zone = '+00:00', lock_wait_timeout = 5, sql_quote_show_create = 1",
@@ -43,11 +45,13 @@ const portable = (modes: string): string =>
 /** The machine has no users. */
 const withoutDefiner = (sql: string): string => sql.replace(/ DEFINER=([`"]).*?\1(?:@\1.*?\1)?(?= )/, "");
 
-export async function openMysql(connection: Connection): Promise<Source> {
+export async function openMysql(connection: Connection, recorded: Peer): Promise<Source> {
   const { database } = connection.peer;
   if (database === undefined) throw new Error("its URL names no database");
   const select = await connectMysql(connection);
   const [[modes = "", lowerCase] = []] = await select("select @@sql_mode, @@lower_case_table_names");
+  const profile = await mysqlProfile((sql) => select(sql).catch(() => []));
+  const server = forLogin(profile, connection.peer.user === recorded.user);
   // The program may be about to create it.
   const found = await select(
     `select 1 from information_schema.schemata where lower(schema_name) = lower(convert(${hexOf(Buffer.from(database))} using utf8))`,
@@ -55,7 +59,7 @@ export async function openMysql(connection: Connection): Promise<Source> {
   if (found.length === 0)
     return {
       tables: () => Promise.resolve([]),
-      copy: (target) => Promise.resolve(target.begin({ database })),
+      copy: (target) => Promise.resolve(target.begin({ database, server })),
     };
   for (const sql of [`use ${quoted(database)}`, ...SESSION]) await select(sql);
   const tables = (await select(TABLES)).map(([name = "", type, bytes]) => ({
@@ -83,6 +87,7 @@ export async function openMysql(connection: Connection): Promise<Source> {
       }
       target.begin({
         database,
+        server,
         config: { sql_mode: portable(modes), ...(lowerCase !== "0" && { lower_case_table_names: 1 }) },
       });
       write((await show("database if not exists", database))[1] as string);

@@ -28,6 +28,8 @@ const AUTHENTICATION = { ok: 0, cleartext: 3, md5: 5, sasl: 10 };
 export const TIMEOUTS = "set local lock_timeout = '5s'; set local statement_timeout = 0";
 /** It would lock all tables, also those whose rows the user may not read, and wait for locks without end. */
 const REPLACED = /^(?:LOCK TABLE|SET lock_timeout) /;
+/** `pg_dump` reads each sequence although it writes no data here, and a role with only `USAGE` may not do that. */
+const SEQUENCE_STATE = /^SELECT last_value, is_called FROM /;
 const LOCK_NOT_AVAILABLE = "55P03";
 
 const encoded = (messages: readonly Message[]): Buffer =>
@@ -73,6 +75,7 @@ export async function connectPostgres(connection: Connection): Promise<PostgresC
     const request = withoutWaiting(readMessage(requests));
     if (request?.type === "Q") {
       const sql = request.body.subarray(0, -1).toString();
+      if (SEQUENCE_STATE.test(sql)) return encoded(await ask("select 1, false"));
       return encoded(await ask(REPLACED.test(sql) ? TIMEOUTS : sql));
     }
     // It ends its session.

@@ -3,6 +3,9 @@ import type { Connection } from "./connection.ts";
 import { loginVariable, type Peer } from "./peer.ts";
 import { connectPostgres, type PostgresClient, TIMEOUTS } from "./postgres-client.ts";
 import type { Source, Target } from "./source.ts";
+import { postgresProfile } from "../../backends/settings/postgres.ts";
+import { isSensitive } from "../../backends/settings/profile.ts";
+import { customSettingNames } from "./custom-settings.ts";
 
 const OWN_SCHEMA = "n.nspname !~ '^pg_' and n.nspname <> 'information_schema'";
 /** Of the tables of an extension, only those have rows of the user that it lists in `extconfig`. */
@@ -37,15 +40,21 @@ const SEQUENCES = `select case
   from ${RELATIONS} and c.relkind = 'S' order by ${NAME}`;
 
 const ROLES = `select format('CREATE ROLE %I %s;', rolname, concat_ws(' ', case when rolsuper then 'SUPERUSER' end,
-      case when rolcanlogin then 'LOGIN' end, case when rolbypassrls then 'BYPASSRLS' end, case when not rolinherit then 'NOINHERIT' end))
+      case when rolcanlogin then 'LOGIN' end, case when rolbypassrls then 'BYPASSRLS' end, case when not rolinherit then 'NOINHERIT' end,
+      case when rolcreatedb then 'CREATEDB' end, case when rolcreaterole then 'CREATEROLE' end, 'CONNECTION LIMIT ' || rolconnlimit))
     from pg_roles where rolname !~ '^pg_' and rolname <> 'postgres'
   union all select format('GRANT %s TO %s;', roleid::regrole, member::regrole)
     from pg_auth_members where pg_get_userbyid(member) !~ '^pg_|^postgres$'
   union all select format('ALTER DATABASE postgres OWNER TO %s;', datdba::regrole) from pg_database where datname = current_database()`;
 const RESTRICTED_ROLES = `select rolname from pg_roles
-  where rolcanlogin and not rolsuper and not rolbypassrls and rolname <> 'postgres' and exists (select from pg_class where relrowsecurity)`;
+  where rolcanlogin and not rolsuper and rolname <> 'postgres'`;
+/** `pg_dump` omits the privileges on the database, and the default ones on `public`, which changed in PostgreSQL 15. */
+const GRANTS = `select 'REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC;'
+  union all select format('GRANT %s ON %s TO %s;', privilege_type, object, case grantee when 0 then 'PUBLIC' else grantee::regrole::text end)
+    from (select 'DATABASE postgres', coalesce(datacl, acldefault('d', datdba)) from pg_database where datname = current_database()
+      union all select 'SCHEMA public', nspacl from pg_namespace where nspname = 'public') found (object, acl), aclexplode(acl)`;
 /** With what the program's sessions begin. The machine's user has another name, so `$user` is filled in. */
-const settingsFor = (user: string): string => `select distinct on (name)
+const settingsFor = (user: string): string => `select distinct on (name) name, value,
     format('ALTER DATABASE postgres SET %I TO %s;', name, case when name = 'search_path' and value <> ''
       then replace(value, '"$user"', case when to_regnamespace(quote_ident(login)) is null then '"$user"' else quote_ident(login) end)
       else quote_literal(value) end)
@@ -132,7 +141,21 @@ async function copy(
       `row-level security hides rows of ${titlesOf(filtered)} from this user. ` +
         `Set ${loginVariable(peer)} to USER:PASSWORD of one who sees all, such as a superuser, or leave these tables out`,
     );
+  const { user = "postgres" } = peer;
+  const defaults = (await client.select(settingsFor(user))).filter(
+    ([name = "", value = ""]) => !isSensitive(name, value),
+  );
+  const custom = await customSettingNames(client, target.code);
+  const profile = await postgresProfile((sql) => client.select(sql), {
+    role: user,
+    custom,
+    column: "reset_val",
+  });
+  // The dump sets the defaults of the service's role, which this session lacks if it has another login.
+  const others = Object.entries(profile.settings).filter(([name]) => !defaults.some(([set]) => set === name));
   target.begin({
+    user,
+    server: { ...profile, settings: Object.fromEntries(others) },
     database: peer.database,
     restrictedRoles: await column(RESTRICTED_ROLES),
     locale: (await column(LOCALE))[0],
@@ -142,7 +165,6 @@ async function copy(
         : [`the recorded user may not read ${titlesOf(closed)}, so it has no rows of these`],
   });
   await writeLines(ROLES);
-  const settings = await column(settingsFor(peer.user ?? ""));
   const [before = "", after = ""] = await client.pgDump(
     ["pre-data", "post-data"].map((section) => [...PG_DUMP, `--section=${section}`]),
   );
@@ -154,5 +176,7 @@ async function copy(
   }
   for (const sql of await column(SEQUENCES)) if (sql !== "") await writeLines(sql);
   await client.select(LARGE_OBJECTS, target.write);
-  target.write(`${after}${settings.join("\n")}\n`);
+  target.write(after);
+  await writeLines(GRANTS);
+  target.write(defaults.map(([, , statement]) => `${statement}\n`).join(""));
 }

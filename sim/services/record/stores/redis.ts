@@ -4,6 +4,7 @@ import { latin1Command, readResp, type RespValue } from "../../wire/resp.ts";
 import type { Connection } from "./connection.ts";
 import type { Peer } from "./peer.ts";
 import type { Source } from "./source.ts";
+import { redisProfile } from "../../backends/settings/redis.ts";
 
 type Command = readonly string[];
 /** Sends them at once. A reply may be an error. */
@@ -82,16 +83,12 @@ export async function openRedis(connection: Connection, recorded: Peer): Promise
     },
     async copy(target) {
       const write = (command: Command): void => target.write(Buffer.from(latin1Command(command), "latin1"));
-      // Hosted servers refuse the first, and old ones the second.
-      const [events, libraries] = await run([
-        ["CONFIG", "GET", "notify-keyspace-events"],
-        ["FUNCTION", "LIST", "WITHCODE"],
-      ]);
-      const [name = "", value = ""] = Array.isArray(events) ? (events as string[]) : [];
+      // Old servers reject this command.
+      const [libraries] = await run([["FUNCTION", "LIST", "WITHCODE"]]);
       target.begin({
         user: recorded.user,
         password: refusal instanceof Error ? undefined : recorded.password,
-        config: value === "" ? {} : { [name]: value },
+        server: await redisProfile(async (command) => (await run([command.map(asBytes)]))[0], recorded.user),
       });
       for (const library of Array.isArray(libraries) ? libraries : [])
         write(["FUNCTION", "LOAD", "REPLACE", fieldsOf(library)["library_code"] as string]);

@@ -1,5 +1,6 @@
 /** What each kind of store does for a copy. */
 import type { CopyHead } from "../../backends/copies.ts";
+import type { ServerProfile } from "../../backends/settings/profile.ts";
 
 export interface TableSize {
   readonly name: string;
@@ -22,6 +23,8 @@ export interface Target {
   /** @throws once the copy is too large */
   readonly write: (part: string | Uint8Array) => void;
   readonly isLeftOut: IsLeftOut;
+  /** The files that the service has loaded. */
+  readonly code: readonly string[];
 }
 
 /** A store that has accepted the login. */
@@ -29,3 +32,7 @@ export interface Source {
   tables(): Promise<TableSize[]>;
   copy(target: Target): Promise<void>;
 }
+
+/** MySQL and MongoDB report the privileges of the login that makes the copy, which may not be the service's. */
+export const forLogin = (profile: ServerProfile, isOfService: boolean): ServerProfile =>
+  isOfService ? profile : { ...profile, traits: { ...profile.traits, privileges: "unknown" } };

@@ -7,8 +7,10 @@ import { BackendError } from "../../backend-error.ts";
 import { copiesOnDemand, type Copy, idsOf } from "../../copies.ts";
 import { NEEDS } from "../../needs.ts";
 import type { InstalledServer } from "../installed-server.ts";
-import type { Connection } from "../connection.ts";
+import { type Connection, withConnection } from "../connection.ts";
 import type { MongodbSettings } from "./mongodb-machine.ts";
+import { acceptedSettings } from "../recorded-settings.ts";
+import { MONGODB_RULES, mongodbAssignment, mongodbProfile } from "../../settings/mongodb.ts";
 
 /** The length of a document, and the type of its first field. */
 const BEFORE_NAME_BYTES = 5;
@@ -57,7 +59,7 @@ export function mongodbServer(
       "--quiet",
       "--wiredTigerCacheSizeGB=0.25",
       `--wiredTigerEngineConfigString=${WIRED_TIGER}`,
-      ...Object.entries({ ...PARAMETERS, ...config }).map(
+      ...Object.entries({ ...PARAMETERS, ...acceptedSettings(data), ...config }).map(
         ([name, value]) => `--setParameter=${name}=${value}`,
       ),
     ],
@@ -78,6 +80,22 @@ export function mongodbServer(
       for (const copy of copies().toReversed()) loadCopy(connection, copy);
       connection.close();
       return Promise.resolve([]);
+    },
+    settingsTargets(connect) {
+      const [copy] = copies();
+      if (copy?.server === undefined) return [];
+      const run = (command: object): Promise<Bson.Document> =>
+        Promise.resolve(withConnection(connect(), (connection) => askMongodb(connection, "admin", command)));
+      return [
+        {
+          name: copy.name,
+          recorded: copy.server,
+          rules: MONGODB_RULES,
+          overridden: Object.keys(config ?? {}),
+          read: () => mongodbProfile(run),
+          set: (name, value) => run(mongodbAssignment(name, value)),
+        },
+      ];
     },
     query: queryMongodb,
     isHeartbeat,

@@ -8,11 +8,14 @@ import { findMigrations } from "../../schema/migration-folder.ts";
 import { DOWN } from "../../schema/split-sql.ts";
 import { NEEDS } from "../../needs.ts";
 import type { InstalledServer } from "../installed-server.ts";
-import type { Connection } from "../connection.ts";
+import { type Connection, withConnection } from "../connection.ts";
 import { createDatabase, logIn, quoted, resultOf, runScript, runScripts } from "./mysql-client.ts";
 import { loadMysqlCopy } from "./mysql-copy.ts";
 import { translateLogin } from "./mysql-login.ts";
 import type { MysqlSettings } from "./mysql-machine.ts";
+import { acceptedSettings } from "../recorded-settings.ts";
+import { MYSQL_RULES, mysqlAssignment, mysqlProfile } from "../../settings/mysql.ts";
+import { applicable } from "../../settings/profile.ts";
 
 const NUMBER_TYPES = new Set([0, 1, 2, 3, 4, 5, 8, 9, 13, 246]);
 
@@ -69,6 +72,7 @@ export function mysqlServer(
       "--no-defaults",
       ...OPTIONS,
       ...options(copies()[0]?.config),
+      ...options({ ...applicable(copies()[0]?.server, MYSQL_RULES.atStart), ...acceptedSettings(data) }),
       ...options(config),
       `--datadir=${data}`,
       `--tmpdir=${data}`,
@@ -89,9 +93,43 @@ export function mysqlServer(
       if (error !== null) throw new BackendError(`schema: ${error}`);
       return Promise.resolve(notes);
     },
+    settingsTargets(connect) {
+      const [copy] = copies();
+      if (copy?.server === undefined) return [];
+      const recorded = copy.server;
+      const select = (sql: string): Promise<string[][]> =>
+        Promise.resolve(withConnection(connect(), (connection) => rowsOrNone(connection, sql)));
+      // A collation must fit its character set, so the machine file chooses both or neither.
+      const hasCharset = Object.keys(config).some((name) =>
+        /^(?:character.set|collation).server$/.test(name),
+      );
+      return [
+        {
+          name: copy.name,
+          recorded,
+          rules: MYSQL_RULES,
+          overridden: [
+            ...Object.keys(config),
+            ...(hasCharset ? ["character_set_server", "collation_server"] : []),
+          ],
+          read: () => mysqlProfile(select),
+          async set(name, value, { product }) {
+            const sql = mysqlAssignment(name, value, product === recorded.product);
+            if (sql !== undefined) await select(sql);
+          },
+        },
+      ];
+    },
     query: (connection, sql) => queryMysql(connection, database, sql),
     translate: (ends) => translateLogin(ends, database),
   };
+}
+
+function rowsOrNone(connection: Connection, sql: string): string[][] {
+  logIn(connection, true);
+  const { answer, error } = runScript(connection, sql, true);
+  const rows = error === null ? (resultOf(answer)?.rows ?? []) : [];
+  return rows.map((row) => row.map((cell) => cell ?? ""));
 }
 
 function readSql(file: string, schema: string): string[] {

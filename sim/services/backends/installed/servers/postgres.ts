@@ -7,6 +7,7 @@ import {
   errorMessage,
   message,
   messagesOf,
+  rowsOf,
   STARTUP,
   startupFieldsOf,
   startupOf,
@@ -18,8 +19,9 @@ import { BackendError } from "../../backend-error.ts";
 import { copiesOnDemand, type Copy, idsOf } from "../../copies.ts";
 import { NEEDS } from "../../needs.ts";
 import type { ConnectionEnds, InstalledServer, Translator } from "../installed-server.ts";
-import type { Connection } from "../connection.ts";
+import { type Connection, withConnection } from "../connection.ts";
 import { queryPostgres } from "../../final-state/query-postgres.ts";
+import { CTYPE, postgresStartSettings, postgresTarget } from "../../settings/postgres.ts";
 
 /** A quick start, and no background work that a short run has no use for. */
 const CONFIG = {
@@ -52,13 +54,18 @@ const isAnswered = (bytes: Buffer): boolean => messagesOf(bytes).some(({ type })
 /** @param file of the system, from which paths begin */
 export function postgresServer(
   file: string,
-  { data: files, schema = "", connectionsMax = 100, config }: PostgresSettings,
+  { data: files, schema = "", connectionsMax, config = {} }: PostgresSettings,
 ): InstalledServer {
   const given = copiesOnDemand(file, "postgres", files);
   let kept: Copy[] | undefined;
   // Programs visit an empty database only to create their own.
   const copies = (): Copy[] =>
     (kept ??= given().filter(({ body }, index) => index === 0 || body.includes(" TABLE ")));
+  const limit = config["max_connections"] ?? connectionsMax;
+  const chosen = {
+    ...(limit !== undefined && { max_connections: limit, superuser_reserved_connections: 0 }),
+    ...config,
+  };
   return {
     kind: "postgres",
     software: NEEDS.postgres.server,
@@ -72,14 +79,16 @@ export function postgresServer(
       data,
       ...INITDB,
       ...localeOptions(copies()[0]?.locale),
+      ...(copies()[0]?.server?.traits[CTYPE] === "Unicode" ? ["--lc-ctype=C.UTF-8"] : []),
       // Otherwise it would remove the sign of a full disk.
       "--no-clean",
     ],
     args({ data, socket }) {
       const all = {
         ...CONFIG,
-        max_connections: connectionsMax,
-        ...config,
+        max_connections: 100,
+        ...postgresStartSettings(copies()[0]?.server),
+        ...chosen,
         listen_addresses: "",
         port: PORT,
         unix_socket_directories: dirname(socket),
@@ -106,6 +115,17 @@ export function postgresServer(
       }
       return notes;
     },
+    settingsTargets: (connect) =>
+      copies().flatMap((copy, index) => {
+        const { name, server: recorded, user = "" } = copy;
+        if (recorded === undefined) return [];
+        const database = index === 0 ? "postgres" : nameOf(copy);
+        return postgresTarget(
+          (sql) =>
+            Promise.resolve(withConnection(connect(), (connection) => select(connection, database, sql))),
+          { name, recorded, role: roleOf(copy, user), overridden: Object.keys(chosen) },
+        );
+      }),
     query(connection, sql) {
       connection.ask(STARTUP, isAnswered);
       return queryPostgres((messages) => connection.ask(messages, isAnswered), sql);
@@ -113,6 +133,15 @@ export function postgresServer(
     translate: (ends) => translate(ends, copies()),
   };
 }
+
+function select(connection: Connection, database: string, sql: string): string[][] {
+  connection.ask(startupOf(STARTUP.subarray(4, 8), { user: "postgres", database }), isAnswered);
+  const answer = messagesOf(connection.ask(message("Q", sql), isAnswered));
+  return rowsOf(answer).map((row) => row.map((cell) => cell ?? ""));
+}
+
+const roleOf = (copy: Copy | undefined, user: string): string =>
+  copy?.restrictedRoles?.includes(user) === true ? user : "postgres";
 
 /** Of a database besides the first, which has taken the name `postgres`. */
 const nameOf = ({ database = "" }: Copy): string =>
@@ -174,7 +203,7 @@ function asOwner(first: Buffer, copies: readonly Copy[]): Buffer {
   const { user = "", database = user, ...others } = startupFieldsOf(first);
   const copy = copies.find((each) => each.database === database) ?? copies[0];
   return startupOf(first.subarray(0, 4), {
-    user: copy?.restrictedRoles?.includes(user) === true ? user : "postgres",
+    user: roleOf(copy, user),
     database: copy === copies[0] ? "postgres" : nameOf(copy as Copy),
     ...others,
   });

@@ -6,7 +6,7 @@ export interface RedisSettings {
   readonly data?: string | readonly string[];
   /**
    * What survives a crash. `rdb`, the default of Redis: the last snapshot. `everysec` and `always`: the append-only file, with that
-   * `appendfsync`. `none`: only what `setup` wrote.
+   * `appendfsync`. `none`: only what `setup` wrote. With `data`, the default is that of the recorded server.
    */
   readonly persistence?: "none" | "rdb" | "everysec" | "always";
   /** Where Redis cannot run, use an empty `cache()` instead of failing. The verdict then says what it could not find. */

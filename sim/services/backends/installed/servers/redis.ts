@@ -6,9 +6,12 @@ import { BackendError } from "../../backend-error.ts";
 import { copiesOnDemand, type Copy, idsOf } from "../../copies.ts";
 import { NEEDS } from "../../needs.ts";
 import type { InstalledServer, Replication } from "../installed-server.ts";
-import type { Connection } from "../connection.ts";
+import { type Connection, withConnection } from "../connection.ts";
 import { hideComputer } from "./redis-info.ts";
 import type { RedisSettings } from "./redis-machine.ts";
+import { acceptedSettings } from "../recorded-settings.ts";
+import { applicable } from "../../settings/profile.ts";
+import { REDIS_RULES, redisProfile } from "../../settings/redis.ts";
 
 const PORT = 6379;
 const END_OF_COPY = "cache-sim: end of copy";
@@ -29,13 +32,22 @@ const RESERVED =
 
 /** @param file of the system, from which paths begin */
 export function redisServer(file: string, settings: RedisSettings): InstalledServer {
-  const { persistence = "rdb", config = {}, replica = false, failoverMs = 1000 } = settings;
+  const { persistence, config = {}, replica = false, failoverMs = 1000 } = settings;
   const copies = copiesOnDemand(file, "redis", settings.data);
   const isNamed = ({ user = "default" }: Copy): boolean => user !== "default";
   const passwordOf = (): string | undefined =>
     settings.password ??
     config["requirepass"]?.toString() ??
     copies().find((copy) => !isNamed(copy))?.password;
+  const overridden = [
+    ...Object.keys(config),
+    ...(persistence === undefined ? [] : Object.keys(PERSISTENCE.always)),
+  ];
+  function query(connection: Connection, words: readonly unknown[]): unknown {
+    const password = passwordOf();
+    if (password !== undefined) queryRedis(connection, ["AUTH", password]);
+    return queryRedis(connection, words);
+  }
   return {
     kind: "redis",
     get login() {
@@ -56,11 +68,14 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
       if (reserved !== undefined)
         throw new BackendError(`config: ${reserved} cannot be set in a simulation: leave it out`);
       const password = passwordOf();
+      const recorded = Object.entries(applicable(copies()[0]?.server, REDIS_RULES.atStart));
       const all = {
         ...CONFIG,
         ...(process.arch === "arm64" && ARM64_CONFIG),
-        ...PERSISTENCE[persistence],
+        ...PERSISTENCE[persistence ?? "rdb"],
         ...copies()[0]?.config,
+        ...Object.fromEntries(recorded.filter(([name]) => !overridden.includes(name))),
+        ...acceptedSettings(data),
         ...config,
         port: 0,
         ...(isPreparing === true && { save: SNAPSHOTS }),
@@ -83,11 +98,22 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
       const [copy] = copies();
       return Promise.resolve(copy === undefined ? [] : loadCopy(connect(), copy, passwordOf()));
     },
-    query(connection, words) {
-      const password = passwordOf();
-      if (password !== undefined) queryRedis(connection, ["AUTH", password]);
-      return queryRedis(connection, words);
+    settingsTargets(connect) {
+      const [copy] = copies();
+      if (copy?.server === undefined) return [];
+      const run = (words: readonly string[]): Promise<unknown> =>
+        Promise.resolve()
+          .then(() => withConnection(connect(), (connection) => query(connection, words)))
+          .catch((error: unknown) => error);
+      async function set(name: string, value: string): Promise<void> {
+        // Without save points, Redis would not write the loaded copy when it shuts down.
+        if (name === "save" && value === "" && (await run(["SAVE"])) instanceof Error) return;
+        await run(["CONFIG", "SET", name, value]);
+      }
+      const read = () => redisProfile(run, copy.user);
+      return [{ name: copy.name, recorded: copy.server, rules: REDIS_RULES, overridden, read, set }];
     },
+    query,
     translate: hideComputer,
     isAppendOnly: (path) => path.endsWith(".aof") && !path.endsWith(".base.aof"),
     replication: replica ? replicationOf(failoverMs, passwordOf) : undefined,

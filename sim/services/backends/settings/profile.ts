@@ -1,0 +1,79 @@
+/**
+ * A profile is what a server reports about itself. `record` stores the profile of the real server in its copy, and the simulator
+ * reads the profile of its own server with the same queries. This folder has the queries and rules for each kind of server.
+ */
+import { hashOf } from "../../../engine/files/disk-cache.ts";
+import { isRandom, isSecret } from "../../../engine/text/secret-names.ts";
+
+export type Settings = Readonly<Record<string, string>>;
+
+export interface ServerProfile {
+  readonly product: "PostgreSQL" | "MariaDB" | "MySQL" | "MongoDB" | "Redis" | "Valkey";
+  /** Such as `15.4`. */
+  readonly version: string;
+  /** A value that may be a credential, a path or a command is replaced by its digest. */
+  readonly settings: Settings;
+  /** The names of the settings that were changed from their defaults, if the server reports that. */
+  readonly changed?: readonly string[] | undefined;
+  /** Observed behaviour that has no setting, such as privileges and sort order. */
+  readonly traits: Settings;
+  /** The server rejected the query for its settings. */
+  readonly isRestricted?: boolean;
+}
+
+/** A setting that matches no rule is never applied, and is reported if it differs. */
+export interface SettingRules {
+  /** Passed to the server before it loads the copy, so every supported version must accept them. */
+  readonly atStart?: RegExp;
+  /** Tried on the running server after it has loaded the copy. */
+  readonly afterLoad: RegExp;
+  /** Addresses, logins, files, logs, replication and tuning. The simulator chooses its own, and does not compare them. */
+  readonly operational: RegExp;
+}
+
+const DIGEST = "digest/";
+const NUMBER_OR_SWITCH = /^(?:-?\d+(?:\.\d+)?|on|off|yes|no|true|false|)$/i;
+const SENSITIVE_NAME =
+  /(?:command|cmd|program|script|(?<!^search_)path|(?<!pro)file(?:name)?|dir(?:ectory)?|librar(?:y|ies)|conninfo|dsn)$|^init_/i;
+/** Words, lists and time zones. It excludes paths, URLs, options and shell syntax. */
+const PLAIN_VALUE =
+  /^(?!.*(?:^| )-)[\p{L}\d_ .,:+"$@-]*$|^(?:<[\w:+-]+>)?[+-][\d:]+$|^[A-Z]\w+(?:\/[A-Z][\w+-]+)+$/u;
+
+/** Whether the setting may hold a credential, a path or a command. */
+export function isSensitive(name: string, value: string): boolean {
+  // A dot marks a custom setting, which can hold anything.
+  if (name.includes(".") && (isSecret(name, value) || isRandom(value))) return true;
+  if (NUMBER_OR_SWITCH.test(value)) return false;
+  return SENSITIVE_NAME.test(name) || !PLAIN_VALUE.test(value);
+}
+
+export const isHidden = (value: string): boolean => value.startsWith(DIGEST);
+
+export const isApplied = ({ atStart, afterLoad }: SettingRules, name: string): boolean =>
+  atStart?.test(name) === true || afterLoad.test(name);
+
+/** @param rows the name and value of each setting */
+export function settingsOf(rules: SettingRules, rows: readonly (readonly string[])[]): Settings {
+  const kept = rows.flatMap(([name = "", value = ""]): [string, string][] => {
+    const isKnown = isApplied(rules, name);
+    if (!isKnown && rules.operational.test(name)) return [];
+    const mustHide = isSensitive(name, value) || (!isKnown && (isSecret(name, value) || value.includes(" ")));
+    return [[name, mustHide ? DIGEST + hashOf(value).slice(0, 8) : value]];
+  });
+  return Object.fromEntries(kept.sort(([one], [other]) => (one < other ? -1 : 1)));
+}
+
+/** The recorded settings that match a rule and are safe to apply. */
+export function applicable(profile: ServerProfile | undefined, rule: RegExp | undefined): Settings {
+  return Object.fromEntries(
+    Object.entries(profile?.settings ?? {}).filter(
+      ([name, value]) => rule?.test(name) === true && !isHidden(value) && !isSensitive(name, value),
+    ),
+  );
+}
+
+/** @param list names separated by white space, in which `*` stands for any text */
+export function names(list: string): RegExp {
+  const patterns = list.trim().replaceAll(".", "\\.").replaceAll("*", "[\\w.-]*").split(/\s+/);
+  return new RegExp(`^(?:${patterns.join("|")})$`, "i");
+}

@@ -1,0 +1,92 @@
+import { expect, test } from "vitest";
+import { matchSettings } from "../../../sim/services/backends/settings/match-settings.ts";
+import {
+  isSensitive,
+  names,
+  type ServerProfile,
+  type Settings,
+  settingsOf,
+} from "../../../sim/services/backends/settings/profile.ts";
+import { versionDifference } from "../../../sim/services/backends/settings/versions.ts";
+
+const rules = { afterLoad: names("*_timeout *.*"), operational: names("log_*") };
+const profileOf = (settings: Settings): ServerProfile => ({
+  product: "PostgreSQL",
+  version: "15.4",
+  settings: settingsOf(rules, Object.entries(settings)),
+  traits: {},
+});
+
+/** The simulated server rejects settings that it does not have. */
+function match(recorded: ServerProfile, state: Record<string, string>, overridden: string[] = []) {
+  return matchSettings({
+    name: "copy",
+    recorded,
+    rules,
+    overridden,
+    read: () => Promise.resolve(profileOf(state)),
+    set: (name, value) => name in state && (state[name] = value),
+  });
+}
+
+test("behavioural settings are applied, and rejected or unknown ones are reported", async () => {
+  const recorded = profileOf({
+    lock_timeout: "5",
+    new_timeout: "6",
+    own_timeout: "7",
+    odd: "on",
+    log_level: "3",
+  });
+  const state = { lock_timeout: "0", own_timeout: "1", odd: "off", log_level: "0" };
+  expect(await match({ ...recorded, changed: ["new_timeout"] }, state, ["Own-Timeout"])).toEqual({
+    accepted: { lock_timeout: "5" },
+    notes: [
+      "copy: new_timeout: 6 on the recorded server, not set in the simulator",
+      "copy: odd: on on the recorded server, off in the simulator",
+    ],
+  });
+  expect(state).toEqual({ lock_timeout: "5", own_timeout: "1", odd: "off", log_level: "0" });
+});
+
+test("a server that hides its settings is reported", async () => {
+  const { notes } = await match({ ...profileOf({}), isRestricted: true }, {});
+  expect(notes).toEqual([expect.stringContaining("may not read the server's settings")]);
+});
+
+test.each([
+  ["app.jwt_secret", "swordfish"],
+  ["app.password", "123456"],
+  ["app.other", "k3Jd8sLq0Zx7"],
+  ["app.upstream", "postgres://me:pw@db/shop"],
+  ["app.exports", "/var/exports"],
+  ["app.exports", "C:\\exports"],
+  ["app.hook", "gzip -9"],
+  ["app.backup_command", "backup"],
+])("%s = %s is named, but never stored, applied or printed", async (name, value) => {
+  const recorded = profileOf({ [name]: value });
+  const result = await match(recorded, { [name]: "" });
+  expect(result).toEqual({ accepted: {}, notes: [expect.stringContaining(`${name}: not copied`)] });
+  expect(JSON.stringify([recorded, result])).not.toContain(JSON.stringify(value).slice(1));
+});
+
+test.each([
+  ["TimeZone", "America/Argentina/Buenos_Aires"],
+  ["TimeZone", "<+09>-09"],
+  ["search_path", '"$user", public'],
+  ["default_time_zone", "-03:30"],
+  ["save", "60 1 10 500"],
+  ["app.profile", "staging"],
+])("%s = %s may be applied", (name, value) => {
+  expect(isSensitive(name, value)).toBe(false);
+});
+
+test.each([
+  ["PostgreSQL 15.9", "PostgreSQL 15.1", /^$/],
+  ["PostgreSQL 17.2", "PostgreSQL 15.1", /17\.2.*15\.1.*conda install -c conda-forge postgresql=17$/],
+  ["MariaDB 10.6.1", "MariaDB 10.11.2", /10\.6\.1.*10\.11\.2$/],
+  ["MySQL 8.4.3", "MariaDB 10.11.2", /MySQL 8\.4\.3.*MariaDB 10\.11\.2.*mysql-server=8\.4$/],
+])("the note for a copy of %s on %s matches %s", (recorded, simulated, note) => {
+  const parse = (text: string) =>
+    ({ product: text.split(" ")[0], version: text.split(" ")[1] }) as ServerProfile;
+  expect(versionDifference(parse(recorded), parse(simulated)) ?? "").toMatch(note);
+});
