@@ -139,6 +139,19 @@ test("the replay waits for background work that the next request needs", async (
   expect(pairsIn(catalog)).toContain("upload: publish + publish");
 });
 
+test("a request is repeated with its recorded quantity until only one more fits", async () => {
+  const order: Routes[string] = async ({ read, write, body }) => {
+    const sum = [body, ...(await read("orders"))].reduce(
+      (total, { quantity }) => total + Number(quantity),
+      0,
+    );
+    return sum > 9 ? 409 : write({ orders: body });
+  };
+  expect(pairsIn(await racesOf({ order }, post("order", { quantity: 2 })))).toContain(
+    "order, order, order: order + order",
+  );
+});
+
 const ONCE: Template = { ...post("claim", {}, { isSignIn: true }), isSetup: true };
 
 test("a write that works only once is searched", async () => {

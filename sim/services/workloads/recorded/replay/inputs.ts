@@ -37,7 +37,7 @@ export function inputOf(
     if (content.kind === "sample" ? isRead || !mayVary(value, place) : content.isGuess === true) return value;
     if (AMOUNT.test(place.name) && amount !== undefined)
       return typeof value === "number" ? amount : String(amount);
-    if (typeof value === "number") return value + offset;
+    if (typeof value === "number") return AMOUNT.test(place.name) ? value : value + offset;
     return variesKeys === true && !AMOUNT.test(place.name)
       ? value + madeUp(/[a-z]/.test(value) ? "like.aaaa" : "like.AAAA", own)
       : value;
