@@ -1,5 +1,4 @@
 /** Gives a job the major version of each recorded server, where the usual package has another one and conda-forge has that. */
-import { z } from "zod";
 import { readCopies } from "../../services/backends/copies.ts";
 import { CONDA_PREFIX, recordedPrefixOf, type Software } from "../../services/backends/installed/software.ts";
 import { NEEDS } from "../../services/backends/needs.ts";
@@ -11,9 +10,6 @@ export const FETCH_MICROMAMBA =
 /** The product that each conda package has. MariaDB and Valkey get the usual package. */
 const PRODUCTS = { postgres: "PostgreSQL", mysql: "MySQL", mongodb: "MongoDB", redis: "Redis" };
 
-/** The version ends up in a script, so it is checked. */
-const headSchema = z.object({ server: z.object({ product: z.string(), version: z.string().regex(/^\d/) }) });
-
 export interface RecordedVersion {
   readonly kind: keyof typeof PRODUCTS;
   readonly major: number;
@@ -22,8 +18,7 @@ export interface RecordedVersion {
 /** @param machine runs an installed server */
 export function recordedVersionsOf(file: string, machine: Machine): RecordedVersion[] {
   const [[kind, { data }]] = Object.entries(machine) as [[RecordedVersion["kind"], { data?: string }]];
-  return readCopies(file, kind, data).flatMap((copy) => {
-    const server = headSchema.safeParse(copy).data?.server;
+  return readCopies(file, kind, data).flatMap(({ server }) => {
     return server?.product === PRODUCTS[kind] ? { kind, major: Number.parseInt(server.version, 10) } : [];
   });
 }

@@ -21,7 +21,7 @@ interface Advice {
 export async function containerAdvice(path: string, next: readonly string[]): Promise<Advice | undefined> {
   if (containerFlag().length > 0) return undefined;
   try {
-    const missing = await findMissingServers(path, servicesOf(path, (await readDefinition(path)).module));
+    const missing = findMissingServers(path, servicesOf(path, (await readDefinition(path)).module));
     if (missing.length === 0) return undefined;
     const names = missing.map(({ name }) => name).join(" and ");
     return {

@@ -54,7 +54,7 @@ export async function bindServices(
 ): Promise<System> {
   const { module, program } = await readDefinition(file);
   const declared = servicesOf(file, module);
-  const missing = await findMissingServers(file, declared);
+  const missing = findMissingServers(file, declared);
   const services = withFallbacks(declared, missing);
   const machines = machinesOf(file, services);
   noteSystemSecrets(file, declared, machines);

@@ -1,5 +1,4 @@
 /** Chooses what runs in place of a server with `fallback: true`, on a computer that cannot run that server. */
-import { packageFile } from "../../engine/files/package-files.ts";
 import { BackendError } from "../backends/backend-error.ts";
 import { readCopies } from "../backends/copies.ts";
 import type { RedisSettings } from "../backends/installed/servers/redis-machine.ts";
@@ -26,17 +25,16 @@ interface Fallback {
 }
 
 /** The servers of a machine file that this computer cannot run. */
-export async function findMissingServers(
+export function findMissingServers(
   file: string,
   { machines }: Pick<ServiceSystem, "machines">,
   computer: Computer = process,
-): Promise<MissingServer[]> {
+): MissingServer[] {
   const missing: MissingServer[] = [];
   for (const [name, machine] of Object.entries(machines)) {
     const server = installedServerOf(file, [name, machine]);
     const problem = server === null ? undefined : serverProblem(server.software, computer);
-    if (problem !== undefined)
-      missing.push({ name, problem, fallback: await fallbackFor(resolve(file), machine) });
+    if (problem !== undefined) missing.push({ name, problem, fallback: fallbackFor(resolve(file), machine) });
   }
   return missing;
 }
@@ -58,7 +56,7 @@ export function fallbackNotes(file: string, missing: readonly MissingServer[]): 
   );
 }
 
-async function fallbackFor(file: string, machine: Machine): Promise<Fallback | undefined> {
+function fallbackFor(file: string, machine: Machine): Fallback | undefined {
   if ("postgres" in machine && machine.postgres.fallback === true) return pgliteFor(file, machine.postgres);
   if ("redis" in machine && machine.redis.fallback === true) return cacheFor(file, machine.redis);
   return undefined;
@@ -73,21 +71,20 @@ function pgliteFor(file: string, { server: _, config, ...postgres }: PostgresSet
   };
 }
 
-async function cacheFor(file: string, settings: RedisSettings): Promise<Fallback | undefined> {
+function cacheFor(file: string, settings: RedisSettings): Fallback | undefined {
   if (settings.setup !== undefined || settings.replica === true) return undefined;
   try {
     const copies = readCopies(file, "redis", settings.data);
     if (copies.some(({ user = "default" }) => user !== "default")) return undefined;
     const password = settings.password ?? copies.find((copy) => copy.password !== undefined)?.password;
-    // The cache belongs to a later part of the simulator, so it comes from the module that machine files import.
-    const { cache } = (await import(packageFile("dist/bundle/node.js").href)) as {
-      readonly cache: (settings: object) => Machine;
+    const env = {
+      PHYXIUS_HOST: "0.0.0.0",
+      ...(password === undefined ? { PHYXIUS_PROTECTED_MODE: "no" } : { PHYXIUS_PASSWORD: password }),
+      // The recorded server may be durable, and a fallback must not lose writes that it would keep.
+      ...(settings.persistence !== "none" && { PHYXIUS_JOURNAL: "journal" }),
     };
     return {
-      machine: cache({
-        password,
-        journal: settings.persistence === "always" || settings.persistence === "everysec",
-      }),
+      machine: { port: 6379, named: () => ({ program: "phyxius-cache", env }) },
       description: `\`cache()\`, which starts empty, and cannot show ${HIDDEN_BY["cache()"]}`,
     };
   } catch (error) {

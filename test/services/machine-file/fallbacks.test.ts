@@ -5,12 +5,12 @@ import { findMissingServers } from "../../../sim/services/machine-file/fallbacks
 import type { Machine } from "../../../sim/services/machine-file/service-system.ts";
 import { folderOf } from "../../support/folder-of.ts";
 
-async function fallbackOnMac(db: Machine): Promise<unknown> {
+function fallbackOnMac(db: Machine): unknown {
   const folder = folderOf({
     password: headLine({ kind: "redis", password: "sesame" }),
     user: headLine({ kind: "redis", user: "shop", password: "sesame" }),
   });
-  const missing = await findMissingServers(
+  const missing = findMissingServers(
     join(folder, "a.sim.ts"),
     { machines: { db } },
     { platform: "darwin", env: {} },
@@ -20,13 +20,13 @@ async function fallbackOnMac(db: Machine): Promise<unknown> {
   return machine !== undefined && "named" in machine ? machine.named("db") : machine;
 }
 
-test("PostgreSQL falls back to PGlite with the same data", async () => {
+test("PostgreSQL falls back to PGlite with the same data", () => {
   const postgres = { server: "installed", fallback: true, data: "a.sql", config: { jit: "off" } } as const;
-  expect(await fallbackOnMac({ postgres })).toEqual({ postgres: { fallback: true, data: "a.sql" } });
+  expect(fallbackOnMac({ postgres })).toEqual({ postgres: { fallback: true, data: "a.sql" } });
 });
 
-test("Redis falls back to cache() with the recorded password", async () => {
-  expect(await fallbackOnMac({ redis: { fallback: true, data: "password" } })).toMatchObject({
+test("Redis falls back to cache() with the recorded password", () => {
+  expect(fallbackOnMac({ redis: { fallback: true, data: "password" } })).toMatchObject({
     program: "phyxius-cache",
     env: { PHYXIUS_PASSWORD: "sesame" },
   });
@@ -39,6 +39,6 @@ test.each<Machine>([
   { redis: { fallback: true, data: "user" } },
   { mysql: {} },
   { mongodb: {} },
-])("%j has no fallback", async (machine) => {
-  expect(await fallbackOnMac(machine)).toBeUndefined();
+])("%j has no fallback", (machine) => {
+  expect(fallbackOnMac(machine)).toBeUndefined();
 });

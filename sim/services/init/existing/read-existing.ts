@@ -44,10 +44,7 @@ export async function readExisting(
   const text = readUserText(file, file);
   const { module, program } = await readDefinition(file);
   const declared = servicesOf(file, module);
-  const { machines, operations, startsAt } = withFallbacks(
-    declared,
-    await findMissingServers(file, declared),
-  );
+  const { machines, operations, startsAt } = withFallbacks(declared, findMissingServers(file, declared));
   const entries = Object.entries(machines);
   const apps = entries.flatMap(([name, machine]) =>
     "program" in machine ? appOf(file, text, name, machine, project) : [],
