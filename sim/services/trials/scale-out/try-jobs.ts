@@ -81,7 +81,7 @@ async function watchJobs(
   // Schedules fire at full minutes, so neither the requests nor the end fall on one.
   const fromUs = given?.fromUs ?? Math.ceil(site.nowUs() / MINUTE_US) * MINUTE_US + 7e6;
   runner.requireRestart();
-  await cluster.begin(size, [], fromUs);
+  await cluster.begin(size, script.before, fromUs);
   runner.requireRestart();
   const [writes, reads]: [Exchange[], Exchange[]] = [[], []];
   for (const { request } of script.writes.slice(0, script.main)) writes.push(await cluster.write(request, 0));
