@@ -4,7 +4,7 @@ import { resourceLimits } from "node:worker_threads";
 import { counted, span } from "../campaign/report/text/units.ts";
 import type { Plan } from "../engine/contract/plan.ts";
 import { AbortedError } from "../engine/kernel/kernel.ts";
-import type { Step } from "../engine/kernel/trace-sink.ts";
+import type { KernelStep } from "../engine/kernel/trace-sink.ts";
 import { type Replay, replay } from "../engine/trace/replay.ts";
 
 const MIB = 1024 * 1024;
@@ -30,7 +30,7 @@ export interface ReplayWatch {
   /** Call it regularly with the virtual time; true if there is no memory for more events. */
   readonly isFull: (nowUs: number) => boolean;
   /** For the recorded run, which it ends with an AbortedError. The kernel asks `isFull` too rarely for a small heap. */
-  readonly step: (step: Step) => void;
+  readonly step: (step: KernelStep) => void;
   /** Why the run could not go on; null when it could. */
   readonly problem: () => string | null;
 }

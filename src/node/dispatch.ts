@@ -51,10 +51,10 @@ const STILL_ANSWERED: ReadonlySet<RequestMessage["type"]> = new Set([
 ]);
 
 /** Answers one request. */
-export type Answer = (from: string, request: RequestMessage) => ReplyMessage | null;
+export type RequestDispatcher = (from: string, request: RequestMessage) => ReplyMessage | null;
 
 /** Whom each kind of request is for. What it gives may be null: then nothing is said, or later. */
-export function createAnswers(options: AnswersOptions): Answer {
+export function createAnswers(options: AnswersOptions): RequestDispatcher {
   const { self, incarnation, incarnations, membership, hasFixedOwners } = options;
   const { policy, loadTurns, onBarrier, questions, repair, watches, near, onForget } = options;
   const { answerOnMembers, isRetired } = options;

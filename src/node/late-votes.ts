@@ -4,10 +4,10 @@ import type { Incarnations } from "../replication/membership/incarnations.ts";
 import type { Membership } from "../replication/membership/membership.ts";
 import type { CatchUpWatch } from "../replication/quorum/catch-up.ts";
 import { isQuestion, type ReplyMessage, type RequestMessage } from "../base/messages.ts";
-import type { Answer } from "./dispatch.ts";
+import type { RequestDispatcher } from "./dispatch.ts";
 
 export interface LateVotes {
-  readonly answer: Answer;
+  readonly answer: RequestDispatcher;
   /** Answers those who wait and may be answered by now. */
   readonly settle: () => void;
 }
@@ -17,7 +17,7 @@ export interface LateVotesOptions {
   readonly membership: Membership;
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
-  readonly answer: Answer;
+  readonly answer: RequestDispatcher;
   /** Whether it is open if this node has forgotten anything. */
   readonly isOpen: boolean;
   /** After so long the question was repeated. */

@@ -13,7 +13,7 @@ import type { ResolvedOptions } from "./resolve-options.ts";
 import type { QuorumCallHost } from "../replication/quorum/quorum-call.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import type { ReplyMessage } from "../base/messages.ts";
-import type { Answer } from "./dispatch.ts";
+import type { RequestDispatcher } from "./dispatch.ts";
 import { LONG_VALUES_CHARACTERS } from "../storage/store/heap-room.ts";
 import { frameBytesMax } from "../wire/frame-bytes.ts";
 import type { Knowledge } from "./knowledge.ts";
@@ -29,7 +29,7 @@ export interface MessagingOptions {
   readonly log: RecordLog | null;
   readonly failStop: FailStop;
   readonly emit: (event: CacheEvent) => void;
-  readonly answer: Answer;
+  readonly answer: RequestDispatcher;
   /** Sends an answer that could not be given at once, to a peer or to this node itself. */
   readonly reply: (to: string, reply: ReplyMessage) => void;
   readonly admits: WriteAheadOptions["admits"];

@@ -35,7 +35,7 @@ import { countDeposed, countTakeover } from "../base/observe/counting.ts";
 import { createAsking } from "./primary/asking.ts";
 import { epochOf } from "./primary/epochs.ts";
 import { createLeadership } from "./primary/leadership.ts";
-import { type Answer, type AskKind, isAsk, readAsk, readBase, readEpoch } from "./primary/messages.ts";
+import { type PrimaryReply, type AskKind, isAsk, readAsk, readBase, readEpoch } from "./primary/messages.ts";
 import { createServing } from "./primary/serving.ts";
 import { createWriteStream } from "./primary/stream.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -119,7 +119,9 @@ export const asyncPrimary: Policy = {
 };
 
 /** What came of a write; if another version was there than it expected, with what is held instead. */
-type Written = Extract<Answer, { readonly version: string | null }> & { readonly held: CacheRecord | null };
+type Written = Extract<PrimaryReply, { readonly version: string | null }> & {
+  readonly held: CacheRecord | null;
+};
 
 function createAsyncPrimary(kit: PolicyKit): PolicyNode {
   const { self, ttl, incarnation, membership, state, store, hooks } = kit;

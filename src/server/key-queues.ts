@@ -22,7 +22,7 @@ import { readThenWrite } from "./read-then-write.ts";
 import type { ClientKeys } from "./tracking/client-keys.ts";
 
 /** What a command, a script or a transaction does with one key. */
-export interface Step<Result> {
+export interface KeyStep<Result> {
   readonly key: string;
   /** `read` sees only the value, `time` only its TTL, and `overwrite` nothing: it stores a value whatever is there. */
   readonly kind: "read" | "time" | "write" | "overwrite";
@@ -40,7 +40,7 @@ export interface KeyQueuesParts {
   readonly counts: { hits: number; misses: number };
 }
 
-interface Job extends Step<unknown> {
+interface Job extends KeyStep<unknown> {
   readonly keyed: ClientKeys;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -64,7 +64,7 @@ const REFUSALS = [InvalidArgumentError, NotSupportedError, StoreFullError, Unrea
 
 export const isRefusal = (error: unknown): boolean => REFUSALS.some((refusal) => error instanceof refusal);
 
-const isRead = ({ kind }: Step<unknown>): boolean => kind === "read" || kind === "time";
+const isRead = ({ kind }: KeyStep<unknown>): boolean => kind === "read" || kind === "time";
 
 export class KeyQueues {
   private readonly database: number;
@@ -80,7 +80,7 @@ export class KeyQueues {
   /** Takes its place in the key's queue before it returns. Synchronous where this node needs no peer and no disk. */
   run<Result>(
     keyed: ClientKeys,
-    { key, kind: wanted, isUnconditional, work }: Step<Result>,
+    { key, kind: wanted, isUnconditional, work }: KeyStep<Result>,
   ): Result | Promise<Result> {
     const { canUpdate, notifications } = this.parts;
     const kind = wanted === "overwrite" && notifications.wants("new") ? "write" : wanted;

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { Effect, OperationKind } from "../../engine/contract/history.ts";
+import type { OperationEffect, OperationKind } from "../../engine/contract/history.ts";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 import { FUZZER_NAMES } from "./fuzzer-names.ts";
 import type { CommandResult, PipelineInput } from "./redis-input.ts";
@@ -89,7 +89,7 @@ export interface CacheAnswer extends OperationAnswer {
    */
   readonly value: string | null;
   /** What the operation did, if it ended `ok` and its kind allows several effects. */
-  readonly effect?: Effect;
+  readonly effect?: OperationEffect;
   /** The version of the present value, if the answer contains it. A later compareAndSet needs it. */
   readonly version?: string | null;
 }

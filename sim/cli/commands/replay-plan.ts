@@ -3,7 +3,7 @@ import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { renderTwice } from "../../campaign/report/run/divergence.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import type { Chooser } from "../../engine/kernel/choices.ts";
-import type { Step } from "../../engine/kernel/trace-sink.ts";
+import type { KernelStep } from "../../engine/kernel/trace-sink.ts";
 import { renderCalls } from "../../campaign/report/calls/render-calls.ts";
 import { storyJson } from "../../campaign/report/calls/story-json.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
@@ -99,7 +99,7 @@ export async function replayPlan(
     watchdog?.heartbeat();
     return watch.isFull(nowUs) || interrupt.signal.aborted;
   }
-  function step(next: Step): void {
+  function step(next: KernelStep): void {
     watchdog?.heartbeat();
     watch.step(next);
   }

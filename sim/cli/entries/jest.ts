@@ -6,7 +6,7 @@ import { fork } from "node:child_process";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Answer, Question } from "../library/jest-process.ts";
+import type { JestResponse, Question } from "../library/jest-process.ts";
 import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
 import { readTestOptions, type SimTestOptions } from "../../campaign/testing/test-options.ts";
 import { failureAtCallerOf } from "../../campaign/testing/test-place.ts";
@@ -47,7 +47,7 @@ export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOp
   test(name, check, timeoutMs);
 }
 
-function ask(question: Question, timeoutMs: number): Promise<Answer> {
+function ask(question: Question, timeoutMs: number): Promise<JestResponse> {
   return new Promise((resolve, reject) => {
     const child = fork(join(dirname(fileURLToPath(import.meta.url)), "jest-process.js"), {
       env: process.env,
@@ -56,8 +56,8 @@ function ask(question: Question, timeoutMs: number): Promise<Answer> {
       timeout: Math.ceil(timeoutMs),
       killSignal: "SIGKILL",
     });
-    let answer: Answer | undefined;
-    child.on("message", (message: Answer) => (answer = message)).on("error", reject);
+    let answer: JestResponse | undefined;
+    child.on("message", (message: JestResponse) => (answer = message)).on("error", reject);
     child.on("close", (code, signal) => {
       const end = child.killed
         ? `did not end within ${timeoutMs} ms: raise timeoutMs`

@@ -11,7 +11,7 @@ export interface Question {
   readonly options: CheckScenarioOptions;
 }
 
-export interface Answer {
+export interface JestResponse {
   readonly failure: string | null;
 }
 
@@ -20,5 +20,5 @@ process.once("disconnect", () => exit(1));
 process.once("message", ({ testFile, name, scenario, options }: Question) => {
   void checkScenario(registry, keptFolder(testFile, name), scenario, options)
     .catch(String)
-    .then((failure) => process.send?.({ failure } satisfies Answer, () => exit(0)));
+    .then((failure) => process.send?.({ failure } satisfies JestResponse, () => exit(0)));
 });

@@ -38,7 +38,7 @@ export function isPlanned({ client }: { readonly client: string }): boolean {
  * - `touched`: the existing value may live longer.
  * - `loaded`: a loader returned the value, and the system did not confirm that it stored it.
  */
-export type Effect = "wrote" | "found" | "touched" | "loaded";
+export type OperationEffect = "wrote" | "found" | "touched" | "loaded";
 
 /**
  * - `ok`: the operation happened between its call and its return.
@@ -105,7 +105,7 @@ export interface RegisterView {
    */
   readonly expected?: string | null;
   /** What the operation did, if it ended `ok` and its kind allows several effects. */
-  readonly effect?: Effect;
+  readonly effect?: OperationEffect;
   /** The value that it found, if that is its effect. Null for a miss. */
   readonly found?: string | null;
 }

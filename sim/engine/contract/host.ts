@@ -18,7 +18,7 @@ import type { Call } from "./call.ts";
 import type { SystemNode } from "./system-node.ts";
 import type { RunCoverage } from "./code-coverage.ts";
 import type { PairResult } from "./trials.ts";
-import type { Effect } from "../world/faults/aimed.ts";
+import type { FaultEffect } from "../world/faults/aimed.ts";
 import type { Injection } from "../world/moments.ts";
 import type { PlanOperation } from "./plan.ts";
 import type { OperationAnswer } from "./workload.ts";
@@ -44,7 +44,7 @@ export interface Driver {
   /** Calls the operation at this instant. Its id must be new. */
   send(operation: PlanOperation, machine: string): Sent;
   /** Does to a step what an aimed fault does. Call it before the message leaves. @param target names the step in the trace */
-  inject(effect: Effect, target: string, injection: Injection): void;
+  inject(effect: FaultEffect, target: string, injection: Injection): void;
   /** Lets virtual time pass. @throws AbortedError */
   wait(ms: number): Promise<void>;
 }

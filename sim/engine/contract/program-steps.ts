@@ -1,5 +1,5 @@
 /** The steps of programs, which faults aim at or wait for. */
-import type { Effect } from "../world/faults/aimed.ts";
+import type { FaultEffect } from "../world/faults/aimed.ts";
 import type { Plan } from "./plan.ts";
 
 /** The machine from which clients call programs. */
@@ -17,7 +17,7 @@ export function needsSteps({ faults }: Pick<Plan, "faults">): boolean {
 export interface StepKind {
   /** Such as `shop sends POST /charges`. */
   readonly name: string;
-  readonly effects: readonly Effect[];
+  readonly effects: readonly FaultEffect[];
   /** A request of the clients, or the answer to one. */
   readonly isOfClients?: boolean;
   /** When it has happened, in order. */

@@ -20,11 +20,11 @@ export interface TraceSink {
    * Called for everything that the kernel runs, including events that leave no record, such as a timer with
    * no work to do.
    */
-  step?(step: Step): void;
+  step?(step: KernelStep): void;
 }
 
 /** One event of the kernel. */
-export interface Step {
+export interface KernelStep {
   readonly timeUs: number;
   readonly lane: number;
   readonly activity: string;

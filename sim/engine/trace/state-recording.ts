@@ -1,4 +1,4 @@
-import type { Step, TraceEvent, TraceSink } from "../kernel/trace-sink.ts";
+import type { KernelStep, TraceEvent, TraceSink } from "../kernel/trace-sink.ts";
 import type { StateOf } from "../run/run-options.ts";
 import type { Snapshot } from "../contract/system-node.ts";
 import { machinesByLane } from "../world/machines/lanes.ts";
@@ -29,11 +29,11 @@ export interface States {
 
 export interface StateTransition extends StateChange {
   readonly machine: string;
-  readonly step: RecordedStep;
+  readonly step: StateStep;
 }
 
 /** A kernel step with the events that it recorded. A timer may change a state and record none. */
-interface RecordedStep {
+interface StateStep {
   readonly timeUs: number;
   readonly activity: string;
   readonly events: number[];
@@ -51,7 +51,7 @@ export function createStateRecording(machines: readonly string[]): StateRecordin
   /** The machines whose code may have run since the states were last read. */
   let touched: string[] = [];
   const transitions: StateTransition[] = [];
-  let step: RecordedStep = { timeUs: 0, activity: "", events: [] };
+  let step: StateStep = { timeUs: 0, activity: "", events: [] };
   let lastEvent = -1;
   let look: StateOf = () => null;
 
@@ -82,7 +82,7 @@ export function createStateRecording(machines: readonly string[]): StateRecordin
       step.events.push(index);
       touch(machine);
     },
-    step({ lane, timeUs, activity }: Step) {
+    step({ lane, timeUs, activity }: KernelStep) {
       sample();
       step = { timeUs, activity, events: [] };
       touched = [];

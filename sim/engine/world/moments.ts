@@ -8,7 +8,7 @@ export const STEP_VERBS = ["sends", "receives", "reaches"] as const;
  */
 export type StepVerb = (typeof STEP_VERBS)[number];
 
-export interface Step {
+export interface StepPattern {
   /** Undefined: the steps of all machines count. */
   readonly machine: string | undefined;
   readonly verb: StepVerb;
@@ -48,7 +48,7 @@ export interface Injection {
 export type StepListener = (machine: string, verb: StepVerb, name: string, message?: Outgoing) => void;
 
 interface Waiting {
-  readonly step: Step;
+  readonly step: StepPattern;
   readonly begin: () => boolean;
   timesLeft: number;
 }
@@ -72,7 +72,7 @@ export class Moments {
    * @param begin called in the middle of the event in which the step happens. If it returns false, it is called again
    *   when the step happens again.
    */
-  wait(owner: object, step: Step, begin: () => boolean): void {
+  wait(owner: object, step: StepPattern, begin: () => boolean): void {
     this.waiting.set(owner, { step, begin, timesLeft: step.number });
   }
 

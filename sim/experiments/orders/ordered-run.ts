@@ -6,12 +6,12 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import type { RunOptions } from "../../engine/run/run-options.ts";
 import { LATENCY_MS, START_MS, STEPS_MAX } from "./scope.ts";
-import { arrivalOf, callOf, type Sent, type Step, type StepName } from "./step.ts";
+import { arrivalOf, callOf, type Sent, type OrderStep, type StepName } from "./step.ts";
 import { watchMachines } from "./watched-system.ts";
 
 export interface OrderedRun {
   readonly outcome: Outcome;
-  readonly steps: readonly Step[];
+  readonly steps: readonly OrderStep[];
   /** Whether an operation that was not answered in the steps went on to send messages. */
   readonly goesOn: boolean;
   /** Has the same order when it is replayed. */
@@ -63,7 +63,7 @@ export async function runInOrder(
   };
 
   const watch = watchMachines(options.system, recalls);
-  const seen: Omit<Step, "answers">[] = [];
+  const seen: Omit<OrderStep, "answers">[] = [];
   let sent: Sent[] | null = null;
   const underWay = new Map<StepName, Sent>();
   let down: string | null = null;

@@ -1,7 +1,7 @@
 import { type ClusterState, createStateSpace, isNeedless, type StateSpace } from "./cluster-state.ts";
 import { SeenStates } from "./fingerprints.ts";
 import { STEPS_MAX } from "./scope.ts";
-import { arrivalOf, callOf, type Scope, type Step, type StepName } from "./step.ts";
+import { arrivalOf, callOf, type Scope, type OrderStep, type StepName } from "./step.ts";
 import type { Input, MachineState, Transition, Transitions } from "./transitions.ts";
 
 /** How far a search through all orders got. */
@@ -22,7 +22,7 @@ export interface OrderSearch {
 }
 
 /** Makes a run that begins with these steps, and returns all of its steps. */
-export type RunWith = (beginning: readonly StepName[]) => Promise<readonly Step[]>;
+export type RunWith = (beginning: readonly StepName[]) => Promise<readonly OrderStep[]>;
 
 /** A place in the present order. */
 interface Place {
@@ -107,7 +107,7 @@ function namesOf(path: readonly Place[], transitions: Transitions): StepName[] {
 
 /** Notes the transitions of a run. Returns false if one of them contradicts what was known. */
 function learnFrom(
-  steps: readonly Step[],
+  steps: readonly OrderStep[],
   scope: Scope,
   space: StateSpace,
   transitions: Transitions,

@@ -22,7 +22,7 @@ export interface Sent {
 }
 
 /** What a step did in a run. It changes one machine. */
-export interface Step {
+export interface OrderStep {
   readonly name: StepName;
   /** False if something else happened at its time, for example because a machine was busy. */
   readonly isMade: boolean;

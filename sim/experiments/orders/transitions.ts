@@ -5,7 +5,7 @@
 import type { Exchange } from "../../engine/contract/memory.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { createFingerprints, type Fingerprint } from "./fingerprints.ts";
-import type { Sent, Step } from "./step.ts";
+import type { Sent, OrderStep } from "./step.ts";
 
 /** What can happen to a machine. Equal inputs are one object. Machines are given by their index. */
 export interface Input extends Fingerprint {
@@ -58,7 +58,7 @@ export interface Transitions {
   /** Undefined if no run has shown it yet. */
   find(state: MachineState, input: Input): Transition | undefined;
   /** Notes what a step did. Returns null if the machine has done something else in the same state before. */
-  learn(state: MachineState, input: Input, step: Step): Transition | null;
+  learn(state: MachineState, input: Input, step: OrderStep): Transition | null;
 }
 
 const NO_ANSWERS: ReadonlyMap<string, string> = new Map();
@@ -99,7 +99,7 @@ export function createTransitions(machines: readonly string[]): Transitions {
   const first = machines.map((_, machine) => blank(machine, false));
   const emptied = machines.map((_, machine) => blank(machine, true));
 
-  function stateAfter(before: MachineState, input: Input, { memory, answers }: Step): MachineState {
+  function stateAfter(before: MachineState, input: Input, { memory, answers }: OrderStep): MachineState {
     const { machine } = before;
     if (before.isDown) return before;
     const isCrash = input.kind === "crash";
@@ -133,7 +133,7 @@ export function createTransitions(machines: readonly string[]): Transitions {
 
   const find: Transitions["find"] = (state, input) => state.next.get(input) ?? servedBefore(state, input);
 
-  function learn(before: MachineState, input: Input, step: Step): Transition | null {
+  function learn(before: MachineState, input: Input, step: OrderStep): Transition | null {
     const state = stateAfter(before, input, step);
     const sent = step.sent.map((each, at) => arrivalOf(before.machine, each, `${nameOf(state)} ${at}`));
     const shown = { state, sent, answers: step.answers };

@@ -14,7 +14,7 @@ import { dirname, resolve } from "../nodejs/host/paths.ts";
 import { type Forward, hostsForwardedTo } from "../nodejs/net/addressing.ts";
 import { commandsOf } from "../nodejs/process/commands.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
-import { type Step, withInput, withSteps } from "../nodejs/workers/steps.ts";
+import { type StartupStep, withInput, withSteps } from "../nodejs/workers/steps.ts";
 import { parsedJson } from "../workloads/openapi/json.ts";
 import { installedServerOf, setupStepsOf } from "./installed-servers.ts";
 import { loadProvider } from "./recorded-provider.ts";
@@ -93,7 +93,7 @@ async function loadMachineProgram(
   { service, settings }: ServiceMachine,
 ): Promise<Program> {
   const loading = loadSettingsOf(file, settings);
-  const steps: Step[] = [];
+  const steps: StartupStep[] = [];
   const given = (["setup", "before"] as const).flatMap((option) =>
     (settings[option] ?? []).map((step) => ({ option, step })),
   );

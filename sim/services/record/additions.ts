@@ -5,7 +5,12 @@ import { fieldsOf } from "../workloads/openapi/json.ts";
 import { labelOf } from "../workloads/recorded/http-request.ts";
 import { renamed } from "../workloads/recorded/script/draft.ts";
 import { parseScript, scriptText } from "../workloads/recorded/script/script-file.ts";
-import { isMeantToFail, sourcesOf, type Step, uniqueName } from "../workloads/recorded/script/script.ts";
+import {
+  isMeantToFail,
+  sourcesOf,
+  type RecordedStep,
+  uniqueName,
+} from "../workloads/recorded/script/script.ts";
 
 export interface Versions {
   readonly own: string;
@@ -53,7 +58,7 @@ export function withMoreCalls({ own, last = "", next }: Versions): Added {
 }
 
 /** The same for all accounts. JSON-RPC has its route in the body. */
-function routeOf(step: Step): string {
+function routeOf(step: RecordedStep): string {
   const { jsonrpc, method } = fieldsOf(step.body);
   return JSON.stringify([
     step.isSignIn,
@@ -66,10 +71,10 @@ function routeOf(step: Step): string {
 /** @throws WorkloadError */
 export function withMoreRequests({ own, last, next }: Versions): Added {
   const [mine, steps] = [parseScript(own), parseScript(next)];
-  const kindOf = (step: Step): string => `${step.account} ${routeOf(step)}`;
+  const kindOf = (step: RecordedStep): string => `${step.account} ${routeOf(step)}`;
   const kept = new Map(mine.toReversed().map((step) => [kindOf(step), step.name]));
   const known = new Set([...mine, ...(last === undefined ? [] : parseScript(last))].map(routeOf));
-  const isNew = (step: Step): boolean => !known.has(routeOf(step));
+  const isNew = (step: RecordedStep): boolean => !known.has(routeOf(step));
   const wanted = new Set(steps.filter((step) => !step.isSignIn && step.isSignOut !== true && isNew(step)));
   // Each needs the requests that it links to, and the sign-in of its account.
   for (const step of wanted)

@@ -20,7 +20,7 @@ import {
   placeholdersIn,
   RECORDED_ID,
   sourcesOf,
-  type Step,
+  type RecordedStep,
   withPlaceholders,
 } from "../workloads/recorded/script/script.ts";
 import type { Script } from "../workloads/recorded/script/to-script.ts";
@@ -45,7 +45,7 @@ export interface SendReport {
 }
 
 /** Fixes the values for which the simulator tries several. A `find` stays open if neither the file nor the recording has its value. */
-function fixedTemplateOf(step: Step, origin: string | undefined): Template {
+function fixedTemplateOf(step: RecordedStep, origin: string | undefined): Template {
   // Without the recorded value, `templateOf` would guess 1 for `=?`.
   const template = templateOf(
     withPlaceholders(step, (text) => (text.startsWith("find.") ? text.replace(`=${RECORDED_ID}`, "") : text)),

@@ -3,7 +3,7 @@ import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { isReplayed } from "../workloads/request-source.ts";
 import {
-  type Answer,
+  type TrialResponse,
   holdKindOf,
   inSequence,
   type Observation,
@@ -174,7 +174,7 @@ export class AfterEffects {
   }
 
   /** The kinds of the calls that programs have made for a request. */
-  private callsOf({ operation }: Answer): string {
+  private callsOf({ operation }: TrialResponse): string {
     const calls = this.runner.site.calls.all.filter(
       ({ activity, from, request }) =>
         activity === operation && from !== CLIENTS && request.isHousekeeping !== true,

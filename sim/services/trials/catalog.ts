@@ -20,7 +20,7 @@ import { findLeftOut, leftOutOf } from "./left-out.ts";
 import { idsOf, latestFirst, type ListedPair } from "./listed-pair.ts";
 import { type Candidate, hasEffect, isPlainWrite, referencesOf, type Surveyed } from "./surveyed.ts";
 import { TrialRunner, NotReadyError } from "./trial-runner.ts";
-import type { Answer } from "./observation.ts";
+import type { TrialResponse } from "./observation.ts";
 import { likelyFirst } from "./races/likelihood.ts";
 import { listPairs } from "./races/pairs.ts";
 import { listSimultaneous } from "./races/simultaneous.ts";
@@ -290,10 +290,10 @@ export async function findPairs(
 }
 
 /** Without the body, which may hold secrets. */
-const refusalText = ({ status }: Answer): string =>
+const refusalText = ({ status }: TrialResponse): string =>
   status === 0 ? "it threw an error" : status < 400 ? "an error in the body" : `HTTP ${status}`;
 
 const refusalsOf = (
-  refused: ReadonlyMap<string, Answer | null | undefined>,
+  refused: ReadonlyMap<string, TrialResponse | null | undefined>,
   labelOf: (f: string) => string,
 ): string[] => [...refused].map(([f, answer]) => `${labelOf(f)}${answer ? ` (${refusalText(answer)})` : ""}`);

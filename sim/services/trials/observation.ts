@@ -29,7 +29,7 @@ export const holdKindOf = ({ request, answer }: LiveCall): string | null =>
 
 export const inSequence = (...requests: number[]): Order => ({ kind: "sequence", requests });
 
-export interface Answer {
+export interface TrialResponse {
   readonly request: PlanOperation;
   /** Its id in the history. */
   readonly operation: string;
@@ -51,9 +51,9 @@ export interface Answer {
 export interface Observation {
   readonly order: Order;
   /** By the index of the request. Undefined for one that was not sent. */
-  readonly answers: readonly (Answer | undefined)[];
+  readonly answers: readonly (TrialResponse | undefined)[];
   readonly effects: readonly Effect[];
-  readonly reads: readonly Answer[];
+  readonly reads: readonly TrialResponse[];
   /** Those that the requests have caused, and the requests themselves. */
   readonly calls: readonly LiveCall[];
   readonly waits?: readonly Wait[];
@@ -69,13 +69,15 @@ export interface Observation {
   readonly isAsOrdered: boolean;
 }
 
-export const answersOf = ({ answers }: Observation): Answer[] => answers.flatMap((answer) => answer ?? []);
+export const answersOf = ({ answers }: Observation): TrialResponse[] =>
+  answers.flatMap((answer) => answer ?? []);
 
-export const hasHung = ({ isTimedOut }: Answer): boolean => isTimedOut === true;
+export const hasHung = ({ isTimedOut }: TrialResponse): boolean => isTimedOut === true;
 
-export const hasFailed = ({ status }: Answer): boolean => status === 0 || status >= 500;
+export const hasFailed = ({ status }: TrialResponse): boolean => status === 0 || status >= 500;
 
-export const statusText = ({ status }: Answer): string => (status === 0 ? "no answer" : String(status));
+export const statusText = ({ status }: TrialResponse): string =>
+  status === 0 ? "no answer" : String(status);
 
 /** The request of a client itself. */
 export const sentCallOf = (calls: readonly LiveCall[], operation: string | undefined): LiveCall | undefined =>
@@ -108,13 +110,13 @@ export function idleTransactionsIn({ calls }: Observation): LiveCall[] {
 }
 
 /** Such as a session that a restart has ended. */
-export const isTurnedAway = ({ status }: Answer): boolean => [401, 403, 429].includes(status);
+export const isTurnedAway = ({ status }: TrialResponse): boolean => [401, 403, 429].includes(status);
 
 /**
  * The calls of a rejected request to data that an accepted one has written. A 429 with such calls comes from a stored quota, which is
  * undone with the trial. A rate limiter in memory makes none.
  */
-export function quotaCallsOf({ operation }: Answer, seen: Observation): LiveCall[] {
+export function quotaCallsOf({ operation }: TrialResponse, seen: Observation): LiveCall[] {
   if (seen.effects.length === 0) return [];
   const accepted = new Set(answersOf(seen).flatMap((answer) => (answer.isAccepted ? answer.operation : [])));
   const calls = seen.calls.filter(({ from }) => from !== CLIENTS);

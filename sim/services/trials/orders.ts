@@ -2,11 +2,11 @@
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { HoldPoint, Overlap, TrialPair } from "../../engine/contract/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
-import { type Answer, holdKindOf, type Observation, type Wait } from "./observation.ts";
+import { type TrialResponse, holdKindOf, type Observation, type Wait } from "./observation.ts";
 
 /** What a request does when it runs first. */
 export interface Profile {
-  readonly answer: Answer;
+  readonly answer: TrialResponse;
   /** What programs ask of others for it. */
   readonly calls: readonly LiveCall[];
   /** What they wait for besides, until it is answered. */
@@ -42,7 +42,7 @@ export function profileOf(
   index: number,
   isIgnored: (table: string) => boolean,
 ): Profile {
-  const answer = answers[index] as Answer;
+  const answer = answers[index] as TrialResponse;
   // A push to a client has no answer that could be held.
   const calls = all.filter(
     ({ activity, from, to, request }) =>

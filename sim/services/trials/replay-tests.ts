@@ -10,7 +10,7 @@ import {
 import type { TestRequest } from "../workloads/recorded-tests/suite.ts";
 import { LOAD_STATE } from "../workloads/request-source.ts";
 import { planned } from "./listed-pair.ts";
-import type { Answer, Observation } from "./observation.ts";
+import type { TrialResponse, Observation } from "./observation.ts";
 import { patternOf } from "./orders.ts";
 import { alone } from "./send-in-order.ts";
 import { StateError, type TrialRunner } from "./trial-runner.ts";
@@ -18,11 +18,11 @@ import { StateError, type TrialRunner } from "./trial-runner.ts";
 /** A restart costs as much as hundreds of replays, so after so many that have not helped, no more are tried. */
 const VAIN_RESTARTS_MAX = 3;
 
-const answerText = ({ status, isAccepted }: Pick<Answer, "status" | "isAccepted">): string =>
+const answerText = ({ status, isAccepted }: Pick<TrialResponse, "status" | "isAccepted">): string =>
   status === 0 ? "no answer" : status < 400 && !isAccepted ? `${status} with an error` : String(status);
 
 function judged(request: TestRequest, { answers, calls, effects, crash }: Observation): Replayed {
-  const answer = answers[0] as Answer;
+  const answer = answers[0] as TrialResponse;
   if (crash !== null) return { cause: "the replay ends the program", detail: crash };
   if (answerText(answer) !== answerText(request))
     return {

@@ -7,7 +7,7 @@ import { isErrorBody } from "../calls/error-body.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";
 import { withReferencesResolved } from "../workloads/request-source.ts";
-import type { Answer } from "./observation.ts";
+import type { TrialResponse } from "./observation.ts";
 import type { Site } from "./site.ts";
 
 export interface Open {
@@ -51,7 +51,7 @@ export class Requester {
     return { request, operation, input: tests?.valuesOf(input) ?? input, callUs: this.site.nowUs(), sent };
   }
 
-  async answerTo(open: Open): Promise<Answer> {
+  async answerTo(open: Open): Promise<TrialResponse> {
     await this.until(() => open.sent.ended !== null);
     return answerOf(open, this.refusals);
   }
@@ -61,7 +61,7 @@ export class Requester {
     open: readonly (Open | undefined)[],
     settleMs: number,
     answered?: () => void,
-  ): Promise<(Answer | undefined)[]> {
+  ): Promise<(TrialResponse | undefined)[]> {
     const { site } = this;
     await this.until(() => open.every((each) => each?.sent.ended !== null));
     answered?.();
@@ -74,14 +74,14 @@ export class Requester {
     return open.map((each) => each && answerOf(each, this.refusals));
   }
 
-  async ask(request: PlanOperation, client: string): Promise<Answer> {
-    const once = async () => (await this.answersTo([this.send(request, client, 0)], 0))[0] as Answer;
+  async ask(request: PlanOperation, client: string): Promise<TrialResponse> {
+    const once = async () => (await this.answersTo([this.send(request, client, 0)], 0))[0] as TrialResponse;
     const answer = await once();
     return answer.status === 429 && (await this.waitForLimit(answer)) ? once() : answer;
   }
 
   /** Lets the time pass that an answer with 429 asks for. @returns whether it has */
-  async waitForLimit({ operation }: Answer): Promise<boolean> {
+  async waitForLimit({ operation }: TrialResponse): Promise<boolean> {
     if (this.site.resendsAfterLimits !== true) return false;
     const refused = this.site.calls.all.findLast((call) => call.activity === operation && isLimited(call));
     const waitMs = 1000 * Number(refused?.answer?.headers?.["retry-after"]);
@@ -127,7 +127,7 @@ export class Requester {
 function answerOf(
   { request, operation, input, callUs, sent }: Open,
   refusals: ReadonlyMap<string, number>,
-): Answer {
+): TrialResponse {
   const { answer, atUs } = sent.ended as NonNullable<Sent["ended"]>;
   const { result, output = null, error } = answer;
   const fields = fieldsOf(output);

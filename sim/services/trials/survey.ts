@@ -20,7 +20,7 @@ import {
 } from "./surveyed.ts";
 import { replayOn, replaySession } from "./replay-session.ts";
 import type { TrialRunner } from "./trial-runner.ts";
-import { type Answer, quotaCallsOf, sentCallsIn } from "./observation.ts";
+import { type TrialResponse, quotaCallsOf, sentCallsIn } from "./observation.ts";
 import { conflict, profileOf } from "./orders.ts";
 
 /** Of the reads that follow a trial. */
@@ -40,7 +40,7 @@ export class Survey {
   private readonly isIgnored: (table: string) => boolean;
   private readonly requests = new Map<string, PlanOperation>();
   private readonly counts = new Map<string, number>();
-  private readonly candidates = new Map<string, Candidate | Answer>();
+  private readonly candidates = new Map<string, Candidate | TrialResponse>();
   /** By operation, the first refusal after which something was stored. */
   private readonly storingRefusals = new Map<string, Candidate>();
   private hasLeftReplay = false;
@@ -87,7 +87,7 @@ export class Survey {
   async survey(
     all: Iterable<readonly [RequestSource, string]>,
     userCount: number,
-  ): Promise<Map<string, Answer | null>> {
+  ): Promise<Map<string, TrialResponse | null>> {
     const places: Partial<RequestChoice>[] = [
       {},
       { resource: 1 },
@@ -95,7 +95,7 @@ export class Survey {
     ];
     const refused = new Map<
       string,
-      { source: RequestSource; choices: RequestChoice[]; answer: Answer | null }
+      { source: RequestSource; choices: RequestChoice[]; answer: TrialResponse | null }
     >();
     const { refusals } = this.runner.requester;
     for (const [source, f] of all) {
@@ -155,7 +155,7 @@ export class Survey {
     source: RequestSource,
     f: string,
     places: readonly Partial<RequestChoice>[],
-  ): Promise<Answer | null | undefined> {
+  ): Promise<TrialResponse | null | undefined> {
     const { session } = source;
     this.ofTests = source.ofTests;
     // It is not yet known which writes of the replay have changed the memory of a program.
@@ -292,7 +292,7 @@ export class Survey {
     choices: readonly RequestChoice[],
     before: readonly PlanOperation[],
   ) {
-    const refusals: (Answer | null)[] = [];
+    const refusals: (TrialResponse | null)[] = [];
     for (const choice of choices) {
       const found = await this.attempt(source, f, choice, before);
       if (found !== null && "choice" in found) return this.add(source, found).then(() => null);
@@ -307,10 +307,10 @@ export class Survey {
     f: string,
     choice: RequestChoice,
     before: readonly PlanOperation[],
-  ): Promise<Candidate | Answer | null> {
+  ): Promise<Candidate | TrialResponse | null> {
     const { session } = source;
     if (session === undefined) return this.send(source, f, choice, before);
-    const extended = async (repeatsWrites: boolean): Promise<Candidate | Answer | null> => {
+    const extended = async (repeatsWrites: boolean): Promise<Candidate | TrialResponse | null> => {
       const replay = replayOn(this.runner, this.plannedAnew);
       const state = await session.extend(replay, f, { ...choice, before }, { repeatsWrites });
       return this.send(source, f, { ...choice, before: state }, state);
@@ -342,7 +342,7 @@ export class Survey {
       if (isRefusal && !this.storingRefusals.has(f) && this.stores(candidate))
         this.storingRefusals.set(f, candidate);
     }
-    return this.candidates.get(identity) as Candidate | Answer;
+    return this.candidates.get(identity) as Candidate | TrialResponse;
   }
 
   private async add(source: RequestSource, first: Candidate): Promise<void> {

@@ -5,7 +5,7 @@ import type { Effect, SystemEffects } from "../effects/effect.ts";
 import { STARTS_MAX, STARTUP_MS } from "../workloads/listening.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";
 import { type Aliases, aliasesBetween, renamed } from "./aliases.ts";
-import { type Answer, hasFailed, hasHung, type Observation, type Wait } from "./observation.ts";
+import { type TrialResponse, hasFailed, hasHung, type Observation, type Wait } from "./observation.ts";
 import { Requester } from "./requester.ts";
 import { sendInOrder, type Trial } from "./send-in-order.ts";
 import type { RecordedTests, Site } from "./site.ts";
@@ -30,7 +30,7 @@ const STILL_STARTING = /\bECONNREFUSED\b|^HTTP 50[23]\b/;
 /** A request of `before` that has been sent. Undoing its effects leads back to the state before it. */
 interface Entry {
   readonly request: PlanOperation;
-  readonly answer?: Answer;
+  readonly answer?: TrialResponse;
   effects: Effect[];
 }
 
@@ -89,7 +89,7 @@ export class TrialRunner {
   }
 
   /** Sends a request, and makes it a part of the setup if it is accepted. */
-  async keep(request: PlanOperation): Promise<{ answer: Answer; effects: Effect[] }> {
+  async keep(request: PlanOperation): Promise<{ answer: TrialResponse; effects: Effect[] }> {
     const { answer, effects } = await this.prepare(request);
     if (this.setup.length === 0) this.setupUs = this.site.nowUs();
     if (answer.isAccepted) this.setup.push(request);
@@ -335,7 +335,7 @@ export class TrialRunner {
     const effects = await this.effects.take();
     const deleted = effects.filter(({ table, count }) => table === trial.deletes && count > 0);
     if (deleted.length > 0 && !(await this.effects.undo(deleted))) this.requireRestart();
-    const reads: Answer[] = [];
+    const reads: TrialResponse[] = [];
     for (const read of isBroken ? [] : trial.reads) reads.push(await this.requester.ask(read, "reader"));
     const ofReads = reads.length === 0 ? [] : await this.effects.take();
     const left = effects.filter((effect) => !deleted.includes(effect));
@@ -360,7 +360,7 @@ export class TrialRunner {
   asAtFirst(seen: Omit<Observation, "aliases">): Observation {
     const { aliases } = this;
     if (aliases.size === 0) return { ...seen, aliases };
-    const known = (answer: Answer): Answer => ({
+    const known = (answer: TrialResponse): TrialResponse => ({
       ...answer,
       input: renamed(answer.input, aliases),
       body: renamed(answer.body, aliases),
@@ -391,7 +391,7 @@ export class TrialRunner {
   }
 
   /** A request whose effects stay, and whose output others may refer to. */
-  private async prepare(request: PlanOperation): Promise<{ answer: Answer; effects: Effect[] }> {
+  private async prepare(request: PlanOperation): Promise<{ answer: TrialResponse; effects: Effect[] }> {
     let answer = await this.requester.ask(request, "setup");
     // Only what has worked before is waited for.
     const limitUs = this.firstResults.has(request) ? this.site.nowUs() + STARTUP_MS * 1000 : 0;

@@ -16,7 +16,7 @@ export const COUNT_MAX = 10_000;
 export type Question = Readonly<Record<string, Json>>;
 
 /** Earlier releases leave out what is optional. */
-export interface Answer {
+export interface ListingReply {
   readonly epoch?: number;
   /** What the full keys begin with. */
   readonly prefix?: string;
@@ -24,14 +24,14 @@ export interface Answer {
   readonly isBehind?: boolean;
 }
 
-export interface PageAnswer extends Answer, KeyPage {}
+export interface PageAnswer extends ListingReply, KeyPage {}
 
-export interface VersionsAnswer extends Answer {
+export interface VersionsAnswer extends ListingReply {
   /** For each key that was asked for; null where nothing is held. */
   readonly versions?: readonly (readonly [version: Version, isLive: boolean] | null)[];
 }
 
-export interface CountAnswer extends Answer {
+export interface CountAnswer extends ListingReply {
   /** Left out where only a listing can tell. */
   readonly groups?: readonly KeyGroup[];
   /** The node is counting anew, and is to be asked again. */
@@ -45,7 +45,7 @@ export function answerListings(node: OperationHost, generations: Generations, de
   async function inOneEpoch<Found>(
     question: Question,
     find: (held: HeldKeys, question: Question) => Promise<Found>,
-  ): Promise<Found & Answer> {
+  ): Promise<Found & ListingReply> {
     const { namespace } = question;
     for (;;) {
       const { epoch } = membership;

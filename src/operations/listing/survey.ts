@@ -4,7 +4,7 @@ import { UnavailableError } from "../../base/errors.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
 import { isObject } from "../../replication/policy-bodies.ts";
 import type { OperationHost } from "../host.ts";
-import type { Answer, Question } from "./answers.ts";
+import type { ListingReply, Question } from "./answers.ts";
 import type { TimerHandle } from "@phyxius/clock";
 import { after } from "../../base/timers.ts";
 import { requireDeadline } from "../../base/arguments.ts";
@@ -56,7 +56,10 @@ export class Survey {
    *
    * @throws UnavailableError when those who answer may not know all, or the members change all the time
    */
-  async ask<Kind extends Answer>(topic: string, question: Question): Promise<ReadonlyMap<string, Kind>> {
+  async ask<Kind extends ListingReply>(
+    topic: string,
+    question: Question,
+  ): Promise<ReadonlyMap<string, Kind>> {
     for (let problem = "the time was over before the nodes had told of their keys"; ;) {
       const leftMs = this.leftMs();
       if (leftMs < 1) throw new UnavailableError(`${problem}: ask again`);

@@ -8,13 +8,13 @@ import type { CacheRecord } from "../../base/record.ts";
 import { isLarge } from "../transaction.ts";
 import { BATCH_CHARACTERS, charactersOf } from "./commands.ts";
 import { entryOf } from "./entries.ts";
-import { type Answer, type Body, type GroupKit, Round } from "./round.ts";
+import { type RoundReply, type Body, type GroupKit, Round } from "./round.ts";
 
 export interface AppendsOwner {
   readonly header: () => Body;
   /** Calls back if this node has stored them. */
   readonly keep: (records: readonly CacheRecord[], done: () => void) => void;
-  readonly onAnswer: (from: string, answer: Answer) => void;
+  readonly onAnswer: (from: string, answer: RoundReply) => void;
   readonly onCommit: (records: readonly CacheRecord[], round: Round) => void;
 }
 

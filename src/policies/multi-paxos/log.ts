@@ -9,7 +9,7 @@ import { isCount } from "../../replication/policy-bodies.ts";
 import { Appends, type AppendsOwner } from "./appends.ts";
 import { hasLog } from "./entries.ts";
 import { Recovery } from "./recovery.ts";
-import { type Answer, type Body, type GroupKit, isQuorum, isThere, type Round } from "./round.ts";
+import { type RoundReply, type Body, type GroupKit, isQuorum, isThere, type Round } from "./round.ts";
 import { startOf } from "./terms.ts";
 
 /** Why a leader steps down: it has heard of that term, cannot reach a quorum, cannot store entries, or has used up its term. */
@@ -163,7 +163,7 @@ export class Log {
     );
   }
 
-  hear(from: string, { body }: Answer): void {
+  hear(from: string, { body }: RoundReply): void {
     const { self, clock } = this.group.kit;
     const { ok, term, isFull } = body;
     if (from === self) return;

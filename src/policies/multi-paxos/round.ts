@@ -30,7 +30,7 @@ export interface GroupKit {
 
 export type Body = { readonly [name: string]: Json };
 
-export interface Answer {
+export interface RoundReply {
   readonly incarnation: number;
   readonly body: Body;
   readonly record: CacheRecord | null;
@@ -48,7 +48,7 @@ export function isQuorum({ nodes, groups }: Owners, counts: (node: string) => bo
 /** An answer stops counting when its replica is known to have restarted: see `docs/decisions/0004-crash-consistent-quorums.md`. */
 export function hasAnswered(
   { incarnations }: PolicyKit,
-  answers: ReadonlyMap<string, Answer>,
+  answers: ReadonlyMap<string, RoundReply>,
   node: string,
 ): boolean {
   return (answers.get(node)?.incarnation ?? 0) >= incarnations.latestOf(node);
@@ -71,13 +71,13 @@ export function isDue({ kit, pace }: GroupKit, beganMs: number, sentMs: number, 
 
 export class Round {
   /** Of those who have agreed. */
-  readonly answers = new Map<string, Answer>();
+  readonly answers = new Map<string, RoundReply>();
   readonly began: Instant;
   isAgreed = false;
   private sentMs: number;
   private readonly group: GroupKit;
   private readonly call: PolicyCall;
-  private readonly onAnswer: (from: string, answer: Answer) => void;
+  private readonly onAnswer: (from: string, answer: RoundReply) => void;
 
   /** @param onAnswer notified of refusals too, and after the quorum, until the round is closed */
   constructor(group: GroupKit, message: PolicyMessage, onAnswer: Round["onAnswer"]) {
@@ -120,7 +120,7 @@ export class Round {
     this.call.close();
   }
 
-  private take(from: string, answer: Answer): void {
+  private take(from: string, answer: RoundReply): void {
     const { kit, replicas } = this.group;
     if (answer.body["ok"] === true) {
       this.answers.set(from, answer);

@@ -9,7 +9,7 @@ import { compareVersions, type Version } from "../../base/version.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { readWriteVersion, replyTo } from "../../replication/policy-bodies.ts";
 import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
-import type { Answer } from "./messages.ts";
+import type { PaxosReply } from "./messages.ts";
 import type { Promises } from "./promises.ts";
 import { createSameEnds } from "./same-ends.ts";
 
@@ -27,7 +27,7 @@ export function createAcceptor(
 
   function answerWith(
     request: PolicyRequest,
-    answer: Answer,
+    answer: PaxosReply,
     record: CacheRecord | null = null,
   ): PolicyReply {
     return replyTo(kit, request, { ...answer }, record);
@@ -38,7 +38,7 @@ export function createAcceptor(
     const { key } = request;
     if (!mayVote(key)) return null;
     const record = store.get(key);
-    const answer: Answer = {
+    const answer: PaxosReply = {
       outcome: "holds",
       isVoted: record !== undefined && promises.hasVotedFor(record),
       forgotten: promises.forgotten(key),

@@ -16,7 +16,7 @@ import { lastChange } from "../../base/record-changes.ts";
  */
 export type AskKind = "look" | "prepare" | "accept";
 
-export type Answer =
+export type PaxosReply =
   /** To a look, and to a prepare that is promised: with the record, if there is one. */
   | {
       readonly outcome: "holds";
@@ -38,7 +38,7 @@ export type Answer =
   /** It has promised not to vote for this ballot; one above this counter may do. */
   | { readonly outcome: "refuses"; readonly counter: number };
 
-export function readAnswer(reply: ReplyMessage | null): Answer | null {
+export function readAnswer(reply: ReplyMessage | null): PaxosReply | null {
   if (reply?.type !== "policy-reply" || !isObject(reply.body)) return null;
   const { outcome, isVoted, forgotten, isFull, isShort, counter } = reply.body;
   if (outcome === "holds") {

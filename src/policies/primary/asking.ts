@@ -9,7 +9,7 @@ import { IndeterminateError, UnavailableError } from "../../base/errors.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
-import { type Answer, type AskKind, readAnswer } from "./messages.ts";
+import { type PrimaryReply, type AskKind, readAnswer } from "./messages.ts";
 import { leadersAmong } from "./rights.ts";
 import { keyText } from "../../base/key-names.ts";
 
@@ -17,7 +17,7 @@ import { keyText } from "../../base/key-names.ts";
 const UNKNOWN_INCARNATION = 0;
 
 /** What came of it, but for where else it was sent on the way. */
-export type FinalAnswer = Exclude<Answer, { readonly outcome: "elsewhere" | "unknown" }>;
+export type FinalAnswer = Exclude<PrimaryReply, { readonly outcome: "elsewhere" | "unknown" }>;
 
 export interface Answered {
   readonly answer: FinalAnswer;

@@ -21,7 +21,7 @@ export interface Ask {
   readonly expected: string | null;
 }
 
-export type Answer =
+export type PrimaryReply =
   /**
    * get: with the record that the primary holds, or else the highest counter that it has forgotten, if any. A write: it is ordered
    * and stored, under this version.
@@ -54,7 +54,7 @@ export function readAsk({ body }: PolicyRequest): Ask | null {
   return { number, oldestOpen: Math.min(oldestOpen, number), attempt, life, expected };
 }
 
-export function readAnswer({ body }: PolicyReply): Answer | null {
+export function readAnswer({ body }: PolicyReply): PrimaryReply | null {
   if (!isObject(body)) return null;
   const { outcome, version, leader, forgotten } = body;
   if (outcome === "done" && version === null && isCount(forgotten)) return { outcome, version, forgotten };

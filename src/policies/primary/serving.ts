@@ -14,7 +14,7 @@ import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
 import { createRevisions } from "../../replication/quorum/revisions.ts";
 import { tombstoneForMiss } from "../bury.ts";
 import type { Lead, Leadership } from "./leadership.ts";
-import { type Answer, type Ask, type AskKind } from "./messages.ts";
+import { type PrimaryReply, type Ask, type AskKind } from "./messages.ts";
 import { createRequestLedger } from "./request-ledger.ts";
 import { leadersAmong } from "./rights.ts";
 import type { WriteStream } from "./stream.ts";
@@ -24,7 +24,7 @@ export type Serve = (from: string, request: PolicyRequest, kind: AskKind, asked:
 
 type Write = Exclude<AskKind, "get">;
 
-type Differs = Extract<Answer, { readonly outcome: "done" | "differs" }>;
+type Differs = Extract<PrimaryReply, { readonly outcome: "done" | "differs" }>;
 
 interface Writing {
   /** Whether it was made because a value was there. */
@@ -34,7 +34,7 @@ interface Writing {
 
 /** What came of a write, as its primary reports it, also to a repeated request. */
 interface Outcome {
-  readonly answer: Answer;
+  readonly answer: PrimaryReply;
   /** What is there instead of what a compare-and-set expected. */
   readonly held: CacheRecord | null;
 }
@@ -51,7 +51,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
 
   function answerWith(
     request: PolicyRequest,
-    answer: Answer,
+    answer: PrimaryReply,
     record: CacheRecord | null = null,
   ): PolicyReply {
     return replyTo(kit, request, { ...answer }, record);
@@ -171,7 +171,7 @@ export function createServing(kit: PolicyKit, leadership: Leadership, stream: Wr
     kind: Write,
     asked: Ask,
     lead: Lead,
-    notify: (answer: Answer, held?: CacheRecord | null) => void,
+    notify: (answer: PrimaryReply, held?: CacheRecord | null) => void,
   ): void {
     const { key, record } = request;
     if (record === null || record.key !== key) return;

@@ -3,7 +3,7 @@
  */
 import type { Clock } from "@phyxius/clock";
 import { eachOf } from "../../operations/many.ts";
-import type { KeyQueues, Step } from "../key-queues.ts";
+import type { KeyQueues, KeyStep } from "../key-queues.ts";
 import { Failure, type Reply } from "../protocol/reply.ts";
 import { keyOf, type Text, wordOf } from "../text.ts";
 import type { ClientKeys } from "../tracking/client-keys.ts";
@@ -25,7 +25,7 @@ export interface Sources {
   readonly random: () => number;
 }
 
-type Part = Step<Reply>;
+type Part = KeyStep<Reply>;
 
 /** How many keys of one command are under way at a time. */
 export const CONCURRENCY = 64;

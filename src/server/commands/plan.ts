@@ -1,6 +1,6 @@
 /** Commands as functions of the keys that they use, so that they can run as one step on several keys. */
 import type { Access } from "../../policies/transaction.ts";
-import type { Step } from "../key-queues.ts";
+import type { KeyStep } from "../key-queues.ts";
 import type { Reply } from "../protocol/reply.ts";
 import { keyOf, type Text } from "../text.ts";
 import { failureOf } from "./failures.ts";
@@ -8,7 +8,7 @@ import type { Slot } from "./slot.ts";
 
 export interface Use {
   readonly key: string;
-  /** As of `Step`. An `overwrite` must happen whatever the other keys hold. */
+  /** As of `KeyStep`. An `overwrite` must happen whatever the other keys hold. */
   readonly kind: "read" | "time" | "write" | "overwrite";
   /** A script has read it, besides changing it. */
   isSeen?: boolean;
@@ -31,7 +31,7 @@ export interface Plan<Result = Reply> {
 
 /** A command on keys, each of which it uses by itself. */
 export interface Planned {
-  readonly parts: readonly Step<Reply>[];
+  readonly parts: readonly KeyStep<Reply>[];
   readonly join: (replies: readonly Reply[]) => Reply;
 }
 
@@ -45,9 +45,9 @@ export function hasSeveralKeys({ uses }: Pick<Plan, "uses">): boolean {
 
 /** The usual plan, of a command on one key. */
 export class KeyPlan implements Plan {
-  readonly uses: readonly [Step<Reply>];
+  readonly uses: readonly [KeyStep<Reply>];
 
-  constructor(step: Step<Reply>) {
+  constructor(step: KeyStep<Reply>) {
     this.uses = [step];
   }
 
@@ -56,7 +56,7 @@ export class KeyPlan implements Plan {
   }
 }
 
-function runStep(step: Step<Reply>, slots: Slots): Reply {
+function runStep(step: KeyStep<Reply>, slots: Slots): Reply {
   return step.work(isChange(step) ? slots.of(step.key) : slots.read(step.key));
 }
 

@@ -7,7 +7,7 @@ import {
   arrivalOf,
   callOf,
   type Scope,
-  type Step,
+  type OrderStep,
   type StepName,
 } from "../../../sim/experiments/orders/step.ts";
 import { createTransitions } from "../../../sim/experiments/orders/transitions.ts";
@@ -59,7 +59,7 @@ function runsOf({ events: all, recall, answer }: Toy, orders: number[][]): RunWi
     const calls = callsOf(all);
     const waiting = new Map<StepName, number>(calls.map((index) => [callOf(String(index)), index]));
     const order: number[] = [];
-    const steps: Step[] = [];
+    const steps: OrderStep[] = [];
     for (let [oldest] = waiting.keys(); oldest !== undefined; [oldest] = waiting.keys()) {
       const name = beginning[steps.length] ?? oldest;
       const index = waiting.get(name) as number;

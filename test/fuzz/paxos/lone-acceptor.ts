@@ -3,7 +3,7 @@ import type { WriteEnd } from "../../../src/storage/wal/record-log.ts";
 import type { CacheRecord } from "../../../src/base/record.ts";
 import type { Version } from "../../../src/base/version.ts";
 import type { Membership } from "../../../src/replication/membership/membership.ts";
-import { type Answer, type AskKind, readAnswer } from "../../../src/policies/paxos/messages.ts";
+import { type PaxosReply, type AskKind, readAnswer } from "../../../src/policies/paxos/messages.ts";
 import { paxos } from "../../../src/policies/paxos.ts";
 import { writeWriteVersion } from "../../../src/replication/policy-bodies.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
@@ -22,7 +22,7 @@ export interface Exchange extends Question {
   readonly epoch: number;
   /** What the disk has made of the promise or the record. Null if it was not asked, or is not done. */
   disk: WriteEnd | null;
-  answer: Answer | null;
+  answer: PaxosReply | null;
   record: CacheRecord | null;
 }
 

@@ -4,7 +4,7 @@ import type { Version } from "../../../src/base/version.ts";
 import { asyncPrimary } from "../../../src/policies/async-primary.ts";
 import { writeWriteVersion } from "../../../src/replication/policy-bodies.ts";
 import { counterAt } from "../../../src/policies/primary/epochs.ts";
-import type { Answer, AskKind } from "../../../src/policies/primary/messages.ts";
+import type { PrimaryReply, AskKind } from "../../../src/policies/primary/messages.ts";
 import type { Json, PolicyReply, PolicyRequest } from "../../../src/base/messages.ts";
 import { OWN_INCARNATION } from "../membership/fake-calls.ts";
 import { START_MS } from "../harness/virtual-time.ts";
@@ -28,7 +28,7 @@ export interface Wish {
 export interface Asked {
   readonly number: number;
   /** All answers so far. */
-  readonly answers: (Answer & { readonly record: CacheRecord | null })[];
+  readonly answers: (PrimaryReply & { readonly record: CacheRecord | null })[];
   /** The same request comes once more. */
   readonly repeat: () => void;
 }
@@ -65,7 +65,7 @@ export class FakePrimary extends FakeNode {
     const repeat = (): void => {
       this.note(`request ${number} came with ${JSON.stringify(wish)}`);
       this.receive(CLIENT, { kind, key, record, body }, (reply) =>
-        answers.push({ ...(reply.body as Answer), record: reply.record }),
+        answers.push({ ...(reply.body as PrimaryReply), record: reply.record }),
       );
     };
     repeat();

@@ -6,7 +6,7 @@ import type { ReplyMessage } from "../../../src/base/messages.ts";
 import { KEY } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-export interface Answer {
+export interface DrawnReply {
   readonly reply: ReplyMessage;
   readonly said: ReplicaAnswer["said"];
   readonly isRefusal: boolean;
@@ -16,7 +16,7 @@ export interface Question extends Partial<QuorumCallOptions> {
   readonly request: QuorumRequest;
   readonly isAboutMembers?: true;
   readonly mayHedge?: true;
-  readonly answer: (pick: RandomInt, incarnation: number) => Answer;
+  readonly answer: (pick: RandomInt, incarnation: number) => DrawnReply;
 }
 
 const configuration = firstConfiguration([]);

@@ -4,12 +4,12 @@ import type { QuorumCall, QuorumCallEnd } from "../../../src/replication/quorum/
 import type { ReplyMessage } from "../../../src/base/messages.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { type AskingNode, SELF } from "./asking-node.ts";
-import type { Answer } from "./drawn-requests.ts";
+import type { DrawnReply } from "./drawn-requests.ts";
 import { mustMatch } from "./expected.ts";
 
 export class QuorumModel {
   end: QuorumCallEnd | null = null;
-  readonly counted = new Map<string, Answer>();
+  readonly counted = new Map<string, DrawnReply>();
   /** When each node was asked first in the present configuration. */
   readonly asked = new Map<string, number>();
   /** A hedged read measures how long answers take. */
@@ -81,7 +81,7 @@ export class QuorumModel {
     return this.replicas.groups.map((places) => places.map((place) => this.replicas.nodes[place] as string));
   }
 
-  private hasEnough(counts: (node: string, answer: Answer | undefined) => boolean): boolean {
+  private hasEnough(counts: (node: string, answer: DrawnReply | undefined) => boolean): boolean {
     return this.groups().every(
       (group) => group.filter((node) => counts(node, this.counted.get(node))).length >= this.needed,
     );

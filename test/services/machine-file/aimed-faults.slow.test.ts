@@ -8,7 +8,7 @@ import { createTargetMatcher } from "../../../sim/engine/run/aim/target-matcher.
 import { run } from "../../../sim/engine/run/run.ts";
 import { gistOf } from "../../../sim/engine/text/gist.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";
-import { type AimedFault, type Effect, EFFECTS } from "../../../sim/engine/world/faults/aimed.ts";
+import { type AimedFault, type FaultEffect, EFFECTS } from "../../../sim/engine/world/faults/aimed.ts";
 import { cli, emptyFolder } from "../../support/cli.ts";
 import { isFull } from "../../support/depth.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
@@ -47,7 +47,7 @@ const policy = fileOf(
 const REQUEST = "shop sends POST /charges";
 const ANSWER = "bank sends the answer to POST /charges";
 
-const aimed = (effect: Effect, target: string): AimedFault => ({
+const aimed = (effect: FaultEffect, target: string): AimedFault => ({
   kind: "aimed",
   startMs: 500,
   endMs: 2500,
@@ -80,7 +80,7 @@ async function runWith(fault: AimedFault, hitCount = 1) {
 
 const halfSeconds = (us: number): number => Math.floor(us / 500_000) / 2;
 
-test.each<[Effect, string, string, number]>([
+test.each<[FaultEffect, string, string, number]>([
   ["lose", REQUEST, "c1@1 c2@4", 1],
   ["lose", ANSWER, "c1@1 c1@1 c2@4", 1],
   ["delay", REQUEST, "c1@1.5 c2@4", 1.5],
@@ -98,7 +98,7 @@ test.each<[Effect, string, string, number]>([
   expect(halfSeconds(history[0]?.returnUs ?? 0)).toBe(answered);
 });
 
-test.each<[Effect, string]>([
+test.each<[FaultEffect, string]>([
   ["crash", "log took cents"],
   ["crash", "fact charged"],
   ["power-cut", "file sync"],

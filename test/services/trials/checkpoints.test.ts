@@ -9,7 +9,7 @@ import { type Template, templateOf } from "../../../sim/services/workloads/recor
 import { createTrialClient } from "../../../sim/services/workloads/recorded/replay/trial-client.ts";
 import { createRecordedRequests } from "../../../sim/services/workloads/recorded/replay/trial-requests.ts";
 import type { Service } from "../../../sim/services/workloads/recorded/replay/user.ts";
-import type { Step } from "../../../sim/services/workloads/recorded/script/script.ts";
+import type { RecordedStep } from "../../../sim/services/workloads/recorded/script/script.ts";
 import { LOG_IN } from "../../../sim/services/workloads/request-source.ts";
 import { defined } from "../../support/defined.ts";
 import { listing, type Routes, scriptedSite } from "./scripted-site.ts";
@@ -17,7 +17,7 @@ import { listing, type Routes, scriptedSite } from "./scripted-site.ts";
 /** The steps `pay` and `pay2` both go to the route `pay`. */
 const routeOf = (name: string): string => name.replace(/\d$/, "");
 
-const post = (name: string, body: object = {}, rest: Partial<Step> = {}): Template =>
+const post = (name: string, body: object = {}, rest: Partial<RecordedStep> = {}): Template =>
   templateOf({
     name,
     method: "POST",

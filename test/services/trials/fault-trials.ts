@@ -6,7 +6,7 @@ import type { Effect } from "../../../sim/services/effects/effect.ts";
 import type { Attempt } from "../../../sim/services/trials/faults/attempt.ts";
 import { diffOf } from "../../../sim/services/trials/faults/effect-diff.ts";
 import { breaksSomething } from "../../../sim/services/trials/faults/points.ts";
-import type { Answer, Observation } from "../../../sim/services/trials/observation.ts";
+import type { TrialResponse, Observation } from "../../../sim/services/trials/observation.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 
 type Row = Effect["row"];
@@ -34,7 +34,7 @@ export const sent = (path: string, body: Data = {}, count = 1): Effect => ({
   count,
 });
 
-export function answer(status: number, body: Data = {}, more?: Partial<Answer>): Answer {
+export function answer(status: number, body: Data = {}, more?: Partial<TrialResponse>): TrialResponse {
   const request = { id: "r1", client: "A", atMs: 0, f: "f", key: "k1", input: null };
   const isAccepted = status >= 200 && status < 400;
   return {

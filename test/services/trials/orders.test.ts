@@ -4,7 +4,7 @@ import type { PlanOperation } from "../../../sim/engine/contract/plan.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import type { Effect } from "../../../sim/services/effects/effect.ts";
 import {
-  type Answer,
+  type TrialResponse,
   inSequence,
   type Observation,
   type Order,
@@ -60,7 +60,7 @@ function observed(
 ): Observation {
   return {
     order: inSequence(0),
-    answers: [{ request: requestOf(f), operation: "A#1", tookMs } as Answer],
+    answers: [{ request: requestOf(f), operation: "A#1", tookMs } as TrialResponse],
     calls: callsOf(steps),
     waits: waits.map((each) => ({
       activity: "A#1",
@@ -94,7 +94,7 @@ describe("a profile", () => {
 
   test("has nothing of another request", () => {
     const seen = observed(["w a"], { tables: ["c"], waits: ["thread"] });
-    const other = { ...seen.answers[0], operation: "B#2" } as Answer;
+    const other = { ...seen.answers[0], operation: "B#2" } as TrialResponse;
     expect(profileOf({ ...seen, answers: [...seen.answers, other] }, 1, isIgnored)).toMatchObject({
       calls: [],
       waits: [],

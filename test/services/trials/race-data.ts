@@ -3,7 +3,7 @@ import type { CallProtocol } from "../../../sim/engine/contract/call.ts";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import type { Effect } from "../../../sim/services/effects/effect.ts";
-import type { Answer, Observation } from "../../../sim/services/trials/observation.ts";
+import type { TrialResponse, Observation } from "../../../sim/services/trials/observation.ts";
 
 type Row = Effect["row"];
 
@@ -20,7 +20,7 @@ export const changed = (before: Row, after: Row): Effect[] => [
   added("items", { id: 1, ...after }),
 ];
 
-export function answer(status: number, body: Data = {}, user = 1): Answer {
+export function answer(status: number, body: Data = {}, user = 1): TrialResponse {
   const request = { id: "r1", client: "c1", atMs: 0, f: "POST /a", key: "k1", input: null, user };
   const isAccepted = status >= 200 && status < 400;
   return { request, operation: "A#1", input: null, status, isAccepted, output: body, body, tookMs: 10 };
@@ -73,7 +73,7 @@ export function call(
 export const WRITE = call("A#1", "POST /a", { from: "clients", protocol: "http", writes: ["/a"] });
 
 export function seen(
-  answers: readonly (Answer | number)[],
+  answers: readonly (TrialResponse | number)[],
   effects: readonly Effect[],
   more?: Partial<Observation>,
 ): Observation {

@@ -5,7 +5,7 @@ import type { Data } from "../../../sim/engine/contract/history.ts";
 import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { Effect } from "../../../sim/services/effects/effect.ts";
-import type { Answer, Observation } from "../../../sim/services/trials/observation.ts";
+import type { TrialResponse, Observation } from "../../../sim/services/trials/observation.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { warningText } from "../../../sim/services/trials/races/finding.ts";
 import { type RuleName, RULES } from "../../../sim/services/trials/races/rules.ts";
@@ -177,7 +177,10 @@ function twice(
   usual = body,
   refusal: Data = {},
 ): [Observation, Case] {
-  const given = (data: Data): Answer => ({ ...answer(200, data), input: { body: { code: "pass-1111" } } });
+  const given = (data: Data): TrialResponse => ({
+    ...answer(200, data),
+    input: { body: { code: "pass-1111" } },
+  });
   const order = [given(usual), answer(400, refusal)];
   return [
     seen([given(body), given(body)], usedUp, more),
@@ -209,7 +212,7 @@ const refusedWith = (status: number): Case => ({
 });
 const lostOne = seen([200, 200], changed({ n: 0 }, { n: 1 }));
 const [bothGranted, grants] = twice({ frob: "room-4711" });
-const ofAnother = (each: Answer | undefined, at: number) =>
+const ofAnother = (each: TrialResponse | undefined, at: number) =>
   each && { ...each, request: { ...each.request, f: `POST /${at}` } };
 const toBoth = (text: string): Observation => seen([answer(200, [text]), answer(200, [text], 2)], []);
 const secretly = (text: string, shownInOrder: string): Case => ({

@@ -46,7 +46,7 @@ export interface Sequence {
 }
 
 /** @returns null if nobody can know */
-export type Step = (sequence: Sequence) => Promise<Expected | null>;
+export type SequenceStep = (sequence: Sequence) => Promise<Expected | null>;
 
 export const NOTHING: Expected = { value: undefined };
 

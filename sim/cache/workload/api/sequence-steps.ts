@@ -11,7 +11,7 @@ import {
   type Sequence,
   SHORT_MS,
   STALE_MS,
-  type Step,
+  type SequenceStep,
   TIMES_MS,
   ttlOf,
   valueOf,
@@ -60,7 +60,7 @@ const FAILING: readonly ((part: Namespace, limit: Limit) => Promise<unknown>)[] 
   },
 ];
 
-export const STEPS: Readonly<Record<string, Step>> = {
+export const STEPS: Readonly<Record<string, SequenceStep>> = {
   async set(sequence) {
     const { part, tag, left, pick } = sequence;
     const value = pick(1000);

@@ -1,7 +1,7 @@
 /** What a fault does to the step that it hits. Aimed faults and trials differ only in how they choose the step. */
 import { backgroundCause } from "../../kernel/cause.ts";
 import { WORLD_LANE } from "../../kernel/kernel.ts";
-import { type AimedFault, type Effect, ON_MESSAGE } from "../../world/faults/aimed.ts";
+import { type AimedFault, type FaultEffect, ON_MESSAGE } from "../../world/faults/aimed.ts";
 import type { Injection, Outgoing } from "../../world/moments.ts";
 import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
@@ -56,7 +56,7 @@ interface FaultActions {
  * What aimed faults do.
  * @param isService false for the machines of clients and of external services, which never crash
  */
-export function possibleEffects(isService: boolean, message: Outgoing | undefined): Effect[] {
+export function possibleEffects(isService: boolean, message: Outgoing | undefined): FaultEffect[] {
   return [
     ...(message === undefined ? [] : (["lose", "delay", "overlap"] as const)),
     ...(message?.repeat === undefined ? [] : (["repeat"] as const)),
@@ -68,7 +68,11 @@ export function possibleEffects(isService: boolean, message: Outgoing | undefine
 }
 
 /** Called in the middle of the step, before its message leaves. */
-function inject({ world, clients, system }: Simulation, effect: Effect, injection: Injection): FaultActions {
+function inject(
+  { world, clients, system }: Simulation,
+  effect: FaultEffect,
+  injection: Injection,
+): FaultActions {
   const { machine, message, untilUs } = injection;
   switch (effect) {
     case "lose":

@@ -16,7 +16,7 @@ import {
   BUSIEST,
   CRASHING,
   EACH,
-  type Effect,
+  type FaultEffect,
   INTERNAL,
   isNamed,
   ON_MESSAGE,
@@ -34,7 +34,7 @@ const RARE_COUNT_MAX = 3;
 const PATIENCE = 0.3;
 
 /** A hit may bring about the next at once, as a crash at a step of the start does. And each start costs much CPU time. */
-const hitsMax = (effect: Effect): number => (CRASHING.includes(effect) ? 4 : 100);
+const hitsMax = (effect: FaultEffect): number => (CRASHING.includes(effect) ? 4 : 100);
 
 const GOLDEN_RATIO = 1.618_033_988_75;
 

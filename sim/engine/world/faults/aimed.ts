@@ -22,17 +22,17 @@ export const EFFECTS = [
   "clog-out",
   "cut",
 ] as const;
-export type Effect = (typeof EFFECTS)[number];
+export type FaultEffect = (typeof EFFECTS)[number];
 
 /** A scenario has to name the others. */
-const USUAL: Effect[] = ["lose", "delay", "overlap", "crash", "power-cut", "pause", "isolate", "stall"];
+const USUAL: FaultEffect[] = ["lose", "delay", "overlap", "crash", "power-cut", "pause", "isolate", "stall"];
 
 /** Whom an effect on a machine hits: the machine of the step, the receiver of its message, all that run its program, or the main sender of late. */
 const VICTIMS = ["self", "receiver", "replicas", "busiest"] as const;
 export type Victim = (typeof VICTIMS)[number];
 
 /** The effects that act on the message of the step, and so have no victim to choose. */
-export const ON_MESSAGE: readonly Effect[] = [
+export const ON_MESSAGE: readonly FaultEffect[] = [
   "lose",
   "delay",
   "overlap",
@@ -44,7 +44,7 @@ export const ON_MESSAGE: readonly Effect[] = [
 ];
 
 /** The effects that end the process of their victim. */
-export const CRASHING: readonly Effect[] = ["crash", "power-cut", "terminate"];
+export const CRASHING: readonly FaultEffect[] = ["crash", "power-cut", "terminate"];
 
 /** The targets that the run resolves: see `sim/engine/run/aim/target-matcher.ts`. */
 export const ANY = "any";
@@ -91,7 +91,7 @@ const faultSchema = z.strictObject({
 export type AimedFault = z.infer<typeof faultSchema>;
 
 interface AimedSpec {
-  readonly effect: readonly Effect[];
+  readonly effect: readonly FaultEffect[];
   readonly target?: string | undefined;
   readonly persists?: boolean | undefined;
   readonly on?: readonly Victim[] | undefined;
@@ -166,7 +166,9 @@ export const aimed = {
     const { target = draw.uniform("rare") < RARE_SHARE ? RARE : ANY } = spec;
     const length = draw.uniform("length");
     const effect =
-      target === EACH ? (spec.effect[turn % spec.effect.length] as Effect) : draw.pick("effect", spec.effect);
+      target === EACH
+        ? (spec.effect[turn % spec.effect.length] as FaultEffect)
+        : draw.pick("effect", spec.effect);
     const on = spec.on === undefined || ON_MESSAGE.includes(effect) ? "self" : draw.pick("on", spec.on);
     return {
       kind: "aimed",

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Draw } from "../../kernel/draw.ts";
-import { type Step, STEP_VERBS, type StepVerb } from "../moments.ts";
+import { type StepPattern, STEP_VERBS, type StepVerb } from "../moments.ts";
 import { countRangeBetween, durationRange } from "../quantities/quantity.ts";
 
 /**
@@ -39,9 +39,9 @@ export const changeWhenSchema = whenSchema
 export type Awaited = Pick<When, StepVerb | "number"> & { readonly machine?: string };
 
 /** Returns null if the fields name no step, or several. */
-export function stepOf(when: Awaited): Step | null {
+export function stepOf(when: Awaited): StepPattern | null {
   const { machine, number } = when;
-  const [step, ...others] = STEP_VERBS.flatMap((verb): Step[] => {
+  const [step, ...others] = STEP_VERBS.flatMap((verb): StepPattern[] => {
     const names = when[verb];
     return names === undefined ? [] : [{ machine, verb, names, number }];
   });

@@ -7,7 +7,7 @@ import { endlessText, measured, valueText, withInterval } from "./figures.ts";
 import { riskText } from "./risks.ts";
 
 /** The sentences with which every format of a report begins. */
-export interface Answer {
+export interface StudyConclusion {
   readonly headline: string;
   /** The deciding numbers, and what the recommended policy gives up. */
   readonly reasons: readonly string[];
@@ -15,7 +15,7 @@ export interface Answer {
   readonly others: readonly string[];
 }
 
-export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Answer {
+export function answerOf(report: StudyReport, conducts: readonly Conduct[]): StudyConclusion {
   const { search, seeds } = report;
   if (search === null) return withoutBounds(report);
   const { cheapest, candidates, cost, ties = [] } = search;
@@ -48,7 +48,7 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Ans
   };
 }
 
-function withoutBounds({ policies, rows }: StudyReport): Answer {
+function withoutBounds({ policies, rows }: StudyReport): StudyConclusion {
   const others = policies.flatMap((policy) => {
     const row = rows.find((each) => each.policy === policy && each.unsupported !== undefined);
     return row?.unsupported === undefined ? [] : [unsupportedText(policy, row.unsupported, row.condition)];

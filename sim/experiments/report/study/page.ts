@@ -12,7 +12,7 @@ import { type Series, seriesOf, tablesOf } from "./series.ts";
 import { differenceWithInterval, withInterval } from "./figures.ts";
 import { measuresUnder, withoutEmptyColumns } from "./filled-columns.ts";
 import { OUTSIDE, promiseTexts, shortPromise } from "./promises.ts";
-import { type Answer, answerOf } from "./answer.ts";
+import { type StudyConclusion, answerOf } from "./answer.ts";
 import { basisOf, summaryOf } from "./summary.ts";
 import { legend } from "./table.ts";
 import { type BrokenRun, brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
@@ -47,7 +47,7 @@ ${brokenSection(report, shown)}
   });
 }
 
-function answerSection({ headline, reasons, others }: Answer, basis: readonly string[]): string {
+function answerSection({ headline, reasons, others }: StudyConclusion, basis: readonly string[]): string {
   return `<section class="card" id="answer"><h2>${escapeHtml(headline)}</h2>${listHtml(reasons)}
 ${reasons.length > 0 && others.length > 0 ? "<h3>Other policies</h3>" : ""}${listHtml(others)}
 <p class="quiet">${escapeHtml(basis.join(" "))}</p></section>`;

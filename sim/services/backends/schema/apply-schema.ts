@@ -7,7 +7,7 @@ import { BackendError } from "../backend-error.ts";
 import { quotedName, runStepOfCopy } from "./load-copy.ts";
 import { isAboutStorage, onOwnDatabase } from "./one-database.ts";
 import type { Schema } from "./read-schema.ts";
-import { CONNECT, type Script, type Step, toScript } from "./script.ts";
+import { CONNECT, type Script, type SchemaStep, toScript } from "./script.ts";
 import { AS_SUPERUSER, type Exchange, Session, type SqlError } from "./session.ts";
 import { HOSTED_EXTENSION, SUPABASE_NOTE, SUPABASE_SCHEMAS, SUPABASE_SQL } from "./supabase.ts";
 
@@ -103,7 +103,7 @@ async function runScript(progress: Progress, script: Script): Promise<void> {
 
 async function runStep(
   progress: Progress,
-  step: Step,
+  step: SchemaStep,
   { isDump, isWrapped }: { readonly isDump: boolean; readonly isWrapped: boolean },
 ): Promise<void> {
   const { session, roles } = progress;
@@ -132,7 +132,7 @@ async function runStep(
 
 async function runCopied(
   { session, notes, lacking, extensionAdvice }: Progress,
-  step: Step,
+  step: SchemaStep,
   database: string,
 ): Promise<void> {
   const error = await runStepOfCopy(
@@ -154,17 +154,17 @@ async function runCopied(
   throw failure(step, { ...error, detail: undefined, hint });
 }
 
-function isControl({ words }: Step): boolean {
+function isControl({ words }: SchemaStep): boolean {
   return CONTROL.test(`${words[0]} ${words[1]}`);
 }
 
 /** The file has been decoded, so the server gets UTF-8 whatever the file says. */
-function isClientEncoding({ words }: Step): boolean {
+function isClientEncoding({ words }: SchemaStep): boolean {
   return words[0] === "set" && words[1] === "client_encoding";
 }
 
 /** Errors that psql prints and passes over when it restores a sound dump into an empty database. */
-function isHarmlessInDump({ words }: Step, { code, text }: SqlError): boolean {
+function isHarmlessInDump({ words }: SchemaStep, { code, text }: SqlError): boolean {
   // `--clean` drops what is not there yet.
   if (words[0] === "drop" || (words[0] === "alter" && words.includes("drop"))) return code !== "42601";
   // A setting of a later version, or a tablespace.
@@ -173,7 +173,7 @@ function isHarmlessInDump({ words }: Step, { code, text }: SqlError): boolean {
 }
 
 /** The schema may have switched to a role that cannot do this. */
-async function createRole(session: Session, name: string, { words }: Step): Promise<boolean> {
+async function createRole(session: Session, name: string, { words }: SchemaStep): Promise<boolean> {
   const [[user = "", current = ""] = []] = await session.select("select session_user, current_user");
   const role = quotedName(name);
   const create = [`create role ${role}`];
@@ -188,7 +188,7 @@ async function createRole(session: Session, name: string, { words }: Step): Prom
 }
 
 /** @param step the statement at which it happens: deferred constraints are checked now */
-async function commit(session: Session, step: Step): Promise<void> {
+async function commit(session: Session, step: SchemaStep): Promise<void> {
   const error = session.isInTransaction ? await session.run("commit") : null;
   if (error !== null) throw failure(step, { ...error, text: `at the commit: ${error.text}` });
 }
@@ -200,13 +200,13 @@ async function hasTable({ session, isSupabase }: Progress): Promise<boolean> {
 }
 
 /** One note for them all, at the place of the first. */
-function skipped(steps: readonly Step[], reason: string): string {
-  const { file, line } = steps[0] as Step;
+function skipped(steps: readonly SchemaStep[], reason: string): string {
+  const { file, line } = steps[0] as SchemaStep;
   const kinds = new Set(steps.map(({ words }) => words.slice(0, 2).join(" ").toUpperCase()));
   return `${file}:${line}: skipped ${[...kinds].join(", ")}: ${reason}`;
 }
 
-function failure(step: Step, error: SqlError): BackendError {
+function failure(step: SchemaStep, error: SqlError): BackendError {
   const [text = "", ...more] = error.text.split("\n");
   const parts = [more.length === 0 ? text : `${text}...`, error.detail, error.hint];
   if (text.includes("\u00A0")) parts.push("It has a no-break space (U+00A0): replace that with a space");
@@ -214,7 +214,7 @@ function failure(step: Step, error: SqlError): BackendError {
   return new BackendError(`${step.file}:${lineOf(step, error)}: ${sentences.join(". ")}`);
 }
 
-function lineOf({ sql, line, rows }: Step, { position, context = "" }: SqlError): number {
+function lineOf({ sql, line, rows }: SchemaStep, { position, context = "" }: SqlError): number {
   const [, row] = /^COPY .*?, line (\d+)/m.exec(context) ?? [];
   if (rows !== undefined && row !== undefined) return rows.line + Number(row) - 1;
   const before = Array.from(sql).slice(0, Math.max(0, (position ?? 1) - 1));

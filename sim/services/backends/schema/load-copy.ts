@@ -1,7 +1,7 @@
 /** A copy of PostgreSQL as a part of a schema. The server that loads it may be older than the recorded one, and lack its locales. */
 import { type Copy, notesOf } from "../copies.ts";
 import type { Schema } from "./read-schema.ts";
-import { type Step, toScript } from "./script.ts";
+import { type SchemaStep, toScript } from "./script.ts";
 import type { Session, SqlError } from "./session.ts";
 
 const CODE = { foreignKey: "23503", existingObject: "42710", existingSchema: "42P06" };
@@ -52,7 +52,11 @@ export function copiesForPglite(copies: readonly Copy[]): Copy[] {
 }
 
 /** @returns an error that leaves the copy incomplete */
-export async function runStepOfCopy(session: Session, step: Step, notes: string[]): Promise<SqlError | null> {
+export async function runStepOfCopy(
+  session: Session,
+  step: SchemaStep,
+  notes: string[],
+): Promise<SqlError | null> {
   const { sql, words, rows, file, line } = step;
   const error = await session.run(sql, rows?.text);
   if (error === null) return null;

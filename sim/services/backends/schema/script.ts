@@ -8,7 +8,7 @@ import { dirname, isAbsolute, join, resolve } from "../../nodejs/host/paths.ts";
 export interface Script {
   /** What messages call it. */
   readonly name: string;
-  readonly steps: readonly Step[];
+  readonly steps: readonly SchemaStep[];
   /** Whether pg_dump wrote it. */
   readonly isDump: boolean;
   /** For a copy of `cache-sim record`: the database into which it goes. */
@@ -19,7 +19,7 @@ export interface Script {
   readonly isCheckpoint: boolean;
 }
 
-export interface Step extends Statement {
+export interface SchemaStep extends Statement {
   /** The script, or a file that it includes. */
   readonly file: string;
 }
@@ -44,7 +44,7 @@ export function readScript(base: string, name: string, outer: readonly string[] 
 }
 
 export function toScript(base: string, name: string, text: string, outer: readonly string[] = []): Script {
-  const steps = splitSql(text).flatMap((statement): readonly Step[] => {
+  const steps = splitSql(text).flatMap((statement): readonly SchemaStep[] => {
     const step = { ...statement, file: name };
     return step.sql.startsWith("\\") ? resolveCommand(base, step, outer) : [step];
   });
@@ -57,7 +57,7 @@ export function toScript(base: string, name: string, text: string, outer: readon
   };
 }
 
-function resolveCommand(base: string, step: Step, outer: readonly string[]): readonly Step[] {
+function resolveCommand(base: string, step: SchemaStep, outer: readonly string[]): readonly SchemaStep[] {
   const { sql, file, line } = step;
   if (IGNORED.test(sql)) return [];
   if (/^\\c(?:onnect)?(?:\s|$)/.test(sql)) return [{ ...step, sql: CONNECT }];

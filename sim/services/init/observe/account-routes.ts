@@ -5,7 +5,7 @@ import { createSchemaCheck } from "../../workloads/openapi/schema-check.ts";
 import type { PasswordLoginSettings } from "../../workloads/password-login.ts";
 import { says, SET_UP_PATHS, SIGN_IN_PATHS, SIGN_UP_PATHS } from "../../workloads/request-names.ts";
 import { descriptionOf, schemaOf, type Shape } from "../../workloads/route-table.ts";
-import { type Answer, isAccepted } from "./answer.ts";
+import { type ObservedResponse, isAccepted } from "./answer.ts";
 import type { Caller } from "./caller.ts";
 import { learnBody, shapeOf } from "./learn-body.ts";
 import { PASSWORD } from "./schema-shape.ts";
@@ -159,7 +159,7 @@ export async function learnSignUp(
 ): Promise<SignUp | undefined> {
   let best: (SignUp & { readonly isSure: boolean }) | undefined;
   let hasSentPassword = false;
-  async function ask(shape: Shape): Promise<Answer> {
+  async function ask(shape: Shape): Promise<ObservedResponse> {
     if (!hasPassword(shape)) return caller.call(route, shape);
     hasSentPassword = true;
     function bodyFor(as: KnownAccount): object {

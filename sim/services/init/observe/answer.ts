@@ -1,7 +1,7 @@
 /** The answer to a request of an exploration, and what it says about the fields of that request. */
 import type { Observed } from "./body-reads.ts";
 
-export interface Answer extends Observed {
+export interface ObservedResponse extends Observed {
   /** 0 without one. */
   readonly status: number;
   readonly text: string;
@@ -10,12 +10,12 @@ export interface Answer extends Observed {
   readonly isStream?: boolean;
 }
 
-export const isAccepted = ({ status }: Answer): boolean => status >= 200 && status < 300;
-export const isAboutBody = ({ status }: Answer): boolean =>
+export const isAccepted = ({ status }: ObservedResponse): boolean => status >= 200 && status < 300;
+export const isAboutBody = ({ status }: ObservedResponse): boolean =>
   [0, 400, 406, 409, 412, 422, 500].includes(status);
 
 /** Some services answer 401 for all that they refuse, also after their validator has run. */
-export const mayBeInvalid = (answer: Answer): boolean =>
+export const mayBeInvalid = (answer: ObservedResponse): boolean =>
   answer.hasUnknownInput === true && (isAboutBody(answer) || answer.status === 401);
 
 /** How checks that are written by hand, express-validator, Sequelize and the databases name a field. */
@@ -31,9 +31,9 @@ const CHOICES = /one of:? \[?((?:["']?[\w-]+["']?(?:, ?| ?\| ?))+["']?[\w-]+)/g;
 
 export const lastName = (path: string): string => path.replace(/.*\./, "");
 /** Without escapes, and without a stack trace, whose names are no fields. */
-export const plain = ({ text }: Answer): string =>
+export const plain = ({ text }: ObservedResponse): string =>
   text.replaceAll(/\\+"|&quot;|&#39;/g, '"').replaceAll(/(?:\\n|\n|<br>)(?: |&nbsp;)+at [^"\n]*/g, "");
-export const mentions = (answer: Answer, path: string): boolean =>
+export const mentions = (answer: ObservedResponse, path: string): boolean =>
   new RegExp(
     `\\b${lastName(path)
       .split(/[\W_]|(?=[A-Z])/)
@@ -46,14 +46,14 @@ const camelCase = (words: string): string =>
     .replaceAll(/ (.)/g, (_, first: string) => first.toUpperCase());
 
 /** The fields that an answer names. */
-export const complaintsIn = (answer: Answer): string[] =>
+export const complaintsIn = (answer: ObservedResponse): string[] =>
   (isAboutBody(answer) ? COMPLAINTS : [])
     .flatMap((pattern) => [...plain(answer).matchAll(pattern)])
     .map(([, one, path = one ?? ""]) => camelCase(path.replace(/^body\./, "")))
     .filter((path) => !/^(?:body|value|params|query)\b/.test(path));
 
 /** Each list of allowed values that it names, as a shape. */
-export const choicesIn = (answer: Answer): (string | undefined)[] =>
+export const choicesIn = (answer: ObservedResponse): (string | undefined)[] =>
   [...plain(answer).matchAll(CHOICES)].map(([, list = ""]) =>
     list
       .replace(/",".*/, "")

@@ -14,7 +14,7 @@ import type { Input, Route } from "../../workloads/openapi/routes.ts";
 import type { Ask, Served } from "../../workloads/openapi/served-description.ts";
 import type { Shape } from "../../workloads/route-table.ts";
 import { type EncodedRequest, jsonRequest, sendRequest } from "../../workloads/send-request.ts";
-import { type Answer, isAccepted } from "./answer.ts";
+import { type ObservedResponse, isAccepted } from "./answer.ts";
 import { MARK, type RequestWatch } from "./body-reads.ts";
 import { IDEMPOTENCY_KEY, idempotencyKeyOf } from "../../workloads/openapi/idempotency-key.ts";
 import { isOnSocket } from "../../workloads/sockets/methods.ts";
@@ -22,7 +22,7 @@ import { isOnSocket } from "../../workloads/sockets/methods.ts";
 export interface Explored extends Exchange {
   /** The input before it got its ids. */
   readonly drawn: Input;
-  readonly answer: Answer;
+  readonly answer: ObservedResponse;
   readonly queries: readonly SeenQuery[];
   readonly hasWritten: boolean;
 }
@@ -34,14 +34,14 @@ export interface Caller {
   /** Sent with each request. */
   credentials: Readonly<Record<string, string>>;
   /** All but the successful ones. */
-  readonly refusals: readonly Answer[];
+  readonly refusals: readonly ObservedResponse[];
   /** Waits for rate limits too, but adds no credentials. */
   readonly fetch: typeof fetch;
   /** For a path that may not exist: its answer is none of the `refusals`. */
   readonly ask: Ask;
-  get(path: string): Promise<Answer>;
+  get(path: string): Promise<ObservedResponse>;
   /** @param shape of the body and the query, in place of the route's own */
-  call(route: Route, shape?: Shape): Promise<Answer>;
+  call(route: Route, shape?: Shape): Promise<ObservedResponse>;
   /** Those of `call`. */
   readonly exchanges: readonly Explored[];
   /** Later calls get their ids as with that option. */
@@ -63,7 +63,7 @@ export function createCaller(client: Client, machine: string, port: number, read
   const exchanges: Explored[] = [];
   /** As they were before `useIds`. */
   const unlinked = new Map<string, Route>();
-  const refusals: Answer[] = [];
+  const refusals: ObservedResponse[] = [];
   const ofReads: SeenChange[][] = [];
   const silences = new Map<string, number>();
   let [seed, waitedMs] = [0, 0];
@@ -90,7 +90,7 @@ export function createCaller(client: Client, machine: string, port: number, read
     }
   }
 
-  async function send(request: EncodedRequest): Promise<Answer> {
+  async function send(request: EncodedRequest): Promise<ObservedResponse> {
     const answer = await ask(request);
     // A socket is found by trying, and a message need not be answered.
     if ((answer.status === 0 || answer.status >= 400) && !isOnSocket(request.method))
@@ -167,7 +167,7 @@ export function createCaller(client: Client, machine: string, port: number, read
   return caller;
 }
 
-function decoded({ procedure }: Route, answer: Answer): Answer {
+function decoded({ procedure }: Route, answer: ObservedResponse): ObservedResponse {
   if (procedure === undefined || answer.status === 0) return answer;
   const { status, body } = procedure.decode(answer.status, jsonOf(answer.text));
   return { ...answer, status, text: JSON.stringify(body) };

@@ -8,7 +8,7 @@ import type { Shape } from "../../workloads/route-table.ts";
 import type { Variables } from "../draft.ts";
 import type { ExampleRequest } from "../example-request.ts";
 import { changesAccount, routeAt } from "./account-routes.ts";
-import { type Answer, isAccepted } from "./answer.ts";
+import { type ObservedResponse, isAccepted } from "./answer.ts";
 import type { Caller } from "./caller.ts";
 import type { Description } from "./descriptions.ts";
 import { findLogin } from "./find-login.ts";
@@ -51,7 +51,7 @@ export interface Api extends Partial<Overrides> {
   readonly login: Login | undefined;
   readonly exclude: readonly string[];
   readonly count: number;
-  readonly refusals: readonly Answer[];
+  readonly refusals: readonly ObservedResponse[];
 }
 
 export interface Leads extends OperationLeads {
@@ -221,7 +221,7 @@ function requestOf({ method, path, schema }: Registered): string {
 /** Keeps the requests that are answered otherwise than one for a made-up path. */
 async function tryPaths(caller: Caller, paths: readonly string[]): Promise<Registered[]> {
   const found: Registered[] = [];
-  const ask = (method: string, path: string): Promise<Answer> =>
+  const ask = (method: string, path: string): Promise<ObservedResponse> =>
     caller.call(routeAt(`${method} ${path}`), method === "GET" ? null : {});
   for (const method of ["POST", "GET"]) {
     const unknown = await ask(method, "/no-such-path");

@@ -5,7 +5,7 @@ import { type Route, SLOT, fullPath } from "../../workloads/openapi/routes.ts";
 import type { Shape } from "../../workloads/route-table.ts";
 import { fragmentOf, TOKEN } from "../../workloads/sockets/methods.ts";
 import { routeAt } from "./account-routes.ts";
-import { type Answer, isAccepted } from "./answer.ts";
+import { type ObservedResponse, isAccepted } from "./answer.ts";
 import type { Caller } from "./caller.ts";
 import { learnAgain } from "./learn-body.ts";
 import type { SocketWatch } from "./watch-sockets.ts";
@@ -33,7 +33,7 @@ export class SocketExplorer {
   }
 
   /** Call it after each visit of a route. */
-  visited(route: Route, shape: Shape | undefined, { isStream }: Answer): void {
+  visited(route: Route, shape: Shape | undefined, { isStream }: ObservedResponse): void {
     if (isStream === true && route.method === "GET")
       this.table[`SSE ${fullPath(route).replaceAll(SLOT, ":$1")}`] = shape ?? null;
     const kind = route.slots[0]?.kind;
@@ -104,7 +104,7 @@ export class SocketExplorer {
       const request = `EMIT ${path}${fragmentOf(event)}`;
       let joinedCount = 0;
       let rooms: string[] = [];
-      const send = async (message: Table): Promise<Answer> => {
+      const send = async (message: Table): Promise<ObservedResponse> => {
         const watch = this.watch();
         const answer = await this.caller.call(
           { ...routeAt(request), label: `${request} ${"ack" in message}` },
@@ -126,7 +126,7 @@ export class SocketExplorer {
   /** @param joined the rooms that the last message has joined */
   private async learnMessage(
     parameterCount: number,
-    send: (message: Table) => Promise<Answer>,
+    send: (message: Table) => Promise<ObservedResponse>,
     joined: () => readonly string[],
   ): Promise<Table> {
     const first = await send({ data: {}, ack: true });

@@ -6,7 +6,7 @@ import { REFERENCE } from "../../workloads/openapi/ids.ts";
 import { fieldsOf, isObject, listOf, mapFields, plainName } from "../../workloads/openapi/json.ts";
 import { hasFields, type Shape } from "../../workloads/route-table.ts";
 import {
-  type Answer,
+  type ObservedResponse,
   choicesIn,
   complaintsIn,
   isAboutBody,
@@ -116,7 +116,7 @@ export function shapeOf(schema: unknown): Shape {
 /** Without the values that it quotes. */
 const saidIn = ({ answer }: Attempt): string => plain(answer).replaceAll(/\d+|\b[a-z]{8}\b/g, "");
 
-type Ask = (shape: Shape) => Promise<Answer>;
+type Ask = (shape: Shape) => Promise<ObservedResponse>;
 
 /**
  * As `learnBody`, and with the optional fields that the service accepts.
@@ -190,7 +190,7 @@ export interface OptionalField {
 export interface Attempt {
   readonly optional?: readonly OptionalField[];
   readonly shape: Shape;
-  readonly answer: Answer;
+  readonly answer: ObservedResponse;
 }
 
 /** @param start null if the route takes no body @param optional gets the optional fields of the schemas, which are not sent */
@@ -211,7 +211,7 @@ export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = [
     );
 
   /** Undefined if the answer shows no new schema. */
-  function asDescribed(shape: Shape, answer: Answer): Shape | undefined {
+  function asDescribed(shape: Shape, answer: ObservedResponse): Shape | undefined {
     let described: Shape | undefined;
     for (const { prefix, schema } of answer.schemas ?? []) {
       const path = namesOf(prefix);
@@ -254,7 +254,7 @@ export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = [
     return isAccepted(now.answer) && !isAccepted(next.answer) ? now : next;
   }
 
-  function missingIn(answer: Answer): string[] {
+  function missingIn(answer: ObservedResponse): string[] {
     const names = new Set([...known, ...answer.reads].map(lastName).map(plainName));
     const named = complaintsIn(answer).filter((path) => !names.has(plainName(lastName(path))));
     const isNew = (path: string): boolean =>
@@ -354,7 +354,7 @@ const REQUIRED_MAX = 6;
  */
 async function withFewestFields(
   { shape: full, answer }: Attempt,
-  ask: (body: Shape) => Promise<Answer>,
+  ask: (body: Shape) => Promise<ObservedResponse>,
 ): Promise<Attempt | undefined> {
   if (![400, 422].includes(answer.status)) return undefined;
   const [only, ...others] = Object.keys(fieldsOf(full));

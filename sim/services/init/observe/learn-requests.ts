@@ -10,7 +10,7 @@ import {
 import { JSON_TYPE, type Route } from "../../workloads/openapi/routes.ts";
 import type { Shape } from "../../workloads/route-table.ts";
 import { isOnSocket } from "../../workloads/sockets/methods.ts";
-import { type Answer, isAccepted, mayBeInvalid } from "./answer.ts";
+import { type ObservedResponse, isAccepted, mayBeInvalid } from "./answer.ts";
 import type { Caller } from "./caller.ts";
 import type { SocketExplorer } from "./explore-sockets.ts";
 import type { GivenOperations } from "./given-operations.ts";
@@ -53,7 +53,7 @@ export async function learnRequests(
   }
 
   /** A validator is believed before a description. */
-  async function learnDescribed(route: Route): Promise<Answer> {
+  async function learnDescribed(route: Route): Promise<ObservedResponse> {
     const { body, label, procedure } = route;
     const first = await caller.call(route);
     if (isAccepted(first)) delete bodies[requestOf(label)];
@@ -64,7 +64,7 @@ export async function learnRequests(
     return answer;
   }
 
-  async function learnBody(route: Route): Promise<Answer> {
+  async function learnBody(route: Route): Promise<ObservedResponse> {
     const fixed = overrideOf(route, ownBodies);
     if (fixed !== undefined || isOnSocket(route.method)) return caller.call(route, fixed);
     const request = entryOf(route, table);
@@ -83,7 +83,7 @@ export async function learnRequests(
     return answer;
   }
 
-  async function visit(route: Route): Promise<Answer> {
+  async function visit(route: Route): Promise<ObservedResponse> {
     const answer = await methods.visit(route, learnBody);
     sockets.visited(route, table[entryOf(route, table) ?? ""], answer);
     return answer;
@@ -96,7 +96,8 @@ export async function learnRequests(
     if (route.creates !== undefined && !isAccepted(await visit(route))) again.push(route);
   for (const route of routes) if (route.creates === undefined || again.includes(route)) await visit(route);
 
-  const send = (route: Route, shape = shapeFor(route)): Promise<Answer> => caller.call(route, shape);
+  const send = (route: Route, shape = shapeFor(route)): Promise<ObservedResponse> =>
+    caller.call(route, shape);
   const ids = {
     ...(await learnIds({
       caller,

@@ -5,7 +5,7 @@ import type { Route } from "../../workloads/openapi/routes.ts";
 import type { PasswordLoginSettings } from "../../workloads/password-login.ts";
 import { LOGIN_PAGE } from "../../workloads/request-names.ts";
 import { changesAccount, isAboutAccounts, type KnownAccount, type SignIn } from "./account-routes.ts";
-import type { Answer } from "./answer.ts";
+import type { ObservedResponse } from "./answer.ts";
 import { type Caller, sample, TIMEOUT_MS } from "./caller.ts";
 
 export type Headers = Readonly<Record<string, string>>;
@@ -52,7 +52,7 @@ export const ACCOUNTS_MAX = 6;
 const GUARDS_MAX = 16;
 const PROBES_MAX = 100;
 
-const isGuarded = ({ status, text, location = "" }: Answer): boolean =>
+const isGuarded = ({ status, text, location = "" }: ObservedResponse): boolean =>
   [401, 403, 419].includes(status) ||
   LOGIN_PAGE.test(location) ||
   ([400, 500].includes(status) && ASKS_FOR_LOGIN.test(text.slice(0, 200)));

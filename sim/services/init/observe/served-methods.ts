@@ -1,6 +1,6 @@
 /** Finds the methods that a handler serves if it gets all of them, as an API route of Next.js does. */
 import { type Route, SLOT } from "../../workloads/openapi/routes.ts";
-import { type Answer, isAccepted } from "./answer.ts";
+import { type ObservedResponse, isAccepted } from "./answer.ts";
 import type { Caller } from "./caller.ts";
 import { below } from "./given-operations.ts";
 import type { Registered } from "./registered.ts";
@@ -31,12 +31,15 @@ export function watchMethods(caller: Caller, registered: readonly Registered[], 
   const isOpen = ({ path }: Route): boolean => paths.has(path.replaceAll(SLOT, ":$1"));
   const verdicts = new Map<Route, boolean>();
 
-  async function outcomeOf(send: () => Promise<Answer>): Promise<Answer & Outcome> {
+  async function outcomeOf(send: () => Promise<ObservedResponse>): Promise<ObservedResponse & Outcome> {
     const changes = caller.client.watchChanges?.();
     return { ...(await send()), hasChanged: (changes?.().length ?? 0) > 0 };
   }
 
-  async function visit(route: Route, send: (route: Route) => Promise<Answer>): Promise<Answer> {
+  async function visit(
+    route: Route,
+    send: (route: Route) => Promise<ObservedResponse>,
+  ): Promise<ObservedResponse> {
     if (!isOpen(route)) return send(route);
     const control = await outcomeOf(() => caller.call({ ...route, method: CONTROL_METHOD, label: "" }));
     const own = await outcomeOf(() => send(route));

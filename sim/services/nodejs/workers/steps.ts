@@ -6,7 +6,7 @@ import type { Program } from "../program/program.ts";
 import { fsOf, type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { startChild } from "./child.ts";
 
-export interface Step {
+export interface StartupStep {
   /** Those of `setup` come first, and run once for each disk. */
   readonly option: "setup" | "before";
   readonly program: Program;
@@ -41,12 +41,12 @@ function finishSetup(instance: ProgramInstance): void {
 }
 
 /** If a step fails, the program ends with its code and does not start, as in a shell. */
-export function withSteps(program: Program, steps: readonly Step[]): Program {
+export function withSteps(program: Program, steps: readonly StartupStep[]): Program {
   if (steps.length === 0) return program;
   const start: Program["start"] = (modules) =>
     new Promise((resolve, reject) => {
       const instance = runningInstance() as ProgramInstance;
-      function run([step, ...later]: readonly Step[]): void {
+      function run([step, ...later]: readonly StartupStep[]): void {
         if (step === undefined) return void program.start(modules).then(resolve, reject);
         instance.hold(1, "ProcessWrap");
         startChild(instance, {

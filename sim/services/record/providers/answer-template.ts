@@ -15,7 +15,7 @@ import { isSmall, sampleNumber } from "../../workloads/recorded/script/samples.t
 import { UUID } from "../../workloads/recorded/script/stand-ins.ts";
 import type { Privacy } from "./privacy.ts";
 
-export type Answer = Pick<Entry, "headers" | "json" | "form" | "text">;
+export type ProviderResponse = Pick<Entry, "headers" | "json" | "form" | "text">;
 
 export interface Surroundings {
   readonly privacy: Privacy;
@@ -33,7 +33,7 @@ export interface Surroundings {
 
 export interface Template {
   /** For git. */
-  readonly answer: Answer & Pick<Entry, "makes">;
+  readonly answer: ProviderResponse & Pick<Entry, "makes">;
   /** The recorded value of each in `makes`, by places that begin with `made.`. */
   readonly made: Values;
   readonly makesIds: boolean;
@@ -92,7 +92,7 @@ function timeOf(value: Id, atMs: number): string | undefined {
   return `{{now${ahead}${unit}${isText === undefined && typeof value === "string" ? "|text" : ""}}}`;
 }
 
-export function templateOf(answer: Answer, surroundings: Surroundings): Template {
+export function templateOf(answer: ProviderResponse, surroundings: Surroundings): Template {
   const { privacy, atMs, isCreation, sources, linkToMade, isOwn, isSentBack } = surroundings;
   const makes: Record<string, string> = {};
   const made = new Map<string, Id>();
@@ -285,8 +285,8 @@ export function templateOf(answer: Answer, surroundings: Surroundings): Template
   }
 
   const { headers, ...body } = answer;
-  const shownBody = visit(body, [], false) as Answer;
-  const shownHeaders = headers && (visit({ headers }, [], false) as Answer);
+  const shownBody = visit(body, [], false) as ProviderResponse;
+  const shownHeaders = headers && (visit({ headers }, [], false) as ProviderResponse);
   return {
     answer: { ...(made.size > 0 && { makes }), ...shownHeaders, ...shownBody },
     made,

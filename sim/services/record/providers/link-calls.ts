@@ -12,7 +12,7 @@ import {
 import { ANY, type Entry } from "../../workloads/recorded/providers/read-providers.ts";
 import { nameAt, pathOf, type SentCall } from "../../workloads/recorded/providers/sent-values.ts";
 import { uniqueName } from "../../workloads/recorded/script/script.ts";
-import { type Answer, type Template, templateOf } from "./answer-template.ts";
+import { type ProviderResponse, type Template, templateOf } from "./answer-template.ts";
 import type { Privacy } from "./privacy.ts";
 
 export interface DecodedCall {
@@ -20,7 +20,7 @@ export interface DecodedCall {
   readonly atMs: number;
   readonly call: SentCall;
   readonly status: number;
-  readonly answer: Answer;
+  readonly answer: ProviderResponse;
   readonly isBinary: boolean;
 }
 

@@ -2,7 +2,7 @@
 import type { TrialPair } from "../../../engine/contract/trials.ts";
 import { OTHER_ROUTE_HEADER } from "../../backends/store-access.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
-import { type Answer, answersOf, type Observation } from "../observation.ts";
+import { type TrialResponse, answersOf, type Observation } from "../observation.ts";
 import type { EffectDiff } from "./effect-diff.ts";
 import type { Fault } from "./points.ts";
 
@@ -37,7 +37,7 @@ export interface Attempt {
   readonly isRestOptional?: boolean;
 }
 
-export const lastAnswerOf = ({ seen }: Stage): Answer => answersOf(seen).at(-1) as Answer;
+export const lastAnswerOf = ({ seen }: Stage): TrialResponse => answersOf(seen).at(-1) as TrialResponse;
 
 export const hasAllTables = ({ missing, extra }: EffectDiff): boolean =>
   missing.every((row) => extra.some(({ table }) => table === row.table));
@@ -52,4 +52,4 @@ export function missingRouteIn({ calls }: Observation): string | undefined {
   return call && `${call.request.kind} to ${call.to}`;
 }
 
-export const firstAnswerOf = ({ first }: Attempt): Answer => first.seen.answers[0] as Answer;
+export const firstAnswerOf = ({ first }: Attempt): TrialResponse => first.seen.answers[0] as TrialResponse;

@@ -3,7 +3,7 @@ import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../engine/contract/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import {
-  type Answer,
+  type TrialResponse,
   hasFailed,
   hasHung,
   idleTransactionsIn,
@@ -51,7 +51,7 @@ interface Moment {
 }
 
 /** What the reads of a run show without any request, by the state and the read. */
-export type IdleReads = Map<string, Answer>;
+export type IdleReads = Map<string, TrialResponse>;
 
 export class Baseline {
   readonly pair: TrialPair;
@@ -64,7 +64,7 @@ export class Baseline {
   private readonly critical: string[];
   private all!: Observation;
   private none!: Observation;
-  private answers: readonly Answer[] = [];
+  private answers: readonly TrialResponse[] = [];
   private steps: readonly Observation[] | null = null;
   private isDurable: boolean | undefined;
   /** By the length of the long wait, and whether they had a start of their own. */
@@ -108,7 +108,7 @@ export class Baseline {
     this.points = pointsOf(runner.site, all.soon, isIgnored, this.pair.observedWrites).filter(({ at }) =>
       others.some((other) => isSamePoint(other.at, at)),
     );
-    this.answers = [all, again].map(({ soon }) => soon.answers[0] as Answer);
+    this.answers = [all, again].map(({ soon }) => soon.answers[0] as TrialResponse);
     // The second control was like the first, so they have left nothing in memory.
     runner.isFresh = wasFresh && this.pair.restarts !== true;
     await this.learnCritical();
@@ -146,7 +146,7 @@ export class Baseline {
     return { ...seen, reads: this.inOrder([...known, ...seen.reads]) };
   }
 
-  private inOrder(answers: readonly Answer[]): Answer[] {
+  private inOrder(answers: readonly TrialResponse[]): TrialResponse[] {
     return this.reads.flatMap((read) => answers.find(({ request }) => request === read) ?? []);
   }
 
@@ -215,7 +215,7 @@ export class Baseline {
     return this.stageOf(this.all).diff.unlikeNone !== null;
   }
 
-  isAcknowledged(answer: Answer): boolean {
+  isAcknowledged(answer: TrialResponse): boolean {
     return isAcknowledged(answer, this.answers);
   }
 

@@ -1,6 +1,6 @@
 /** Compares what a request has left with its whole effect, and with none. */
 import type { Effect } from "../../effects/effect.ts";
-import { type Answer, isTurnedAway } from "../observation.ts";
+import { type TrialResponse, isTurnedAway } from "../observation.ts";
 import { type Fields, lastNameOf, MISSING, type Outcome, type RowChange, textOf } from "../outcome.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import { UsualValues } from "./failure-marks.ts";
@@ -47,7 +47,7 @@ export interface EffectDiff {
 }
 
 export interface ReadDifference {
-  readonly read: Answer;
+  readonly read: TrialResponse;
   readonly field: string;
   readonly got: string;
   readonly expected: string;

@@ -1,6 +1,6 @@
 /** A service has noted a failure if it stores or answers a value that it never has without a fault, whatever that value is called. */
 import { fieldsOf } from "../../workloads/openapi/json.ts";
-import type { Answer } from "../observation.ts";
+import type { TrialResponse } from "../observation.ts";
 import { type Fields, isTime, type RowChange } from "../outcome.ts";
 
 const itemsOf = (value = "null"): string[] => value.split(", ");
@@ -85,8 +85,8 @@ export class UsualValues {
  *
  * @param usual the answers of runs without a fault
  */
-export function isAcknowledged(answer: Answer, usual: readonly Answer[]): boolean {
-  const headOf = ({ output, status }: Answer): string =>
+export function isAcknowledged(answer: TrialResponse, usual: readonly TrialResponse[]): boolean {
+  const headOf = ({ output, status }: TrialResponse): string =>
     `${status} ${status >= 300 && String(fieldsOf(output)["location"]).replaceAll(/[\w-]*\d[\w-]*/g, "")}`;
   function isFlag([name, value]: [string, unknown]): boolean {
     const values = new Set(usual.map(({ body }) => fieldsOf(body)[name] ?? null));

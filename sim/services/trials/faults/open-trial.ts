@@ -7,7 +7,7 @@ import { type Effect, netOf } from "../../effects/effect.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
 import type { Open } from "../requester.ts";
 import type { TrialRunner } from "../trial-runner.ts";
-import { type Answer, hasHung, inSequence, type Observation } from "../observation.ts";
+import { type TrialResponse, hasHung, inSequence, type Observation } from "../observation.ts";
 import { arm } from "./arm.ts";
 import { type Fault, isOfJournal, isWrite, writesTo } from "./points.ts";
 
@@ -24,7 +24,7 @@ export class OpenTrial {
   readonly fromUs: number;
   private readonly runner: TrialRunner;
   private readonly endingCount: number;
-  private readonly answers: Answer[] = [];
+  private readonly answers: TrialResponse[] = [];
   private effects: Effect[] = [];
   private readonly effectsOfReads: Effect[] = [];
   private readonly diskCalls: LiveCall[] = [];
@@ -50,7 +50,7 @@ export class OpenTrial {
     request: PlanOperation,
     settleMs: number,
     aim?: { readonly at: CallPoint; readonly fault: Fault },
-  ): Promise<Answer> {
+  ): Promise<TrialResponse> {
     const open = this.send(request);
     const armed = aim && arm(this.runner.site, open.operation, aim.at, aim.fault);
     const answer = await this.answerTo(open);
@@ -65,7 +65,7 @@ export class OpenTrial {
     return open;
   }
 
-  async answerTo(open: Open): Promise<Answer> {
+  async answerTo(open: Open): Promise<TrialResponse> {
     const { requester } = this.runner;
     const answer = await requester.answerTo(open);
     if (answer.isAccepted) requester.outputs.set(LATEST, answer.output);
@@ -136,7 +136,7 @@ export class OpenTrial {
     for (const call of this.diskCalls)
       calls.splice(calls.findLastIndex(({ sentAt }) => sentAt.order < call.sentAt.order) + 1, 0, call);
     this.effects = netOf([...this.effects, ...(await runner.effects.take())]);
-    const shown: Answer[] = [];
+    const shown: TrialResponse[] = [];
     for (const read of crash === null ? reads.filter((each) => this.canSend(each)) : []) {
       shown.push(await runner.requester.ask(read, "reader"));
       if (shown.some(hasHung)) break;

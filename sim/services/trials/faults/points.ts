@@ -1,17 +1,17 @@
 /** The calls of a request at which faults are tried, and which faults suit each. */
 import type { CallPoint, TrialFault } from "../../../engine/contract/trials.ts";
-import type { Effect } from "../../../engine/world/faults/aimed.ts";
+import type { FaultEffect } from "../../../engine/world/faults/aimed.ts";
 import { isBlocking } from "../../calls/checks/checked-run.ts";
 import { canFail, isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { renamed } from "../aliases.ts";
-import { type Answer, type Observation, sentCallOf } from "../observation.ts";
+import { type TrialResponse, type Observation, sentCallOf } from "../observation.ts";
 import { namesIn } from "../orders.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import type { Site } from "../site.ts";
 
 interface FaultKind {
   readonly column: TrialFault;
-  readonly effect: Effect;
+  readonly effect: FaultEffect;
   readonly hitsAnswer: boolean;
   readonly lastsMs: number;
 }
@@ -122,7 +122,7 @@ export function pointsOf(
   observedWrites: readonly string[] = [],
 ): Point[] {
   const { calls, answers, effects } = seen;
-  const { operation, status } = answers[0] as Answer;
+  const { operation, status } = answers[0] as TrialResponse;
   const response = sentCallOf(calls, operation);
   const answeredAt = response?.answeredAt ?? { order: Infinity, timeUs: Infinity };
   const tables = effects.map(({ table }) => table).filter((table) => !isIgnored(table));

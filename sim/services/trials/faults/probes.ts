@@ -1,12 +1,12 @@
 /** Sends requests after a disturbed start, to see whether the service does all that it does after a usual one. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import { type Answer, onlyReads } from "../observation.ts";
+import { type TrialResponse, onlyReads } from "../observation.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { OpenTrial } from "./open-trial.ts";
 import { changes } from "./points.ts";
 
 export interface Probe {
-  readonly answer: Answer;
+  readonly answer: TrialResponse;
   /** What it has changed, and the services that have done so. */
   readonly tables: readonly string[];
   readonly writers: readonly string[];

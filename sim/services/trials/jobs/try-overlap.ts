@@ -6,7 +6,7 @@ import { asSent } from "../aliases.ts";
 import { evidenceOf } from "../evidence.ts";
 import { readDifference } from "../faults/effect-diff.ts";
 import { nameOf } from "../faults/points.ts";
-import type { Answer, Observation } from "../observation.ts";
+import type { TrialResponse, Observation } from "../observation.ts";
 import type { Outcome } from "../outcome.ts";
 import { columnName, type Difference, differencesOf } from "../races/differences.ts";
 import { RULES } from "../races/rules.ts";
@@ -40,7 +40,7 @@ interface Harm {
 /** Enough for a request that has to connect first. */
 const HOLD_MS_MIN = 200;
 
-const answerOf = ({ answers }: Observation): Answer => answers[0] as Answer;
+const answerOf = ({ answers }: Observation): TrialResponse => answers[0] as TrialResponse;
 
 /** A job is not atomic, so each field may be that of another order. And it may refuse a request while it works on its row. */
 function harmOf(race: Outcome, all: readonly Outcome[]): Harm | null {

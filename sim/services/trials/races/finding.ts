@@ -6,7 +6,7 @@ import { shortened } from "../../../engine/text/shortened.ts";
 import { finishCalls, waitingLines } from "../../calls/live-call.ts";
 import { patternOf } from "../../effects/store.ts";
 import {
-  type Answer,
+  type TrialResponse,
   answersOf,
   hasFailed,
   holdKindOf,
@@ -51,7 +51,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
   const { observation } = race;
   const answers = answersOf(observation);
   const calls = finishCalls(observation.calls, wording.secrets);
-  const nameOf = ({ operation, request }: Answer): string => {
+  const nameOf = ({ operation, request }: TrialResponse): string => {
     const sent = sentCallOf(observation.calls, operation)?.request;
     const [path] = [...(sent?.access?.reads ?? []), ...(sent?.access?.writes ?? [])];
     const label = wording.labelOf(request.f);
@@ -99,10 +99,10 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
   });
 }
 
-function summaryOf({ verdict, race, controls }: Suspect, nameOf: (answer: Answer) => string): string {
+function summaryOf({ verdict, race, controls }: Suspect, nameOf: (answer: TrialResponse) => string): string {
   const { order, crash } = race.observation;
   const answers = answersOf(race.observation);
-  const [a, b = a] = answers as [Answer, Answer?];
+  const [a, b = a] = answers as [TrialResponse, TrialResponse?];
   const both =
     order.kind === "burst"
       ? `${order.count} ${nameOf(a)} at once`

@@ -2,7 +2,7 @@
 import { shortened } from "../../../engine/text/shortened.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
 import { asSent } from "../aliases.ts";
-import { type Answer, answersOf, sentCallOf } from "../observation.ts";
+import { type TrialResponse, answersOf, sentCallOf } from "../observation.ts";
 import { VALUE_LENGTH_MAX, withoutSharedItems } from "../steps.ts";
 import type { Wording } from "../trial-context.ts";
 import { type Difference, differencesOf, placeOf } from "./differences.ts";
@@ -70,7 +70,7 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
   function refusal(): string[] {
     if (verdict.kind !== "both-accepted" && verdict.kind !== "double-grant") return [];
     const all = controls.orders.flatMap((order) => answersOf(order.observation));
-    const { status, body } = all.find(({ isAccepted }) => !isAccepted) as Answer;
+    const { status, body } = all.find(({ isAccepted }) => !isAccepted) as TrialResponse;
     // A 5xx is what the service does, but not what it should.
     return body === null || body === "" || status >= 500
       ? []

@@ -1,6 +1,6 @@
 /** The rules of the judge of races, in the order in which they are asked. docs/simulator/races.md lists them. */
 import type { Damage } from "../../../engine/contract/trials.ts";
-import { type Answer, answersOf, hasFailed, hasHung, onlyReads, type Order } from "../observation.ts";
+import { type TrialResponse, answersOf, hasFailed, hasHung, onlyReads, type Order } from "../observation.ts";
 import { patternOf } from "../orders.ts";
 import { MISSING, type Outcome, textOf } from "../outcome.ts";
 import type { Controls, LimitCounts } from "./controls.ts";
@@ -63,14 +63,14 @@ export type RuleName = keyof typeof RULES;
 export type Harm<Name extends RuleName> = NonNullable<ReturnType<(typeof RULES)[Name]["find"]>>;
 
 type InRows = { readonly difference: Difference } | null;
-type InRead = { readonly read: Answer; readonly difference: Difference } | null;
+type InRead = { readonly read: TrialResponse; readonly difference: Difference } | null;
 
 /** PostgreSQL's and MySQL's. */
 const DEADLOCKS: ReadonlySet<string> = new Set(["40P01", "1213"]);
 /** The wait for a connection that a pool gives up on. */
 const POOL_WAIT_MS = 1500;
 
-const answersIn = ({ observation }: Outcome): Answer[] => answersOf(observation);
+const answersIn = ({ observation }: Outcome): TrialResponse[] => answersOf(observation);
 const shownBy = (difference: Difference | undefined): InRows => (difference ? { difference } : null);
 const endsAsAnOrder = (race: Outcome, { orders }: Controls): boolean =>
   orders.some(({ state }) => state === race.state);
@@ -83,7 +83,7 @@ function crash({ observation }: Outcome): object | null {
 function hang(race: Outcome, { orders }: Controls): object | null {
   const { order } = race.observation;
   const aloneMs = Math.max(...orders.flatMap(answersIn).map(({ tookMs }) => tookMs));
-  const isStarved = ({ tookMs }: Answer): boolean =>
+  const isStarved = ({ tookMs }: TrialResponse): boolean =>
     order.kind === "burst" && tookMs > POOL_WAIT_MS + order.count * aloneMs;
   return answersIn(race).some((answer) => hasFailed(answer) && (hasHung(answer) || isStarved(answer)))
     ? {}
@@ -143,7 +143,7 @@ function readDifferences(
   const { parts } = controls;
   const orders = controls.orders.filter(({ state }) => state === race.state);
   return (orders.length === 0 ? [] : race.reads).flatMap((fields, at) => {
-    const read = race.observation.reads[at] as Answer;
+    const read = race.observation.reads[at] as TrialResponse;
     const expected = orders.flatMap(({ reads }) => reads.slice(at, at + 1));
     return (read.isAccepted ? fieldDifferences(fields, expected) : []).map((each) => ({
       read,

@@ -1,12 +1,12 @@
 /** Values that a race shows to the wrong user, or uses twice. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { isDistinctive, renamed } from "../aliases.ts";
-import { type Answer, answersOf } from "../observation.ts";
+import { type TrialResponse, answersOf } from "../observation.ts";
 import { insertsIn, isTime, leavesOf, type Outcome, valuesIn } from "../outcome.ts";
 import type { Controls } from "./controls.ts";
 
 export interface Shown {
-  readonly answer: Answer;
+  readonly answer: TrialResponse;
   readonly value: string;
 }
 
@@ -21,7 +21,7 @@ export interface Repeated {
 /** A user gets a text that only the other has sent, and that no order shows to that user. */
 export function leakIn(race: Outcome, { orders, privateTexts }: Controls): Shown | null {
   if (privateTexts === null) return null;
-  const seenBy = ({ observation }: Outcome, user: number): Answer[] =>
+  const seenBy = ({ observation }: Outcome, user: number): TrialResponse[] =>
     [...answersOf(observation), ...observation.reads].filter(
       ({ request, isAccepted }) => isAccepted && (request.user ?? 1) === user,
     );
@@ -135,7 +135,7 @@ function givenTo(
   { orders, parts, sentValues }: Controls,
 ): [path: string, value: unknown][] {
   const { answers, effects, calls, aliases } = observation;
-  const { body, input } = answers[index] as Answer;
+  const { body, input } = answers[index] as TrialResponse;
   const controls = [...orders, ...(parts === null ? [] : [parts.untouched])].map((each) => each.observation);
   const inOrders = orders.flatMap((order) => order.observation.answers[index] ?? []);
   const usual = new Set(

@@ -3,12 +3,12 @@ import type { FileCoverage } from "../../../engine/contract/code-coverage.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Effect } from "../../effects/effect.ts";
 import { isReplayed, LOAD_STATE } from "../../workloads/request-source.ts";
-import type { Answer } from "../observation.ts";
+import type { TrialResponse } from "../observation.ts";
 import type { Site, Size } from "../site.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 
 /** A request with its answer. */
-export interface Exchange extends Answer {
+export interface Exchange extends TrialResponse {
   /** The machine that was asked. */
   readonly instance: string;
   readonly effects: readonly Effect[];
@@ -115,7 +115,7 @@ export class Cluster {
     const before = coverage();
     const [answer] = await requester.answersTo([requester.send(request, client, instance)], 0);
     return {
-      ...(answer as Answer),
+      ...(answer as TrialResponse),
       instance: machines[instance] as string,
       effects: [],
       lines: linesBetween(before, coverage()),

@@ -19,7 +19,7 @@ export interface ScaleOutContext extends TrialContext {
   readonly patienceMs: number;
 }
 
-export interface Step {
+export interface ScaleOutStep {
   readonly request: PlanOperation;
   readonly instance: number;
 }
@@ -28,7 +28,7 @@ export interface Script extends Pick<TrialPair, "settleMs" | "restarts"> {
   readonly before: readonly PlanOperation[];
   readonly listeners: readonly PlanOperation[];
   readonly reads: readonly PlanOperation[];
-  readonly writes: readonly Step[];
+  readonly writes: readonly ScaleOutStep[];
   /** The index of the pair's request among the writes. */
   readonly main: number;
 }

@@ -6,7 +6,7 @@ import { causeOf, changedFields, type Difference, differencesOf } from "./differ
 import { durationOf } from "./duration.ts";
 import { findingOf } from "./finding.ts";
 import { confirmed, HELD, nominated, notCompared } from "./results.ts";
-import { play, type Played, type ScaleOutContext, type Script, type Step } from "./script.ts";
+import { play, type Played, type ScaleOutContext, type Script, type ScaleOutStep } from "./script.ts";
 import { differingFields } from "./views.ts";
 
 /** What a single instance does, and the script with only what is worth sending to two. */
@@ -78,7 +78,12 @@ function differencesByCause(
   one: Played,
   all: Played,
 ): Map<string, Difference[]> {
-  const found = differencesOf(one, all, script.main, (write) => (script.writes[write] as Step).instance);
+  const found = differencesOf(
+    one,
+    all,
+    script.main,
+    (write) => (script.writes[write] as ScaleOutStep).instance,
+  );
   return groupBy(
     found.filter((each) => !("table" in each && isIgnored(each.table))),
     causeOf,

@@ -1,9 +1,9 @@
 /** What a read shows, field by field. */
 import { pushTo } from "../../../engine/kernel/collections.ts";
-import type { Answer } from "../observation.ts";
+import type { TrialResponse } from "../observation.ts";
 import { type Fields, isTime, leavesOf } from "../outcome.ts";
 
-type Shown = Pick<Answer, "status" | "isAccepted" | "body">;
+type Shown = Pick<TrialResponse, "status" | "isAccepted" | "body">;
 
 export const STATUS = "the status";
 

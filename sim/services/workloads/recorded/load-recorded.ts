@@ -49,7 +49,7 @@ import { createRecordedRequests } from "./replay/trial-requests.ts";
 import { isFailure, newUserState, unexpectedIn, User, type UserState } from "./replay/user.ts";
 import { uncalledAmong } from "./script/inventory.ts";
 import { readSources, type Sources } from "./script/project-sources.ts";
-import { isMeantToFail, placeholderOf, placeholdersIn, type Step, VISITOR } from "./script/script.ts";
+import { isMeantToFail, placeholderOf, placeholdersIn, type RecordedStep, VISITOR } from "./script/script.ts";
 import { formOf, type Script } from "./script/to-script.ts";
 import { valuesFileOf } from "./script/values-file.ts";
 import { dirname, resolve } from "../../nodejs/host/paths.ts";
@@ -133,7 +133,7 @@ export async function loadRecorded(
   ];
   async function replayFor<T>(
     purpose: string,
-    steps: readonly Step[],
+    steps: readonly RecordedStep[],
     variant: string,
     work: (...args: Parameters<typeof replayOnce>) => Promise<T>,
   ) {
@@ -152,7 +152,7 @@ export async function loadRecorded(
     );
     return { found, service };
   }
-  async function replay(steps: readonly Step[], variant: string): Promise<Baseline> {
+  async function replay(steps: readonly RecordedStep[], variant: string): Promise<Baseline> {
     const { found, service } = await replayFor("recorded", steps, variant, async (...args) => {
       const { service: learned, ...rest } = await measureBaseline(...args);
       return { ...rest, templates: learned.templates };
@@ -160,7 +160,7 @@ export async function loadRecorded(
     const { templates, ...rest } = found;
     return { ...rest, service: { ...service, templates } };
   }
-  const observe = async (steps: readonly Step[]): Promise<Behaviours> =>
+  const observe = async (steps: readonly RecordedStep[]): Promise<Behaviours> =>
     (
       await replayFor(
         "behaviours",
@@ -303,8 +303,8 @@ export async function loadRecorded(
 }
 
 /** The steps that a pattern of `exclude` selects. @throws WorkloadError if there are none */
-export function matching(steps: readonly Step[], pattern: string): Step[] {
-  const namesOf = (step: Step): string[] => [labelOf(step), step.name];
+export function matching(steps: readonly RecordedStep[], pattern: string): RecordedStep[] {
+  const namesOf = (step: RecordedStep): string[] => [labelOf(step), step.name];
   const test = wildcardOf(pattern.replaceAll(/\/:\w+|\/\{\w+\}/g, "/{id}"));
   const found = steps.filter((step) => namesOf(step).some((name) => test.test(name)));
   if (found.length > 0) return found;
@@ -313,9 +313,10 @@ export function matching(steps: readonly Step[], pattern: string): Step[] {
   );
 }
 
-function operationsOf(steps: readonly Step[]): Map<string, [Step, ...Step[]]> {
+function operationsOf(steps: readonly RecordedStep[]): Map<string, [RecordedStep, ...RecordedStep[]]> {
   // These are there for a cookie or a token.
-  const isForSession = (step: Step): boolean => step.isSignIn || (step.account === VISITOR && isRead(step));
+  const isForSession = (step: RecordedStep): boolean =>
+    step.isSignIn || (step.account === VISITOR && isRead(step));
   const byForm = groupBy(steps, (step) =>
     isForSession(step) || step.isSignOut === true || isMeantToFail(step) ? null : formOf(step),
   );
@@ -324,7 +325,8 @@ function operationsOf(steps: readonly Step[]): Map<string, [Step, ...Step[]]> {
 
 /** Of each operation, the first step that works. */
 function templatesOf(operations: Operations, { service, refused }: Baseline): Map<string, Template> {
-  const best = (same: readonly [Step, ...Step[]]): Step => same.find((step) => !refused.has(step)) ?? same[0];
+  const best = (same: readonly [RecordedStep, ...RecordedStep[]]): RecordedStep =>
+    same.find((step) => !refused.has(step)) ?? same[0];
   return new Map([...operations].map(([f, same]) => [f, service.templates.get(best(same).name) as Template]));
 }
 

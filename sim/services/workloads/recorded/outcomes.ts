@@ -7,7 +7,7 @@ import type { Baseline } from "./replay/baseline.ts";
 import { hasRecorded } from "./replay/recorded-values.ts";
 import type { Template } from "./replay/template.ts";
 import { namesNewAccount, type Sent } from "./replay/user.ts";
-import { type Step, VISITOR } from "./script/script.ts";
+import { type RecordedStep, VISITOR } from "./script/script.ts";
 import { PASSWORD } from "./script/stand-ins.ts";
 
 const ANSWER_LENGTH_MAX = 100;
@@ -16,14 +16,16 @@ const ANSWER_LENGTH_MAX = 100;
 const ASKS = /[/ ._-](?:get|list|fetch|load|find|search|query|count|check|verify|validate)/i;
 
 /** Steps that differ only in their values are one operation, under the name of the first. */
-export type Operations = ReadonlyMap<string, readonly [Step, ...Step[]]>;
+export type Operations = ReadonlyMap<string, readonly [RecordedStep, ...RecordedStep[]]>;
 
 /** Undefined if one of them works. */
-export const refusalOf = (same: readonly [Step, ...Step[]], { refused }: Baseline): Sent | undefined =>
-  same.every((step) => refused.has(step)) ? refused.get(same[0]) : undefined;
+export const refusalOf = (
+  same: readonly [RecordedStep, ...RecordedStep[]],
+  { refused }: Baseline,
+): Sent | undefined => (same.every((step) => refused.has(step)) ? refused.get(same[0]) : undefined);
 
 /** The refused steps of the sign-in. None if it works without them, as when the seed data has done the setup. */
-export function failedSignIn(operations: Operations, baseline: Baseline): [Step, Sent][] {
+export function failedSignIn(operations: Operations, baseline: Baseline): [RecordedStep, Sent][] {
   const refused = [...baseline.refused].filter(([step]) => step.isSignIn);
   const hasLogin = [...baseline.service.templates.values()].some(
     ({ step, slots }) => step.isSignIn && slots.some(({ place }) => PASSWORD.test(place.name)),
@@ -34,7 +36,7 @@ export function failedSignIn(operations: Operations, baseline: Baseline): [Step,
   return hasLogin && !isLockedOut && working.length > all.length / 2 ? [] : refused;
 }
 
-export function outcomeOf(step: Step, sent: Sent | undefined): Outcome {
+export function outcomeOf(step: RecordedStep, sent: Sent | undefined): Outcome {
   const isWrite =
     !isRead(step) &&
     !onlyAsks(step) &&

@@ -1,5 +1,5 @@
 /** Runs collected tests one after the other, with their hooks. */
-import { type Body, type Runner, type Step, type Task, taskOf } from "./suite.ts";
+import { type Body, type Runner, type SuiteStep, type Task, taskOf } from "./suite.ts";
 
 export interface SuiteHost {
   readonly runner: Runner;
@@ -24,7 +24,11 @@ export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
   const { runner } = host;
 
   /** Stops at the first error, and returns it. */
-  async function runSteps(steps: readonly Step[], name: string, cleanups: Step[]): Promise<unknown[]> {
+  async function runSteps(
+    steps: readonly SuiteStep[],
+    name: string,
+    cleanups: SuiteStep[],
+  ): Promise<unknown[]> {
     const errors: unknown[] = [];
     const later = (body: Body): void => void cleanups.push({ body, timeoutMs: undefined });
     let subtests = Promise.resolve();
@@ -42,7 +46,7 @@ export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
       test(...args: unknown[]) {
         const task = taskOf(args);
         return (subtests = subtests.then(async () => {
-          const own: Step[] = [];
+          const own: SuiteStep[] = [];
           if (task !== undefined)
             errors.push(...(await runSteps([task], task.name, own)).filter((error) => error !== SKIPPED));
           await cleanUp(own);
@@ -69,13 +73,13 @@ export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
     return errors;
   }
 
-  async function cleanUp(steps: readonly Step[]): Promise<unknown[]> {
+  async function cleanUp(steps: readonly SuiteStep[]): Promise<unknown[]> {
     const errors: unknown[] = [];
     for (const step of host.skipsCleanup ? [] : steps) errors.push(...(await runSteps([step], "", [])));
     return errors;
   }
 
-  const ordered = (steps: readonly Step[]): readonly Step[] =>
+  const ordered = (steps: readonly SuiteStep[]): readonly SuiteStep[] =>
     runner === "vitest" ? steps.toReversed() : steps;
   // Node.js ignores `only` without a flag.
   const hasOnly = (task: Task): boolean =>
@@ -84,7 +88,7 @@ export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
   async function runTask(task: Task, parents: readonly Task[], inherited: readonly unknown[]): Promise<void> {
     const { children, name } = task;
     const line = [...parents, task];
-    const cleanups: Step[] = [];
+    const cleanups: SuiteStep[] = [];
     if (children === undefined) host.begin((body) => void cleanups.push({ body, timeoutMs: undefined }));
     const before = children === undefined ? parents.flatMap(({ beforeEach }) => beforeEach) : task.beforeAll;
     const errors = inherited.length > 0 ? [...inherited] : await runSteps(before, name, cleanups);

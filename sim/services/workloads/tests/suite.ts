@@ -4,7 +4,7 @@ import { format } from "node:util";
 export type Runner = "vitest" | "jest" | "node";
 export type Body = (...args: unknown[]) => unknown;
 
-export interface Step {
+export interface SuiteStep {
   readonly body: Body;
   readonly timeoutMs: number | undefined;
 }
@@ -16,7 +16,7 @@ export const unsupported = (name: string, advice: string) => (): never => {
 const HOOKS = ["beforeAll", "afterAll", "beforeEach", "afterEach"] as const;
 
 /** A test, or with `children` a suite. */
-export interface Task extends Step, Record<(typeof HOOKS)[number], Step[]> {
+export interface Task extends SuiteStep, Record<(typeof HOOKS)[number], SuiteStep[]> {
   readonly name: string;
   readonly isOnly: boolean;
   readonly children: Task[] | undefined;
@@ -112,7 +112,7 @@ export function createCollector(runner: Runner) {
   const hook =
     (name: (typeof HOOKS)[number]): Body =>
     (...args) =>
-      void current[name].push(taskOf(args) as Step);
+      void current[name].push(taskOf(args) as SuiteStep);
   const [test, describe] = [definer(false, {}), definer(true, {})];
   const xit = definer(false, { skip: true });
   return {

@@ -5,7 +5,7 @@ import { waitUntilListening } from "../../listening.ts";
 import type { ReadResult } from "../../read-back.ts";
 import { onlyAsks } from "../http-request.ts";
 import { nounsOf } from "../script/offers.ts";
-import { type Step, VISITOR } from "../script/script.ts";
+import { type RecordedStep, VISITOR } from "../script/script.ts";
 import { type Behaviours, behavioursOf } from "./faithful-values.ts";
 import { LinkFinder, type Origins } from "./find-links.ts";
 import { learnLinks } from "./learn-links.ts";
@@ -21,7 +21,7 @@ import { type Caller, isFailure, isUnauthorized, type Sent, type Service, User }
 export interface Baseline {
   /** With the links that work. */
   readonly service: Service;
-  readonly refused: ReadonlyMap<Step, Sent>;
+  readonly refused: ReadonlyMap<RecordedStep, Sent>;
   readonly behaviours: Behaviours;
   /** The steps that have worked, and have never failed since. */
   readonly healthy: ReadonlySet<string>;
@@ -44,7 +44,7 @@ const READS_MAX = 3;
 /** Signs in and replays the steps once, in their order. */
 export async function replayOnce(
   client: Client,
-  steps: readonly Step[],
+  steps: readonly RecordedStep[],
   given: Omit<Service, "templates">,
   origins: Origins,
 ) {
@@ -69,7 +69,7 @@ export async function replayOnce(
 
 export async function measureBaseline(
   client: Client,
-  steps: readonly Step[],
+  steps: readonly RecordedStep[],
   given: Omit<Service, "templates">,
   origins: Origins,
 ): Promise<Baseline> {

@@ -6,7 +6,7 @@
 import type { SeenChange } from "../../../effects/has-effect.ts";
 import { fieldsOf, isObject } from "../../openapi/json.ts";
 import { isGenerated, isRead } from "../http-request.ts";
-import { sourcesOf, type Step, VISITOR } from "../script/script.ts";
+import { sourcesOf, type RecordedStep, VISITOR } from "../script/script.ts";
 import { PASSWORD } from "../script/stand-ins.ts";
 import type { Played } from "./player.ts";
 import { type Slot, templateOf } from "./template.ts";
@@ -18,7 +18,7 @@ export type Behaviours = ReadonlyMap<
 >;
 
 /** Replays the steps once, on a newly started system. */
-type Observe = (steps: readonly Step[]) => Promise<Behaviours>;
+type Observe = (steps: readonly RecordedStep[]) => Promise<Behaviours>;
 
 /** Each replay boots the service. */
 const REPLAYS_MAX = 8;
@@ -65,7 +65,7 @@ export function behavioursOf(changes: ReadonlyMap<Played, readonly SeenChange[]>
 }
 
 /** Accounts, passwords and the ids that a client chooses have to be new in each run. */
-function simplifiedSlots(step: Step): Slot[] {
+function simplifiedSlots(step: RecordedStep): Slot[] {
   if (step.isSignIn || step.account === VISITOR) return [];
   return templateOf(step).slots.filter(
     ({ content, recorded, place }) =>
@@ -77,7 +77,7 @@ function simplifiedSlots(step: Step): Slot[] {
   );
 }
 
-function pinned(step: Step, isChosen: (slot: Slot) => boolean = () => true): Step {
+function pinned(step: RecordedStep, isChosen: (slot: Slot) => boolean = () => true): RecordedStep {
   const keys = simplifiedSlots(step)
     .filter(isChosen)
     .map(({ key }) => key);
@@ -85,7 +85,10 @@ function pinned(step: Step, isChosen: (slot: Slot) => boolean = () => true): Ste
 }
 
 /** Replays with all recorded values, unless there is nothing to learn from that. */
-export async function observeFaithfully(steps: readonly Step[], observe: Observe): Promise<Behaviours> {
+export async function observeFaithfully(
+  steps: readonly RecordedStep[],
+  observe: Observe,
+): Promise<Behaviours> {
   const faithful = steps.map((step) => pinned(step));
   const isUseful = faithful.some(
     (step) => step.onlyIfStored === true || (step.pinned !== undefined && !isRead(step)),
@@ -94,7 +97,7 @@ export async function observeFaithfully(steps: readonly Step[], observe: Observe
 }
 
 /** The recorded rejections that were not rejected again, or that stored nothing. */
-export function idleRejections(steps: readonly Step[], faithful: Behaviours): Step[] {
+export function idleRejections(steps: readonly RecordedStep[], faithful: Behaviours): RecordedStep[] {
   const linked = new Set(steps.flatMap(sourcesOf));
   return steps.filter(({ name, status, onlyIfStored }) => {
     const { response = [], effects = [] } = faithful.get(name) ?? {};
@@ -107,7 +110,7 @@ export function idleRejections(steps: readonly Step[], faithful: Behaviours): St
 }
 
 /** The ways to give recorded values to the step at an index or before it. Those that leave more to vary come first. */
-function* candidatesFor(steps: readonly Step[], at: number): Generator<Step[]> {
+function* candidatesFor(steps: readonly RecordedStep[], at: number): Generator<RecordedStep[]> {
   const isConstant = ({ content }: Slot): boolean => content.kind === "sample";
   const isCode = ({ content }: Slot): boolean =>
     content.kind !== "made-up" || !/^(?:text|email)/.test(content.form);
@@ -128,11 +131,11 @@ function* candidatesFor(steps: readonly Step[], at: number): Generator<Step[]> {
  * @returns `given` itself if nothing had to change, and the writes that still differ
  */
 export async function withNeededValues(
-  given: readonly Step[],
+  given: readonly RecordedStep[],
   { faithful, simplified }: { readonly faithful: Behaviours; readonly simplified: Behaviours },
   observe: Observe,
-): Promise<{ steps: readonly Step[]; differing: Step[] }> {
-  const differingIn = (seen: Behaviours): Step[] =>
+): Promise<{ steps: readonly RecordedStep[]; differing: RecordedStep[] }> {
+  const differingIn = (seen: Behaviours): RecordedStep[] =>
     given.filter(({ name }) =>
       (["response", "effects"] as const).some((part) =>
         faithful.get(name)?.[part].some((fact) => seen.get(name)?.[part].includes(fact) !== true),

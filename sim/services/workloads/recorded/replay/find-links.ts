@@ -16,7 +16,7 @@ import {
   takesAnyKind,
   VERSION,
 } from "../script/offers.ts";
-import { type Link, linkText, type Step } from "../script/script.ts";
+import { type Link, linkText, type RecordedStep } from "../script/script.ts";
 import { formLike } from "../script/stand-ins.ts";
 import { locate } from "./inputs.ts";
 import { recordedContent } from "./recorded-values.ts";
@@ -88,7 +88,7 @@ export class LinkFinder {
   }
 
   /** The likeliest first. There is always one. */
-  candidates(slot: Slot, step: Step): Content[] {
+  candidates(slot: Slot, step: RecordedStep): Content[] {
     const { content, place } = slot;
     if (content.kind === "origin") return [...this.origins];
     if (content.kind === "user")
@@ -156,7 +156,7 @@ export class LinkFinder {
   }
 
   /** Below 1 for what does not fit at all. */
-  private scoreOf({ place, content, recorded = "" }: Slot, step: Step, offer: Offer): number {
+  private scoreOf({ place, content, recorded = "" }: Slot, step: RecordedStep, offer: Offer): number {
     const { name, path, value } = offer;
     // Only small numbers are equal by chance.
     const isUnique =

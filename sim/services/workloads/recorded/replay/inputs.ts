@@ -3,7 +3,7 @@ import type { Data } from "../../../../engine/contract/history.ts";
 import { type Id, isId } from "../../openapi/json.ts";
 import { madeUp } from "../made-up.ts";
 import type { Parts } from "../response-parts.ts";
-import type { Link, Step } from "../script/script.ts";
+import type { Link, RecordedStep } from "../script/script.ts";
 import { AMOUNT, type Input, isToken, mayVary, sampleValue, type Slot, type Template } from "./template.ts";
 
 /** It fits the usual rules for passwords. */
@@ -15,7 +15,7 @@ export interface Filling {
   readonly amount?: number | undefined;
   /** Added to the other numbers. */
   readonly offset?: number;
-  readonly stepOf: (name: string) => Step | undefined;
+  readonly stepOf: (name: string) => RecordedStep | undefined;
   readonly linked: (link: Link) => Data | undefined;
 }
 

@@ -4,7 +4,7 @@ import { waitUntilListening } from "../../listening.ts";
 import { CSRF } from "../../login-visit.ts";
 import { pendingTokensOf } from "../response-parts.ts";
 import { isCredentialName } from "../script/offers.ts";
-import { type Step, VISITOR } from "../script/script.ts";
+import { type RecordedStep, VISITOR } from "../script/script.ts";
 import type { LinkFinder } from "./find-links.ts";
 import type { NumberLinker } from "./link-numbers.ts";
 import type { Known, Played, Player } from "./player.ts";
@@ -37,19 +37,19 @@ export interface Learning {
 
 /** @returns the answer to each step that has not worked. Those of the sign-in are left out of the templates */
 export async function learnLinks(
-  steps: readonly Step[],
+  steps: readonly RecordedStep[],
   { player, finder, numbers, templates, caller }: Learning,
-): Promise<Map<Step, Sent>> {
+): Promise<Map<RecordedStep, Sent>> {
   const { user } = player;
   const known: Known = new Map();
-  const refused = new Map<Step, Sent>();
+  const refused = new Map<RecordedStep, Sent>();
   /** Chrome leaves `Authorization` out of the HAR files that it exports. */
   const needBearer = new Set<string>();
   const history: Sent[] = [];
   let pauseCount = 0;
 
   async function* attemptsOf(
-    step: Step,
+    step: RecordedStep,
     last: () => Sent,
   ): AsyncGenerator<{ template: Template; recorded: Template; isAnew?: boolean }> {
     const mayAddBearer = step.account !== VISITOR && !("authorization" in step.headers);
@@ -159,7 +159,7 @@ export async function learnLinks(
     return { ...template, slots };
   }
 
-  async function learn(step: Step): Promise<void> {
+  async function learn(step: RecordedStep): Promise<void> {
     const answers: Sent[] = [];
     for await (const { template, recorded, isAnew } of attemptsOf(step, () => answers.at(-1) as Sent)) {
       templates.delete(step.name);
@@ -205,7 +205,7 @@ export async function learnLinks(
 
   for (const step of steps) await learn(step);
   // What existed before the recording may be created later in it.
-  const isLinked = ({ name }: Step): boolean =>
+  const isLinked = ({ name }: RecordedStep): boolean =>
     [...templates.values()].some((each) => linksOf(each).some(({ content }) => content.step === name));
   const links = (template: Template | undefined): number =>
     template === undefined ? 0 : linksOf(template).length;

@@ -1,11 +1,11 @@
 /** The links that a replay has found and the request file lacks. */
 import type { LearnedLink } from "../../generated-workload.ts";
-import { linkText, type Step } from "../script/script.ts";
+import { linkText, type RecordedStep } from "../script/script.ts";
 import { linksOf, type Template, templateOf } from "./template.ts";
 
 /** @param steps as the file has them @param templates as the replay has left them, by step name */
 export function learnedLinksOf(
-  steps: readonly Step[],
+  steps: readonly RecordedStep[],
   templates: ReadonlyMap<string, Template>,
 ): LearnedLink[] {
   const working = (name: string): Template | undefined =>

@@ -6,13 +6,13 @@ import { unescape } from "node:querystring";
 import { fieldsOf } from "../../openapi/json.ts";
 import { CONNECTION_OF, isListener, isMessage, isOnSocket, KEEP_OPEN } from "../../sockets/methods.ts";
 import { isRead, labelOf } from "../http-request.ts";
-import { placeholdersIn, type RecordedValues, type Step } from "../script/script.ts";
+import { placeholdersIn, type RecordedValues, type RecordedStep } from "../script/script.ts";
 import type { Baseline } from "./baseline.ts";
 
 /** Of more subscriptions, a connection sends so many of the first and of the last. */
 const [FIRST_MAX, LAST_MAX] = [4, 8];
 
-export const onOpenConnections = <T extends Step>(steps: readonly T[]): T[] =>
+export const onOpenConnections = <T extends RecordedStep>(steps: readonly T[]): T[] =>
   steps.map((step) =>
     isOnSocket(step.method) ? { ...step, headers: { ...step.headers, [KEEP_OPEN]: step.account } } : step,
   );
@@ -30,18 +30,18 @@ export function subscriptionsIn({ service, effective }: Baseline): string[] {
   );
 }
 
-const connectionOf = (step: Step): string =>
+const connectionOf = (step: RecordedStep): string =>
   `${step.account} ${isMessage(step.method) ? labelOf({ ...step, method: CONNECTION_OF[step.method] as string }).replace(/#[^#]*$/, "") : labelOf(step)}`;
 
 /** A message gets those before it. A listener gets those before the last write, since later ones may unsubscribe, and moves behind them. */
-export function withSubscriptions(steps: readonly Step[], names: readonly string[]): Step[] {
+export function withSubscriptions(steps: readonly RecordedStep[], names: readonly string[]): RecordedStep[] {
   const lastWriteAt = steps.findLastIndex((step) => !isRead(step) && !names.includes(step.name));
   const placed = steps.map((step, at) => {
     if (!isOnSocket(step.method) || "subscribe" in fieldsOf(step.body)) return { step, at };
     const all = steps.filter(
       (each) => names.includes(each.name) && connectionOf(each) === connectionOf(step),
     );
-    const before = (end: number): Step[] => all.filter((each) => steps.indexOf(each) < end);
+    const before = (end: number): RecordedStep[] => all.filter((each) => steps.indexOf(each) < end);
     const wanted =
       isListener(step.method) && !step.isSignIn
         ? before(lastWriteAt).length > 0
@@ -50,7 +50,7 @@ export function withSubscriptions(steps: readonly Step[], names: readonly string
         : before(at);
     const own = wanted.filter((_, index) => index < FIRST_MAX || index >= wanted.length - LAST_MAX);
     if (own.length === 0) return { step, at };
-    return { step: subscribed(step, own), at: Math.max(at, steps.indexOf(own.at(-1) as Step) + 0.5) };
+    return { step: subscribed(step, own), at: Math.max(at, steps.indexOf(own.at(-1) as RecordedStep) + 0.5) };
   });
   return placed
     .toSorted((a, b) => a.at - b.at)
@@ -58,12 +58,12 @@ export function withSubscriptions(steps: readonly Step[], names: readonly string
 }
 
 /** One for each placeholder, also after an edit. */
-function recordedOf(step: Step): RecordedValues {
+function recordedOf(step: RecordedStep): RecordedValues {
   const placeholders = placeholdersIn(step);
   return step.recorded?.length === placeholders.length ? step.recorded : placeholders.map(() => null);
 }
 
-function subscribed(step: Step, subscriptions: readonly Step[]): Step {
+function subscribed(step: RecordedStep, subscriptions: readonly RecordedStep[]): RecordedStep {
   const subscribe: Record<string, unknown> = {};
   const recorded = [...recordedOf(step)];
   for (const [at, each] of subscriptions.entries()) {

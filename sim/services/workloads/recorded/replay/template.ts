@@ -11,7 +11,7 @@ import {
   type Placeholder,
   placeholderOf,
   RECORDED_ID,
-  type Step,
+  type RecordedStep,
 } from "../script/script.ts";
 import { isOnSocket, KEEP_OPEN } from "../../sockets/methods.ts";
 
@@ -33,7 +33,7 @@ export interface Slot {
 }
 
 export interface Template {
-  readonly step: Step;
+  readonly step: RecordedStep;
   readonly label: string;
   /** Steps of one kind give resources that can take each other's place. */
   readonly kind: string;
@@ -77,7 +77,7 @@ export const hasKeys = ({ slots, isRead: reads }: Template): boolean =>
       : content.kind === "literal" && typeof content.value === "string" && content.isGuess !== true,
   );
 
-function visit(step: Step, fill: (content: Content, place: Place) => unknown): HttpRequest {
+function visit(step: RecordedStep, fill: (content: Content, place: Place) => unknown): HttpRequest {
   const isWrite = !isRead(step);
   return mapValues(step, (value, place) => {
     const { part, isKey } = place;
@@ -107,7 +107,7 @@ function visit(step: Step, fill: (content: Content, place: Place) => unknown): H
   });
 }
 
-export function templateOf(step: Step): Template {
+export function templateOf(step: RecordedStep): Template {
   const slots: Slot[] = [];
   const counts = new Map<string, number>();
   visit(step, (content, place) => {
@@ -131,7 +131,7 @@ export function templateOf(step: Step): Template {
 }
 
 /** Nothing refuses a made-up channel, but nothing is heard on it either. */
-const isSubscribing = ({ place }: Slot, { method, headers }: Step): boolean =>
+const isSubscribing = ({ place }: Slot, { method, headers }: RecordedStep): boolean =>
   isOnSocket(method) && (KEEP_OPEN in headers || place.path[0] === "subscribe");
 
 function asRecorded(slot: Slot): Slot {
@@ -144,7 +144,7 @@ function asRecorded(slot: Slot): Slot {
 export const ADDED_TOKEN = "token";
 
 /** After an edit of the step, the recorded values no longer fit. */
-function withRecorded(slots: readonly Slot[], { recorded = [] }: Step): readonly Slot[] {
+function withRecorded(slots: readonly Slot[], { recorded = [] }: RecordedStep): readonly Slot[] {
   const placeholders = slots.filter(
     ({ content }) =>
       content.kind !== "literal" && !(content.kind === "find" && content.number === ADDED_TOKEN),
@@ -194,7 +194,10 @@ export const linksOf = ({ slots }: Template): (Slot & { readonly content: Link }
   slots.filter((slot): slot is Slot & { readonly content: Link } => slot.content.kind === "link");
 
 /** A token of the session. The newest one is sent, as a browser would. */
-export const isToken = ({ place: { part, name }, content }: Slot, source: Step | undefined): boolean =>
+export const isToken = (
+  { place: { part, name }, content }: Slot,
+  source: RecordedStep | undefined,
+): boolean =>
   part !== "path" &&
   !(content.kind === "link" && content.path[0] === "mail") &&
   (CSRF.test(name) || (isCredentialName(name) && (part === "headers" || source?.isSignIn === true)));

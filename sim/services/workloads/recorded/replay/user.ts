@@ -15,7 +15,7 @@ import { valuesInMail } from "../mail-values.ts";
 import type { Mail } from "../../../backends/store-access.ts";
 import { isRefusal, type Reply, replyOf } from "../response-parts.ts";
 import { differenceOf } from "../script/expected-answer.ts";
-import { type Link, MAIN_ACCOUNT, type Step, VISITOR } from "../script/script.ts";
+import { type Link, MAIN_ACCOUNT, type RecordedStep, VISITOR } from "../script/script.ts";
 import { PASSWORD } from "../script/stand-ins.ts";
 import { encoded } from "./encode-request.ts";
 import { inputOf, locate, MADE_UP_PASSWORD } from "./inputs.ts";
@@ -107,7 +107,7 @@ export class User {
     this.login = (client.declared as { readonly $recorded: OpenapiSettings }).$recorded.login;
   }
 
-  readonly stepOf = (name: string): Step | undefined => this.service.templates.get(name)?.step;
+  readonly stepOf = (name: string): RecordedStep | undefined => this.service.templates.get(name)?.step;
 
   get signInSteps(): Template[] {
     return [...this.service.templates.values()].filter(({ step }) => step.isSignIn);
@@ -335,7 +335,7 @@ export class User {
   }
 
   /** A step of the sign-in may answer with a token for something else, such as an invitation, in the same field as the login. */
-  private givesOtherToken(step: Step, { path }: Link, { name }: Place): boolean {
+  private givesOtherToken(step: RecordedStep, { path }: Link, { name }: Place): boolean {
     const uses = [...this.service.templates.values()]
       .flatMap(linksOf)
       .filter(({ content }) => content.step === step.name && content.path.join() === path.join());
@@ -375,7 +375,7 @@ export class User {
     return field === "password" ? MADE_UP_PASSWORD : field === "email" ? `${name}@example.com` : name;
   }
 
-  private ownValue({ content, place }: Slot, step: Step, caller: Caller): unknown {
+  private ownValue({ content, place }: Slot, step: RecordedStep, caller: Caller): unknown {
     const { variable } = this.service;
     if (content.kind === "user") return this.identity(content.field, content.account ?? step.account);
     if (content.kind === "origin") return this.originOf(caller.machine);

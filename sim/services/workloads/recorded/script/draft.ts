@@ -1,17 +1,17 @@
 /** A step while its script is made. */
 import type { Attributed } from "./accounts.ts";
-import { type Step, withPlaceholders } from "./script.ts";
+import { type RecordedStep, withPlaceholders } from "./script.ts";
 
 export interface Draft {
-  step: Step;
+  step: RecordedStep;
   readonly role: Attributed["role"];
   readonly setsCookie: boolean;
   readonly reply: Attributed["reply"];
 }
 
 /** With its links led to other steps. */
-export const renamed = (step: Step, names: ReadonlyMap<string, string>): Step =>
+export const renamed = (step: RecordedStep, names: ReadonlyMap<string, string>): RecordedStep =>
   withPlaceholders(step, (text) => text.replace(/^[\w-]+(?=\.)/, (name) => names.get(name) ?? name));
 
-export const withMadeUpAccount = (step: Step): Step =>
+export const withMadeUpAccount = (step: RecordedStep): RecordedStep =>
   withPlaceholders(step, (text) => text.replace(/^user\d*\.name/, "word").replace(/^user\d*\./, ""));

@@ -4,7 +4,7 @@
  */
 import { isRead } from "../http-request.ts";
 import type { Attributed } from "./accounts.ts";
-import { sourcesOf, type Step } from "./script.ts";
+import { sourcesOf, type RecordedStep } from "./script.ts";
 
 /**
  * @param steps one for each exchange
@@ -12,12 +12,12 @@ import { sourcesOf, type Step } from "./script.ts";
  */
 export function withoutSuperseded(
   exchanges: readonly Attributed[],
-  steps: readonly Step[],
-  formOf: (step: Step) => string,
+  steps: readonly RecordedStep[],
+  formOf: (step: RecordedStep) => string,
 ): Attributed[] {
   const all = exchanges.map((exchange, at) => ({
     exchange,
-    step: steps[at] as Step,
+    step: steps[at] as RecordedStep,
     session: exchange.session ?? 0,
   }));
   const lastSessions = new Map(all.map(({ step, session }) => [formOf(step), session]));

@@ -2,10 +2,10 @@
 import { type Fields, fieldsOf, isObject, textOf } from "../../openapi/json.ts";
 import { isGenerated, isRead } from "../http-request.ts";
 import type { Reply } from "../response-parts.ts";
-import type { Step } from "./script.ts";
+import type { RecordedStep } from "./script.ts";
 import type { Exchange } from "./select-requests.ts";
 
-type Expected = Pick<Step, "answer" | "redirect">;
+type Expected = Pick<RecordedStep, "answer" | "redirect">;
 
 /** Any value of a field, or any segment of a path. */
 const ANY = "*";
@@ -56,7 +56,10 @@ export function expectedOf(
 }
 
 /** What the recording had in place of this reply. Undefined if they agree. */
-export function differenceOf({ answer = {}, redirect, status }: Step, reply: Reply): string | undefined {
+export function differenceOf(
+  { answer = {}, redirect, status }: RecordedStep,
+  reply: Reply,
+): string | undefined {
   if (redirect !== undefined) {
     const [wanted = [], got = []] = [redirect, reply.redirect ?? ""].map((path) =>
       path.split("/").filter(Boolean),

@@ -8,7 +8,7 @@ import type { valuesOf } from "./inner-values.ts";
 import type { Names } from "./names.ts";
 import { ID_NAME, KEY_NAME, namesOwnKind, type Offer, offersOf } from "./offers.ts";
 import type { PrivateValues } from "./private-values.ts";
-import { linkText, type Step } from "./script.ts";
+import { linkText, type RecordedStep } from "./script.ts";
 import { PASSWORD } from "./stand-ins.ts";
 import { cookiePairs } from "./step-headers.ts";
 
@@ -76,7 +76,7 @@ export class Linker {
 
   /** Notes what an exchange offers to later ones. Its step has `replaced` these values by placeholders, and the client has `chosen` those. */
   note(
-    step: Step,
+    step: RecordedStep,
     { request, reply }: Attributed,
     { replaced, chosen }: Readonly<Record<"replaced" | "chosen", ReadonlySet<string>>>,
   ): void {

@@ -7,7 +7,7 @@ import { schemaArbitrary } from "../../openapi/schema-arbitrary.ts";
 import { labelOf } from "../http-request.ts";
 import { ID_NAME } from "./offers.ts";
 import { NOT_RECORDED } from "./script-file.ts";
-import { MAIN_ACCOUNT, placeholderOf, placeholdersIn, type Step, uniqueName } from "./script.ts";
+import { MAIN_ACCOUNT, placeholderOf, placeholdersIn, type RecordedStep, uniqueName } from "./script.ts";
 
 const NOTE =
   " The service has these writing routes too. They are counted, and not sent: record them, or add a request for each.";
@@ -20,7 +20,7 @@ const NOTE =
  */
 export function uncalledAmong(
   routes: readonly string[],
-  requests: readonly Pick<Step, "method" | "path" | "onlyIfStored">[],
+  requests: readonly Pick<RecordedStep, "method" | "path" | "onlyIfStored">[],
 ): string[] {
   const partsOf = (text: string): string[] => text.toLowerCase().split(/[ /]+/).filter(Boolean);
   const patterns = routes
@@ -79,7 +79,7 @@ function valueOf(given: unknown, name: string): unknown {
 }
 
 /** Steps for the routes that a recording has not called, sent with its session. Those that create come first, and those that delete last. */
-export function stepsFor(routes: readonly Route[], recorded: readonly Step[]): Step[] {
+export function stepsFor(routes: readonly Route[], recorded: readonly RecordedStep[]): RecordedStep[] {
   const routeOf = ({ method, basePath, path }: Route): string =>
     `${method} ${basePath}${path.replaceAll(SLOT, ":$1")}`;
   const uncalled = new Set(uncalledAmong(routes.map(routeOf), recorded));

@@ -4,10 +4,10 @@ import { CSRF } from "../../login-visit.ts";
 import { type Id, isId, plainName, stemOf } from "../../openapi/json.ts";
 import { type HttpRequest, isGenerated, isRead, labelOf, type Place } from "../http-request.ts";
 import type { Parts } from "../response-parts.ts";
-import { isNested, type Link, type Step } from "./script.ts";
+import { isNested, type Link, type RecordedStep } from "./script.ts";
 
 export interface Offer {
-  readonly step: Step;
+  readonly step: RecordedStep;
   readonly path: Link["path"];
   /** Of its field. */
   readonly name: string;
@@ -66,7 +66,7 @@ export const isCredentialName = (name: string): boolean =>
   CSRF.test(name) || secrecyOf(name) === SECRECY.always;
 
 /** Links name fields, so a field that is named after a value is left out. */
-export function offersOf(step: Step, parts: Parts): Offer[] {
+export function offersOf(step: RecordedStep, parts: Parts): Offer[] {
   const offers: Offer[] = [];
   function add(value: unknown, path: Link["path"], name: string): void {
     const [part] = path;

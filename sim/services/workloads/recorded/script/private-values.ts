@@ -4,7 +4,7 @@ import { WorkloadError } from "../../generated-workload.ts";
 import { isId } from "../../openapi/json.ts";
 import { valuesOf } from "./inner-values.ts";
 import { scriptText } from "./script-file.ts";
-import type { Step } from "./script.ts";
+import type { RecordedStep } from "./script.ts";
 import type { Exchange } from "./select-requests.ts";
 import { EMAIL, GENERIC, PASSWORD, PHONE } from "./stand-ins.ts";
 
@@ -63,7 +63,7 @@ export class PrivateValues {
   }
 
   /** The last check, of the text as it would be written. @throws WorkloadError, which does not show the value */
-  requireAbsent(steps: readonly Step[]): void {
+  requireAbsent(steps: readonly RecordedStep[]): void {
     const at = steps.findIndex(
       (step) =>
         valuesOf(step).some(({ text, place }) => this.isIn(text, place.part === "path")) ||

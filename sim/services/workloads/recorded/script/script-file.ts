@@ -8,7 +8,7 @@ import { settingsOf, WorkloadError } from "../../generated-workload.ts";
 import { withLowerCaseNames } from "../../openapi/json.ts";
 import { ENCODINGS, labelOf } from "../http-request.ts";
 import { asWritten } from "./written-values.ts";
-import { MAIN_ACCOUNT, placeholderOf, placeholdersIn, type Step, uniqueName } from "./script.ts";
+import { MAIN_ACCOUNT, placeholderOf, placeholdersIn, type RecordedStep, uniqueName } from "./script.ts";
 import { SOCKET_METHODS } from "../../sockets/methods.ts";
 
 const HEADING = ` The requests of recorded(), in an order in which they work. Each user sends those of signIn first.
@@ -79,7 +79,7 @@ export const recordedAtIn = (text: string): number | undefined =>
     : undefined;
 
 /** @param recordedMs when the recording ended */
-export function scriptText(steps: readonly Step[], recordedMs = 0): string {
+export function scriptText(steps: readonly RecordedStep[], recordedMs = 0): string {
   const entryOf = ({
     name,
     method,
@@ -93,7 +93,7 @@ export function scriptText(steps: readonly Step[], recordedMs = 0): string {
     answer,
     redirect,
     onlyIfStored,
-  }: Step) => ({
+  }: RecordedStep) => ({
     name,
     request: `${method} ${path}`,
     ...(account !== MAIN_ACCOUNT && { as: account }),
@@ -150,13 +150,13 @@ export function parseYaml(text: string): Document {
 }
 
 /** @throws WorkloadError */
-export function parseScript(text: string): Step[] {
+export function parseScript(text: string): RecordedStep[] {
   const document = parseYaml(text);
   const texts = parseDocument(text, { logLevel: "silent", stringKeys: true, schema: "failsafe" });
   const { signIn, requests, signOut } = settingsOf(fileSchema, asWritten(document.toJS(), texts.toJS()));
   const entries = [...(signIn ?? []), ...(requests ?? []), ...(signOut ?? [])];
   const taken = new Set(entries.flatMap(({ name }) => name ?? []));
-  const steps: Step[] = [];
+  const steps: RecordedStep[] = [];
   for (const [at, entry] of entries.entries()) {
     const [, method = "", path = "", search] = REQUEST.exec(entry.request) ?? [];
     const [encoding, second] = ENCODINGS.filter((each) => entry[each] !== undefined);

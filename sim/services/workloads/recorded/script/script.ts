@@ -4,7 +4,7 @@ import { numbered } from "../../request-names.ts";
 import type { HttpRequest } from "../http-request.ts";
 import type { Parts } from "../response-parts.ts";
 
-export interface Step extends HttpRequest {
+export interface RecordedStep extends HttpRequest {
   /** By which links name it, such as `post-notes`. */
   readonly name: string;
   /** Whose cookies and tokens it is sent with. */
@@ -33,7 +33,7 @@ export interface Step extends HttpRequest {
 /** What each placeholder of a step has replaced, in their order. Null for a token. They are private. */
 export type RecordedValues = readonly (Id | null)[];
 
-export const isMeantToFail = ({ status = 0 }: Step): boolean => status >= 400;
+export const isMeantToFail = ({ status = 0 }: RecordedStep): boolean => status >= 400;
 
 export const MAIN_ACCOUNT = "user";
 /** Somebody who never signs in. */

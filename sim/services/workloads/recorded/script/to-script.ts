@@ -21,7 +21,7 @@ import {
   placeholdersIn,
   type RecordedValues,
   sourcesOf,
-  type Step,
+  type RecordedStep,
   uniqueName,
   VISITOR,
 } from "./script.ts";
@@ -30,7 +30,7 @@ import { PASSWORD } from "./stand-ins.ts";
 import { StepWriter } from "./write-step.ts";
 
 export interface Script {
-  readonly steps: readonly Step[];
+  readonly steps: readonly RecordedStep[];
   /** The recorded value of each variable that the steps name. Empty if the recording has only a variable too. */
   readonly variables: ReadonlyMap<string, string>;
   /** By the names of the steps. */
@@ -66,7 +66,7 @@ export function toScript(
   );
   const accepted = attribute(withFormPages(selection.exchanges.filter((each) => !failed.has(each))));
   const privateValues = new PrivateValues(selection.exchanges);
-  function write(all: readonly Attributed[]): { writer: StepWriter; linked: Step[] } {
+  function write(all: readonly Attributed[]): { writer: StepWriter; linked: RecordedStep[] } {
     const writer = new StepWriter(all, { host: selection.host, env, privateValues, sources, times });
     return { writer, linked: all.map((exchange, at) => writer.stepOf(exchange, `s${at}`)) };
   }
@@ -85,7 +85,7 @@ export function toScript(
   };
   let drafts = exchanges.map((exchange, at): Draft => ({
     step: {
-      ...(linked[at] as Step),
+      ...(linked[at] as RecordedStep),
       ...expectedOf(exchange, exchange.role === "login" || exchange.role === "sign-up", mayStay),
     },
     role: exchange.role,
@@ -346,7 +346,7 @@ function endsSession({ step, role }: Draft, drafts: readonly Draft[]): boolean {
 }
 
 /** Equal for requests that differ only in their texts, numbers and ids. */
-export function formOf(step: Step): string {
+export function formOf(step: RecordedStep): string {
   const values = valuesOf(step).filter(({ place }) => place.part === "body" || place.part === "query");
   const fields = values.map(
     ({ text, place }) =>
@@ -359,7 +359,7 @@ export function formOf(step: Step): string {
 }
 
 /** @param all also those that are left out, which stay only if a link needs them */
-function withoutRepeats(steps: readonly Step[], all: readonly Draft[]): Step[] {
+function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): RecordedStep[] {
   const counts = new Map<string, number>();
   const needed = new Set<string>();
   const signedInAt = steps.findIndex((step) => step.isSignIn && !isRead(step));
@@ -385,7 +385,11 @@ function withoutRepeats(steps: readonly Step[], all: readonly Draft[]): Step[] {
 }
 
 /** Up to the limit, adds one rejected write of each form, and all repeated writes: a purchase may need the third top-up. */
-function withOtherWrites(essential: readonly Step[], steps: readonly Step[], all: readonly Draft[]): Step[] {
+function withOtherWrites(
+  essential: readonly RecordedStep[],
+  steps: readonly RecordedStep[],
+  all: readonly Draft[],
+): RecordedStep[] {
   const byName = new Map(all.map(({ step }) => [step.name, step]));
   const kept = new Set(essential);
   const used = new Set(essential.flatMap(placeholdersIn));
@@ -407,7 +411,7 @@ function withOtherWrites(essential: readonly Step[], steps: readonly Step[], all
 }
 
 /** Signing up is an operation too, since two visitors may choose the same name at once. */
-function asVisitor(signUp: Step, signIn: readonly Step[]): Step[] {
+function asVisitor(signUp: RecordedStep, signIn: readonly RecordedStep[]): RecordedStep[] {
   const before = signIn.slice(
     0,
     signIn.findIndex(({ name }) => name === signUp.name),
@@ -427,7 +431,7 @@ function asVisitor(signUp: Step, signIn: readonly Step[]): Step[] {
 }
 
 /** Saved plans refer to steps by name, so the steps in `extra` take their names last. */
-function named(steps: readonly Step[], extra: ReadonlySet<Step>): Step[] {
+function named(steps: readonly RecordedStep[], extra: ReadonlySet<RecordedStep>): RecordedStep[] {
   const taken = new Set<string>();
   const inOrder = steps.toSorted((a, b) => Number(extra.has(a)) - Number(extra.has(b)));
   const names = new Map(inOrder.map((step) => [step.name, uniqueName(labelOf(step), taken)]));

@@ -23,7 +23,7 @@ import {
 import type { PrivateValues } from "./private-values.ts";
 import type { Sources } from "./project-sources.ts";
 import { isSmall } from "./samples.ts";
-import { MAIN_ACCOUNT, PLACEHOLDER, RECORDED_ID, sampleText, type Step } from "./script.ts";
+import { MAIN_ACCOUNT, PLACEHOLDER, RECORDED_ID, sampleText, type RecordedStep } from "./script.ts";
 import type { Times } from "./samples.ts";
 import { EMAIL, formLike, GENERIC, PASSWORD, StandIns, textOfLength, UUID } from "./stand-ins.ts";
 import { cookiePairs, headersOf, publicMediaTypes } from "./step-headers.ts";
@@ -99,7 +99,7 @@ export class StepWriter {
   }
 
   /** Call it for each exchange in turn. */
-  stepOf(exchange: Attributed, name: string): Step {
+  stepOf(exchange: Attributed, name: string): RecordedStep {
     const { request, reply, account, role } = exchange;
     const isSignIn = role === "sign-up" || role === "login";
     const variables = new Map(this.variables);
