@@ -34,17 +34,19 @@ async function pushesIn(cwd: string): Promise<Record<string, string[]>> {
     const runner = await TrialRunner.open(site, 0);
     async function keep(request: TrialRequest | null) {
       const id = `request-${runner.setup.length}`;
-      const { answer, effects } = await runner.keep({ id, client: "setup", atMs: 0, ...defined(request) });
-      return answer.isAccepted ? { id, output: answer.output, effects } : null;
+      const planned = { id, client: "setup", atMs: 0, ...defined(request) };
+      const { answer, effects } = await runner.keep(planned);
+      return answer.isAccepted ? { id, request: planned, output: answer.output, effects } : null;
     }
     await source.prepare(keep);
+    const replayed = await source.session?.replay((_before, request) => keep(request), { keepsReads: false });
+    replayed?.adopt();
+    const choice = { ...USUAL_CHOICE, before: replayed?.requests ?? [] };
     for (const f of defined(source.listeners))
-      expect(await keep(source.request(f, USUAL_CHOICE)), f).not.toBeNull();
+      expect(await keep(source.request(f, choice)), f).not.toBeNull();
     for (const f of source.operations) {
       const heard =
-        (await keep(source.request(f, USUAL_CHOICE)))?.effects.filter(
-          ({ machine }) => machine === "clients",
-        ) ?? [];
+        (await keep(source.request(f, choice)))?.effects.filter(({ machine }) => machine === "clients") ?? [];
       if (heard.length > 0) pushes[defined(trials?.labels.get(f))] = heard.map(({ table }) => table).sort();
     }
   }
