@@ -565,3 +565,21 @@ describe("a transfer that is confirmed with an email and a password", () => {
     expect(requests[0]).toMatchObject({ json: { password, amount: 5 } });
   });
 });
+
+test("a password change and the deletion of the own account are kept for the race search", async () => {
+  const account = { email: "ida@bank.test", password: "Wq4-long-secret" };
+  const token = "c2Vzc2lvbi1vZi1pZGEtMDAx77";
+  const session = { headers: { authorization: `Bearer ${token}` } };
+  const { signOut, requests, text } = await written(
+    harOf(
+      entry("POST /register", account, { ok: true }),
+      entry("POST /login", account, { token }),
+      entry("PUT /password", { newPassword: "Zk7-other-secret" }, { ok: true }, session),
+      entry("POST /deposits", { amount: 5 }, { ok: true }, session),
+      entry("DELETE /me", undefined, { ok: true }, session),
+    ),
+  );
+  expect(signOut?.map(({ request }) => request)).toEqual(["PUT /password", "DELETE /me"]);
+  expect(requests.map(({ request }) => request)).toEqual(["POST /deposits", "POST /register"]);
+  expect(text).not.toMatch(/Zk7|\{\{env\.CACHE/);
+});

@@ -107,13 +107,15 @@ export function toScript(
   const requests = kept.filter((step) => !step.isSignIn && step !== logout?.step);
   const signIn = kept.filter(({ isSignIn }) => isSignIn);
   const signUp = drafts.find(({ role, step }) => role === "sign-up" && step.isSignIn)?.step;
-  const signOut = requests.length > STEPS_MAX ? undefined : kept.find((step) => step === logout?.step);
+  const accountChanges = accountChangesAmong(harmful, kept);
+  const signOut =
+    requests.length > STEPS_MAX ? [] : [...kept.filter((step) => step === logout?.step), ...accountChanges];
   const steps = named(
     [
       ...signIn,
       ...requests.slice(0, STEPS_MAX),
       ...(signUp === undefined ? [] : asVisitor(signUp, signIn)),
-      ...(signOut === undefined ? [] : [{ ...signOut, isSignOut: true }]),
+      ...signOut.map((step) => ({ ...step, isSignOut: true })),
     ],
     new Set(kept.filter((step) => !essential.includes(step))),
   );
@@ -343,6 +345,17 @@ function endsSession({ step, role }: Draft, drafts: readonly Draft[]): boolean {
     hasPassword ||
     (isOfAccount && (/delete|close/i.test(label) || values.some(({ text }) => text === "{{email}}")))
   );
+}
+
+/** One request of each route that changes the credentials or deletes the account. Trials can undo those, unlike ordinary runs. */
+function accountChangesAmong(harmful: readonly Draft[], kept: readonly RecordedStep[]): RecordedStep[] {
+  const names = new Set(kept.map(({ name }) => name));
+  const byLabel = new Map<string, RecordedStep>();
+  for (const { step, role } of harmful) {
+    if (role === "logout" || names.has(step.name) || isMeantToFail(step)) continue;
+    if (sourcesOf(step).every((name) => names.has(name))) byLabel.set(labelOf(step), step);
+  }
+  return [...byLabel.values()];
 }
 
 /** Equal for requests that differ only in their texts, numbers and ids. */
