@@ -5,7 +5,7 @@ import { io } from "socket.io-client";
 import { expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { RACES } from "../../sim/engine/contract/trials.ts";
-import { trialPlan, trialSubjectOf } from "../../sim/engine/plan/trial-plan.ts";
+import { trialPlan, trialSubjectOf } from "../../sim/services/trials/trial-plan.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import { bindServices } from "../../sim/services/machine-file/bind-services.ts";
 import type { Site } from "../../sim/services/trials/site.ts";

@@ -13,7 +13,7 @@ import { sortedNames } from "../../engine/contract/tested.ts";
 import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
-import { searchPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
+import { searchPlan, trialSubjectOf } from "../../services/trials/trial-plan.ts";
 import { PAIRS_PER_RUN } from "../../engine/registry/job.ts";
 import { optionsFor, planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";

@@ -56,7 +56,7 @@ import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts
 import { existsSync } from "node:fs";
 import { isTrialScenario } from "../../engine/contract/trials.ts";
 import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
-import { searchPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
+import { searchPlan, trialSubjectOf } from "../../services/trials/trial-plan.ts";
 import { trialJobOf } from "../../engine/registry/trial-job.ts";
 
 export interface CheckScenarioOptions {

@@ -6,7 +6,7 @@ import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { TrialScenario } from "../../engine/contract/trials.ts";
 import type { FailedSurvey } from "../../engine/contract/trial-catalog.ts";
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
-import { DISTURBED_EVERY } from "../../engine/plan/startup.ts";
+import { DISTURBED_EVERY } from "../../services/machine-file/fit-plan.ts";
 import { startRunLimit } from "../../engine/threads/run-limit.ts";
 import { trustedEntries } from "../../services/nodejs/files/cached-result.ts";
 import { type CliContext, printLines } from "../context.ts";

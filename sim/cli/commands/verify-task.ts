@@ -5,7 +5,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { type Verification, VerificationRuns } from "../../engine/regressions/verification.ts";
 import { verifyPlan } from "../../engine/regressions/verify-plan.ts";
-import { verifyTrials } from "../../engine/regressions/verify-trials.ts";
+import { verifyTrials } from "../../services/trials/verify-trials.ts";
 import { diagnose } from "./diagnose-task.ts";
 
 export interface VerifyTask {

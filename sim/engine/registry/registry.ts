@@ -23,7 +23,7 @@ import { isOfPolicyFile, scenarioForPolicy } from "./policy-scenarios.ts";
 import { placedScenario } from "./placed-scenario.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
 import { checkedIn, type SuspectTrial } from "../contract/trials.ts";
-import { pairPlan, trialSubjectOf } from "../plan/trial-plan.ts";
+import { pairPlan, trialSubjectOf } from "../../services/trials/trial-plan.ts";
 
 /**
  * The systems and invariants that commands and campaigns know. Each worker thread loads them from a module,

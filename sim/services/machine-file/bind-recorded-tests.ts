@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { Data } from "../../engine/contract/history.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { RACES } from "../../engine/contract/trials.ts";
-import { trialPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
+import { trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { run } from "../../engine/run/run.ts";
 import { dirname, resolve } from "../nodejs/host/paths.ts";

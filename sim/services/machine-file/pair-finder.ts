@@ -11,7 +11,7 @@ import {
 import type { SurveyOptions, TrialCatalog } from "../../engine/contract/trial-catalog.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
-import { trialPlan, trialSubjectOf } from "../../engine/plan/trial-plan.ts";
+import { trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { run } from "../../engine/run/run.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";

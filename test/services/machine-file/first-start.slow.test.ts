@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { prepare } from "../../../sim/cli/commands/prepare-task.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
-import { searchPlan, trialSubjectOf } from "../../../sim/engine/plan/trial-plan.ts";
+import { searchPlan, trialSubjectOf } from "../../../sim/services/trials/trial-plan.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { findSubject, optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";

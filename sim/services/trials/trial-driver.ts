@@ -1,6 +1,6 @@
-import { AbortedError } from "../kernel/kernel.ts";
-import { carryOut } from "./aim/inject.ts";
-import type { RunDriver } from "./driver.ts";
+import { AbortedError } from "../../engine/kernel/kernel.ts";
+import { carryOut } from "../../engine/run/aim/inject.ts";
+import type { RunDriver } from "../../engine/run/driver.ts";
 
 /** Lets the host search its trials: it sends the requests, injects the faults, and says how long to wait. */
 export const trialDriver: RunDriver = async (simulation, { isAborted }) => {

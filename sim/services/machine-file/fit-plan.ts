@@ -1,8 +1,8 @@
 /** Fits a plan to a system that starts slowly, as one that migrates its database does. */
-import type { Plan } from "../contract/plan.ts";
-import { createDraw } from "../kernel/draw.ts";
-import { type Fault, faultKind } from "../world/faults/index.ts";
-import { wholeMicros } from "../world/quantities/quantity-text.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { createDraw } from "../../engine/kernel/draw.ts";
+import { type Fault, faultKind } from "../../engine/world/faults/index.ts";
+import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 
 /** A shorter start leaves most of a run, so the plan stays as it is. */
 export const SLOW_START_MS = 2000;

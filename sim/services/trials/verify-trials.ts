@@ -1,7 +1,7 @@
 /** Verifies the finding of a trial: its plan, then all pairs and all places for faults that its operations have now. */
-import { counted } from "../check/wording.ts";
-import { warningsOf } from "../contract/built-in-checks.ts";
-import type { Plan } from "../contract/plan.ts";
+import { counted } from "../../engine/check/wording.ts";
+import { warningsOf } from "../../engine/contract/built-in-checks.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import {
   isTrialCheck,
   ownNameOf,
@@ -13,13 +13,13 @@ import {
   TRIAL_SCENARIOS,
   type TrialPair,
   type TrialScenario,
-} from "../contract/trials.ts";
-import type { TrialCatalog } from "../contract/trial-catalog.ts";
-import { pairPlan, searchPlan, trialPlan, trialSubjectOf } from "../plan/trial-plan.ts";
-import { PAIRS_PER_RUN } from "../registry/job.ts";
-import { systemOf } from "../registry/registry.ts";
-import { gapsIn } from "./gaps.ts";
-import type { Conclusion, VerificationRuns } from "./verification.ts";
+} from "../../engine/contract/trials.ts";
+import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
+import { pairPlan, searchPlan, trialPlan, trialSubjectOf } from "./trial-plan.ts";
+import { PAIRS_PER_RUN } from "../../engine/registry/job.ts";
+import { systemOf } from "../../engine/registry/registry.ts";
+import { gapsIn } from "../../engine/regressions/gaps.ts";
+import type { Conclusion, VerificationRuns } from "../../engine/regressions/verification.ts";
 
 const ACCEPTED: Conclusion = {
   verdict: "not-tested",

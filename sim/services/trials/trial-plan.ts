@@ -1,6 +1,6 @@
 /** The plans of trials. Nothing in them is drawn: a seed is the number of a pair. */
-import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../contract/plan.ts";
-import type { System, SystemMachines } from "../contract/system.ts";
+import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../engine/contract/plan.ts";
+import type { System, SystemMachines } from "../../engine/contract/system.ts";
 import {
   isTrialCheck,
   requestsOfPair,
@@ -9,8 +9,8 @@ import {
   TRIAL_SCENARIOS,
   checkedIn,
   type Trials,
-} from "../contract/trials.ts";
-import type { TrialCatalog } from "../contract/trial-catalog.ts";
+} from "../../engine/contract/trials.ts";
+import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
 
 /** A request without an answer after this time hangs. */
 const DEADLINE_MS = 30_000;
