@@ -13,9 +13,14 @@ import { sortedNames } from "../../engine/contract/tested.ts";
 import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
-import { searchPlan, trialSubjectOf } from "../../services/trials/trial-plan.ts";
 import { PAIRS_PER_RUN } from "../../engine/registry/job.ts";
-import { optionsFor, planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
+import {
+  optionsFor,
+  planOf,
+  type Registry,
+  systemOf,
+  trialSearchOf,
+} from "../../engine/registry/registry.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import type { RunOptions } from "../../engine/run/run-options.ts";
@@ -131,7 +136,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     if (tally.seedCount % PAIRS_PER_RUN === 0) confirmedCauses.clear();
   }
 
-  const subject = trialSubjectOf(systemOf(registry, { system: job.system as string }), job.policy);
+  const trialSearch = trialSearchOf(systemOf(registry, { system: job.system as string }));
   const ordersInAll = catalog.pairs.reduce((sum, { orderCount }) => sum + orderCount, 0);
   const isNew = ({ isSuspect, cause = "" }: PairResult): boolean => isSuspect && !confirmedCauses.has(cause);
 
@@ -200,7 +205,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
     const goesOn = (result: PairResult): boolean => task.mayEndEarly !== true || !isNew(result);
     for (let first = nextSeed(); first <= seeds.last && !isOver(); first = nextSeed()) {
       const results: PairResult[] = [];
-      const plan = searchPlan(subject, catalog, first, seeds.last);
+      const plan = trialSearch.searchPlan(job.policy, catalog, first, seeds.last);
       const search = await runPlan(plan, (result) => results.push(result) > 0 && goesOn(result)).catch(
         unlessStopped,
       );

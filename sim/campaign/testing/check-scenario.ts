@@ -26,6 +26,7 @@ import {
   optionsFor,
   planOf,
   systemOf,
+  trialSearchOf,
 } from "../../engine/registry/registry.ts";
 import {
   withFilesOf,
@@ -56,7 +57,6 @@ import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts
 import { existsSync } from "node:fs";
 import { isTrialScenario } from "../../engine/contract/trials.ts";
 import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
-import { searchPlan, trialSubjectOf } from "../../services/trials/trial-plan.ts";
 import { trialJobOf } from "../../engine/registry/trial-job.ts";
 
 export interface CheckScenarioOptions {
@@ -138,7 +138,7 @@ export async function checkScenario(
           ),
           policy: subject,
         };
-  const unsearched = trials && (await system?.searchShortfall?.(subject));
+  const unsearched = trials && (await system?.trials?.searchShortfall(subject));
   if (unsearched !== undefined) return outputText(unsearched);
   if (typeof job === "string") return outputText(`${trials} tested nothing under ${subject}:\n  ${job}`);
   const registry = await withInvariantFiles(await withFilesOf(withSystem, job), added.names);
@@ -191,12 +191,8 @@ export async function checkScenario(
   /** Each pair in its own run would start the system again, so one run finds the suspects. */
   async function* suspects(catalog: TrialCatalog, system = ""): AsyncIterable<number> {
     for (let from = 1; from <= catalog.pairs.length; from += PAIRS_PER_RUN) {
-      const plan = searchPlan(
-        trialSubjectOf(systemOf(registry, { system }), subject),
-        catalog,
-        from,
-        from + PAIRS_PER_RUN - 1,
-      );
+      const search = trialSearchOf(systemOf(registry, { system }));
+      const plan = search.searchPlan(subject, catalog, from, from + PAIRS_PER_RUN - 1);
       const { pairs = [] } = (await run(plan, optionsFor(registry, plan))).record;
       const isTried = pairs.some(({ orderCount }) => orderCount > 0);
       untested.push(isTried ? null : { reason: "no-success", summary: "No request was accepted twice" });

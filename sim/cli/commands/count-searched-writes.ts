@@ -35,7 +35,7 @@ async function survey(file: string): Promise<number> {
   const counts: number[] = [];
   for (const { name } of system.policies) {
     // All catalogs have the same count. This one exists for any accepted request, and spares listing the races.
-    const found = await system.findPairs?.(name, SCALE_OUT, () => performance.now() > endMs);
+    const found = await system.trials?.findPairs(name, SCALE_OUT, () => performance.now() > endMs);
     counts.push(typeof found === "object" && "pairs" in found ? (found.requests?.searchable.length ?? 0) : 0);
   }
   return Math.min(...counts);

@@ -131,7 +131,8 @@ export async function prepareCampaign(
   );
   const shortfalls = registry.systems.flatMap(({ shortfall }) => shortfall ?? []);
   if (shortfalls.length > 0) throw new UsageError(shortfalls);
-  const onlyTrialsOf = ({ policy }: FileJob) => findSubject(registry.systems, policy)?.system.onlyTrials;
+  const onlyTrialsOf = ({ policy }: FileJob) =>
+    findSubject(registry.systems, policy)?.system.trials?.onlyBecause;
   const refused = drawn.find(onlyTrialsOf);
   if (refused !== undefined && !isUsual) throw new UsageError(`${refused.policy}: ${onlyTrialsOf(refused)}`);
   const possible = drawn
@@ -176,7 +177,7 @@ export async function prepareCampaign(
   const trialJobs: FileJob[] = [];
   for (const subject of subjects) {
     const { system: tested } = findSubject(registry.systems, subject) ?? {};
-    if (tested?.firstStart !== undefined) await preparer?.start(subject);
+    if (tested !== undefined && "firstStart" in tested) await preparer?.start(subject);
     const hasReplicas = tested?.machines?.addedInstance === undefined;
     const own = searches.filter((name) => name !== SCALE_OUT || hasReplicas || words.includes(name));
     const limits = { isBesideOthers: isUsual, mayCut: usual.needsAllPairs !== true };
@@ -192,7 +193,7 @@ export async function prepareCampaign(
       });
       const shortfall = failed
         ? undefined
-        : await tested?.searchShortfall?.(subjectPath(subject, cwd), { tracksCode: flags.changed });
+        : await tested?.trials?.searchShortfall(subjectPath(subject, cwd), { tracksCode: flags.changed });
       if (shortfall !== undefined) throw new UsageError(shortfall);
       if (typeof job === "string" && !isUsual)
         throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);

@@ -6,7 +6,6 @@ import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { TrialScenario } from "../../engine/contract/trials.ts";
 import type { FailedSurvey } from "../../engine/contract/trial-catalog.ts";
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
-import { DISTURBED_EVERY } from "../../services/machine-file/fit-plan.ts";
 import { startRunLimit } from "../../engine/threads/run-limit.ts";
 import { trustedEntries } from "../../services/nodejs/files/cached-result.ts";
 import { type CliContext, printLines } from "../context.ts";
@@ -97,7 +96,7 @@ export function createPreparer(
       if (!found) return;
       printLines(stderr, [
         visible(
-          `${subject}: its first start makes ${counted(found.savedCalls, "call")} more than later ones, so runs begin from what it stores; multiples of ${DISTURBED_EVERY} among the seeds begin with empty databases`,
+          `${subject}: its first start makes ${counted(found.savedCalls, "call")} more than later ones, so runs begin from what it stores; multiples of ${found.disturbedEvery} among the seeds begin with empty databases`,
         ),
       ]);
     },

@@ -3,7 +3,6 @@
  * so never loads the programs.
  */
 import { SubjectFileError } from "../../engine/contract/subject-file.ts";
-import type { FirstStart } from "../../engine/contract/system.ts";
 import type { TrialScenario } from "../../engine/contract/trials.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
@@ -11,6 +10,11 @@ import { systemSubjectsOf, withSubjectFiles } from "../../engine/registry/with-f
 import type { Unchanged } from "../../services/machine-file/changes/held-pairs.ts";
 import { usedEntries } from "../../services/nodejs/files/cached-result.ts";
 import { hasUnknownInput, inputsSoFar } from "../../services/nodejs/files/inputs.ts";
+import {
+  DISTURBED_EVERY,
+  type FirstStart,
+  type ProgramSystem,
+} from "../../services/machine-file/fit-plan.ts";
 
 export type PrepareTask = { readonly kind: "prepare" } & (
   | { readonly step: "load"; readonly file: string }
@@ -34,7 +38,7 @@ export interface Prepared {
   readonly isTemporary?: boolean;
   /** Why the file cannot be used. */
   readonly problem?: string;
-  readonly firstStart?: FirstStart | null;
+  readonly firstStart?: (FirstStart & { readonly disturbedEvery: number }) | null;
   readonly firstStartError?: string | undefined;
   /** The time was over first. */
   readonly isCut?: boolean;
@@ -62,9 +66,11 @@ async function perform(
 ): Promise<Pick<Prepared, "firstStart" | "firstStartError" | "unchanged" | "isTemporary">> {
   if (task.step === "load") return systemSubjectsOf(registry, task.file).then(() => ({}));
   const { subject, tracksCode } = task;
-  const system = findSubject((await withSubjectFiles(registry, [subject])).systems, subject)?.system;
+  const { systems } = await withSubjectFiles(registry, [subject]);
+  const system: ProgramSystem | undefined = findSubject(systems, subject)?.system;
   if (task.step === "start") {
-    const firstStart = (await system?.firstStart?.(subject, undefined, tracksCode)) ?? null;
+    const found = await system?.firstStart?.(subject, undefined, tracksCode);
+    const firstStart = found ? { ...found, disturbedEvery: DISTURBED_EVERY } : null;
     return { firstStart, firstStartError: system?.firstStartError?.(subject) };
   }
   const endMs = performance.now() + task.limitMs;
@@ -73,7 +79,7 @@ async function perform(
   const unchanged = new Map<TrialScenario, Unchanged>();
   let isWhole = true;
   for (const scenario of task.scenarios) {
-    const found = await system?.findPairs?.(subject, scenario, () => leftMs() < 0, options);
+    const found = await system?.trials?.findPairs(subject, scenario, () => leftMs() < 0, options);
     if (typeof found !== "object" || !("pairs" in found)) continue;
     isWhole &&= found.isCut !== true;
     if (tracksCode !== true) continue;

@@ -23,7 +23,7 @@ import { renderTraceCheck, renderTraceDifference } from "../../campaign/report/r
 import { visible } from "../../campaign/report/text/visible.ts";
 import { wrap } from "../../campaign/report/text/wrap.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { planAsRun, run } from "../../engine/run/run.ts";
+import { run } from "../../engine/run/run.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
@@ -128,7 +128,7 @@ export async function replayPlan(
       // A handler of Ctrl-C could not run while the thread is paused.
       interrupt.release();
       // Timing the start runs the user's code too, where no breakpoint is meant.
-      const timed = await planAsRun(plan, options);
+      const timed = (await options.system.fitPlan?.(plan, options))?.plan ?? plan;
       replayed = await replay(timed, { ...options, trace: debugging.begin() });
     }
   } catch (error) {

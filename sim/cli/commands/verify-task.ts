@@ -5,7 +5,6 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { type Verification, VerificationRuns } from "../../engine/regressions/verification.ts";
 import { verifyPlan } from "../../engine/regressions/verify-plan.ts";
-import { verifyTrials } from "../../services/trials/verify-trials.ts";
 import { diagnose } from "./diagnose-task.ts";
 
 export interface VerifyTask {
@@ -29,7 +28,9 @@ export async function verify({ plan, others, runsMax }: VerifyTask, registry: Re
     others: new Map(others),
     runsMax,
   });
-  const conclusion = await (plan.trials === undefined ? verifyPlan(runs) : verifyTrials(runs));
+  const conclusion = await (plan.trials === undefined
+    ? verifyPlan(runs)
+    : (await import("../../services/trials/verify-trials.ts")).verifyTrials(runs));
   const verification = { ...conclusion, tried: runs.tried, notes: [...runs.notes] };
   if (conclusion.verdict !== "still-fails") return { verification, story: null };
   const { violation } = conclusion;

@@ -1,11 +1,8 @@
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type Registry, namesOf } from "../../engine/registry/registry.ts";
-import {
-  type GivenInvariant,
-  withInvariants,
-  withNormalizedInvariants,
-} from "../../engine/registry/given-invariants.ts";
+import { type GivenInvariant, withInvariants } from "../../engine/registry/given-invariants.ts";
 import { invariants, loaders, systems } from "../../cache/index.ts";
+import { adaptSystem } from "../../engine/registry/given-system.ts";
 
 /** The default registry of programs: the cache and its invariants. */
 export const registry: Registry = { systems, invariants, loaders };
@@ -28,7 +25,7 @@ export function registryGiven(given: Harness | undefined): Registry {
   const isKnown = [systems, invariants].every((list) => list === undefined || Array.isArray(list));
   if (isKnown && (systems ?? invariants) !== undefined) {
     const normalized = (systems ?? registry.systems).map((system) =>
-      registry.systems.includes(system) ? system : withNormalizedInvariants(system, registry.invariants),
+      registry.systems.includes(system) ? system : adaptSystem(system, registry),
     );
     const base = { loaders, ...given, systems: normalized, invariants: [] };
     return withInvariants(base, invariants ?? registry.invariants, registry.invariants);

@@ -1,26 +1,14 @@
 import type { Kernel, KernelOptions } from "../kernel/kernel.ts";
 import type { Quiescence } from "../kernel/quiescence.ts";
 import type { Tripwire } from "../kernel/tripwire.ts";
-import type { Secrets } from "../text/secrets.ts";
 import type { JournalNote, MachineEnv } from "../world/machines/machine-env.ts";
 import type { CreateDisk } from "../world/disks/disk.ts";
 import type { CreateProcessor } from "../world/machines/processor.ts";
 import type { BuiltWorld } from "../world/world.ts";
-import type {
-  BackendContents,
-  FinalDatabase,
-  ProgramEnding,
-  RunRecord,
-  Unreachable,
-  Violation,
-} from "./invariant.ts";
+import type { BackendContents, ProgramEnding, Unreachable } from "./invariant.ts";
 import type { Call } from "./call.ts";
 import type { SystemNode } from "./system-node.ts";
-import type { RunCoverage } from "./code-coverage.ts";
 import type { PairResult } from "./trials.ts";
-import type { FaultEffect } from "../world/faults/aimed.ts";
-import type { Injection } from "../world/moments.ts";
-import type { PlanOperation } from "./plan.ts";
 import type { OperationAnswer } from "./workload.ts";
 
 /** What a run of programs finds out besides its verdict. Each takes time, and none changes the run. */
@@ -37,16 +25,6 @@ export interface Extras {
 export interface Sent {
   /** Null while it is open. */
   ended: { readonly answer: OperationAnswer; readonly atUs: number } | null;
-}
-
-/** Lets a host choose the operations of a run as it goes. */
-export interface Driver {
-  /** Calls the operation at this instant. Its id must be new. */
-  send(operation: PlanOperation, machine: string): Sent;
-  /** Does to a step what an aimed fault does. Call it before the message leaves. @param target names the step in the trace */
-  inject(effect: FaultEffect, target: string, injection: Injection): void;
-  /** Lets virtual time pass. @throws AbortedError */
-  wait(ms: number): Promise<void>;
 }
 
 /**
@@ -70,8 +48,6 @@ export interface Host {
   begin(kernel: Kernel, world: BuiltWorld): void | Promise<void>;
   /** Resolves when clients may begin. Called once, after the machines have started. */
   ready?(): Promise<void>;
-  /** Runs the trials of a plan that has some, in place of its schedule. */
-  runTrials?(driver: Driver): Promise<readonly PairResult[]>;
   boot(machine: MachineEnv): SystemNode;
   /** Sends SIGTERM to a program. Returns false if the machine runs none. */
   terminate(machine: string): boolean;
@@ -84,22 +60,12 @@ export interface Host {
   /** What programs tried to reach, and was never there. */
   unreachable?(): readonly Unreachable[];
   contents?(): readonly BackendContents[];
-  /** After the end: the secrets in the variables and the calls of its programs. */
-  secrets?(): Secrets;
   /** After the end, if invariants may read them. */
   calls?(): readonly Call[] | undefined;
-  /** After the end: what the built-in checks find. */
-  check?(record: RunRecord): readonly Violation[];
-  /** After the end, if `warns` asked for it. */
-  tested?(record: RunRecord): Pick<RunRecord, "tested" | "routes" | "blocked"> | undefined;
-  /** After the end, if it was asked for. */
-  coverage?(): RunCoverage | undefined;
   /** The name by which a fault can aim at this note, if any. */
   stepOf?(note: JournalNote): string | undefined;
   /** Called when the run is over. Ends all programs that still run. */
   end(): void | Promise<void>;
-  /** They outlive the end, for invariants. */
-  databases?(): readonly FinalDatabase[];
   /** Called last, whatever has happened. Ends the databases. */
   close?(): void;
 }

@@ -96,7 +96,7 @@ export const CALLS = "calls";
 
 /** Behaviour of the world that a plan has to ask for, so that plans from before it replay unchanged. */
 const ruleSchema = z.enum([
-  // If the first start of the services is long, databases and disks begin as it leaves them: see `System.firstStart`.
+  // If the first start of the services is long, databases and disks begin as it leaves them: see `ProgramSystem.firstStart`.
   "after-first-start",
   // Programs get ANTITHESIS_OUTPUT_DIR.
   "antithesis-output",

@@ -1,17 +1,172 @@
+/** The contract between the simulator and a system under test. */
 import type { StepNames } from "../world/faults/when.ts";
 import type { Range } from "../world/quantities/quantity-text.ts";
 import type { MachineEnv, NetworkPort } from "../world/machines/machine-env.ts";
 import type { CallSink } from "./call.ts";
 import type { Extras, Host } from "./host.ts";
-import type { Invariant, Recovery, RoundTrips } from "./invariant.ts";
+import type { Invariant, Recovery, RoundTrips, RunRecord, Violation } from "./invariant.ts";
 import type { BootOptions, Exchange } from "./memory.ts";
 import type { Plan } from "./plan.ts";
 import type { Programs } from "./programs.ts";
 import type { Workload } from "./workload.ts";
-import type { TrialScenario } from "./trials.ts";
-import type { FailedSurvey, SurveyOptions, TrialCatalog } from "./trial-catalog.ts";
+import type { TrialSearch } from "./trial-catalog.ts";
 import type { MessageWork } from "../world/machines/cpu-costs.ts";
 import type { SystemNode } from "./system-node.ts";
+import type { RunCoverage } from "./code-coverage.ts";
+
+/** A system under test. These six members are all that a run needs. Each interface that it extends is an optional capability. */
+export interface System extends Messaging, FaultTargets, Tuning, Checking, Loading, Hosting {
+  readonly name: string;
+  /** The subjects that a plan can test: replication policies or variants, each with its guarantees. */
+  readonly policies: readonly SubjectGuarantees[];
+  /** Draws the operations that clients send. */
+  readonly workload: Workload;
+  /** Starts one incarnation of a machine. Called at the start of the run and after each restart. */
+  boot(machine: MachineEnv, plan: Plan, options?: BootOptions): SystemNode;
+  /** The machines that store replicas of a key, or null if the system does not say. */
+  owners(key: string, plan: Plan): readonly string[] | null;
+  /** Describes a frame for people who read a trace. It must not throw, whatever the bytes are. */
+  describeFrame(frame: Uint8Array): unknown;
+}
+
+/** Lets the simulator tell messages apart, to delay them, aim faults at them and explain them. */
+interface Messaging {
+  /** The kinds of messages that machines send. A plan can give each its own latency. */
+  readonly messages?: readonly string[];
+  /**
+   * The kind of message in a frame, one of `messages`, or null if it cannot be read. It is called for every
+   * message, so it must be fast.
+   */
+  kindOf?(frame: Uint8Array): string | null;
+  /** The kind that the policy itself gave to a message, or null. Under the rule `message-kinds`, a message has both kinds. */
+  readonly ownKindOf?: (frame: Uint8Array) => string | null;
+  /** Returns a function that names each message of one run for aimed faults, or gives null for a message that they ignore. */
+  readonly createMessageNamer?: () => (from: string, to: string | null, frame: Uint8Array) => string | null;
+  /** The work that a message causes, for calibrated CPU costs. Default: the kind from `kindOf`, without records. */
+  workOf?(frame: Uint8Array): MessageWork;
+  /** Reads a frame as a request or response, for systems whose nodes have `recall`. Null if it cannot be read. */
+  exchangeOf?(frame: Uint8Array): Exchange | null;
+  /** Describes the system's events. Without it, explanations show their data. */
+  readonly tell?: DescribeEvent;
+  /**
+   * Connects a machine to its peers, for plans with `transport: "connections"`. Without this function
+   * machines always send messages, unless the system itself opens connections with `machine.sockets`.
+   */
+  connect?(machine: MachineEnv, plan: Plan): NetworkPort;
+}
+
+/** The places inside a system at which faults can strike, and the faults that it can take. */
+interface FaultTargets {
+  readonly hooks?: SystemHooks;
+  /** The names of all background processes that machines may run. */
+  readonly processes?: readonly string[];
+  /** The states that machines report, as `aspect state`. A fault can wait for one. */
+  readonly states?: readonly string[];
+  /** The changes of state, as `aspect before>after`, that every campaign with faults should have met. */
+  readonly stateChanges?: readonly string[];
+  /**
+   * Whether the system keeps its promises if this machine loses synced data in this way. If not, the machine only crashes.
+   * Default: it does, within the fault budget.
+   */
+  readonly survives?: (loss: DataLoss, machine: string) => boolean;
+  /**
+   * Whether all machines have `hasRecovered`. Then faults that wait for a step happen as often as the system can
+   * survive. Otherwise the scenario's budget keeps them apart for as long as they may last.
+   */
+  readonly tellsRecovery?: boolean;
+}
+
+/** The settings that a plan may vary. */
+interface Tuning {
+  /** Intervals and durations that a plan's `timing` may set, by name, each with a sentence that explains it. */
+  readonly timings?: Readonly<Record<string, string>>;
+  /** Thresholds that a plan's `thresholds` may set, by name, each with a sentence that explains it. */
+  readonly thresholds?: Readonly<Record<string, string>>;
+  /** Protocols that a plan's `protocol` may select, by name, each with a sentence that explains it. */
+  readonly protocols?: Readonly<Record<string, string>>;
+  /**
+   * Values at which rare things are common: pages with a single record, short periods. The system must keep
+   * its promises with all of them. Scenarios with `worlds: small` draw them.
+   */
+  readonly smallWorld?: SmallWorld;
+  /** Whether the system has expensive monitors, which it leaves out of a plan with `monitors: "basic"`. */
+  readonly samplesMonitors?: boolean;
+  /** The parameters that the subject has in this plan. Default: those that `plan.policy` names. */
+  parametersOf?(plan: Plan): SubjectParameters;
+  /** The `rules` of a plan that has just been drawn. Default: none. */
+  readonly rulesOf?: (plan: Plan) => Plan["rules"];
+  /** The wall time at the start of each run. Default: `WALL_START_MS`. */
+  readonly wallStartMs?: number | undefined;
+}
+
+/** Adapts the checks to a system. */
+interface Checking {
+  /** The invariants that can be checked. Default: those of the registry. */
+  readonly invariants?: readonly Invariant[];
+  /** How `operations-end` counts the deadlines of a plan. Default: each from its call. */
+  recoveryOf?(plan: Plan): Recovery | undefined;
+  /** The machines without which the operations of `progress` on a key fail, if a subject needs its `primary`. Default: the first owner. */
+  readonly primaries?: (key: string, plan: Plan) => readonly string[];
+}
+
+/** For a system that loads code from files. */
+interface Loading {
+  /**
+   * Loads what this plan needs, such as a large module. It is awaited before each run of the plan, while real I/O is still allowed.
+   * The outcome must not depend on whether an earlier run has loaded the same.
+   */
+  prepare?(plan: Plan): Promise<void> | void;
+  /**
+   * Returns the same system with a policy of the user added, named by the file's path. Left out if the system
+   * takes no policies.
+   *
+   * @param module the exports of the file
+   * @throws SubjectFileError
+   */
+  withPolicy?: (file: string, module: object) => System;
+  /**
+   * Returns the same system with other releases added. `boot` finds the name of the one to run in
+   * `machine.release`. Left out if the system supports no releases.
+   *
+   * @param builds by name
+   * @param subject which all of them must have
+   * @throws ReleaseError
+   */
+  withReleases?: (builds: ReadonlyMap<string, LoadedRelease>, subject: string) => System;
+  /** Notes for the user on how the system was loaded, such as files that were skipped. One line each. */
+  readonly notes?: readonly string[];
+  /** Why the system would be tested less than its file demands, and what to do. It blocks campaigns, but not replays. */
+  readonly shortfall?: string | undefined;
+}
+
+/** For a system whose machines run whole programs. A run of plain nodes uses none of this. */
+interface Hosting {
+  /** The machines of the system, if a scenario cannot choose them. */
+  readonly machines?: SystemMachines;
+  /** Creates the host of one run, which boots the machines in place of `boot`. @throws RangeError if the plan has other machines */
+  host?(plan: Plan, calls?: CallSink, extras?: Extras): Host;
+  /** How the machines run as processes of this computer, if they can. */
+  readonly programs?: Programs;
+  readonly fitPlan?: FitPlan | undefined;
+  /** Replaces the names of secrets in a saved plan by their values. */
+  revealSecrets?(plan: Plan): Plan;
+  /** Wraps the check of the invariants, to add findings to the record or to hide secrets in the result. */
+  readonly checkRun?: (
+    record: RunRecord,
+    checkInvariants: (record: RunRecord) => readonly Violation[],
+    host?: Host,
+  ) => { record: RunRecord; violations: readonly Violation[]; coverage?: RunCoverage };
+  /** Searches whose plans come from the requests that the system accepts, and not from a scenario file. */
+  readonly trials?: TrialSearch;
+  /** Called after two runs of one plan have differed. Names the cause if it lies outside of the code under test, as in a real server. */
+  outsideDivergence?(): string | null;
+}
+
+/** Returns the plan and the system that will really run, such as a plan that waits for a slow start. It may run other plans. */
+export type FitPlan = (
+  plan: Plan,
+  options: { readonly system: System; readonly isAborted?: ((nowUs: number) => boolean) | undefined },
+) => Promise<{ readonly plan: Plan; readonly system: System }>;
 
 /** A parameter of a subject: a whole number. */
 export interface SubjectParameter {
@@ -32,28 +187,23 @@ export type SubjectParameters = Readonly<Record<string, number>>;
 export const NEEDS = ["one", "majority", "primary", "all"] as const;
 export type Needs = (typeof NEEDS)[number];
 
-/** What lists and verdicts need to know about a subject: its description and its promises. */
+/** The description and the guarantees of a subject, which is a replication policy or a variant of a system. */
 export interface SubjectGuarantees {
   readonly name: string;
   readonly summary: string;
   /** The invariants that the subject promises. A violation of any other one is a measurement, not a failure. */
   readonly promises: readonly string[];
-  /** By probe: what the subject also promises in every run in which that probe does not fire. */
+  /** By probe: further invariants that the subject guarantees as long as that probe does not fire. */
   readonly promisesUntil?: Readonly<Partial<Record<string, readonly string[]>>>;
   /** The faults that the subject tolerates. Beyond them its promises no longer hold. */
   readonly faultBudget?: {
-    /**
-     * Which share of all messages the network may lose without ending the promises that depend on delivery.
-     * Without it, any.
-     */
+    /** The largest share of lost messages at which the guarantees that depend on delivery still hold. Default: any. */
     readonly lossMax?: number;
     /** Which machines it needs to make progress. Default: all but `ownersLost`. */
     readonly needs?: Needs;
     /** @deprecated No check reads it. A scenario bounds `failover-gap` with `expect`. */
     readonly failoverMs?: number;
-    /**
-     * How many replicas of a key may be out of reach while operations on the other machines still succeed. Default: 0.
-     */
+    /** How many replicas of a key may be out of reach while operations on the other machines still succeed. Default: 0. */
     readonly ownersLost?: (replication: number, parameters?: SubjectParameters) => number;
   };
   /** How many round trips each operation needs at most while nothing is wrong. Default: unknown. */
@@ -61,9 +211,7 @@ export interface SubjectGuarantees {
   readonly parameters?: readonly SubjectParameter[];
   /** Which clocks may decide that a value has expired. Default: only wall clocks (`absolute`). */
   readonly ttlModes?: readonly ("absolute" | "relative")[];
-  /**
-   * The hook points and kinds of messages that can occur under the subject. Default: all those of the system.
-   */
+  /** The hook points and kinds of messages that can occur under the subject. Default: all those of the system. */
   readonly reach?: readonly string[];
   /** The kinds of the subject's own messages: see `System.ownKindOf`. Default: unknown. */
   readonly messageKinds?: readonly string[] | undefined;
@@ -89,17 +237,17 @@ export interface SystemHooks {
   readonly detours: HookPoints;
   readonly probes: HookPoints;
   readonly crashpoints: HookPoints;
-  /** What some of them require: `changes` or `ttl` in the scenario, or a parameter of the subject above 0. */
+  /** By hook point, its precondition: `changes` or `ttl` in the scenario, or a parameter of the subject above 0. */
   readonly needs?: Readonly<Partial<Record<string, string>>>;
 }
 
-/** From which values a small world draws the settings of a system, by their names. Times are in milliseconds. */
+/** The ranges from which a small world draws the settings of a system, by name. Times are in milliseconds. */
 export interface SmallWorld {
   readonly timing: Readonly<Record<string, Range>>;
   readonly thresholds: Readonly<Record<string, Range>>;
   /** Whether values can expire by monotonic clocks: in some worlds they do. */
   readonly hasRelativeTtl?: boolean;
-  /** What people call machines and keys: in some worlds, these have such names in place of n1, s1 and k1. */
+  /** Realistic names for machines and keys, which some worlds use in place of n1, s1 and k1. */
   readonly names?: { readonly machines: readonly string[]; readonly keys: readonly string[] };
 }
 
@@ -127,7 +275,7 @@ export interface LoadedRelease {
 
 export interface SystemMachines {
   readonly services: readonly string[];
-  /** Machines that stand for services of others. Faults can cut them off, but do not crash them. */
+  /** Stubs of third-party services. Faults can cut them off, but do not crash them. */
   readonly outside?: readonly string[];
   /** The machine of the clients. Faults do not crash it either. */
   readonly clients: string;
@@ -139,7 +287,7 @@ export interface SystemMachines {
   readonly clockDriftPpm?: number | undefined;
 }
 
-/** From three replicas on, they probably vote. */
+/** Whether a program has three or more replicas, and so probably uses quorums. */
 export function hasQuorums({ replicas = [] }: Pick<SystemMachines, "replicas"> = {}): boolean {
   return replicas.some(({ length }) => length >= 3);
 }
@@ -156,154 +304,4 @@ export function stepNamesOf(systems: readonly Pick<System, "messages" | "hooks" 
     ...states,
   ]);
   return { sends: messages, receives: messages, reaches };
-}
-
-/** A first start that runs can leave out, such as one that migrates a database. */
-export interface FirstStart {
-  /** How many calls to databases a later start makes less. */
-  readonly savedCalls: number;
-  /** When a later start without faults is over. */
-  readonly startupMs: number;
-  /** The ids of the code that it runs, if `tracksCode` has asked for them. */
-  readonly code?: readonly string[];
-}
-
-/** A system under test. One file binds one system to the harness. */
-export interface System {
-  readonly name: string;
-  readonly policies: readonly SubjectGuarantees[];
-  /** What its user should know about how it was loaded, such as files that were skipped. One line each. */
-  readonly notes?: readonly string[];
-  /** Why it would be tested less than its file demands, and what to do. Then no campaign starts, but plans can be replayed. */
-  readonly shortfall?: string | undefined;
-  /** Why the searches would try fewer writes than the machine file expects, if they would. Reuses the survey of `findPairs`. */
-  searchShortfall?(subject: string, options?: SurveyOptions): Promise<string | undefined>;
-  /** Why it can run no scenario with a file, but only those of trials. */
-  readonly onlyTrials?: string;
-  /** Called after two runs of one plan have differed. Names the cause if it lies outside of the code under test, as in a real server. */
-  outsideDivergence?(): string | null;
-  readonly hooks?: SystemHooks;
-  /** The names of all background processes that machines may run. */
-  readonly processes?: readonly string[];
-  /** What clients do. */
-  readonly workload: Workload;
-  /** The invariants that can be checked. Default: those of the registry. */
-  readonly invariants?: readonly Invariant[];
-  /** The machines of the system, if a scenario cannot choose them. */
-  readonly machines?: SystemMachines;
-  /**
-   * Only for systems whose machines run whole programs: prepares a run and starts the machines.
-   *
-   * @throws RangeError if the plan has other machines
-   */
-  host?(plan: Plan, calls?: CallSink, extras?: Extras): Host;
-  /** Finds the pairs of requests to try in a scenario of trials, in a run without faults. @returns a text if there is nothing to search */
-  findPairs?(
-    subject: string,
-    scenario: TrialScenario,
-    isAborted?: () => boolean,
-    options?: SurveyOptions,
-  ): Promise<TrialCatalog | FailedSurvey | string>;
-  /** How the machines run as processes of this computer, if they can. */
-  readonly programs?: Programs;
-  /**
-   * Loads what this plan needs, such as a large module. It is awaited before each run of the plan, while real I/O is still allowed.
-   * The outcome must not depend on whether an earlier run has loaded the same.
-   */
-  prepare?(plan: Plan): Promise<void> | void;
-  /** When a first start without faults is over, for plans with the rule `await-startup`. It may run a plan of its own. */
-  readonly startupMs?: ((subject: string, isAborted?: () => boolean) => Promise<number>) | undefined;
-  /** For plans with the rule `after-first-start`. Null if they begin with the first start, as others do. It may run plans of its own. */
-  readonly firstStart?: (
-    subject: string,
-    isAborted?: () => boolean,
-    tracksCode?: boolean,
-  ) => Promise<FirstStart | null>;
-  /** Why `firstStart` has given null, if that was an error. */
-  readonly firstStartError?: (subject: string) => string | undefined;
-  /** Starts one incarnation of a machine. Called at the start of the run and after each restart. */
-  boot(machine: MachineEnv, plan: Plan, options?: BootOptions): SystemNode;
-  /**
-   * Connects a machine to its peers, for plans with `transport: "connections"`. Without this function
-   * machines always send messages, unless the system itself opens connections with `machine.sockets`.
-   */
-  connect?(machine: MachineEnv, plan: Plan): NetworkPort;
-  /** Describes a frame for people who read a trace. It must not throw, whatever the bytes are. */
-  describeFrame(frame: Uint8Array): unknown;
-  /** The kinds of messages that machines send. A plan can give each its own latency. */
-  readonly messages?: readonly string[];
-  /**
-   * The kind of message in a frame, one of `messages`, or null if it cannot be read. It is called for every
-   * message, so it must be fast.
-   */
-  kindOf?(frame: Uint8Array): string | null;
-  /** The kind that the policy itself gave to a message, or null. Under the rule `message-kinds`, a message has both kinds. */
-  readonly ownKindOf?: (frame: Uint8Array) => string | null;
-  /** Returns a function that names each message of one run for aimed faults, or gives null for a message that they ignore. */
-  readonly createMessageNamer?: () => (from: string, to: string | null, frame: Uint8Array) => string | null;
-  /** How `operations-end` counts the deadlines of a plan. Default: each from its call. */
-  recoveryOf?(plan: Plan): Recovery | undefined;
-  /** For calibrated CPU costs. Default: the kind of `kindOf`, without records. */
-  workOf?(frame: Uint8Array): MessageWork;
-  /** For systems whose nodes have `recall`. Null for a frame that cannot be read. */
-  exchangeOf?(frame: Uint8Array): Exchange | null;
-  /** The states that machines report, as `aspect state`. A fault can wait for one. */
-  readonly states?: readonly string[];
-  /** The changes of state, as `aspect before>after`, that every campaign with faults should have met. */
-  readonly stateChanges?: readonly string[];
-  /** Intervals and durations that a plan's `timing` may set, by name, each with a sentence that explains it. */
-  readonly timings?: Readonly<Record<string, string>>;
-  /** Thresholds that a plan's `thresholds` may set, by name, each with a sentence that explains it. */
-  readonly thresholds?: Readonly<Record<string, string>>;
-  /**
-   * Values at which rare things are common: pages with a single record, short periods. The system must keep
-   * its promises with all of them. Scenarios with `worlds: small` draw them.
-   */
-  readonly smallWorld?: SmallWorld;
-  /** The parameters that the subject has in this plan. Default: those that `plan.policy` names. */
-  parametersOf?(plan: Plan): SubjectParameters;
-  /**
-   * Whether all machines have `hasRecovered`. Then faults that wait for a step happen as often as the system can
-   * survive. Otherwise the scenario's budget keeps them apart for as long as they may last.
-   */
-  readonly tellsRecovery?: boolean;
-  /** Whether the system has expensive monitors, which it leaves out of a plan with `monitors: "basic"`. */
-  readonly samplesMonitors?: boolean;
-  /**
-   * Whether the system keeps its promises if this machine loses synced data in this way. If not, the machine only crashes.
-   * Default: it does, within the fault budget.
-   */
-  readonly survives?: (loss: DataLoss, machine: string) => boolean;
-  /** The `rules` of a plan that has just been drawn. Default: none. */
-  readonly rulesOf?: (plan: Plan) => Plan["rules"];
-  /** The wall time at the start of each run. Default: `WALL_START_MS`. */
-  readonly wallStartMs?: number | undefined;
-  /** Only if it goes by the times of a recording: the system for plans that lack the rule `recorded-time`. */
-  readonly withoutRecordedTime?: (() => Promise<System>) | undefined;
-  /** Only if its run without faults has met a rate limit: the system for plans that lack the rule `other-addresses`. */
-  readonly withOneAddress?: (() => Promise<System>) | undefined;
-  /** Protocols that a plan's `protocol` may select, by name, each with a sentence that explains it. */
-  readonly protocols?: Readonly<Record<string, string>>;
-  /** Describes the system's events. Without it, explanations show their data. */
-  readonly tell?: DescribeEvent;
-  owners(key: string, plan: Plan): readonly string[] | null;
-  /** The machines without which the operations of `progress` on a key fail, if a subject needs its `primary`. Default: the first owner. */
-  readonly primaries?: (key: string, plan: Plan) => readonly string[];
-  /**
-   * Returns the same system with a policy of the user added, named by the file's path. Left out if the system
-   * takes no policies.
-   *
-   * @param module the exports of the file
-   * @throws SubjectFileError
-   */
-  withPolicy?: (file: string, module: object) => System;
-  /**
-   * Returns the same system with other releases added. `boot` finds the name of the one to run in
-   * `machine.release`. Left out if the system supports no releases.
-   *
-   * @param builds by name
-   * @param subject which all of them must have
-   * @throws ReleaseError
-   */
-  withReleases?: (builds: ReadonlyMap<string, LoadedRelease>, subject: string) => System;
 }

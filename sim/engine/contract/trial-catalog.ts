@@ -1,6 +1,25 @@
 /** What a survey of a system finds, before any trial. */
-import type { PlanOperation } from "./plan.ts";
-import type { TrialPair, Trials, TrialScenario } from "./trials.ts";
+import type { Plan, PlanOperation } from "./plan.ts";
+import type { SuspectTrial, TrialPair, Trials, TrialScenario } from "./trials.ts";
+
+/** All that a campaign needs from a system to search a scenario of trials. */
+export interface TrialSearch {
+  /** Why the system can run only trials, if so. */
+  readonly onlyBecause?: string | undefined;
+  /** Finds the pairs of requests to try, in a run without faults. @returns a text if there is nothing to search */
+  findPairs(
+    subject: string,
+    scenario: TrialScenario,
+    isAborted?: () => boolean,
+    options?: SurveyOptions,
+  ): Promise<TrialCatalog | FailedSurvey | string>;
+  /** Why the searches would try fewer writes than the machine file expects, if they would. Reuses the survey of `findPairs`. */
+  searchShortfall(subject: string, options?: SurveyOptions): Promise<string | undefined>;
+  /** A plan that tries the pairs of several seeds in one run, and nominates suspects. */
+  searchPlan(subject: string, catalog: TrialCatalog, first: number, last: number): Plan;
+  /** The small plan of one pair, which confirms a suspect. @throws RangeError for a seed that has no pair */
+  pairPlan(subject: string, catalog: TrialCatalog, seed: number, suspect?: SuspectTrial): Plan;
+}
 
 /** All pairs that are worth trying in a system. Plain data. The pair at index 0 has seed 1. */
 export interface TrialCatalog extends Pick<

@@ -7,13 +7,8 @@ import { isSubjectFile, systemFileOf } from "../contract/subject-file.ts";
 import { subjectBaseName } from "../contract/subject-text.ts";
 import type { System } from "../contract/system.ts";
 import { takeTurn } from "../run/turn.ts";
-import { type GivenSystem, systemGiven } from "./given-system.ts";
-import {
-  type GivenInvariant,
-  requireInvariantList,
-  resolveInvariant,
-  withNormalizedInvariants,
-} from "./given-invariants.ts";
+import { adaptSystem, type GivenSystem, systemGiven } from "./given-system.ts";
+import { type GivenInvariant, requireInvariantList, resolveInvariant } from "./given-invariants.ts";
 import { planGiven, requireKnownNames } from "./given-plan.ts";
 import { type Registry, invariantsOf, systemOf, withAlwaysChecked } from "./registry.ts";
 import { withInvariantFiles, withSubjectFiles, withReleases } from "./with-files.ts";
@@ -66,7 +61,7 @@ export async function readyPlan(
         )
       : among;
   const present = isOwn
-    ? withNormalizedInvariants(systemGiven(system, among.systems), among.invariants)
+    ? adaptSystem(systemGiven(system, among.systems), among)
     : systemOf(registry, { system: nameOf(system) ?? plan.system });
   requireKnownNames(plan, present);
   const found = withLoaded(present, registry.releases, plan);

@@ -14,7 +14,7 @@ import {
 } from "../contract/subject-text.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { didYouMean, oneOf } from "../text/suggest.ts";
-import { type SubjectGuarantees, stepNamesOf, type System } from "../contract/system.ts";
+import { type FitPlan, type SubjectGuarantees, stepNamesOf, type System } from "../contract/system.ts";
 import { ANY_STEP } from "../world/faults/when.ts";
 import { STEP_VERBS } from "../world/moments.ts";
 import { adaptedScenario } from "./adapted-scenario.ts";
@@ -23,7 +23,7 @@ import { isOfPolicyFile, scenarioForPolicy } from "./policy-scenarios.ts";
 import { placedScenario } from "./placed-scenario.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
 import { checkedIn, type SuspectTrial } from "../contract/trials.ts";
-import { pairPlan, trialSubjectOf } from "../../services/trials/trial-plan.ts";
+import type { TrialSearch } from "../contract/trial-catalog.ts";
 
 /**
  * The systems and invariants that commands and campaigns know. Each worker thread loads them from a module,
@@ -45,6 +45,8 @@ export interface SystemLoader {
   accepts(file: string): boolean;
   /** It may run plans, so nobody may call it during a turn. */
   load(file: string): Promise<System>;
+  /** The `fitPlan` of its systems, which `adaptSystem` lends to a user's system that starts slowly. */
+  readonly fitPlan?: FitPlan;
 }
 
 /** Loads a module that exports `systems`, and optionally `loaders`, and `invariants` for systems that have none. */
@@ -101,7 +103,7 @@ export function planOf(
     const expected = `expected ${oneOf("policies", policies)}${didYouMean(subjectBaseName(policy), policies)}`;
     throw new RangeError(`no policy is called "${policy}": ${expected}`);
   }
-  if (trials !== undefined) return pairPlan(trialSubjectOf(found.system, policy), trials, seed, suspect);
+  if (trials !== undefined) return trialSearchOf(found.system).pairPlan(policy, trials, seed, suspect);
   const problem = subjectProblem(policy, [found.guarantees], scenario.cluster.replication);
   if (problem !== null) throw new RangeError(`${policy}: ${problem}`);
   const isPolicyFile = isOfPolicyFile({ policy, system: found.system.name });
@@ -147,6 +149,11 @@ export function systemOf({ systems }: Registry, { system: wanted }: Pick<Plan, "
   throw new RangeError(
     `no system is called "${wanted}": expected ${oneOf("systems", names)}${didYouMean(wanted, names)}`,
   );
+}
+
+export function trialSearchOf({ name, trials }: System): TrialSearch {
+  if (trials === undefined) throw new RangeError(`${name}: only simulated Node.js services have trials`);
+  return trials;
 }
 
 /** Finds what a plan needs to run: its system and the invariants to check. */

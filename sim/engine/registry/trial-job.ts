@@ -24,7 +24,7 @@ export async function trialJobOf(
   const system = findSubject(registry.systems, subject)?.system;
   const found =
     failed ??
-    (await system?.findPairs?.(subject, name, undefined, { tracksCode })) ??
+    (await system?.trials?.findPairs(subject, name, undefined, { tracksCode })) ??
     "only the services of a machine file have requests";
   if (typeof found === "string") return found;
   const { story, checks } = TRIAL_SCENARIOS[name];

@@ -3,7 +3,7 @@ import { type Kernel, type Scheduled, WORLD_LANE } from "../kernel/kernel.ts";
 import { REFUSED } from "../contract/history.ts";
 import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
 import type { OperationAnswer, Workload } from "../contract/workload.ts";
-import type { Driver, Sent } from "../contract/host.ts";
+import type { Sent } from "../contract/host.ts";
 import { drawTraffic } from "../plan/draw/draw-traffic.ts";
 import { type CallRecords, createCalls, type Servers } from "./calls.ts";
 import { createMeasuredCalls, type Measuring } from "./measured-calls.ts";
@@ -19,7 +19,7 @@ export interface Clients extends CallRecords {
   /** Schedules every operation of the plan. */
   start(): void;
   /** Calls an operation that the plan has no time for, whatever else its client has open. */
-  readonly send: Driver["send"];
+  readonly send: (operation: PlanOperation, machine: string) => Sent;
   /**
    * Lets clients go on with the operations that are planned before `untilMs`, each later by `shiftMs`. In a plan with `progress`, they
    * wait for this when the faults have ended, and again before the final reads. Until `endUs` they catch up with the workload,

@@ -7,6 +7,7 @@ import type { Phases } from "./collect.ts";
 import { watchRejections } from "./rejections.ts";
 import type { RunOptions } from "./run-options.ts";
 import type { Simulation } from "./simulation.ts";
+import type { Host } from "../contract/host.ts";
 
 /**
  * Decides what happens in a simulation whose machines have been started: it makes the calls, injects the faults and
@@ -14,6 +15,14 @@ import type { Simulation } from "./simulation.ts";
  * history afterwards, are the same for all of them.
  */
 export type RunDriver = (simulation: Simulation, options: RunOptions) => Promise<Phases>;
+
+/** A host that chooses the operations and faults as the run goes on, in place of the plan's schedule. */
+export interface DrivingHost extends Host {
+  readonly driver?: RunDriver | undefined;
+}
+
+export const hostDriver = ({ host }: { readonly host: DrivingHost | undefined }): RunDriver | undefined =>
+  host?.driver;
 
 /** Starts the machines, hands the simulation to the driver, and shuts it down however the driver ends. */
 export async function drive(simulation: Simulation, options: RunOptions, driver: RunDriver): Promise<Phases> {

@@ -16,6 +16,8 @@ const micros = (ms: number): number => Math.round(ms * 1000);
 export const planDriver: RunDriver = async (simulation, options) => {
   const { stopsUs = [] } = options;
   const { plan, host, kernel } = simulation;
+  if (plan.trials !== undefined)
+    throw new RangeError(`${plan.system}: only simulated Node.js services have trials`);
   schedulePlan(simulation);
   if (host === undefined) {
     for (const atUs of stopsUs) await kernel.run(atUs);

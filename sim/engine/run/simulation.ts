@@ -88,8 +88,9 @@ const EVENTS_MAX = 50_000_000;
 const EVENTS_PER_OPERATION_MAX = 200;
 
 /** No machine has started when this returns. */
-export function buildSimulation(plan: Plan, options: RunOptions): Simulation {
+export function buildSimulation(given: Plan, options: RunOptions): Simulation {
   const { system } = options;
+  const plan = system.revealSecrets?.(given) ?? given;
   if (plan.cpu !== undefined && system.host !== undefined) {
     throw new RangeError(
       `${plan.scenario}: "cpu" does not apply to Node.js programs or real processes; take it out, or use the fault slow-cpu`,

@@ -36,7 +36,7 @@ export function inProcesses(system: System, programs: Programs): System {
     return Object.keys(guarantees?.promisesUntil ?? {});
   };
   // The host waits for the processes itself.
-  return { ...system, startupMs: undefined, host: (plan) => createRealHost(plan, programs, probesOf(plan)) };
+  return { ...system, fitPlan: undefined, host: (plan) => createRealHost(plan, programs, probesOf(plan)) };
 }
 
 /** @param unseen the probes that may fire in a process without anybody noticing */

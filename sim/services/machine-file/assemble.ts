@@ -3,7 +3,7 @@ import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts
 import { failingChecks } from "../../engine/contract/built-in-checks.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
-import { hasQuorums, type System } from "../../engine/contract/system.ts";
+import { hasQuorums } from "../../engine/contract/system.ts";
 import { bindSystem } from "../../engine/registry/custom/bind-system.ts";
 import { HIDDEN_BY } from "../backends/needs.ts";
 import { describePacket } from "../nodejs/datagrams/packet.ts";
@@ -17,6 +17,9 @@ import type { ServiceMachine } from "./service-machines.ts";
 import { createServicePrograms } from "./service-programs.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
 import type { Intent } from "./tested/tested.ts";
+import { fitPlan, type ProgramSystem } from "./fit-plan.ts";
+import { checkRun } from "./check-run.ts";
+import { withReferencesResolved } from "../../engine/plan/secret-references.ts";
 
 export type Assemble = typeof assemble;
 
@@ -24,7 +27,7 @@ export function assemble(
   services: ServiceSystem,
   deployment: Deployment,
   builtIn: readonly Invariant[] = [],
-): System {
+): ProgramSystem {
   const { file, machines, backends, startMs, withoutRecordedTime } = deployment;
   const { withReleases: _, ...bound } = bindSystem(
     file,
@@ -73,6 +76,9 @@ export function assemble(
       loss === "disk-loss" && services.survives?.includes(loss) === true && programMachines.includes(machine),
     wallStartMs: startMs,
     withoutRecordedTime,
+    fitPlan,
+    checkRun,
+    revealSecrets: (plan) => withReferencesResolved(plan, file),
     tell: describeNote,
     async prepare() {
       for (const { prepare } of backends.values()) await prepare?.();

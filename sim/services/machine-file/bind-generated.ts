@@ -2,7 +2,6 @@
 import { existsSync } from "node:fs";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { hasRule } from "../../engine/contract/plan.ts";
-import type { System } from "../../engine/contract/system.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
 import type { Program } from "../nodejs/program/program.ts";
@@ -27,6 +26,7 @@ import { shortfallOf } from "./tested/working-writes.ts";
 import { inventoryOf, triedWritesOf } from "./tested/writes.ts";
 import { dirname, hostPath, relative, resolve } from "../nodejs/host/paths.ts";
 import { contextOf } from "./workload-context.ts";
+import type { ProgramSystem } from "./fit-plan.ts";
 
 export interface BindListeners {
   /** Gets the runs without faults of a generated workload, with what they have tested. */
@@ -44,7 +44,7 @@ export async function bindGenerated(
   deployment: Deployment,
   { onBaseline, onWorkload, isNewCheckout, watchJobs }: BindListeners,
   recording?: Source,
-): Promise<System> {
+): Promise<ProgramSystem> {
   const { file } = deployment;
   const { $openapi, $tests, $recorded, ...own } = services.operations;
   const startups = new Map<string, number>();
@@ -123,7 +123,7 @@ export async function bindGenerated(
       missing,
       typeof source === "string" ? source : undefined,
     );
-  const bound: System = {
+  const bound: ProgramSystem = {
     ...system,
     withOneAddress: limits.areMet ? deployment.withOneAddress : undefined,
     rulesOf: (plan) => [...(system.rulesOf?.(plan) ?? []), "other-addresses"],

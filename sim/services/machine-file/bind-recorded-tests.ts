@@ -1,7 +1,6 @@
 /** Binds services whose requests are those of a recorded test suite. Each needs its own stored state, so only trials can send them. */
 import { z } from "zod";
 import type { Data } from "../../engine/contract/history.ts";
-import type { System } from "../../engine/contract/system.ts";
 import { RACES } from "../../engine/contract/trials.ts";
 import { trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
@@ -20,6 +19,7 @@ import { type Deployment, withPrograms } from "./deployment.ts";
 import { withPairFinder } from "./pair-finder.ts";
 import type { ServiceExtras } from "./service-host.ts";
 import type { ServiceSystem } from "./service-system.ts";
+import type { ProgramSystem } from "./fit-plan.ts";
 
 export interface ReplayListener {
   /** Looks into the first program during the replay. */
@@ -83,7 +83,7 @@ function withSuite(deployment: Deployment, suite: Suite, found: Found): Deployme
 /** Fills in `found`. @throws WorkloadError */
 async function replay(
   deployment: Deployment,
-  systemOf: (deployment: Deployment) => System,
+  systemOf: (deployment: Deployment) => ProgramSystem,
   requests: readonly TestRequest[],
   found: Found,
 ): Promise<Replays> {
@@ -130,7 +130,7 @@ export async function bindRecordedTests(
   services: ServiceSystem,
   given: Deployment,
   listener?: ReplayListener,
-): Promise<System> {
+): Promise<ProgramSystem> {
   const { file } = given;
   const { $recordedTests, ...others } = services.operations;
   if (Object.keys(others).length > 0)
@@ -145,7 +145,7 @@ export async function bindRecordedTests(
   const requests = suite.requests.filter(({ label }) => !excluded.has(label));
   const found: Found = { port: settings.port, readyMs: 0 };
   const deployment = withSuite(given, suite, found);
-  const systemOf = (its: Deployment): System =>
+  const systemOf = (its: Deployment): ProgramSystem =>
     assemble({ ...services, operations: { request: { run() {} } } }, its);
   const watched = withPrograms(
     deployment,
@@ -184,9 +184,8 @@ export async function bindRecordedTests(
       ? "no write of the tests works in a replay, so a run would test nothing"
       : workedCount < workingWrites &&
         `workingWrites expects ${workingWrites} writing routes to work in a replay, so a run would test less. Record the tests again. If a route was removed on purpose, set workingWrites: ${workedCount}`;
-  const bound: System = {
+  const bound: ProgramSystem = {
     ...system,
-    onlyTrials: ONLY_TRIALS,
     notes: [...(system.notes ?? []), ...notes],
     ...(shortfall && { shortfall: `${file}: ${[shortfall, ...summary.notes].join("; ")}` }),
     startupMs: () => Promise.resolve(found.readyMs),
@@ -198,6 +197,7 @@ export async function bindRecordedTests(
     }),
   };
   return withPairFinder({ ...services, operations: {} }, deployment, bound, {
+    onlyTrials: ONLY_TRIALS,
     key,
     inventories,
     labels: deployment.labels ?? new Map(),

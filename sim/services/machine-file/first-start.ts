@@ -1,17 +1,16 @@
 /** Lets runs begin from what the first start of a service has stored, if that start is long: see `measure-first-start.ts`. */
-import type { Host } from "../../engine/contract/host.ts";
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
-import type { System } from "../../engine/contract/system.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
-import { disturbsStartup } from "./fit-plan.ts";
+import { disturbsStartup, type ProgramSystem } from "./fit-plan.ts";
 import { triesFirstStart } from "../trials/trial-plan.ts";
 import { noteUnknownInput } from "../nodejs/files/inputs.ts";
 import { cachedRuns } from "./cached-runs.ts";
 import { variantOf } from "./deployment.ts";
 import type { SystemParts } from "./without-faults.ts";
+import type { CheckingHost } from "./check-run.ts";
 
 /** @param system what `assemble` has made of the other parts, and timed */
-export function withFirstStart(system: System, parts: SystemParts): System {
+export function withFirstStart(system: ProgramSystem, parts: SystemParts): ProgramSystem {
   const { services, deployment } = parts;
   const canMigrate = Object.entries(services.machines).some(
     ([name, machine]) => !("redis" in machine) && deployment.backends.get(name)?.startingFrom !== undefined,
@@ -63,9 +62,9 @@ export function withFirstStart(system: System, parts: SystemParts): System {
       return known.get(subject)?.start ?? null;
     },
     firstStartError: (subject) => errors.get(subject),
-    host(plan, calls, extras) {
+    host(plan, calls, extras): CheckingHost {
       const after = hasRule(plan, "after-first-start") ? known.get(plan.policy)?.system : undefined;
-      const host = (after ?? system).host?.(plan, calls, extras) as Host;
+      const host = (after ?? system).host?.(plan, calls, extras) as CheckingHost;
       const firstStarts = after === undefined ? (hasFaults(plan) ? ["tried"] : null) : ["skipped"];
       return {
         ...host,

@@ -1,11 +1,56 @@
-/** Fits a plan to a system that starts slowly, as one that migrates its database does. */
-import type { Plan } from "../../engine/contract/plan.ts";
+/** Fits a plan and a system of programs to each other: an old plan gets the system as it was, and a slow start delays the plan. */
+import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { type Fault, faultKind } from "../../engine/world/faults/index.ts";
 import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
+import type { FitPlan, System } from "../../engine/contract/system.ts";
+
+/** A first start that runs can leave out, such as one that migrates a database. */
+export interface FirstStart {
+  /** How many calls to databases a later start makes less. */
+  readonly savedCalls: number;
+  /** When a later start without faults is over. */
+  readonly startupMs: number;
+  /** The ids of the code that it runs, if `tracksCode` has asked for them. */
+  readonly code?: readonly string[];
+}
+
+export interface ProgramSystem extends System {
+  /** When a first start without faults is over, for plans with the rule `await-startup`. It may run a plan of its own. */
+  readonly startupMs?: ((subject: string, isAborted?: () => boolean) => Promise<number>) | undefined;
+  /** For plans with the rule `after-first-start`. Null if they must begin with the first start. It may run plans of its own. */
+  firstStart?(subject: string, isAborted?: () => boolean, tracksCode?: boolean): Promise<FirstStart | null>;
+  /** Why `firstStart` returned null, if that was an error. */
+  firstStartError?(subject: string): string | undefined;
+  /** Only if it uses the times of a recording: the system for plans that lack the rule `recorded-time`. */
+  readonly withoutRecordedTime?: (() => Promise<System>) | undefined;
+  /** Only if its run without faults has met a rate limit: the system for plans that lack the rule `other-addresses`. */
+  readonly withOneAddress?: (() => Promise<System>) | undefined;
+}
+
+export const fitPlan: FitPlan = async (given, options) => {
+  const system: ProgramSystem = options.system;
+  const earlier =
+    (hasRule(given, "recorded-time") ? undefined : system.withoutRecordedTime?.()) ??
+    (hasRule(given, "other-addresses") ? undefined : system.withOneAddress?.());
+  if (earlier !== undefined) return fitPlan(given, { ...options, system: await earlier });
+  if (system.startupMs === undefined) return { plan: given, system };
+
+  const { isAborted } = options;
+  const isStopped = isAborted && (() => isAborted(0));
+  const skips = hasRule(given, "after-first-start");
+  const after = skips ? await system.firstStart?.(given.policy, isStopped) : null;
+  const plan =
+    skips && !after
+      ? { ...given, rules: given.rules?.filter((rule) => rule !== "after-first-start") }
+      : given;
+  if (!hasRule(plan, "await-startup")) return { plan, system };
+  const startupMs = after?.startupMs ?? (await system.startupMs(plan.policy, isStopped));
+  return { plan: afterStartup(plan, startupMs), system };
+};
 
 /** A shorter start leaves most of a run, so the plan stays as it is. */
-export const SLOW_START_MS = 2000;
+const SLOW_START_MS = 2000;
 /** The start was timed on a steady network, and that of a scenario may be slower. */
 const MARGIN = 2;
 /** One of so many seeds also has faults during the start. */
@@ -19,7 +64,7 @@ export const disturbsStartup = ({ seed }: Pick<Plan, "seed">): boolean => seed %
  *
  * @param startupMs how long the first start takes without faults
  */
-export function afterStartup(plan: Plan, startupMs: number): Plan {
+function afterStartup(plan: Plan, startupMs: number): Plan {
   if (startupMs < SLOW_START_MS) return plan;
   const { healMs, settleMs, endMs } = plan.phases;
   const early = disturbsStartup(plan) ? duringStartup(plan, startupMs) : [];

@@ -3,7 +3,7 @@
  * state if the second start works, and makes far fewer calls.
  */
 import type { Host } from "../../engine/contract/host.ts";
-import type { FirstStart, System } from "../../engine/contract/system.ts";
+import type { System } from "../../engine/contract/system.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
 import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { type Attributes, StoredFile } from "../../engine/world/disks/stored-file.ts";
@@ -17,6 +17,7 @@ import { STARTS_MAX, STARTUP_MS } from "../workloads/listening.ts";
 import type { Assemble } from "./assemble.ts";
 import { calledMachines } from "./deployment.ts";
 import { runWithoutFaults, type SystemParts } from "./without-faults.ts";
+import type { FirstStart } from "./fit-plan.ts";
 
 /** A shorter first start costs little, so all runs may as well test it. */
 const SAVED_CALLS_MIN = 100;

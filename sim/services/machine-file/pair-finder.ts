@@ -1,6 +1,5 @@
 /** Lets a system of services find its pairs of requests for the scenarios of trials. */
 import { unreachedWrites } from "../../engine/contract/code-coverage.ts";
-import type { System } from "../../engine/contract/system.ts";
 import {
   PARTIAL_FAILURES,
   RACES,
@@ -8,10 +7,10 @@ import {
   TRIAL_SCENARIOS,
   type TrialCheck,
 } from "../../engine/contract/trials.ts";
-import type { SurveyOptions, TrialCatalog } from "../../engine/contract/trial-catalog.ts";
+import type { SurveyOptions, TrialCatalog, TrialSearch } from "../../engine/contract/trial-catalog.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
-import { trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";
+import { pairPlan, searchPlan, trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { run } from "../../engine/run/run.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
@@ -26,6 +25,7 @@ import type { ServiceSystem } from "./service-system.ts";
 import { type Catalogs, hasCatalogs, type Surveyor } from "./surveyor.ts";
 import { searchShortfallOf, withInventory } from "./tested/searched-writes.ts";
 import type { Inventory } from "./tested/writes.ts";
+import type { ProgramSystem } from "./fit-plan.ts";
 
 /** Hand-written inputs that are tried until one is accepted. */
 const DRAWS = 4;
@@ -40,12 +40,13 @@ const NOTHING_TO_TRY = {
 export function withPairFinder(
   services: ServiceSystem,
   deployment: Deployment,
-  system: System,
+  system: ProgramSystem,
   generated?: Omit<NonNullable<GeneratedWorkload["trials"]>, "start"> & {
     readonly key: EntryKey;
+    readonly onlyTrials?: string;
     readonly inventories: ReadonlyMap<string, Inventory | undefined>;
   },
-): System {
+): ProgramSystem {
   const { operations, races: { setup = [] } = {}, checks, model, isolation } = services;
   const unknown = setup.find((f) => !Object.hasOwn(operations, f));
   if (unknown !== undefined) {
@@ -127,8 +128,10 @@ export function withPairFinder(
     }));
   }
 
-  return {
-    ...system,
+  const trials: TrialSearch = {
+    onlyBecause: generated?.onlyTrials,
+    searchPlan: (subject, ...rest) => searchPlan(trialSubjectOf(system, subject), ...rest),
+    pairPlan: (subject, ...rest) => pairPlan(trialSubjectOf(system, subject), ...rest),
     async searchShortfall(subject, options) {
       const { searchedWrites = 0 } = services;
       if (searchedWrites === 0) return undefined;
@@ -153,6 +156,7 @@ export function withPairFinder(
       ].join("; ");
     },
   };
+  return { ...system, trials };
 }
 
 function handWritten({

@@ -18,6 +18,7 @@ export const machineFileLoader: SystemLoader = {
     const { loadServices } = await import("./bind-services.ts");
     return loadServices(file);
   },
+  fitPlan: async (...given) => (await import("./fit-plan.ts")).fitPlan(...given),
 };
 
 /** Whether a file says which services there are, or leaves that to files beside it. */

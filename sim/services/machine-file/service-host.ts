@@ -1,6 +1,6 @@
 /** One run of a system of services: starts their programs, and those of the clients, and starts again what has ended. */
 import type { CallSink } from "../../engine/contract/call.ts";
-import type { Extras, Host } from "../../engine/contract/host.ts";
+import type { Extras } from "../../engine/contract/host.ts";
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import type { BackendContents } from "../../engine/contract/invariant.ts";
 import { CLIENTS, needsSteps } from "../../engine/contract/program-steps.ts";
@@ -40,11 +40,14 @@ import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
 import type { TrialReport } from "../trials/run-trials.ts";
 import { trialClock } from "../trials/trial-clock.ts";
 import type { Role, Site } from "../trials/site.ts";
-import { isTrialCheck, SCALE_OUT, scenarioOfTrials } from "../../engine/contract/trials.ts";
+import { isTrialCheck, type PairResult, SCALE_OUT, scenarioOfTrials } from "../../engine/contract/trials.ts";
 import { fromHere } from "../nodejs/host/paths.ts";
 import type { SocketRun } from "../workloads/sockets/simulated-client.ts";
+import { type Driver, trialDriver } from "../trials/trial-driver.ts";
+import type { DrivingHost } from "../../engine/run/driver.ts";
+import type { CheckingHost } from "./check-run.ts";
 
-export interface ServiceHost extends Host {
+export interface ServiceHost extends CheckingHost, DrivingHost {
   /** Begins to watch effects. Call it between the events of the run, once the system is up. */
   readonly watchEffects: () => Promise<SystemEffects>;
 }
@@ -192,6 +195,34 @@ export function createServiceHost(
     return instance;
   }
 
+  async function searchTrials(driver: Driver): Promise<readonly PairResult[]> {
+    const { atSite } = await import("./trial-site.ts");
+    const ofHost: OfHost = {
+      driver: ofCode?.watched(driver) ?? driver,
+      calls: (watch as CallWatch).tap,
+      coverage: () => counter?.coverage() ?? [],
+      roleOf,
+      endings: () => endings.all,
+      listenToOutput(listener) {
+        onOutput = listener;
+        return () => void (onOutput = undefined);
+      },
+      watchEffects,
+    };
+    if (extras.survey !== undefined)
+      return atSite(deployment, plan, begun, ofHost, extras.survey).then(() => []);
+    const wording = { secrets, labelOf: (f: string) => deployment.labels?.get(f) ?? f };
+    const { runTrials } = await import("../trials/run-trials.ts");
+    const afterPair: Extras["afterPair"] = (result) => (
+      ofCode?.afterPair?.(result),
+      extras.afterPair?.(result) ?? true
+    );
+    trials = await atSite(deployment, plan, begun, ofHost, (site) =>
+      runTrials(site, plan, deployment.trials, wording, afterPair),
+    );
+    return trials.pairs;
+  }
+
   return {
     watchEffects,
     tripwire: createSharedRuntime(),
@@ -239,33 +270,7 @@ export function createServiceHost(
         needsContent,
       );
     },
-    async runTrials(driver) {
-      const { atSite } = await import("./trial-site.ts");
-      const ofHost: OfHost = {
-        driver: ofCode?.watched(driver) ?? driver,
-        calls: (watch as CallWatch).tap,
-        coverage: () => counter?.coverage() ?? [],
-        roleOf,
-        endings: () => endings.all,
-        listenToOutput(listener) {
-          onOutput = listener;
-          return () => void (onOutput = undefined);
-        },
-        watchEffects,
-      };
-      if (extras.survey !== undefined)
-        return atSite(deployment, plan, begun, ofHost, extras.survey).then(() => []);
-      const wording = { secrets, labelOf: (f: string) => deployment.labels?.get(f) ?? f };
-      const { runTrials } = await import("../trials/run-trials.ts");
-      const afterPair: Extras["afterPair"] = (result) => (
-        ofCode?.afterPair?.(result),
-        extras.afterPair?.(result) ?? true
-      );
-      trials = await atSite(deployment, plan, begun, ofHost, (site) =>
-        runTrials(site, plan, deployment.trials, wording, afterPair),
-      );
-      return trials.pairs;
-    },
+    driver: plan.trials && trialDriver(searchTrials),
     boot(env) {
       const instance = start(env);
       if (env.id === CLIENTS)

@@ -1,5 +1,4 @@
 /** Times the first start of a system whose operations are written by hand. Only they know its ports and protocols, so it calls them. */
-import type { System } from "../../engine/contract/system.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { noteUnknownInput } from "../nodejs/files/inputs.ts";
@@ -10,6 +9,7 @@ import { answerOf, answerOfError, unknownOutcome } from "./service-answer.ts";
 import type { ServiceOperation, ServiceSystem } from "./service-system.ts";
 import { runWithoutFaults } from "./without-faults.ts";
 import { cachedRuns } from "./cached-runs.ts";
+import type { ProgramSystem } from "./fit-plan.ts";
 
 /** Most systems answer this first attempt, which ends the run. */
 const FIRST_ATTEMPT_MS = 500;
@@ -23,7 +23,7 @@ const STILL_STARTING = /\bECONNREFUSED\b|\b50[23]\b/;
 export function createStartupTimer(
   services: ServiceSystem,
   deployment: Deployment,
-): NonNullable<System["startupMs"]> {
+): NonNullable<ProgramSystem["startupMs"]> {
   const known = new Map<string, number>();
   return async (subject, isAborted) => {
     const variant = variantOf(deployment, subject);

@@ -1,11 +1,11 @@
 import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
 import type { ProgramEnding } from "../../engine/contract/invariant.ts";
-import type { Driver } from "../../engine/contract/host.ts";
 import type { PendingTimers } from "../calls/pending-timers.ts";
 import type { CallTap } from "../calls/record-calls.ts";
 import type { SystemEffects } from "../effects/effect.ts";
 import type { StoredState } from "../effects/stored-state.ts";
 import type { Data } from "../../engine/contract/history.ts";
+import type { Driver } from "./trial-driver.ts";
 
 /** A program runs the user's code. A provider is outside of the system, such as one for payments or mail. */
 export type Role = "clients" | "program" | "store" | "provider";

@@ -1,23 +1,42 @@
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { carryOut } from "../../engine/run/aim/inject.ts";
 import type { RunDriver } from "../../engine/run/driver.ts";
+import type { Sent } from "../../engine/contract/host.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import type { PairResult } from "../../engine/contract/trials.ts";
+import type { FaultEffect } from "../../engine/world/faults/aimed.ts";
+import type { Injection } from "../../engine/world/moments.ts";
 
-/** Lets the host search its trials: it sends the requests, injects the faults, and says how long to wait. */
-export const trialDriver: RunDriver = async (simulation, { isAborted }) => {
-  const { plan, host, kernel, clients } = simulation;
-  if (host?.runTrials === undefined)
-    throw new RangeError(`${plan.system}: only simulated Node.js services have trials`);
-  const pairs = await host.runTrials({
-    send: clients.send,
-    inject(effect, target, injection) {
-      const [startMs, endMs] = [kernel.nowUs / 1000, injection.untilUs / 1000];
-      const lastsMs = (injection.untilUs - kernel.nowUs) / 1000;
-      carryOut(simulation, { kind: "aimed", startMs, endMs, effect, target, number: 1, lastsMs }, injection);
-    },
-    async wait(ms) {
-      if (isAborted?.(kernel.nowUs) === true) throw new AbortedError("the run was stopped");
-      await kernel.run(kernel.nowUs + Math.round(ms * 1000));
-    },
-  });
-  return { pairs };
-};
+/** Lets a search choose the operations of a run as it goes. */
+export interface Driver {
+  /** Calls the operation at this instant. Its id must be new. */
+  send(operation: PlanOperation, machine: string): Sent;
+  /** Does to a step what an aimed fault does. Call it before the message leaves. @param target names the step in the trace */
+  inject(effect: FaultEffect, target: string, injection: Injection): void;
+  /** Lets virtual time pass. @throws AbortedError */
+  wait(ms: number): Promise<void>;
+}
+
+/** Hands a run to a search of trials, which sends the requests, injects the faults, and says how long to wait. */
+export const trialDriver =
+  (search: (driver: Driver) => Promise<readonly PairResult[]>): RunDriver =>
+  async (simulation, { isAborted }) => {
+    const { kernel, clients } = simulation;
+    const pairs = await search({
+      send: clients.send,
+      inject(effect, target, injection) {
+        const [startMs, endMs] = [kernel.nowUs / 1000, injection.untilUs / 1000];
+        const lastsMs = (injection.untilUs - kernel.nowUs) / 1000;
+        carryOut(
+          simulation,
+          { kind: "aimed", startMs, endMs, effect, target, number: 1, lastsMs },
+          injection,
+        );
+      },
+      async wait(ms) {
+        if (isAborted?.(kernel.nowUs) === true) throw new AbortedError("the run was stopped");
+        await kernel.run(kernel.nowUs + Math.round(ms * 1000));
+      },
+    });
+    return { pairs };
+  };

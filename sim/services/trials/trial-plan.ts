@@ -27,7 +27,12 @@ interface TrialSubject extends Pick<Plan, "system" | "policy" | "invariants"> {
 
 /** Other invariants cannot judge a history in which state is put back. */
 export function trialSubjectOf(
-  { name, machines, invariants = [], withoutRecordedTime }: System,
+  {
+    name,
+    machines,
+    invariants = [],
+    withoutRecordedTime,
+  }: System & { readonly withoutRecordedTime?: unknown },
   policy: string,
 ): TrialSubject {
   const names = invariants.map((invariant) => invariant.name).filter(isTrialCheck);
@@ -36,7 +41,7 @@ export function trialSubjectOf(
     policy,
     machines: machines as SystemMachines,
     invariants: names,
-    ...(withoutRecordedTime && { isRecorded: true }),
+    isRecorded: withoutRecordedTime !== undefined,
   };
 }
 

@@ -114,7 +114,7 @@ function thorough(catalog: TrialCatalog): TrialCatalog {
 async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<Search> {
   const { saved, options, notes, tried } = runs;
   const system = systemOf(options.registry, saved);
-  const found = (await system.findPairs?.(saved.policy, scenario)) ?? "the system has no requests";
+  const found = (await system.trials?.findPairs(saved.policy, scenario)) ?? "the system has no requests";
   const { subject: title } = TRIAL_SCENARIOS[scenario];
   if (typeof found === "string" || !("pairs" in found)) {
     notes.add(`No search for ${title}: ${typeof found === "string" ? found : found.failure}`);

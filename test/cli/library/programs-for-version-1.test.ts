@@ -88,3 +88,9 @@ test("a system may list its operations", async () => {
   expect(new Set(operations.map(({ f }) => f))).toEqual(new Set(["add", "read"]));
   expect(operations[0]).toMatchObject({ f: "add", key: "k1", input: 2 });
 });
+
+test("a system object with startupMs delays its clients by twice that time", async () => {
+  const system: System = { ...cacheSystem, startupMs: () => Promise.resolve(3000) };
+  const { plan } = await run({ ...former, rules: ["await-startup"] }, { system });
+  expect(plan.operations[0]?.atMs).toBeCloseTo(Number(former.operations[0]?.atMs) + 6000);
+});

@@ -65,7 +65,7 @@ test.runIf(isFull)(
       "replicas",
       "env: { STEPS: 150 } }), idle: program('./idle.mjs', { count: 2",
     );
-    const catalog = await system.findPairs?.(policy, "partial-failures");
+    const catalog = await system.trials?.findPairs(policy, "partial-failures");
     if (typeof catalog !== "object" || !("pairs" in catalog)) throw new Error(JSON.stringify(catalog));
     const plans = [1, 2].map((first) => searchPlan(trialSubjectOf(system, policy), catalog, first, 99));
     expect(plans.map(({ rules }) => defined(rules).includes(RULE))).toEqual([false, true]);

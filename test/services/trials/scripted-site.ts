@@ -4,7 +4,7 @@ import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import type { Trials, TrialScenario } from "../../../sim/engine/contract/trials.ts";
 import type { TrialCatalog } from "../../../sim/engine/contract/trial-catalog.ts";
-import type { Driver, Sent } from "../../../sim/engine/contract/host.ts";
+import type { Sent } from "../../../sim/engine/contract/host.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import type { PendingTimer } from "../../../sim/services/calls/pending-timers.ts";
@@ -15,6 +15,7 @@ import type { TrialSettings } from "../../../sim/services/trials/settings.ts";
 import type { Role, Site } from "../../../sim/services/trials/site.ts";
 import type { RequestChoice, RequestSource } from "../../../sim/services/workloads/request-source.ts";
 import { defined } from "../../support/defined.ts";
+import type { Driver } from "../../../sim/services/trials/trial-driver.ts";
 
 type Row = Effect["row"];
 
