@@ -44,7 +44,7 @@ const modules = {
   "pg-dump": "sim/services/record/stores/pg-dump-thread.ts",
   systems: "sim/cache/index.ts",
   bugs: "scenarios/bugs/index.ts",
-  fuzz: "test/fuzz/index.ts",
+  fuzz: "sim/cache/fuzzers/index.ts",
   "project-state": "sim/cli/project-state.ts",
   index: "src/index.ts",
   sim: "sim/cli/entries/index.ts",

@@ -1,6 +1,6 @@
 import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { shifted } from "../fuzz/harness/skew.ts";
+import { shifted } from "../../sim/cache/fuzzers/harness/skew.ts";
 import { createCache } from "../../src/index.ts";
 
 test("a process that stands still while it asks for a namespace does not take the deadline for a wrong argument", async () => {

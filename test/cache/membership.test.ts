@@ -13,7 +13,7 @@ import {
 } from "../../src/index.ts";
 import { soundPolicies } from "../../sim/cli/known.ts";
 import { createInMemoryNetwork, type InMemoryNetwork } from "../../src/wire/transport/in-memory-transport.ts";
-import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
+import { FakeDisk } from "../../sim/cache/fuzzers/harness/fake-disk.ts";
 
 const NAMES = ["n1", "n2", "n3", "n4", "n5"];
 const FIRST = ["n1", "n2", "n3"];

@@ -8,7 +8,7 @@ import {
   type PolicyRequest,
 } from "../../src/index.ts";
 import { multiPaxos } from "../../src/policies/multi-paxos.ts";
-import { FakeDisk } from "../fuzz/harness/fake-disk.ts";
+import { FakeDisk } from "../../sim/cache/fuzzers/harness/fake-disk.ts";
 import { createCluster, createManualCluster, type ManualCluster, type ManualOptions } from "./cluster.ts";
 
 const codec = createCodec({ frameBytesMax: 10_000_000 });

@@ -5,7 +5,7 @@ import { createLogFormat, type IncarnationState } from "../../../src/storage/wal
 import { readLog } from "../../../src/storage/wal/read-log.ts";
 import { type RecordLog, startRecordLog, type WriteEnd } from "../../../src/storage/wal/record-log.ts";
 import { type CacheRecord, DiskError } from "../../../src/index.ts";
-import { FakeDisk } from "../../fuzz/harness/fake-disk.ts";
+import { FakeDisk } from "../../../sim/cache/fuzzers/harness/fake-disk.ts";
 import { amount } from "../../support/depth.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });

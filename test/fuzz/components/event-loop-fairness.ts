@@ -1,8 +1,8 @@
 /** A program that uses a cache without a pause lets timers and sockets have their turn, again and again. Calls that give way count too. */
 import { createControlledClock } from "@phyxius/clock";
 import { createCache } from "../../../src/index.ts";
-import { shifted } from "../harness/skew.ts";
-import type { RandomInt } from "../harness/random.ts";
+import { shifted } from "../../../sim/cache/fuzzers/harness/skew.ts";
+import type { RandomInt } from "../../../sim/cache/fuzzers/harness/random.ts";
 
 const POLICIES = ["abd", "paxos", "quorum", "async-primary"] as const;
 const CALLS_PER_TURN = 70;

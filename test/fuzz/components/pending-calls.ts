@@ -1,6 +1,6 @@
 /** The table of calls that wait for a reply behaves like a map, while some wait for long and others come and go. */
 import { createPendingCalls } from "../../../src/wire/transport/pending-calls.ts";
-import type { RandomInt } from "../harness/random.ts";
+import type { RandomInt } from "../../../sim/cache/fuzzers/harness/random.ts";
 
 const STEPS = 60;
 const SLOTS_MAX = 32;

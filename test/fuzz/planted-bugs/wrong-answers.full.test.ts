@@ -1,71 +1,71 @@
 import { ms } from "@phyxius/clock";
 import { afterEach, expect, test, vi } from "vitest";
-import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "../loading/ended-generations.ts";
-import { checkLongLoads, checkPauses, checkWaitingWrites } from "../ttl/exact-times.ts";
-import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "../loading/late-generations.ts";
-import { checkFollowedRestart } from "../near/followed-restarts.ts";
-import { checkDroppedCopies, checkMissedInvalidation, checkSplitReplicas } from "../near/backed-copies.ts";
-import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "../membership/empty-voters.ts";
-import { checkForgottenKeys } from "../membership/forgotten-keys.ts";
-import { checkBusyBarriers } from "../repair/barriers-under-load.ts";
-import { checkRefusedRecords, checkSlowRounds } from "../repair/reclaimed-space.ts";
+import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "../../../sim/cache/fuzzers/loading/ended-generations.ts";
+import { checkLongLoads, checkPauses, checkWaitingWrites } from "../../../sim/cache/fuzzers/ttl/exact-times.ts";
+import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "../../../sim/cache/fuzzers/loading/late-generations.ts";
+import { checkFollowedRestart } from "../../../sim/cache/fuzzers/near/followed-restarts.ts";
+import { checkDroppedCopies, checkMissedInvalidation, checkSplitReplicas } from "../../../sim/cache/fuzzers/near/backed-copies.ts";
+import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "../../../sim/cache/fuzzers/membership/empty-voters.ts";
+import { checkForgottenKeys } from "../../../sim/cache/fuzzers/membership/forgotten-keys.ts";
+import { checkBusyBarriers } from "../../../sim/cache/fuzzers/repair/barriers-under-load.ts";
+import { checkRefusedRecords, checkSlowRounds } from "../../../sim/cache/fuzzers/repair/reclaimed-space.ts";
 import {
   checkLoneMember,
   checkOvertakenChange,
   checkOvertakenRead,
-} from "../membership/overtaken-members.ts";
-import { checkCosts, checkHedgedReads, checkLastKeys } from "../replication/round-trips.ts";
-import { checkLostConfirmation, checkRenewedMeanwhile } from "../replication/lost-replies.ts";
-import { checkUnluckyJournal } from "../wal/file-faults.ts";
-import { checkSharedTrips, checkTurns } from "../paxos/waiting-calls.ts";
+} from "../../../sim/cache/fuzzers/membership/overtaken-members.ts";
+import { checkCosts, checkHedgedReads, checkLastKeys } from "../../../sim/cache/fuzzers/replication/round-trips.ts";
+import { checkLostConfirmation, checkRenewedMeanwhile } from "../../../sim/cache/fuzzers/replication/lost-replies.ts";
+import { checkUnluckyJournal } from "../../../sim/cache/fuzzers/wal/file-faults.ts";
+import { checkSharedTrips, checkTurns } from "../../../sim/cache/fuzzers/paxos/waiting-calls.ts";
 import {
   checkDeletedLeftovers,
   checkReplacedTags,
   checkRetaggedCounts,
   checkTakenLeftovers,
-} from "../loading/overtaken-tags.ts";
-import { checkCutOffPages, checkMovedPages, checkTwinKeys } from "../api/listings.ts";
-import { checkSteppedClocks } from "../ttl/stepped-clocks.ts";
-import { checkFailingPrimaries } from "../primary/failing-primaries.ts";
-import { checkFollowedOutages } from "../near/followed-outages.ts";
-import { checkLineCosts, checkLoadLines } from "../loading/load-queues.ts";
-import { checkBlindLoads, checkLoadEnds, checkOneCallForMany } from "../loading/load-faults.ts";
-import { checkRetryWaits } from "../api/retry-backoff.ts";
-import { checkKeptPromises } from "../paxos/durable-promises.ts";
-import { checkForgottenChange } from "../paxos/forgotten-changes.ts";
-import { checkUnreadableValue } from "../api/unreadable-values.ts";
-import { checkLateHits, checkUsualDeadlines } from "../api/slow-replies.ts";
-import { checkGoneReplicas } from "../loading/down-replicas.ts";
-import { checkDriftingEnds } from "../ttl/clock-drift.ts";
-import { checkMissedWrites } from "../replication/missed-writes.ts";
-import { checkSilentMembers } from "../membership/silent-members.ts";
-import { checkIdleNodes } from "../repair/idle-timers.ts";
-import { checkMovingKeys } from "../membership/moving-keys.ts";
-import { checkSilentReplicas } from "../api/silent-replicas.ts";
-import { checkRivalLoads } from "../loading/concurrent-loads.ts";
-import { checkLeftReaders } from "../membership/removed-readers.ts";
-import { checkFarClocks } from "../ttl/clock-offsets.ts";
-import { checkManyKeys } from "../api/many-keys.ts";
-import { checkMixedEnds } from "../ttl/mixed-expiries.ts";
-import { checkFollowedRivals } from "../near/followed-races.ts";
-import { checkLostConductor } from "../membership/coordinator-failure.ts";
-import { checkReturningReplicas } from "../membership/returning-replicas.ts";
-import { checkSleptCopies } from "../near/suspend.ts";
-import { checkRivalClears } from "../loading/concurrent-clears.ts";
-import { checkLongKeys } from "../api/long-keys.ts";
-import { checkUnknownTags } from "../loading/unknown-tags.ts";
-import { checkCountedRepairs } from "../repair/in-flight-repairs.ts";
+} from "../../../sim/cache/fuzzers/loading/overtaken-tags.ts";
+import { checkCutOffPages, checkMovedPages, checkTwinKeys } from "../../../sim/cache/fuzzers/api/listings.ts";
+import { checkSteppedClocks } from "../../../sim/cache/fuzzers/ttl/stepped-clocks.ts";
+import { checkFailingPrimaries } from "../../../sim/cache/fuzzers/primary/failing-primaries.ts";
+import { checkFollowedOutages } from "../../../sim/cache/fuzzers/near/followed-outages.ts";
+import { checkLineCosts, checkLoadLines } from "../../../sim/cache/fuzzers/loading/load-queues.ts";
+import { checkBlindLoads, checkLoadEnds, checkOneCallForMany } from "../../../sim/cache/fuzzers/loading/load-faults.ts";
+import { checkRetryWaits } from "../../../sim/cache/fuzzers/api/retry-backoff.ts";
+import { checkKeptPromises } from "../../../sim/cache/fuzzers/paxos/durable-promises.ts";
+import { checkForgottenChange } from "../../../sim/cache/fuzzers/paxos/forgotten-changes.ts";
+import { checkUnreadableValue } from "../../../sim/cache/fuzzers/api/unreadable-values.ts";
+import { checkLateHits, checkUsualDeadlines } from "../../../sim/cache/fuzzers/api/slow-replies.ts";
+import { checkGoneReplicas } from "../../../sim/cache/fuzzers/loading/down-replicas.ts";
+import { checkDriftingEnds } from "../../../sim/cache/fuzzers/ttl/clock-drift.ts";
+import { checkMissedWrites } from "../../../sim/cache/fuzzers/replication/missed-writes.ts";
+import { checkSilentMembers } from "../../../sim/cache/fuzzers/membership/silent-members.ts";
+import { checkIdleNodes } from "../../../sim/cache/fuzzers/repair/idle-timers.ts";
+import { checkMovingKeys } from "../../../sim/cache/fuzzers/membership/moving-keys.ts";
+import { checkSilentReplicas } from "../../../sim/cache/fuzzers/api/silent-replicas.ts";
+import { checkRivalLoads } from "../../../sim/cache/fuzzers/loading/concurrent-loads.ts";
+import { checkLeftReaders } from "../../../sim/cache/fuzzers/membership/removed-readers.ts";
+import { checkFarClocks } from "../../../sim/cache/fuzzers/ttl/clock-offsets.ts";
+import { checkManyKeys } from "../../../sim/cache/fuzzers/api/many-keys.ts";
+import { checkMixedEnds } from "../../../sim/cache/fuzzers/ttl/mixed-expiries.ts";
+import { checkFollowedRivals } from "../../../sim/cache/fuzzers/near/followed-races.ts";
+import { checkLostConductor } from "../../../sim/cache/fuzzers/membership/coordinator-failure.ts";
+import { checkReturningReplicas } from "../../../sim/cache/fuzzers/membership/returning-replicas.ts";
+import { checkSleptCopies } from "../../../sim/cache/fuzzers/near/suspend.ts";
+import { checkRivalClears } from "../../../sim/cache/fuzzers/loading/concurrent-clears.ts";
+import { checkLongKeys } from "../../../sim/cache/fuzzers/api/long-keys.ts";
+import { checkUnknownTags } from "../../../sim/cache/fuzzers/loading/unknown-tags.ts";
+import { checkCountedRepairs } from "../../../sim/cache/fuzzers/repair/in-flight-repairs.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
-import { checkUnheardDecision } from "../membership/unheard-decisions.ts";
-import { checkWaysOfValues } from "../api/value-types.ts";
-import { checkCutOffWriters, checkWritesBeyondRoom } from "../api/concurrent-writes.ts";
-import { checkFollowedForgetting, checkForgottenBesideSilent } from "../repair/tombstone-grace.ts";
-import { checkPageSizes } from "../api/page-sizes.ts";
-import { checkKeptVotes } from "../paxos/durable-votes.ts";
-import { checkLateGiver } from "../membership/mutual-catch-up.ts";
+import { checkUnheardDecision } from "../../../sim/cache/fuzzers/membership/unheard-decisions.ts";
+import { checkWaysOfValues } from "../../../sim/cache/fuzzers/api/value-types.ts";
+import { checkCutOffWriters, checkWritesBeyondRoom } from "../../../sim/cache/fuzzers/api/concurrent-writes.ts";
+import { checkFollowedForgetting, checkForgottenBesideSilent } from "../../../sim/cache/fuzzers/repair/tombstone-grace.ts";
+import { checkPageSizes } from "../../../sim/cache/fuzzers/api/page-sizes.ts";
+import { checkKeptVotes } from "../../../sim/cache/fuzzers/paxos/durable-votes.ts";
+import { checkLateGiver } from "../../../sim/cache/fuzzers/membership/mutual-catch-up.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
-import type { Fuzzer } from "../harness/fuzzer.ts";
+import type { Fuzzer } from "../../../sim/cache/fuzzers/harness/fuzzer.ts";
 import { firstProblem } from "../runner/first-problem.ts";
 
 /** What a cache has in the place of its own methods. */

@@ -1,0 +1,41 @@
+/** Programs ask each other while the members change. Every node can be asked, a member or not, and hears each question once. */
+import type { Cache } from "../../../../src/index.ts";
+import { endOf } from "../../workload/api/api-call.ts";
+import { Gate } from "../harness/held-frames.ts";
+import { FIVE, NO_REPAIR, PATIENT } from "../harness/settings.ts";
+import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { has, mustBe } from "./events-and-statistics.ts";
+
+const TOPIC = "topic";
+
+/** One node misses the change. Returns what is wrong, or null. */
+export function checkAskedMembers(pick: RandomInt): Promise<string | null> {
+  const gate = new Gate();
+  const options = {
+    policy: oneOf(pick, SAFE_POLICIES),
+    nodes: FIVE,
+    members: FIVE.slice(0, 3),
+    timing: NO_REPAIR,
+    connect: gate.connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    const heard: string[] = [];
+    for (const cache of caches) cache.onAsk(TOPIC, (_body, from) => (heard.push(from), cache.self));
+    async function ask(asker: Cache, { self }: Cache): Promise<void> {
+      heard.length = 0;
+      const seen = { ...(await endOf(asker.ask(self, TOPIC, null, PATIENT))), heard };
+      const expected = { value: self, heard: [asker.self] };
+      mustBe(has(seen, expected), `${asker.self} asked ${self}:`, seen, expected);
+    }
+    const [first, , , added, outsider] = caches as readonly Cache[] as [Cache, Cache, Cache, Cache, Cache];
+    await pass(1);
+    await ask(first, outsider);
+    await ask(outsider, added);
+    gate.rule = (from, to) => from === outsider.self || to === outsider.self;
+    await first.changeMembers({ add: [added.self] }, PATIENT);
+    gate.rule = null;
+    await ask(...(shuffled(pick, [outsider, oneOf(pick, [first, added])]) as [Cache, Cache]));
+    for (const asked of caches) await ask(oneOf(pick, caches), asked);
+  });
+}

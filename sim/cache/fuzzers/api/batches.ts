@@ -1,0 +1,142 @@
+/** `getMany` and `setMany` give each key its own result, in order. They keep to their concurrency and to their time. */
+import {
+  type Cache,
+  type CacheError,
+  createPlacement,
+  edgeOf,
+  IndeterminateError,
+  UnavailableError,
+} from "../../../../src/index.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks } from "../harness/watched-links.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { has, mustBe } from "./events-and-statistics.ts";
+
+const ONE_WAY_MS = 1;
+const USUAL_MS = 20;
+const USUAL_CONCURRENCY = 16;
+const NO_KEYS = ["", "\u0000key", 5 as unknown as string];
+const WRONG_OPTIONS = [
+  ...[0, -1, 1.5, Number.NaN, "2"].map((concurrency) => [{ concurrency }, "invalid-concurrency"] as const),
+  ...[0, -1, 1.5, Number.NaN].map((deadlineMs) => [{ deadlineMs }, "invalid-deadline"] as const),
+  [{ ttlMs: 1 }, "invalid-options"] as const,
+];
+
+type Results = ReadonlyMap<string, { readonly status: string; readonly error?: CacheError }>;
+
+/** The value of each entry is its place. Lists need not be arrays. */
+function callFor(cache: Cache, isWrite: boolean, keys: readonly string[], options: object): Promise<Results> {
+  return isWrite
+    ? cache.setMany(keys.map((key, place) => [key, place] as const).values(), TTL_MS, options)
+    : cache.getMany(keys.values(), options);
+}
+
+/** Notes the keys of the operations that begin, when the last one did, and how many were under way at most. */
+function watch({ clock }: TimedCluster, cache: Cache) {
+  const seen = { keys: [] as string[], lastMs: 0, open: 0, most: 0 };
+  const startMs = clock.now().monoMs;
+  const end = cache.subscribe((event) => {
+    if (edgeOf(event.type) === "end") seen.open--;
+    if (edgeOf(event.type) !== "start" || !("key" in event)) return;
+    seen.keys.push(event.key);
+    seen.lastMs = clock.now().monoMs - startMs;
+    seen.most = Math.max(seen.most, ++seen.open);
+  });
+  return () => (end(), { ...seen, tookMs: clock.now().monoMs - startMs });
+}
+
+/** Some keys occur twice, some are none, and the time may be too short for all. Returns what is wrong, or null. */
+export function checkBatches(pick: RandomInt): Promise<string | null> {
+  const timing = { ...QUIET, deadlineMs: USUAL_MS };
+  const options = { policy: oneOf(pick, SAFE_POLICIES), timing, connect: createLinks(ONE_WAY_MS).connect };
+  return inTimedCluster(pick, options, async (cluster) => {
+    for (const isWrite of [true, false]) {
+      await runBatch(pick, cluster, isWrite);
+      for (const [wrong, code] of WRONG_OPTIONS) {
+        const { value, error } = await endOf(callFor(cluster.caches[0], isWrite, ["one", "two"], wrong));
+        const errors = value === undefined ? [error] : [...value.values()].map((result) => result.error);
+        mustBe(
+          errors.every((each) => has(each, { code })),
+          `a call with ${JSON.stringify(wrong)} gave`,
+          errors,
+          code,
+        );
+      }
+    }
+  });
+}
+
+async function runBatch(pick: RandomInt, cluster: TimedCluster, isWrite: boolean): Promise<void> {
+  const cache = oneOf(pick, cluster.caches);
+  const concurrency = oneOf(pick, [undefined, 1, 2, 3]);
+  const deadlineMs = oneOf(pick, [undefined, 1 + pick(12), 2 + 2 * pick(6)]);
+  const some = keysOf(concurrency === undefined ? USUAL_CONCURRENCY + 1 : 8);
+  const keys = shuffled(pick, [...some, ...some.slice(pick(4), 5), ...NO_KEYS]);
+  const what = `${isWrite ? "setMany" : "getMany"} with ${JSON.stringify({ concurrency, deadlineMs })}`;
+  const watched = watch(cluster, cache);
+  const results = await callFor(cache, isWrite, keys, { concurrency, deadlineMs });
+  const { keys: asked, lastMs, most, tookMs } = watched();
+  const [distinct, limitMs] = [[...new Set(keys)], deadlineMs ?? Infinity];
+  mustBe(has([...results.keys()], distinct), `${what} had results for`, results, distinct);
+  mustBe(new Set(asked).size === asked.length, `${what} asked for`, asked, "each key once");
+  mustBe(most === (concurrency ?? USUAL_CONCURRENCY), `${what} had under way`, most, concurrency);
+  must(
+    lastMs < limitMs && tookMs <= limitMs,
+    `${what} began a key after ${lastMs} ms, and took ${tookMs} ms`,
+  );
+  for (const [key, { status, error }] of results) {
+    const isLate =
+      tookMs === limitMs &&
+      (error instanceof UnavailableError || (error instanceof IndeterminateError && asked.includes(key)));
+    const isKey = some.includes(key);
+    const usual = isWrite ? (isKey ? ["stored"] : ["failed"]) : isKey ? ["hit", "miss"] : ["refused"];
+    const expected = isLate ? [isWrite ? "failed" : "unavailable"] : usual;
+    mustBe(expected.includes(status), `${what} gave "${key}"`, { status, error }, expected);
+    if (status !== "stored" || keys.indexOf(key) === keys.lastIndexOf(key)) continue;
+    const { value, remainingMs } = await cache.read(key);
+    const isLast = value === keys.lastIndexOf(key) && remainingMs <= TTL_MS;
+    mustBe(isLast, `${what} stored`, { value, remainingMs }, keys.lastIndexOf(key));
+  }
+}
+
+/**
+ * Nodes fall silent and return while a call without a deadline goes through its keys. It asks for a key unless its own errors have
+ * shown that too many of the replicas are silent. Returns what is wrong, or null.
+ */
+export function checkChangingSilence(pick: RandomInt): Promise<string | null> {
+  const links = createLinks(ONE_WAY_MS);
+  const nodes = [...FIVE, "f"];
+  const options = {
+    policy: oneOf(pick, SAFE_POLICIES),
+    nodes,
+    timing: { ...QUIET, deadlineMs: USUAL_MS },
+    connect: links.connect,
+  };
+  const placement = createPlacement({ nodes, replication: 3 });
+  return inTimedCluster(pick, options, async (cluster) => {
+    const [cache] = cluster.caches;
+    let away: readonly string[] = [];
+    links.delayOf = (_from, to) => (away.includes(to) ? Infinity : ONE_WAY_MS);
+    cache.subscribe(({ type }) => {
+      if (edgeOf(type) === "start") away = shuffled(pick, nodes.slice(1)).slice(0, 3);
+    });
+    for (const isWrite of [true, false]) {
+      const watched = watch(cluster, cache);
+      const results = await callFor(cache, isWrite, shuffled(pick, keysOf(40)).slice(0, 10), {
+        concurrency: 1,
+      });
+      const [{ keys: asked }, silent] = [watched(), new Set<string>()];
+      for (const [key, { error }] of results) {
+        const replicas = placement.ownersOf(key);
+        const isHopeless = replicas.filter((replica) => silent.has(replica)).length >= 2;
+        const what = `a call knew that [${[...silent].join()}] kept silent, and ${isHopeless ? "asked" : "did not ask"}`;
+        must(asked.includes(key) !== isHopeless, `${what} for a key of ${replicas.join()}`);
+        const { answers = null } = (error ?? {}) as Partial<UnavailableError>;
+        for (const node of answers?.silent ?? []) silent.add(node);
+        for (const node of answers?.answered ?? []) silent.delete(node);
+      }
+    }
+  });
+}

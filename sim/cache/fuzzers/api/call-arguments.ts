@@ -1,0 +1,132 @@
+/**
+ * Every call checks each of its arguments before it sends anything, and counts its refusal. It takes the longest key, and keeps a
+ * value as it was when the call began.
+ */
+import type { Cache, KeyedOperations } from "../../../../src/index.ts";
+import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks, type Links } from "../harness/watched-links.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { has, mustBe } from "./events-and-statistics.ts";
+
+const LIMITS = { keyBytesMax: 60, valueBytesMax: 40 };
+/** The name of a namespace has two marks. */
+const NAME_BYTES = API_NAMESPACE.length + 2;
+
+interface Arguments {
+  readonly key: string;
+  readonly value: unknown;
+  readonly ttlMs: number;
+  readonly options: object;
+}
+
+type Way = readonly [
+  takes: readonly (keyof Arguments)[],
+  run: (part: KeyedOperations, given: Arguments) => Promise<unknown>,
+];
+
+const WAYS: Readonly<Record<string, Way>> = {
+  get: [[], (part, { key, options }) => part.get(key, options)],
+  lookup: [[], (part, { key, options }) => part.lookup(key, options)],
+  read: [[], (part, { key, options }) => part.read(key, options)],
+  remainingMs: [[], (part, { key, options }) => part.remainingMs(key, options)],
+  delete: [[], (part, { key, options }) => part.delete(key, options)],
+  compareAndSet: [
+    ["value", "ttlMs"],
+    (part, { key, value, ttlMs, options }) => part.compareAndSet(key, null, value, ttlMs, options),
+  ],
+  set: [["value", "ttlMs"], (part, { key, value, ttlMs, options }) => part.set(key, value, ttlMs, options)],
+  touch: [["ttlMs"], (part, { key, ttlMs, options }) => part.touch(key, ttlMs, options)],
+  update: [["ttlMs"], (part, { key, ttlMs, options }) => part.update(key, () => 1, ttlMs, options)],
+  increment: [["ttlMs"], (part, { key, ttlMs, options }) => part.increment(key, 1, ttlMs, options)],
+  updateEntry: [
+    [],
+    (part, { key, options }) => part.updateEntry(key, () => ({ result: undefined }), options),
+  ],
+};
+
+const WRONG: readonly (readonly [name: keyof Arguments, code: string, choices: readonly unknown[]])[] = [
+  ["key", "invalid-key", ["", 5, null, "\ud800", "ä".repeat(LIMITS.keyBytesMax / 2 + 1)]],
+  [
+    "options",
+    "invalid-deadline",
+    [0, -1, 1.5, Number.NaN, Infinity, "5"].map((deadlineMs) => ({ deadlineMs })),
+  ],
+  ["options", "invalid-options", [{ ttlMs: 1 }, { concurrency: 1 }]],
+  ["ttlMs", "invalid-ttl", [0, -1, Number.NaN, "5", Number.MAX_VALUE]],
+  ["value", "invalid-value", [undefined, Number.NaN, "x".repeat(LIMITS.valueBytesMax - 1)]],
+];
+
+async function refuseAll(
+  pick: RandomInt,
+  cache: Cache,
+  part: KeyedOperations,
+  right: Arguments,
+  links: Links,
+): Promise<void> {
+  const tooLong = ["key", "invalid-key", [`${right.key}k`]] as const;
+  for (const [way, [takes, run]] of Object.entries(WAYS)) {
+    for (const [name, code, choices] of [...WRONG, tooLong]) {
+      if (!["key", "options", ...takes].includes(name)) continue;
+      const wrong = oneOf(pick, choices);
+      const counted = (): number => Reflect.get(cache.getStats().failuresByKind, code) ?? 0;
+      const [before, sentBefore] = [counted(), links.sent.length];
+      const { error } = await endOf(run(part, { ...right, [name]: wrong }));
+      // A namespace may ask for its generation first.
+      const seen = {
+        isRefused: has(error, { code }),
+        counted: counted() - before,
+        hasSent: part === cache && links.sent.length > sentBefore,
+      };
+      const expected = { isRefused: true, counted: 1, hasSent: false };
+      mustBe(
+        has(seen, expected),
+        `${way} with a wrong argument gave`,
+        { [name]: wrong, error, ...seen },
+        { code, ...expected },
+      );
+    }
+  }
+}
+
+async function changeAfterwards(part: KeyedOperations): Promise<void> {
+  const value = ["given"];
+  const keys = ["set", "tagged", "swapped", "first of many", "second of many"] as const;
+  const writing = Promise.all([
+    part.set(keys[0], value),
+    part.set(keys[1], value, TTL_MS, { tags: [KEY] }),
+    part.compareAndSet(keys[2], null, value),
+    part.setMany(
+      keys.slice(3).map((key) => [key, value]),
+      TTL_MS,
+      { concurrency: 1 },
+    ),
+  ]);
+  value[0] = "changed";
+  await writing;
+  for (const [key, found] of await part.getMany(keys)) {
+    must(
+      has(found, { value: ["given"] }),
+      `a program changed its object after the call, and "${key}" had ${JSON.stringify(found)}`,
+    );
+  }
+}
+
+/** Returns what is wrong, or null. */
+export function checkCallArguments(pick: RandomInt): Promise<string | null> {
+  const links = createLinks(1);
+  const nodes = oneOf(pick, [["a"], ["a", "b"]]);
+  const options = { policy: "paxos", nodes, limits: LIMITS, timing: QUIET, connect: links.connect };
+  return inTimedCluster(pick, options, async ({ caches: [cache] }) => {
+    const named = cache.namespace(API_NAMESPACE);
+    if (pick(2) === 0) await named.clear();
+    for (const part of [cache, named]) {
+      const key = "k".repeat(LIMITS.keyBytesMax - (part === cache ? 0 : NAME_BYTES));
+      const right = { key, value: "x".repeat(LIMITS.valueBytesMax - 2), ttlMs: TTL_MS, options: {} };
+      await refuseAll(pick, cache, part, right, links);
+      for (const [, run] of Object.values(WAYS)) await run(part, right);
+      await changeAfterwards(part);
+    }
+  });
+}

@@ -1,0 +1,39 @@
+/** The members change after some nodes have counted their keys, and before the last one does. Each key still counts once. */
+import type { Cache } from "../../../../src/index.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { Gate } from "../harness/held-frames.ts";
+import { FIVE, keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
+import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+/** After this time all new replicas have their keys. */
+const MOVED_MS = 3000;
+
+/** Returns what is wrong, or null. */
+export function checkMovedCount(pick: RandomInt): Promise<string | null> {
+  const gate = new Gate();
+  const options = {
+    nodes: FIVE,
+    members: FIVE.slice(0, 3),
+    policy: oneOf(pick, SAFE_POLICIES),
+    connect: gate.connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    const [counter, last, drained] = shuffled(pick, caches.slice(0, 3)) as [Cache, Cache, Cache];
+    const keys = keysOf(10 + pick(20));
+    for (const key of keys) await counter.set(key, 1, TTL_MS);
+    await pass(1);
+    gate.rule = (from, to) => from === counter.self && to === last.self;
+    const counting = endOf(counter.countKeys(PATIENT));
+    await pass(10);
+    gate.rule = null;
+    await counter.changeMembers({ add: FIVE.slice(3 + pick(2)), drain: [drained.self] }, PATIENT);
+    await pass(MOVED_MS);
+    gate.release(last.self);
+    const { value, error } = await counting;
+    must(
+      value === keys.length,
+      `members changed during a count of ${keys.length} keys, which gave ${String(value ?? error)}`,
+    );
+  });
+}

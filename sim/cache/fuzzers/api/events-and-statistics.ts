@@ -1,0 +1,77 @@
+/** A node reports its operations twice: in events, and in statistics. Both must say the same. */
+import { isDeepStrictEqual, inspect } from "node:util";
+import { type Cache, type CacheEvent, edgeOf } from "../../../../src/index.ts";
+import { type End, endOf, must } from "../../workload/api/api-call.ts";
+
+type Counts = Record<string, number>;
+
+export interface Account extends End<unknown> {
+  /** Those of operations, in their order. */
+  readonly events: readonly CacheEvent[];
+}
+
+const textOf = (value: unknown): string => inspect(value, { breakLength: Infinity, depth: 4 });
+
+/** As `must`, but it describes the values only if they are wrong. */
+export function mustBe(isRight: boolean, what: string, seen: unknown, expected: unknown): void {
+  if (!isRight) must(false, `${what} ${textOf(seen)}; expected: ${textOf(expected)}`);
+}
+
+/** Whether it has these fields, or is the same where there are none. */
+export function has(seen: unknown, expected: unknown): boolean {
+  if (
+    typeof expected !== "object" ||
+    expected === null ||
+    Array.isArray(expected) ||
+    expected instanceof Error
+  ) {
+    return isDeepStrictEqual(seen, expected);
+  }
+  if (typeof seen !== "object" || seen === null) return false;
+  return Object.entries(expected).every(([name, value]) => isDeepStrictEqual(Reflect.get(seen, name), value));
+}
+
+function countsOf(cache: Cache): Counts {
+  const {
+    hits,
+    misses,
+    getErrors,
+    writes,
+    writeErrors,
+    conflicts = 0,
+    failuresByKind,
+    latencies,
+  } = cache.getStats();
+  const counts: Counts = { hits, misses, getErrors, writes, writeErrors, conflicts, ...failuresByKind };
+  for (const [kind, { count }] of Object.entries(latencies)) counts[`times of ${kind}`] = count;
+  return counts;
+}
+
+/** The counts to which the end of an operation adds one. */
+function countedAs(end: CacheEvent): string[] {
+  const kind = (end.type.split(".")[1] ?? "").replace("compare_and_set", "compareAndSet");
+  const time = `times of ${kind}`;
+  if ("code" in end) return [time, end.code, kind === "get" ? "getErrors" : "writeErrors"];
+  if (kind === "get") return [time, end.type === "cache.get.hit" ? "hits" : "misses"];
+  return [time, "isSet" in end && !end.isSet ? "conflicts" : "writes"];
+}
+
+/** Makes a call, which must be the only one of its node and must not load. Each operation has one start and one end, and counts once. */
+export async function account(cache: Cache, what: string, call: () => Promise<unknown>): Promise<Account> {
+  const events: CacheEvent[] = [];
+  const expected = countsOf(cache);
+  const unsubscribe = cache.subscribe((event) => void (event.operation !== null && events.push(event)));
+  const end = await endOf(call());
+  unsubscribe();
+  const [starts = [], ends = []] = ["start", "end"].map((edge) =>
+    events.filter(({ type }) => edgeOf(type) === edge),
+  );
+  const [started, ended] = [starts, ends].map((edges) =>
+    edges.map(({ operation }) => String(operation)).toSorted(),
+  );
+  mustBe(isDeepStrictEqual(started, ended), `${what} told of`, events, "one end for each start");
+  for (const name of ends.flatMap(countedAs)) expected[name] = (expected[name] ?? 0) + 1;
+  const counted = countsOf(cache);
+  mustBe(isDeepStrictEqual(counted, expected), `${what} its node counted`, counted, expected);
+  return { ...end, events };
+}

@@ -1,0 +1,76 @@
+/** The machine of a call stands still, or its node is stopped. The error says truly what has happened. */
+import { IndeterminateError } from "../../../../src/index.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { account, has, mustBe } from "./events-and-statistics.ts";
+import { failureOf, ONE_WAY_MS, type Trial, withTrials } from "./trials.ts";
+
+const PAUSES = 4;
+const STEPS_MAX = 12;
+
+/** Returns what is wrong, or null. */
+export function checkBrokenCalls(pick: RandomInt): Promise<string | null> {
+  const drawMoment = (): number => ONE_WAY_MS * pick(1 + pick(STEPS_MAX));
+  return withTrials(pick, async (draw) => {
+    for (let pauses = 0; pauses < PAUSES; pauses++) await standStill(await draw()(), drawMoment(), pick);
+    await stop(await draw()(), drawMoment());
+  });
+}
+
+/** The machines lose some time, which need not be whole milliseconds. What is left of the deadline is no wrong argument. */
+async function standStill(
+  { cluster: { pass, shift }, cache, what, run, deadlineMs }: Trial,
+  afterMs: number,
+  pick: RandomInt,
+): Promise<void> {
+  const lostMs = oneOf(pick, [0.5, deadlineMs]);
+  const jump = (): void => {
+    shift.monoMs += lostMs;
+    shift.wallMs += lostMs;
+  };
+  const [end] = await Promise.all([
+    account(cache, `${what} stood still, and`, run),
+    pass(afterMs + 1).then(jump),
+  ]);
+  must(
+    !has(failureOf(end), { code: "invalid-deadline" }),
+    `${what} stood still for ${lostMs} ms, and refused its deadline`,
+  );
+  if (lostMs < 1) jump();
+}
+
+/** Stopping ends the call at once. If a replica has got its write, the error leaves open whether it has happened. */
+async function stop(
+  { cluster: { caches, clock, pass }, cache, part, key, what, run }: Trial,
+  afterMs: number,
+): Promise<void> {
+  const contents = (): string[] =>
+    caches.flatMap((each) =>
+      [...each.getStateSnapshot().records.values()].map(({ key: full, value }) => `${full} ${value}`),
+    );
+  const before = new Set(contents());
+  const ending = endOf(run());
+  await pass(afterMs / 2);
+  const stopMs = clock.now().monoMs;
+  await cache.stop();
+  const error = failureOf(await ending);
+  must(clock.now().monoMs === stopMs, `${what} went on after its node was stopped`);
+  await pass(2 * ONE_WAY_MS);
+  const isCertain = error !== null && !(error instanceof IndeterminateError);
+  must(
+    !isCertain || contents().every((each) => before.has(each)),
+    `${what} changed the value, and ended with ${String(error)}`,
+  );
+  const refusals = (): number => cache.getStats().failuresByKind.stopped ?? 0;
+  const counted = refusals();
+  for (const late of [run, async () => part.peek(key)]) {
+    const end = await endOf(late());
+    mustBe(
+      has(end.error, { code: "stopped" }),
+      `${what} or a peek on a stopped node ended with`,
+      end,
+      "stopped",
+    );
+  }
+  mustBe(refusals() === counted + 2, "a stopped node counted its refusals as", refusals() - counted, 2);
+}

@@ -1,0 +1,64 @@
+/** Every state in which a call can find a key, and how a fuzzer brings a key there. */
+import { type Cache, compareVersions, type KeyedOperations } from "../../../../src/index.ts";
+import { decodeStored } from "../../../../src/storage/store/stored-value.ts";
+import { publicRemainingMs } from "../../../../src/storage/ttl/forever.ts";
+
+/** So long after `prepare`, a key is in its state. */
+export const AGE_MS = 50;
+export const LIVE_TAG = "live tag";
+/** The fuzzer deletes it after it has prepared all keys. */
+export const DEAD_TAG = "dead tag";
+
+/** What the replicas of a key hold. */
+export interface Held {
+  /** Undefined where a loader found nothing. */
+  readonly value: unknown;
+  /** Includes the time in which the value is stale. */
+  readonly leftMs: number;
+  readonly staleMs: number;
+  readonly tags: readonly string[];
+}
+
+export const plain = (value: unknown, leftMs: number): Held => ({ value, leftMs, staleMs: 0, tags: [] });
+
+export const STATES: Readonly<Record<string, Held | null>> = {
+  "no value": null,
+  "a value": plain(7, 300),
+  "a value in its last millisecond": plain(7, 1),
+  "a value that has just ended": plain(7, 0),
+  "a value without an end": plain(7, Infinity),
+  "the value null": plain(null, 300),
+  "a value that will be stale": { ...plain(7, 301), staleMs: 300 },
+  "a value that has just become stale": { ...plain(7, 300), staleMs: 300 },
+  "the word that there is no value": plain(undefined, 300),
+  "a value with a tag": { ...plain(7, 300), tags: [LIVE_TAG] },
+  "a loaded value with a tag": { value: 7, leftMs: 300, staleMs: 100, tags: [LIVE_TAG] },
+  "a value with a deleted tag": { ...plain(7, 300), tags: [DEAD_TAG] },
+};
+
+export async function prepare(part: KeyedOperations, key: string, held: Held | null): Promise<void> {
+  if (held === null) return;
+  const { value, leftMs, staleMs, tags } = held;
+  const ttlMs = AGE_MS + leftMs - staleMs;
+  if (value === undefined) await part.getOrLoad(key, () => value, { negativeTtlMs: ttlMs });
+  else if (staleMs > 0) await part.getOrLoad(key, () => value, { ttlMs, staleMs, tags });
+  else await part.set(key, value, ttlMs, { tags });
+}
+
+/** The same, if reads find a value in it. */
+export function freshOf(held: Held | null): Held | null {
+  if (held === null || held.value === undefined) return null;
+  return held.leftMs > held.staleMs && !held.tags.includes(DEAD_TAG) ? held : null;
+}
+
+/** What the newest record of the key says, or null if it has ended. Times to live must be absolute. */
+export function heldBy(caches: readonly Cache[], fullKey: string, nowMs: number): Held | null {
+  const record = caches
+    .flatMap((cache) => cache.getStateSnapshot().records.get(fullKey) ?? [])
+    .toSorted((a, b) => compareVersions(a.version, b.version))
+    .at(-1);
+  if (record === undefined || record.value === null || record.expireAtMs <= nowMs) return null;
+  const { json, staleMs, tags = {} } = decodeStored(record.value);
+  const value: unknown = json === null ? undefined : JSON.parse(json);
+  return { value, leftMs: publicRemainingMs(record.expireAtMs - nowMs), staleMs, tags: Object.keys(tags) };
+}

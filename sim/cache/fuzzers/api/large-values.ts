@@ -1,0 +1,146 @@
+/**
+ * Values that are too large for `bytesMax`, however a program writes them. With `lru` these are larger than all the room; with
+ * `refuse` they add to a full node. The cache refuses them, and loses nothing. It takes the largest value that fits.
+ */
+import type { Clock } from "@phyxius/clock";
+import {
+  type Cache,
+  createInMemoryNetwork,
+  type KeyedOperations,
+  NotSupportedError,
+  openCache,
+  policies,
+  StoreFullError,
+} from "../../../../src/index.ts";
+import { endOf, FOREVER_MS } from "../../workload/api/api-call.ts";
+import { FakeDisk } from "../harness/fake-disk.ts";
+import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
+import type { RandomInt } from "../harness/random.ts";
+
+const POLICIES = ["abd", "quorum", "async-primary", "paxos", "paxos"];
+/** All have the same size. The first two get values. */
+const KEYS = ["old", "two", "new", "del"] as const;
+const NAME = "part";
+const SMALL_BYTES = 12;
+const TRIES = 4;
+
+type Write = (part: KeyedOperations, key: string, value: string) => Promise<unknown>;
+
+const WRITES: Readonly<Record<string, Write>> = {
+  set: (part, key, value) => part.set(key, value),
+  async setMany(part, key, value) {
+    const written = (await part.setMany([[key, value]])).get(key);
+    if (written?.status === "failed") throw written.error;
+  },
+  compareAndSet: async (part, key, value) => part.compareAndSet(key, (await part.read(key)).version, value),
+  update: (part, key, value) => part.update(key, () => value),
+  updateEntry: (part, key, value) => part.updateEntry(key, () => ({ result: null, next: { value } })),
+};
+/** How many of these writes a policy has, where it has more than two. */
+const WRITES_OF: Readonly<Record<string, number>> = { "async-primary": 3, paxos: 5 };
+
+/** Returns what is wrong, or null. */
+export const checkLargeValues = (pick: RandomInt, clock: Clock) => onNodes(pick, clock, tryWrites);
+
+/** With `lru`, a smaller value that follows at once does not make the large one fit. */
+export const checkOvertakenValues = (pick: RandomInt, clock: Clock) =>
+  onNodes(pick, clock, async (_pick, caches, _policy, evicts, bytesMax) => {
+    const cache = caches[pick(caches.length)] as Cache;
+    const large = endOf(cache.set("old", "x".repeat(bytesMax + pick(bytesMax))));
+    const [{ error }] = await Promise.all([large, pick(2) === 0 ? cache.set("old", 1) : cache.delete("old")]);
+    return !evicts || error instanceof StoreFullError
+      ? null
+      : `an overtaken value ended with ${String(error)}`;
+  });
+
+async function onNodes(pick: RandomInt, clock: Clock, work: typeof tryWrites): Promise<string | null> {
+  const policy = POLICIES[pick(POLICIES.length)] as string;
+  const nodes = pick(3) === 0 ? ["a"] : ["a", "b", "c"];
+  const eviction = pick(3) === 0 ? "refuse" : "lru";
+  const bytesMax = 100 + pick(100);
+  const mayJournal = policies.find(({ name }) => name === policy)?.durability.includes("journal") === true;
+  const durability = mayJournal && pick(3) === 0 ? "journal" : "memory";
+  const network = createInMemoryNetwork({ nodes });
+  const setup = { clock, policy, eviction, durability, limits: { bytesMax }, start: "new" } as const;
+  const caches = await Promise.all(
+    nodes.map((node) => {
+      const disk = durability === "journal" ? new FakeDisk() : undefined;
+      return openCache({
+        ...setup,
+        defaultTtlMs: FOREVER_MS,
+        disk,
+        transport: network.join(node),
+        random: () => 0.5,
+      });
+    }),
+  );
+  const problem = await work(pick, caches, policy, eviction === "lru", bytesMax).catch(
+    (error: unknown) => `a call that had room ended with ${String(error)}`,
+  );
+  await Promise.all(caches.map((cache) => cache.stop()));
+  return problem && `with ${policy}, ${eviction} and ${durability} on ${nodes.length} nodes, ${problem}`;
+}
+
+async function tryWrites(
+  pick: RandomInt,
+  caches: readonly Cache[],
+  policy: string,
+  evicts: boolean,
+  bytesMax: number,
+): Promise<string | null> {
+  const cache = caches[pick(caches.length)] as Cache;
+  const part = pick(2) === 0 ? cache : cache.namespace(NAME);
+  // The name of a namespace has two marks, and JSON has two quotation marks.
+  const fixedBytes = KEYS[0].length + (part === cache ? 0 : NAME.length + 2) + 2;
+  /** A value that takes so many bytes with its key. Its first character has two. */
+  const sized = (bytes: number, letter: string): string => "\u00e9".padEnd(bytes - fixedBytes - 1, letter);
+  const ways = Object.entries(WRITES).slice(0, WRITES_OF[policy] ?? 2);
+  const anyWay = (): [string, Write] => ways[pick(ways.length)] as [string, Write];
+  const smallBytes = fixedBytes + SMALL_BYTES;
+  // Without eviction, the last value fills the nodes exactly, or exceeds the limit.
+  const oldBytes = evicts ? smallBytes : bytesMax - smallBytes + pick(2) * pick(SMALL_BYTES);
+  const held = new Map<string, string>();
+  const store = (key: string, value: string, write: Write = anyWay()[1]): Promise<unknown> => {
+    held.set(key, value);
+    return write(part, key, value);
+  };
+  await part.delete("del");
+  await store("two", sized(smallBytes, "t"));
+  await store("old", sized(oldBytes, "o"));
+  for (let time = 0; time < TRIES; time++) {
+    const key = KEYS[pick(KEYS.length)] as string;
+    const heldBytes = key === "old" ? oldBytes : smallBytes;
+    const bytes = (evicts ? bytesMax : heldBytes) + 1 + pick(2) * pick(bytesMax);
+    const [value, [way, write]] = [sized(bytes, "x"), anyWay()];
+    // A change of the same size comes first. The large one may wait behind it, unless it could get ahead.
+    const isSecond = held.has(key) && pick(3) > 0;
+    const first = isSecond ? endOf(store(key, sized(heldBytes, String(time)), WRITES["set"])) : null;
+    if (way === "compareAndSet" || way === "setMany" || pick(2) === 0) await first;
+    const what = `"${key}" with ${bytes} bytes, where bytesMax is ${bytesMax},`;
+    if (!held.has(key) && pick(3) === 0) {
+      const loaded = await lookUpOrLoad(pick(2), part, key, () => value, {});
+      const isRight = loaded.status === "loaded" && loaded.value === value && !loaded.isStored;
+      if (!isRight) return `a load of ${what} gave ${JSON.stringify(loaded)}`;
+    } else {
+      const { error } = await endOf(write(part, key, value));
+      if (!(error instanceof StoreFullError)) return `${way} of ${what} ended with ${String(error)}`;
+    }
+    const { error = null } = (await first) ?? {};
+    if (error !== null) throw error;
+    for (const each of pick(2) === 0 || time === TRIES - 1 ? KEYS : []) {
+      const found = await part.get<string>(each);
+      if (found !== held.get(each)) return `the cache refused ${what} and then "${each}" was ${found}`;
+    }
+  }
+  if (caches.some((each) => (each.getStats().evictions ?? 0) > 0))
+    return "a refused value evicted another one";
+  const key = evicts ? (KEYS[pick(KEYS.length)] as string) : "old";
+  await store(key, sized(evicts ? bytesMax : oldBytes - pick(2), "f"));
+  if ((await part.get(key)) !== held.get(key)) return `"${key}" got a value that just fits, and lost it`;
+  if (!evicts) return null;
+  const { value: lock, error } = await endOf(cache.lock(NAME));
+  await lock?.release();
+  if (!(error instanceof NotSupportedError)) return `taking a lock ended with ${String(error)}`;
+  const untrue = cache.promises.filter((name) => /linearizable|^regular|read|survive/.test(name));
+  return untrue.length === 0 ? null : `the cache promised ${untrue.join()}`;
+}

@@ -1,0 +1,50 @@
+/** A node works on many keys in batches of 16 or 64. Whatever their number, no call leaves one out. */
+import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import { type Cache, openCache } from "../../../../src/index.ts";
+import { FileTree } from "../../../engine/world/disks/file-tree.ts";
+import { computerOf } from "../../adapter/simulated-computer.ts";
+import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+const FILE = "/values";
+
+/** Returns what is wrong, or null. */
+export function checkManyKeys(pick: RandomInt): Promise<string | null> {
+  const keys = keysOf(oneOf(pick, [64, 64, 128]) + pick(3));
+  const members = pick(2) === 0 ? ["a"] : ["a", "b", "c"];
+  const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const options = { policy: oneOf(pick, POLICIES), members, replication: members.length, hooks };
+  const namespace = oneOf(pick, [undefined, API_NAMESPACE]);
+  const partOf = (cache: Cache) => (namespace === undefined ? cache : cache.namespace(namespace));
+  return inTimedCluster(pick, options, async ({ caches: [first], clock, pass }) => {
+    async function requireAll(cache: Cache, after: string): Promise<void> {
+      await pass(1);
+      const what = `after ${after} of ${keys.length} keys`;
+      const found = await partOf(cache).getMany<string>(keys);
+      for (const key of keys) {
+        const lookup = found.get(key);
+        must(lookup?.status === "hit" && lookup.value === key, `${what}, getMany missed "${key}"`);
+      }
+      const listed = (await cache.listKeys({ namespace, count: 1000 })).keys;
+      must(listed.toSorted().join() === keys.toSorted().join(), `${what}, a list had ${listed.length}`);
+      const count = await cache.countKeys({ namespace });
+      must(count === keys.length, `${what}, the node counted ${count}`);
+    }
+
+    const [part, entries] = [partOf(first), new Map(keys.map((key) => [key, key]))];
+    if (pick(2) === 0) await part.setMany(entries, TTL_MS);
+    else await part.getOrLoadMany(keys, () => entries, { ttlMs: TTL_MS });
+    await requireAll(first, "writes");
+    await first.exportTo(FILE);
+    const alone = await openCache({ clock, hooks, random: () => 0.5 });
+    try {
+      await alone.importFrom(FILE);
+      await requireAll(alone, "an export and an import");
+    } finally {
+      await alone.stop();
+    }
+  });
+}

@@ -1,0 +1,71 @@
+/** A call loses the network at each of its steps. It ends on time, and its error and its events say truly how far it came. */
+import { isDeepStrictEqual } from "node:util";
+import { IndeterminateError, UnavailableError } from "../../../../src/index.ts";
+import type { RandomInt } from "../harness/random.ts";
+import { type Account, account, has, mustBe } from "./events-and-statistics.ts";
+import { failureOf, ONE_WAY_MS, type Trial, withTrials } from "./trials.ts";
+
+const CALLS = 4;
+const TRIP_MS = 2 * ONE_WAY_MS;
+/** More than any call takes. */
+const TRIPS_MAX = 10;
+
+/** Returns what is wrong, or null. */
+export function checkLostNetworks(pick: RandomInt): Promise<string | null> {
+  return withTrials(pick, async (draw) => {
+    for (let calls = 0; calls < CALLS; calls++) {
+      const prepare = draw();
+      for (let trips = 0; trips < TRIPS_MAX; trips++) {
+        const hasFailed = await cutOff(await prepare(), trips * TRIP_MS + pick(2) * ONE_WAY_MS);
+        if (!hasFailed) break;
+      }
+    }
+  });
+}
+
+/** Returns whether the call failed for that. */
+async function cutOff(trial: Trial, afterMs: number): Promise<boolean> {
+  const { cluster, links, cache, part, call, tags, deadlineMs } = trial;
+  const what = `${trial.what} lost the network after ${afterMs} ms, and`;
+  const startMs = cluster.clock.now().monoMs;
+  const passedMs = (): number => cluster.clock.now().monoMs - startMs;
+  const errors = (): number => part.getStats()[call.kind === "get" ? "getErrors" : "writeErrors"];
+  const before = errors();
+  links.delayOf = () => (passedMs() < afterMs ? ONE_WAY_MS : Infinity);
+  const end = await account(cache, what, trial.run);
+  const [error, tookMs] = [failureOf(end), passedMs()];
+  const hasFailed = error instanceof UnavailableError || error instanceof IndeterminateError;
+  mustBe(hasFailed ? tookMs === deadlineMs : tookMs <= deadlineMs, `${what} took`, tookMs, deadlineMs);
+  if (!hasFailed) return false;
+  // With tags, a call may fail between its operations.
+  if (tags.length === 0) mustBe(errors() === before + 1, `${what} counted errors:`, errors() - before, 1);
+  if (deadlineMs > afterMs + TRIP_MS) requireBlame(trial, what, error, end);
+  return true;
+}
+
+/** The error and the audit log name the nodes that kept silent. The error also tells what the node itself has said. */
+function requireBlame(
+  { cluster, cache, key, version }: Trial,
+  what: string,
+  error: UnavailableError,
+  { events }: Account,
+): void {
+  const silent = cluster.caches.map(({ self }) => self).filter((node) => node !== cache.self);
+  const { answers } = error;
+  const reported = answers && { ...answers, silent: answers.silent.toSorted() };
+  const expected = { needed: 2, answered: [cache.self], silent };
+  mustBe(has(reported, expected), `${what} its error said`, error, expected);
+  const type = error instanceof IndeterminateError ? "cache.replication.failure" : "cache.node.error";
+  const blamed = events.flatMap((event) => (event.type === type ? [event.nodeId] : []));
+  mustBe(
+    isDeepStrictEqual([...new Set(blamed)].toSorted(), silent),
+    `${what} told of`,
+    events,
+    `${type} of ${silent.join()}`,
+  );
+  if (!error.message.includes(key)) return;
+  const said = answers?.replicas.find(({ node }) => node === cache.self)?.said;
+  // A call that changes nothing may have had the value stored again.
+  const right = error instanceof IndeterminateError || said === "stored" ? "stored" : { version };
+  mustBe(isDeepStrictEqual(said, right), `${what} its error had the node itself say`, said, right);
+}

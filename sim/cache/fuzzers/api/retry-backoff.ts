@@ -1,0 +1,31 @@
+/** The waits between the requests of an operation, as `docs/cache/start.md` gives them. */
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { KEY, QUIET } from "../harness/settings.ts";
+import { inTimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks } from "../harness/watched-links.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+/** The first wait is exact. Each further one is twice as long up to the limit, and chance shortens it by up to a half. */
+export function checkRetryWaits(pick: RandomInt): Promise<string | null> {
+  const retryMs = 40 + pick(60);
+  const retryMsMax = retryMs + pick(7 * retryMs);
+  const links = createLinks(Infinity);
+  const timing = { ...QUIET, retryMs, retryMsMax, deadlineMs: 9 * retryMsMax };
+  const options = { policy: oneOf(pick, ["abd", "quorum"]), timing, connect: links.connect };
+  links.delayOf = () => 1;
+  return inTimedCluster(pick, options, async ({ caches: [cache], pass }) => {
+    await pass(10);
+    links.delayOf = () => Infinity;
+    await endOf(cache.set(KEY, 1));
+    const timesMs = links.sent.filter(({ from, to }) => from === "a" && to === "b").map(({ atMs }) => atMs);
+    const waitsMs = timesMs.slice(1).map((atMs, place) => atMs - (timesMs[place] ?? 0));
+    const what = `a node repeated a request after waits of ${waitsMs.join(", ")} ms`;
+    const fullMs = (place: number): number => Math.min(retryMs * (1 << place), retryMsMax);
+    const areRight = waitsMs.every((waitMs, place) => waitMs <= fullMs(place) && waitMs >= fullMs(place) / 2);
+    must(waitsMs.length >= 8 && waitsMs[0] === retryMs && areRight, what);
+    must(
+      waitsMs.some((waitMs, place) => waitMs < fullMs(place)),
+      `${what}, and shortened none`,
+    );
+  });
+}

@@ -1,0 +1,116 @@
+/** Answers take long. A call still ends by its deadline, says whether it may have happened, and gives no value whose time has ended meanwhile. */
+import { type Cache, IndeterminateError, type KeyedOperations } from "../../../../src/index.ts";
+import {
+  endOf,
+  API_NAMESPACE,
+  FOREVER_MS,
+  isFailure,
+  must,
+} from "../../workload/api/api-call.ts";
+import { FIVE, KEY, TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
+import { createLinks } from "../harness/watched-links.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+const ONE_WAY_MS = 5;
+const DEADLINE_MS = 60;
+const SHORT_MS = 400;
+const TAGS = ["tag"];
+
+/** None has options, so each has the deadline of its node. */
+const CALLS: Readonly<Record<string, (part: KeyedOperations, cache: Cache) => Promise<unknown>>> = {
+  set: (part) => part.set(KEY, 1),
+  get: (part) => part.get(KEY),
+  read: (part) => part.read(KEY),
+  remainingMs: (part) => part.remainingMs(KEY),
+  touch: (part) => part.touch(KEY, FOREVER_MS),
+  delete: (part) => part.delete(KEY),
+  compareAndSet: (part) => part.compareAndSet(KEY, null, 1),
+  increment: (part) => part.increment(KEY),
+  deleteTag: (_part, cache) => cache.deleteTag("another tag"),
+  countKeys: (_part, cache) => cache.countKeys({ namespace: API_NAMESPACE }),
+};
+
+const READS: Readonly<Record<string, (part: KeyedOperations, key: string) => Promise<unknown>>> = {
+  get: (part, key) => part.get(key),
+  read: async (part, key) => (await part.read(key)).value,
+  getOrLoad: (part, key) => part.getOrLoad(key, () => undefined),
+};
+
+const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
+  isNamed ? cache.namespace(API_NAMESPACE) : cache;
+
+/** All that any node holds, without versions: a read may store a record again. */
+function contentsOf(caches: readonly Cache[]): string[] {
+  const records = caches.flatMap((cache) => [...cache.getStateSnapshot().records.values()]);
+  return records.flatMap(({ key, value, expireAtMs }) =>
+    value === null ? [] : [`${key} ${value} ${expireAtMs}`],
+  );
+}
+
+/** When the last copy of the value ends. Both clocks of all nodes show the same here. */
+function latestEndOf(caches: readonly Cache[], key: string): number {
+  const records = caches.flatMap((cache) => [...cache.getStateSnapshot().records.values()]);
+  return Math.max(
+    ...records.filter((record) => record.key.endsWith(key)).map(({ expireAtMs }) => expireAtMs),
+  );
+}
+
+/** The network loses everything from some step of a call on. Returns what is wrong, or null. */
+export function checkUsualDeadlines(pick: RandomInt): Promise<string | null> {
+  const links = createLinks(ONE_WAY_MS);
+  const timing = { ...QUIET, deadlineMs: DEADLINE_MS };
+  const options = { policy: oneOf(pick, POLICIES), timing, connect: links.connect };
+  return inTimedCluster(pick, options, async ({ caches, clock }) => {
+    for (const [name, call] of shuffled(pick, Object.entries(CALLS)).slice(0, 7)) {
+      const cache = oneOf(pick, caches);
+      const part = partOf(cache, pick(3) > 0);
+      links.delayOf = () => 1;
+      await part.set(KEY, 0, TTL_MS, { tags: oneOf(pick, [[], TAGS]), deadlineMs: 5000 });
+      const [startMs, lostAfterMs] = [clock.now().monoMs, ONE_WAY_MS * (1 + pick(7))];
+      links.delayOf = () => (clock.now().monoMs < startMs + lostAfterMs ? ONE_WAY_MS : Infinity);
+      const before = new Set(contentsOf(caches));
+      const { error } = await endOf(call(part, cache));
+      if (error !== null && !isFailure(error)) throw error;
+      const tookMs = clock.now().monoMs - startMs;
+      must(tookMs <= DEADLINE_MS, `${name} heard nothing after ${lostAfterMs} ms, and took ${tookMs} ms`);
+      if (error === null || error instanceof IndeterminateError) continue;
+      const isUnchanged = contentsOf(caches).every((content) => before.has(content));
+      must(isUnchanged, `${name} changed what an owner holds, and ended with ${String(error)}`);
+    }
+  });
+}
+
+/** A value ends during some step of a read. Returns what is wrong, or null. */
+export function checkLateHits(pick: RandomInt): Promise<string | null> {
+  const links = createLinks(ONE_WAY_MS);
+  // The replicas of a key may answer before those of its namespace or its tag.
+  const slow = new Set(shuffled(pick, FIVE).slice(0, oneOf(pick, [0, 2, 3])));
+  links.delayOf = (from) => (slow.has(from) ? 3 * ONE_WAY_MS : ONE_WAY_MS);
+  const ttlMode = oneOf(pick, ["absolute", "relative"] as const);
+  const options = {
+    policy: oneOf(pick, POLICIES),
+    ttlMode,
+    nodes: FIVE,
+    timing: QUIET,
+    connect: links.connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+    async function readAtEnd(key: string): Promise<void> {
+      const [[name, read], isNamed] = [oneOf(pick, Object.entries(READS)), pick(2) === 0];
+      const part = partOf(oneOf(pick, caches), isNamed);
+      await part.set(key, 1, SHORT_MS, { tags: oneOf(pick, [[], [], TAGS]) });
+      const heldMs = latestEndOf(caches, key);
+      // With relative times, copies end early by how long a message may have taken, and a later copy may end later.
+      const endMs = ttlMode === "relative" ? clock.now().monoMs + SHORT_MS : heldMs;
+      const reportedMs = (await part.remainingMs(key)) ?? 0;
+      const leftMs = endMs - clock.now().monoMs;
+      must(reportedMs <= leftMs, `a value had ${leftMs} ms left, and remainingMs said ${reportedMs} ms`);
+      await pass(Math.floor(heldMs - clock.now().monoMs) - 1 - pick(4 * ONE_WAY_MS));
+      const found = await read(part, key);
+      const lateMs = clock.now().monoMs - endMs;
+      must(found === undefined || lateMs <= 0, `${name} gave a value ${lateMs} ms after its end`);
+    }
+    await Promise.all(["one", "two", "three", "four"].map(readAtEnd));
+  });
+}

@@ -1,0 +1,67 @@
+/** A call that is about to be broken off, with a value of its own to work on. */
+import type { Cache, Namespace } from "../../../../src/index.ts";
+import { type End, API_NAMESPACE } from "../../workload/api/api-call.ts";
+import { TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks, type Links } from "../harness/watched-links.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { has } from "./events-and-statistics.ts";
+import { callsOf } from "./call-effects.ts";
+import type { Call } from "./drawn-calls.ts";
+import { DEAD_TAG, LIVE_TAG, plain } from "./key-states.ts";
+
+export const ONE_WAY_MS = 2;
+const USUAL_MS = 40;
+
+export interface Trial {
+  readonly cluster: TimedCluster;
+  readonly links: Links;
+  readonly cache: Cache;
+  readonly part: Cache | Namespace;
+  readonly call: Call;
+  readonly key: string;
+  readonly tags: readonly string[];
+  readonly version: string | null;
+  readonly deadlineMs: number;
+  readonly what: string;
+  readonly run: () => Promise<unknown>;
+}
+
+/** Draws a call. The function that it returns mends the network and prepares that call, each time with another key. */
+type DrawTrial = () => () => Promise<Trial>;
+
+/** What `lookup` returns, other calls throw. */
+export const failureOf = ({ value, error }: End<unknown>): unknown =>
+  has(value, { status: "unavailable" }) ? (value as { error: unknown }).error : error;
+
+/** Returns what is wrong, or null. */
+export function withTrials(
+  pick: RandomInt,
+  work: (draw: DrawTrial) => Promise<void>,
+): Promise<string | null> {
+  const policy = oneOf(pick, [...SAFE_POLICIES, "paxos", "paxos"]);
+  const links = createLinks(ONE_WAY_MS);
+  const setup = { policy, timing: { ...QUIET, deadlineMs: USUAL_MS }, connect: links.connect };
+  let keys = 0;
+  return inTimedCluster(pick, setup, (cluster) =>
+    work(() => {
+      const cache = oneOf(pick, cluster.caches);
+      const part = pick(4) === 0 ? cache.namespace(API_NAMESPACE) : cache;
+      const tags = oneOf(pick, [[], [LIVE_TAG], [DEAD_TAG]]);
+      const call = oneOf(pick, callsOf(policy))({ ...plain(7, TTL_MS), tags }, pick);
+      const what = `${call.name} of a value with the tags [${tags.join()}]`;
+      return async () => {
+        links.delayOf = () => ONE_WAY_MS;
+        const key = `key ${++keys}`;
+        await part.set(key, 7, TTL_MS, { tags });
+        if (pick(2) === 0) await part.touch(key, 2 * TTL_MS);
+        const { version } = await part.read(key);
+        if (tags.includes(DEAD_TAG)) await cache.deleteTag(DEAD_TAG);
+        const options = oneOf(pick, [undefined, { deadlineMs: 1 + pick(2 * USUAL_MS) }]);
+        const run = () => call.run({ part, key, version, options });
+        const deadlineMs = options?.deadlineMs ?? USUAL_MS;
+        return { cluster, links, cache, part, call, key, tags, version, deadlineMs, what, run };
+      };
+    }),
+  );
+}

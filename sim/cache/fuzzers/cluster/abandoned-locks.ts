@@ -1,0 +1,27 @@
+/** What becomes of a lock when the node of its holder is gone. A program has a small cluster for itself, and ends a part of it. */
+import { must } from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { withOwnCluster } from "../harness/machine-cluster.ts";
+
+const NAME = "work";
+/** How long the lock lasts after its last renewal, and how long others wait for it. */
+const LOCK_MS = 60;
+const WAIT_MS = 500;
+
+/** Others get the lock when its time is over, and not before. */
+export async function loseHolder(fuzzCall: FuzzCall): Promise<void> {
+  if (fuzzCall.left().deadlineMs < 2 * WAIT_MS) return;
+  await withOwnCluster(fuzzCall, { policy: "paxos" }, async ({ network, caches: [holder, other] }) => {
+    const lock = await holder.lock(NAME, { ttlMs: LOCK_MS });
+    must(lock !== undefined, "nobody had a lock, and it could not be taken");
+    const early = await other.lock(NAME, { ttlMs: LOCK_MS });
+    must(early === undefined, "a lock was taken while another node held it");
+    await holder.stop();
+    network.leave("a");
+    const next = await other.lock(NAME, { ttlMs: LOCK_MS, waitMs: WAIT_MS });
+    must(next !== undefined, `a lock for ${LOCK_MS} ms was not free ${WAIT_MS} ms after its holder had gone`);
+    const tokens = [lock?.token ?? 0, next?.token ?? 0] as const;
+    must(tokens[0] < tokens[1], `a lock had the token ${tokens[0]}, and then ${tokens[1]}`);
+    await next?.release();
+  });
+}

@@ -1,0 +1,50 @@
+/** What a program hears that follows changes while it knows of each of them. */
+import { ms } from "@phyxius/clock";
+import type { KeyChange } from "../../../../src/index.ts";
+import { must } from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { withOwnCluster } from "../harness/machine-cluster.ts";
+
+const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);
+const TTL_MS = 60_000;
+const NOTIFICATION_MS = 20;
+/** In that time, a node that is gone is asked several times whether it is back. */
+const GONE_MS = 1200;
+const NEEDED_MS = 1400;
+
+/**
+ * Each key is at one node, which reports it once. That everything may have changed is told once when a node is gone, and not
+ * before.
+ */
+export async function followQuietly(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, left } = fuzzCall;
+  if (left().deadlineMs < NEEDED_MS) return;
+  await withOwnCluster(
+    fuzzCall,
+    { policy: "abd", replication: 1 },
+    async ({ network, caches: [cache, other] }) => {
+      await cache.set("before", 1, TTL_MS);
+      const heard: (KeyChange | null)[] = [];
+      const end = await cache.followChanges((change) => void heard.push(change));
+      for (const key of KEYS) {
+        await other.set(key, 1, TTL_MS);
+        // Some changes are told together, and others alone.
+        if (key.endsWith("3")) await clock.sleep(ms(NOTIFICATION_MS));
+      }
+      await clock.sleep(ms(NOTIFICATION_MS));
+      const keys = heard.map((change) => change?.key ?? "everything");
+      must(
+        keys.toSorted().join() === KEYS.join(),
+        `${KEYS.join()} had changed, and a program that follows changes was told of ${keys.join()}`,
+      );
+      heard.length = 0;
+      network.leave("c");
+      await clock.sleep(ms(GONE_MS));
+      end();
+      must(
+        heard.length === 1 && heard[0] === null,
+        `within ${GONE_MS} ms after a node was gone, a program was told ${heard.length} times that everything may have changed`,
+      );
+    },
+  );
+}

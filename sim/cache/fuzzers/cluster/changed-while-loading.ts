@@ -1,0 +1,127 @@
+/** What happens to a key of a small cluster while a loader runs for it, and who gets what that gives. */
+import { ms } from "@phyxius/clock";
+import type { Cache } from "../../../../src/index.ts";
+import { choiceOf, createPick, must } from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
+
+const TAGGING = ["abd", "quorum", "paxos"] as const;
+const COMPARING = ["paxos", "async-primary"] as const;
+const POLICIES = [...TAGGING, "async-primary"] as const;
+const REPLICAS = [1, 3] as const;
+/** They have different first replicas. */
+const KEYS = ["one", "two", "three"];
+const KEY = "value";
+const TAG = "tag";
+const TTL_MS = 60_000;
+const LOAD_MS = 20;
+const SOON_MS = 2;
+const SHORT_MS = 4;
+const NEEDED_MS = 400;
+
+async function mustHave(caches: readonly Cache[], key: string, value: unknown, when: string): Promise<void> {
+  for (const cache of caches) {
+    const found = await cache.get(key);
+    must(found === value, `${when}, ${cache.self} found "${String(found)}", and not "${String(value)}"`);
+  }
+}
+
+/** What is loaded takes the place of a stale value, however often that is touched. To who compares, a stale value is none. */
+export async function changeWhileStale(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id, number, left } = fuzzCall;
+  if (left().deadlineMs < NEEDED_MS) return;
+  const pick = createPick(id);
+  const isCompared = pick(2) === 0;
+  const options = {
+    policy: choiceOf(isCompared ? COMPARING : POLICIES, fuzzCall),
+    replication: REPLICAS[pick(REPLICAS.length)],
+  };
+  const touches = pick(3);
+  await withOwnCluster(fuzzCall, options, async ({ caches }) => {
+    const [cache, other] = caches;
+    for (const key of KEYS) await load(number, cache, key, () => "old", { ttlMs: 1, staleMs: TTL_MS });
+    await clock.sleep(ms(SOON_MS));
+    for (const key of KEYS) {
+      if (isCompared) {
+        const { isSet } = await other.compareAndSet(key, null, "new", TTL_MS);
+        must(isSet, "a stale value was there for a program that expected none");
+        continue;
+      }
+      const loader = () => clock.sleep(ms(LOAD_MS)).then(() => "new");
+      const { status } = await lookUpOrLoad(number, cache, key, loader, { ttlMs: TTL_MS });
+      must(status === "stale", `there was a stale value, and the answer is "${status}"`);
+      for (let touch = 0; touch < touches; touch++) await other.touch(key, (2 + touch) * TTL_MS);
+    }
+    await clock.sleep(ms(LOAD_MS + SOON_MS));
+    const when = isCompared ? "after a stale value was replaced" : `after ${touches} touches and a load`;
+    for (const key of KEYS) await mustHave(caches, key, "new", when);
+  });
+}
+
+/**
+ * All who ask while a loader runs get what it gives. Whoever asks after a tag was deleted, or after the time of the value is over, gets
+ * what the source has said since.
+ */
+export async function shareLoads(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id, left } = fuzzCall;
+  if (left().deadlineMs < NEEDED_MS) return;
+  const pick = createPick(id);
+  const [isDeleted, isElsewhere] = [pick(2) === 0, pick(2) === 0];
+  const isShort = !isDeleted && !isElsewhere && pick(2) === 0;
+  await withOwnCluster(
+    fuzzCall,
+    { policy: choiceOf(TAGGING, fuzzCall) },
+    async ({ caches: [cache, other] }) => {
+      const calledMs: number[] = [];
+      const loader = async (): Promise<number> => {
+        const call = calledMs.push(clock.now().monoMs);
+        await clock.sleep(ms(LOAD_MS));
+        return call;
+      };
+      const options = {
+        ttlMs: isShort ? SHORT_MS : TTL_MS,
+        tags: [TAG],
+        waitForOthersMs: isElsewhere ? 5 * LOAD_MS : 0,
+      };
+      const ask = (by: Cache) => load(pick(6), by, KEY, loader, options);
+      const asking = [ask(isElsewhere ? other : cache)];
+      await clock.sleep(ms(SOON_MS));
+      asking.push(ask(cache), ask(cache));
+      await clock.sleep(ms(2 * SHORT_MS));
+      if (isDeleted) await other.deleteTag(TAG);
+      const [firstMs = Infinity] = calledMs;
+      const isOver = isShort && clock.now().monoMs > firstMs + SHORT_MS;
+      const last = ask(cache);
+      await Promise.all([...asking, last]);
+      const calls = calledMs.length;
+      if (isDeleted)
+        must((await last) !== 1, "a value was shared that was loaded before its tag was deleted");
+      else if (isOver) must((await last) !== 1, "a value was shared with who came after its time was over");
+      else if (!isShort) must(calls === 1, `callers shared a load, and the source was asked ${calls} times`);
+    },
+  );
+}
+
+/** A value of another release, which nobody can read any more, gives way to what is loaded. */
+export async function loadUnreadable(fuzzCall: FuzzCall): Promise<void> {
+  const { id, number, left } = fuzzCall;
+  if (left().deadlineMs < NEEDED_MS) return;
+  let release = "1 ";
+  const serializer = {
+    stringify: (value: unknown) => release + JSON.stringify(value),
+    parse(text: string): unknown {
+      if (!text.startsWith(release)) throw new Error("it is of another release");
+      return JSON.parse(text.slice(release.length));
+    },
+  };
+  const whenUnavailable = createPick(id)(2) === 0 ? "fail" : "load";
+  await withOwnCluster(fuzzCall, { policy: choiceOf(POLICIES, fuzzCall), serializer }, async ({ caches }) => {
+    const [cache, other] = caches;
+    await cache.set(KEY, "old", TTL_MS);
+    release = "2 ";
+    const value = await load(number, other, KEY, () => "new", { ttlMs: TTL_MS, whenUnavailable });
+    must(value === "new", `"${value}" was loaded for a value that nobody could read`);
+    await mustHave(caches, KEY, "new", "after a value that nobody could read was loaded again");
+  });
+}

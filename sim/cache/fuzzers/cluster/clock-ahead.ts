@@ -1,0 +1,48 @@
+/** A node writes whose wall clock is far ahead. The write may fail, and its error must say whether it may have happened. */
+import { messageOf } from "../../../../src/base/errors.ts";
+import { DEFAULT_TIMING, IndeterminateError } from "../../../../src/index.ts";
+import { createPick, endOf, failKnown, FOREVER_MS, must } from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { aheadOf } from "../harness/skew.ts";
+
+/** Only `quorum` orders writes by the time of day. */
+const POLICIES = ["quorum", "quorum", "quorum", "abd", "paxos", "async-primary"] as const;
+const AHEAD_MS = [300, 2000, 60_000] as const;
+
+export async function writeAhead(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id } = fuzzCall;
+  const pick = createPick(id);
+  const [policy, byMs] = [POLICIES[pick(POLICIES.length)], AHEAD_MS[pick(AHEAD_MS.length)] as number];
+  const clockOf = (node: string) => (node === "a" ? aheadOf(clock, byMs) : clock);
+  await withOwnCluster(fuzzCall, { policy, clockOf }, async ({ caches }) => {
+    const { error } = await endOf(caches[0].set("key", "ahead", FOREVER_MS));
+    const isTooFar = policy === "quorum" && byMs > DEFAULT_TIMING.stampAheadMs;
+    must(
+      isTooFar === (error !== null),
+      `under ${policy}, a write ${byMs} ms ahead ended with ${String(error)}`,
+    );
+    if (error instanceof IndeterminateError) return;
+    if (error !== null) failKnown(error);
+    for (const cache of caches) {
+      const found = await cache.get("key");
+      const end = error === null ? "was confirmed" : `ended with "${messageOf(error)}"`;
+      must(
+        (found === undefined) === (error !== null),
+        `a write ${byMs} ms ahead ${end}, and ${cache.self} found ${String(found)}`,
+      );
+    }
+  });
+}
+
+/** More writes than the time by which a timestamp may be ahead has milliseconds. */
+const BURST = DEFAULT_TIMING.stampAheadMs + 20;
+
+/** However many writes a node makes in one millisecond, none of them is ahead, and the last one stays. */
+export async function writeBurst(fuzzCall: FuzzCall): Promise<void> {
+  await withOwnCluster(fuzzCall, { policy: "quorum" }, async ({ caches: [cache, other] }) => {
+    for (let count = 1; count <= BURST; count++) await cache.set("key", count, FOREVER_MS);
+    const found = await other.get<number>("key");
+    must(found === BURST, `the last of ${BURST} writes was confirmed, and a read found number ${found}`);
+  });
+}

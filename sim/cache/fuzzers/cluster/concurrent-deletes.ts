@@ -1,0 +1,120 @@
+/**
+ * Tags and namespaces that are deleted while a node writes to them. Its messages come late, so it has asked before the deletion,
+ * and its value comes after that.
+ */
+import { ms } from "@phyxius/clock";
+import type { Cache, Namespace } from "../../../../src/index.ts";
+import type { Transport } from "../../../../src/wire/transport/transport.ts";
+import { choiceOf, createPick, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
+import { hearsLate, saysLate } from "../harness/skew.ts";
+import { load } from "../../workload/api/load-methods.ts";
+
+const POLICIES = ["abd", "quorum", "paxos"] as const;
+const REPLICAS = [1, 3] as const;
+const DELAY_MS = 20;
+const SOON_MS = 2;
+const TTL_MS = 60_000;
+const NEEDED_MS = 400;
+const KEY = "value";
+const TAG = "tag";
+
+/** In a small cluster, of which the first node says everything late, or hears it late. */
+async function withLateNode(
+  fuzzCall: FuzzCall,
+  isSaidLate: boolean,
+  work: (caches: OwnCluster["caches"]) => Promise<void>,
+): Promise<void> {
+  const { clock, id, left } = fuzzCall;
+  if (left().deadlineMs < NEEDED_MS) return;
+  const late = isSaidLate ? saysLate : hearsLate;
+  const options = {
+    policy: choiceOf(POLICIES, fuzzCall),
+    replication: REPLICAS[createPick(`${id} owners`)(REPLICAS.length)],
+    connect: (transport: Transport) =>
+      transport.self === "a" ? late(transport, clock, DELAY_MS) : transport,
+  };
+  await withOwnCluster(fuzzCall, options, ({ caches }) => work(caches));
+}
+
+/** What was deleted after the write, or the load, had asked about it is not found, whenever that ends. */
+export async function deleteMeanwhile(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id, number } = fuzzCall;
+  const pick = createPick(id);
+  const [isSaidLate, hasTag, isLoaded] = [pick(2) === 0, pick(2) === 0, pick(2) === 0];
+  await withLateNode(fuzzCall, isSaidLate, async (caches) => {
+    const [writer, other] = caches;
+    const partOf = (cache: Cache) => (hasTag ? cache : cache.namespace(API_NAMESPACE));
+    const tags = hasTag ? { tags: [TAG] } : {};
+    const deleteAll = () => (hasTag ? other.deleteTag(TAG) : other.namespace(API_NAMESPACE).clear());
+    if (isLoaded) {
+      let deleting = Promise.resolve();
+      const loader = async () => {
+        deleting = deleteAll();
+        await clock.sleep(ms(1 + pick(3 * DELAY_MS)));
+        return id;
+      };
+      await load(number, partOf(writer), KEY, loader, { ttlMs: TTL_MS, ...tags });
+      await deleting;
+    } else {
+      const writing = partOf(writer).set(KEY, id, TTL_MS, tags);
+      // Then its question has arrived.
+      await clock.sleep(ms(SOON_MS + (isSaidLate ? DELAY_MS : 0)));
+      await Promise.all([deleteAll(), writing]);
+    }
+    for (const cache of caches) {
+      const found = await partOf(cache).get(KEY);
+      const what = `what a node began to ${isLoaded ? "load" : "write"} before its ${hasTag ? "tag" : "namespace"} was deleted`;
+      must(found === undefined, `${what} was found at ${cache.self} after both`);
+    }
+  });
+}
+
+const WRITES: readonly ((part: Namespace, key: string) => Promise<unknown>)[] = [
+  (part, key) => part.set(key, 1, TTL_MS),
+  (part, key) => part.setMany([[key, 1]], TTL_MS),
+  (part, key) => part.getOrLoad(key, () => 1, { ttlMs: TTL_MS }),
+  (part, key) => part.set(key, 1, TTL_MS, { tags: [TAG] }),
+];
+const KEYS = ["a", "b", "c", "d", "e", "f", "g", "h"];
+
+/** A namespace is cleared while others write to it. When all that is over, every node finds, lists and counts the same keys. */
+export async function clearMeanwhile(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id } = fuzzCall;
+  const pick = createPick(id);
+  await withLateNode(fuzzCall, pick(2) === 0, async (caches) => {
+    const [writer, other, third] = caches;
+    await other.namespace(API_NAMESPACE).set("before", 1, TTL_MS);
+    const writing = KEYS.map(async (key) => {
+      const write = WRITES[pick(WRITES.length)] as (typeof WRITES)[number];
+      const cache = pick(3) === 0 ? third : writer;
+      await clock.sleep(ms(pick(2 * DELAY_MS)));
+      await write(cache.namespace(API_NAMESPACE), key);
+    });
+    await clock.sleep(ms(pick(3 * DELAY_MS)));
+    await other.namespace(API_NAMESPACE).clear();
+    // What was written before may have been taken for a part of what was cleared.
+    await Promise.all([...writing, third.namespace(API_NAMESPACE).set("after", 1, TTL_MS)]);
+    const seen: string[] = [];
+    for (const cache of caches) {
+      const found = await cache.namespace(API_NAMESPACE).getMany(["before", ...KEYS, "after"]);
+      const keys = [...found].flatMap(([key, { status }]) => (status === "hit" ? [key] : []));
+      const { keys: listed } = await cache.listKeys({ namespace: API_NAMESPACE });
+      const count = await cache.countKeys({ namespace: API_NAMESPACE });
+      seen.push(keys.toSorted().join(), listed.toSorted().join());
+      must(
+        count === keys.length,
+        `after a namespace was cleared, ${cache.self} counted ${count} of ${keys.join()}`,
+      );
+    }
+    const [first = ""] = seen;
+    const wrong = seen.find((keys) => keys !== first);
+    must(
+      wrong === undefined,
+      `after a namespace was cleared, one node found ${first}, and another one ${wrong}`,
+    );
+    must(!first.includes("before"), "what was there before a namespace was cleared was found after that");
+    must(first.includes("after"), "what was written after a namespace had been cleared was not found");
+  });
+}

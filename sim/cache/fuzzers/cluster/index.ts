@@ -1,0 +1,55 @@
+/** Fuzzers that partition, crash and slow down three nodes on a machine's clock, which may pause. */
+import { oneOf } from "../harness/random.ts";
+import { loseHolder } from "./abandoned-locks.ts";
+import { loadAfterCrash } from "./crashed-loaders.ts";
+import { changeWhileStale, loadUnreadable, shareLoads } from "./changed-while-loading.ts";
+import { askTheDying, callWhenCutOff } from "./partitioned-calls.ts";
+import { listWhenCutOff } from "./partitioned-listings.ts";
+import { clearMeanwhile, deleteMeanwhile } from "./concurrent-deletes.ts";
+import { createPick } from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { answerLate } from "./late-replies.ts";
+import { askWithoutOne, countAtOnce } from "./batch-concurrency.ts";
+import { missLate, writeWhileLoading } from "./overtaken-loads.ts";
+import { tryAllCalls } from "./policy-limits.ts";
+import { followQuietly } from "./change-feed.ts";
+import { loseWrites, returnAlone, returnFromLoad } from "./returning-nodes.ts";
+import { endWithValue } from "./near-copy-ttl.ts";
+import { writeAhead, writeBurst } from "./clock-ahead.ts";
+
+/** The operation `own` of a saved plan chooses by place, so this list stays as it is. */
+export const CLUSTER_FUZZERS: readonly ((call: FuzzCall) => Promise<void>)[] = [
+  answerLate,
+  askWithoutOne,
+  callWhenCutOff,
+  countAtOnce,
+  followQuietly,
+  loadAfterCrash,
+  loseHolder,
+  deleteMeanwhile,
+  deleteMeanwhile,
+  clearMeanwhile,
+  listWhenCutOff,
+  listWhenCutOff,
+  endWithValue,
+  changeWhileStale,
+  changeWhileStale,
+  shareLoads,
+  shareLoads,
+  loadUnreadable,
+  loseWrites,
+  returnAlone,
+  returnFromLoad,
+  tryAllCalls,
+  tryAllCalls,
+  writeAhead,
+  writeBurst,
+  writeWhileLoading,
+  writeWhileLoading,
+  missLate,
+  askTheDying,
+];
+
+export async function own(fuzzCall: FuzzCall): Promise<void> {
+  await oneOf(createPick(`own ${fuzzCall.id}`), CLUSTER_FUZZERS)(fuzzCall);
+}

@@ -1,0 +1,73 @@
+/** In a small cluster, something comes between the call of a loader and the end of its load. */
+import { ms } from "@phyxius/clock";
+import type { Transport } from "../../../../src/wire/transport/transport.ts";
+import { createPick, endOf, must } from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { load } from "../../workload/api/load-methods.ts";
+
+/** `naive` has no versions, and so has code of its own for this. */
+const POLICIES = ["naive", "naive", "abd", "quorum", "paxos", "async-primary"] as const;
+const KEY = "value";
+const TTL_MS = 60_000;
+const LOAD_MS = 20;
+const SOON_MS = 4;
+
+/** A write through the same node stays, also if nobody waits for the load any more. */
+export async function writeWhileLoading(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id, number } = fuzzCall;
+  const pick = createPick(id);
+  await withOwnCluster(fuzzCall, { policy: POLICIES[pick(POLICIES.length)] }, async ({ caches: [cache] }) => {
+    let give = (): void => {};
+    const given = new Promise<string>((resolve) => (give = () => resolve("loaded")));
+    let calls = 0;
+    const aborting = new AbortController();
+    const options = [{}, { deadlineMs: SOON_MS }, { signal: aborting.signal }][pick(3)];
+    const asking = endOf(load(number, cache, KEY, () => (calls++, given), { ttlMs: TTL_MS, ...options }));
+    await clock.sleep(ms(SOON_MS));
+    aborting.abort();
+    await clock.sleep(ms(SOON_MS));
+    const isBegun = calls > 0;
+    const written = pick(2) === 0 ? "written" : undefined;
+    await (written === undefined ? cache.delete(KEY) : cache.set(KEY, written, TTL_MS));
+    give();
+    await Promise.all([asking, clock.sleep(ms(SOON_MS))]);
+    const found = await cache.get<string>(KEY);
+    must(!isBegun || found === written, `a load had begun before a write, and then a read found "${found}"`);
+  });
+}
+
+/** A second caller misses the key while the loader runs, and hears that only when the load is over. It shares the load all the same. */
+export async function missLate(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id, number } = fuzzCall;
+  const pick = createPick(id);
+  let held: (() => void)[] | null = null;
+  const connect = (transport: Transport): Transport => ({
+    ...transport,
+    onFrame(receive) {
+      transport.onFrame((from, frame) => {
+        if (held === null || transport.self !== "a") receive(from, frame);
+        else held.push(() => receive(from, frame));
+      });
+    },
+  });
+  const policy = POLICIES.slice(2)[pick(POLICIES.length - 2)];
+  await withOwnCluster(fuzzCall, { policy, connect }, async ({ caches: [cache] }) => {
+    let give = (): void => {};
+    const given = new Promise<void>((resolve) => (give = resolve));
+    let calls = 0;
+    const ask = (way: number) =>
+      load(way, cache, KEY, () => (calls++, given.then(() => "loaded")), { ttlMs: TTL_MS });
+    const first = ask(number);
+    await clock.sleep(ms(SOON_MS));
+    const late: (() => void)[] = (held = []);
+    const second = ask(pick(6));
+    await clock.sleep(ms(SOON_MS));
+    held = null;
+    give();
+    await Promise.race([first, clock.sleep(ms(LOAD_MS))]);
+    for (const deliver of late) deliver();
+    await Promise.all([first, second]);
+    must(calls === 1, `two callers asked while a loader ran, and the source was asked ${calls} times`);
+  });
+}

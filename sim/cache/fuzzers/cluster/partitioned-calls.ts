@@ -1,0 +1,139 @@
+/** Every call on a node that reaches nobody: it ends when its own time is over, or has its answer when others are back before. */
+import { ms } from "@phyxius/clock";
+import {
+  type Cache,
+  IndeterminateError,
+  type KeyedOperations,
+  UnavailableError,
+} from "../../../../src/index.ts";
+import {
+  choiceOf,
+  createPick,
+  endOf,
+  API_NAMESPACE,
+  must,
+} from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { watchTimers } from "../harness/deadlines.ts";
+
+const POLICIES = ["abd", "quorum", "paxos"] as const;
+/** How long calls take that say nothing, and what others say. */
+const USUAL_MS = 60;
+const TIMES_MS = [undefined, 40, 90] as const;
+const OTHERS = ["back soon", "gone", "silent"] as const;
+/** When the others are back, if they are. Whoever is silent is asked again soon. */
+const BACK_MS = 15;
+const RETRY_MS = 5;
+/** Several timers follow one another. */
+const LATE_MS = 5;
+const TTL_MS = 60_000;
+const NEEDED_MS = 400;
+
+interface Cut {
+  readonly cache: Cache;
+  readonly part: KeyedOperations;
+  readonly namespace: string | undefined;
+  readonly limit: { readonly deadlineMs?: number };
+}
+
+type Calls = Readonly<Record<string, (cut: Cut) => Promise<unknown>>>;
+
+const CALLS: Calls = {
+  get: ({ part, limit }) => part.get("got", limit),
+  read: ({ part, limit }) => part.read("read", limit),
+  remainingMs: ({ part, limit }) => part.remainingMs("remaining", limit),
+  set: ({ part, limit }) => part.set("set", 1, TTL_MS, limit),
+  delete: ({ part, limit }) => part.delete("deleted", limit),
+  touch: ({ part, limit }) => part.touch("touched", TTL_MS, limit),
+  clear: ({ cache, limit }) => cache.namespace("cleared").clear(limit),
+  deleteTag: ({ cache, limit }) => cache.deleteTag("tag", limit),
+};
+/** These need a policy that puts changes in order. */
+const IN_ORDER: Calls = {
+  increment: ({ part, limit }) => part.increment("counted", 1, TTL_MS, limit),
+  update: ({ part, limit }) => part.update("updated", () => 1, TTL_MS, limit),
+  updateEntry: ({ part, limit }) => part.updateEntry("changed", () => ({ result: 1 }), limit),
+  compareAndSet: ({ part, limit }) => part.compareAndSet("compared", null, 1, TTL_MS, limit),
+};
+/** Programs on other nodes are asked once, and not at all if they are known to be gone. */
+const ONCE: Calls = {
+  countKeys: ({ cache, namespace, limit }) => cache.countKeys({ namespace, ...limit }),
+  listKeys: ({ cache, namespace, limit }) => cache.listKeys({ namespace, ...limit }),
+};
+/** No source is asked before the cache has been read, which takes as long as any read at most. */
+const LOADS: Calls = {
+  getOrLoad: ({ part, limit }) => part.getOrLoad("loaded", () => 1, { whenUnavailable: "fail", ...limit }),
+};
+
+/** A program asks one on another node, which is killed before it answers, or was before. */
+export async function askTheDying(fuzzCall: FuzzCall): Promise<void> {
+  const isAsked = createPick(fuzzCall.id)(2) === 0;
+  await withOwnCluster(
+    fuzzCall,
+    { timing: { deadlineMs: USUAL_MS } },
+    async ({ network, caches: [cache, other] }) => {
+      other.onAsk("anything", () => {
+        network.leave("b");
+        return null;
+      });
+      if (!isAsked) network.leave("b");
+      const { error } = await endOf(cache.ask("b", "anything", null));
+      must(
+        error instanceof UnavailableError,
+        `a question to a node that was killed ended with ${String(error)}`,
+      );
+    },
+  );
+}
+
+export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id, left } = fuzzCall;
+  if (left().deadlineMs < NEEDED_MS) return;
+  const pick = createPick(id);
+  const policy = choiceOf(POLICIES, fuzzCall);
+  const deadlineMs = TIMES_MS[pick(TIMES_MS.length)];
+  const limit = deadlineMs === undefined ? {} : { deadlineMs };
+  const namespace = pick(2) === 0 ? undefined : API_NAMESPACE;
+  const state = OTHERS[pick(OTHERS.length)];
+  const areBack = state === "back soon";
+  const calls = {
+    ...CALLS,
+    ...LOADS,
+    ...(policy === "paxos" ? IN_ORDER : {}),
+    ...(state === "silent" ? ONCE : {}),
+  };
+  const timing = { deadlineMs: USUAL_MS, retryMs: RETRY_MS, retryMsMax: RETRY_MS };
+  await withOwnCluster(fuzzCall, { policy, timing }, async ({ network, caches: [cache] }) => {
+    const part = namespace === undefined ? cache : cache.namespace(namespace);
+    const endWatch = watchTimers(clock);
+    if (state === "gone") for (const other of ["b", "c"]) network.leave(other);
+    else network.cut(["a"], ["b", "c"]);
+    // It hears at once who is gone.
+    await clock.sleep(ms(1));
+    const sinceMs = clock.now().monoMs;
+    const ending = Object.entries(calls).map(async ([name, call]) => {
+      const { error } = await endOf(call({ cache, part, namespace, limit }));
+      return { name, error, tookMs: clock.now().monoMs - sinceMs };
+    });
+    await clock.sleep(ms(BACK_MS));
+    if (areBack) network.heal();
+    const ends = await Promise.all(ending);
+    // If the machine stood still, the watch may come next.
+    await clock.sleep(ms(1));
+    if (!endWatch()) return;
+    for (const { name, error, tookMs } of ends) {
+      const what = `${name} of a node that reached nobody`;
+      if (areBack) {
+        must(error === null, `${what} for ${BACK_MS} ms ended after ${tookMs} ms with ${String(error)}`);
+        continue;
+      }
+      const isReported = error instanceof UnavailableError || error instanceof IndeterminateError;
+      must(isReported, `${what} ended with ${String(error)}`);
+      const usualMs = deadlineMs ?? USUAL_MS;
+      const lastsMs = name in LOADS ? Math.min(usualMs, USUAL_MS) : usualMs;
+      const isInTime = tookMs > lastsMs - 1 && tookMs <= lastsMs + LATE_MS;
+      must(isInTime, `${what} had ${lastsMs} ms, and ended after ${tookMs} ms`);
+    }
+  });
+}

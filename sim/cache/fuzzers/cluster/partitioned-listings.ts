@@ -1,0 +1,80 @@
+/** Listings of several pages, while links between the nodes are cut. What is listed is complete, or there is an error. */
+import { UnavailableError } from "../../../../src/index.ts";
+import {
+  choiceOf,
+  createPick,
+  endOf,
+  API_NAMESPACE,
+  must,
+} from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
+
+const KEYS = Array.from({ length: 12 }, (_, number) => `key ${number}`);
+const POLICIES = ["abd", "quorum", "paxos"] as const;
+const REPLICAS = [1, 1, 3] as const;
+/** Who cannot talk to whom. The first node lists. Others may not reach each other, and it reaches both. */
+const CUTS: readonly (readonly [one: readonly string[], others: readonly string[]])[] = [
+  [["b"], ["c"]],
+  [["b"], ["c"]],
+  [["a"], ["b"]],
+  [["a"], ["b", "c"]],
+  [[], []],
+];
+const PER_PAGE = 4;
+/** A node that cannot find something out says so before the others have lost patience. */
+const USUAL_MS = 15;
+const PAGE_MS = 30;
+const RETRY_MS = 4;
+const TTL_MS = 60_000;
+const NEEDED_MS = 500;
+const LAST_MS = 150;
+
+export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id, left } = fuzzCall;
+  const { deadlineMs } = left();
+  if (deadlineMs < NEEDED_MS) return;
+  const untilMs = clock.now().monoMs + deadlineMs - LAST_MS;
+  const pick = createPick(id);
+  const replication = REPLICAS[pick(REPLICAS.length)] as number;
+  const timing = { deadlineMs: USUAL_MS, retryMs: RETRY_MS, retryMsMax: RETRY_MS };
+  const namespace = pick(2) === 0 ? undefined : API_NAMESPACE;
+  const options = { policy: choiceOf(POLICIES, fuzzCall), replication, timing };
+  await withOwnCluster(fuzzCall, options, async ({ network, caches: [cache, other] }) => {
+    const part = namespace === undefined ? cache : cache.namespace(namespace);
+    // Only who knows about the tag knows whether the value is there.
+    await Promise.all(KEYS.map((key) => part.set(key, key, TTL_MS, { tags: [`tag of ${key}`] })));
+    const listed: string[] = [];
+    for (let from: number | null = 0; from !== null;) {
+      if (clock.now().monoMs > untilMs) return;
+      const cut = CUTS[pick(CUTS.length)] as (typeof CUTS)[number];
+      const page = await whileCut(network, cut, replication, () =>
+        cache.listKeys({ namespace, from: from as number, count: PER_PAGE, deadlineMs: PAGE_MS }),
+      );
+      if (page === null) continue;
+      listed.push(...page.keys);
+      from = page.next;
+      // Nobody remembers who lists, so somebody else may do so meanwhile.
+      await other.listKeys({ namespace: "others" });
+    }
+    must(
+      listed.toSorted().join() === KEYS.toSorted().join(),
+      `of ${KEYS.length} keys that nobody changed, ${listed.length} were listed while links were cut: ${listed.join()}`,
+    );
+  });
+}
+/** Null if somebody who is needed could not be reached. */
+async function whileCut<Result>(
+  network: OwnCluster["network"],
+  [one, others]: (typeof CUTS)[number],
+  replication: number,
+  call: () => Promise<Result>,
+): Promise<Result | null> {
+  network.cut(one, others);
+  const { value, error } = await endOf(call());
+  network.heal();
+  if (error === null) return value as Result;
+  const isNeeded = one.length > 0 && (replication === 1 || others.length > 1);
+  if (isNeeded && error instanceof UnavailableError) return null;
+  throw error;
+}

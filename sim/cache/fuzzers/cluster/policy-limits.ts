@@ -1,0 +1,84 @@
+/** What each policy refuses to do, and what even `naive` does right while nothing goes wrong. */
+import { ms } from "@phyxius/clock";
+import { type Cache, type KeyedOperations, NotSupportedError } from "../../../../src/index.ts";
+import { createPick, endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { watchTimers } from "../harness/deadlines.ts";
+
+const TTL_MS = 60_000;
+const SHORT_MS = 20;
+const NEEDED_MS = 200;
+
+type Call = (cache: Cache, part: KeyedOperations) => Promise<unknown>;
+
+/** The policies, each of which can do what those before it can, and these calls besides. */
+const ABILITIES: Readonly<Record<string, Readonly<Record<string, Call>>>> = {
+  naive: {},
+  abd: {
+    touch: (_cache, part) => part.touch("key", TTL_MS),
+    remainingMs: (_cache, part) => part.remainingMs("key"),
+    "set with tags": (_cache, part) => part.set("tagged", 1, TTL_MS, { tags: ["tag"] }),
+    "getOrLoad with tags": (_cache, part) => part.getOrLoad("loaded", () => 1, { tags: ["tag"] }),
+    clear: (cache) => cache.namespace("cleared").clear(),
+    deleteTag: (cache) => cache.deleteTag("tag"),
+  },
+  quorum: {},
+  "async-primary": { compareAndSet: (_cache, part) => part.compareAndSet("compared", null, 1) },
+  paxos: {
+    update: (_cache, part) => part.update("updated", () => 1),
+    updateEntry: (_cache, part) => part.updateEntry("changed", () => ({ result: 1 })),
+    increment: (_cache, part) => part.increment("counted"),
+    lock: async (cache) => (await cache.lock("lock"))?.release(),
+  },
+};
+
+const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
+  isNamed ? cache.namespace(API_NAMESPACE) : cache;
+
+export async function tryAllCalls(fuzzCall: FuzzCall): Promise<void> {
+  const pick = createPick(fuzzCall.id);
+  const policies = Object.keys(ABILITIES);
+  // Every other time it is `naive`, which no campaign of sound policies runs otherwise.
+  const place = pick(2) * pick(policies.length);
+  const [policy, isNamed] = [policies[place], pick(2) === 0];
+  await withOwnCluster(fuzzCall, { policy }, async ({ caches }) => {
+    const [cache] = caches;
+    for (const [from, calls] of Object.values(ABILITIES).entries()) {
+      for (const [name, call] of Object.entries(calls)) {
+        const { error } = await endOf(call(cache, partOf(cache, isNamed)));
+        if (from <= place && error !== null) throw error;
+        must(from <= place || error instanceof NotSupportedError, `${policy} did not refuse ${name}`);
+      }
+    }
+    const parts = caches.map((each) => partOf(each, isNamed));
+    if (policy === "naive" && fuzzCall.left().deadlineMs >= NEEDED_MS) await useCalmly(fuzzCall, parts);
+  });
+}
+
+async function useCalmly({ clock }: FuzzCall, parts: readonly KeyedOperations[]): Promise<void> {
+  const part = parts[0] as KeyedOperations;
+  const endWatch = watchTimers(clock);
+  const readAll = (): Promise<unknown[]> => Promise.all(parts.map((each) => each.get("key")));
+  const found: Record<string, readonly unknown[]> = {};
+  await part.set("key", "short", SHORT_MS);
+  await clock.sleep(ms(SHORT_MS + 1));
+  found["had ended"] = await readAll();
+  await part.set("key", "long", TTL_MS);
+  const values = await readAll();
+  await part.delete("key");
+  found["was deleted"] = await readAll();
+  await part.getOrLoad("key", () => part.delete("key").then(() => "loaded"));
+  found["was deleted while it was loaded"] = await readAll();
+  if (!endWatch()) return;
+  must(
+    values.every((value) => value === "long"),
+    `naive found ${JSON.stringify(values)} after a set`,
+  );
+  for (const [why, all] of Object.entries(found)) {
+    must(
+      all.every((value) => value === undefined),
+      `naive found a value that ${why}`,
+    );
+  }
+}

@@ -1,0 +1,115 @@
+/** Nodes of a small cluster that come back: after a crash, with nothing in their memory, or after they were cut off. */
+import { ms } from "@phyxius/clock";
+import { createPick, endOf, must } from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { watchTimers } from "../harness/deadlines.ts";
+import { load } from "../../workload/api/load-methods.ts";
+
+/** They have different first replicas. */
+const KEYS = ["one", "two", "three"];
+const TTL_MS = 60_000;
+const RETRY_MS = 5;
+const SOON_MS = 10;
+/** How long the others cannot be asked. A node waits for less before it leads a key without them. */
+const CUT_MS = 60;
+const WAIT_MS = 200;
+const NEEDED_MS = 600;
+const NOTHING_COUNTED = { writesLost: 0, deposed: 0 };
+
+/** As long as it reaches nobody, it does not know whether there was a value. Then it hears of it. */
+export async function returnAlone(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id, left } = fuzzCall;
+  if (left().deadlineMs < NEEDED_MS) return;
+  const options = {
+    policy: "async-primary",
+    timing: { retryMs: RETRY_MS, retryMsMax: RETRY_MS },
+  };
+  await withOwnCluster(fuzzCall, options, async ({ network, caches: [, other], restart }) => {
+    for (const key of KEYS) await other.set(key, id, TTL_MS);
+    await clock.sleep(ms(SOON_MS));
+    network.cut(["a"], ["b", "c"]);
+    const back = restart("a");
+    const limit = { deadlineMs: CUT_MS };
+    const found = await Promise.all(KEYS.map((key) => endOf(back.get(key, limit))));
+    const place = found.findIndex(({ value, error }) => error === null && value !== id);
+    must(place < 0, "a node that came back with nothing, and reached nobody, said that there was no value");
+    network.heal();
+    for (const key of KEYS) {
+      const value = await back.get(key);
+      must(value === id, `"${String(value)}" was found by a node that had come back, and not "${id}"`);
+    }
+  });
+}
+
+/** What it was loading when it crashed, it loads no more. So the next one does not wait for that. */
+export async function returnFromLoad(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id, number, left } = fuzzCall;
+  if (left().deadlineMs < NEEDED_MS) return;
+  const timing = { retryMs: RETRY_MS, retryMsMax: RETRY_MS };
+  const options = { waitForOthersMs: WAIT_MS, ttlMs: TTL_MS };
+  await withOwnCluster(fuzzCall, { policy: "abd", timing }, async ({ caches: [gone, next], restart }) => {
+    for (const key of KEYS) void gone.getOrLoad(key, () => new Promise(() => {}), options).catch(() => {});
+    await clock.sleep(ms(SOON_MS));
+    const isBefore = createPick(id)(2) === 0;
+    const loadAll = () => Promise.all(KEYS.map((key) => load(number, next, key, () => id, options)));
+    const waiting = isBefore ? loadAll() : null;
+    restart("a");
+    await clock.sleep(ms(SOON_MS));
+    const endWatch = watchTimers(clock);
+    const sinceMs = clock.now().monoMs;
+    await (waiting ?? loadAll());
+    const tookMs = clock.now().monoMs - sinceMs;
+    // If the machine stood still, the watch may come next.
+    await clock.sleep(ms(1));
+    const isLate = endWatch() && tookMs > WAIT_MS / 2;
+    must(!isLate, `a node waited ${tookMs} ms for the load of one that had restarted`);
+  });
+}
+
+/** Another node leads the keys of one that is cut off, and that one says exactly how many of its last writes are lost. */
+export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
+  const { clock, id, left } = fuzzCall;
+  if (left().deadlineMs < NEEDED_MS) return;
+  const pick = createPick(id);
+  const options = {
+    policy: "async-primary",
+    timing: { retryMs: RETRY_MS, retryMsMax: RETRY_MS, healthMs: RETRY_MS },
+    health: { suspectedAfter: 2 },
+  };
+  await withOwnCluster(fuzzCall, options, async ({ network, caches }) => {
+    const [first, other] = caches;
+    for (const key of KEYS) {
+      for (let time = pick(3); time > 0; time--) await other.set(key, "before", TTL_MS);
+    }
+    await clock.sleep(ms(SOON_MS));
+    network.cut(["a"], ["b", "c"]);
+    const endWatch = watchTimers(clock);
+    let lost = 0;
+    const led = new Set<string>();
+    for (const key of KEYS) {
+      for (let time = pick(3); time >= 0; time--) {
+        // It writes at once what it leads, and nothing else.
+        const { error } = await endOf(first.set(key, "lost", TTL_MS, { deadlineMs: 1 }));
+        if (error !== null) break;
+        led.add(key);
+        lost++;
+      }
+    }
+    await clock.sleep(ms(CUT_MS));
+    for (const key of led) await other.set(key, "after", TTL_MS);
+    network.heal();
+    await clock.sleep(ms(CUT_MS));
+    if (!endWatch()) return;
+    for (const key of led) {
+      for (const cache of caches) {
+        const value = await cache.get(key);
+        must(value === "after", `"${String(value)}" was found after another node had led its key`);
+      }
+    }
+    const { writesLost, deposed } = first.getStats().failover ?? NOTHING_COUNTED;
+    const isRight = writesLost === lost && deposed === led.size;
+    const reported = `${writesLost} of ${deposed}`;
+    must(isRight, `a node lost ${lost} writes of ${led.size} keys, and counted ${reported}`);
+  });
+}

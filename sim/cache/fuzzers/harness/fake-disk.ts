@@ -1,0 +1,182 @@
+/**
+ * The file of a write-ahead log, in memory. A test makes its calls fail or wait, and looks at what a crash would leave.
+ *
+ * A call that is refused changes nothing. A call that fails does the worst that `Disk` allows: an append is torn, later syncs no
+ * longer help, and a crash undoes a replacement.
+ */
+import { type Disk, DiskError, type DiskErrorCode } from "../../../../src/storage/wal/disk.ts";
+import type { RandomInt } from "./random.ts";
+
+/** With `sync-failed`, the disk still takes what is appended. With `disk-full`, it still syncs. */
+export const DISK_PROBLEMS = ["disk-full", "disk-failed", "sync-failed"] as const;
+export type DiskProblem = (typeof DISK_PROBLEMS)[number];
+
+export type Outcome = DiskErrorCode | "done";
+
+interface Job {
+  readonly name: string;
+  readonly run: (outcome?: Outcome) => void;
+}
+
+const BLANK_BYTES = 40;
+/** More turns of the promise queue than a log needs to hear of the end of a call. */
+const TURNS = 12;
+const DRAINED_MAX = 200;
+
+export class FakeDisk implements Disk {
+  /** What the file holds. */
+  bytes: Uint8Array;
+  /** What every crash leaves. */
+  safe: Uint8Array;
+  /** Calls are refused while this is set. */
+  problem: DiskProblem | null = null;
+  /** It has room for more entries, and not for a second file. */
+  isCramped = false;
+  /** How many bytes it holds. During a replacement, both files count. */
+  capacity = Number.POSITIVE_INFINITY;
+  /** The next so many syncs and replacements fail. */
+  failuresLeft = 0;
+  /** If false, calls wait in `jobs` for `work` or `step`. */
+  isPrompt = true;
+  readonly jobs: Job[] = [];
+  /** How often something was appended, or took the place of the file. */
+  changeCount = 0;
+  syncCount = 0;
+  /** What has failed last, if no sync helps since. */
+  private doubt: "write" | "replacement" | null = null;
+  private replacementCount = 0;
+  private readonly syncTime: () => Promise<void>;
+
+  /** @param syncTime resolves when a sync of a prompt disk has had its time */
+  constructor(bytes: Uint8Array = new Uint8Array(0), syncTime = async (): Promise<void> => {}) {
+    this.bytes = bytes;
+    this.safe = bytes;
+    this.syncTime = syncTime;
+  }
+
+  read(offset: number, bytesMax: number): Promise<Uint8Array> {
+    return this.ask("read", () => this.bytes.slice(offset, offset + bytesMax));
+  }
+
+  append(bytes: Uint8Array): Promise<void> {
+    return this.ask("append", (outcome = "done") => {
+      if (this.problem !== "sync-failed") this.refuse();
+      this.requireRoom(bytes.length, outcome);
+      this.changeCount++;
+      const written = outcome === "done" ? bytes : bytes.subarray(0, bytes.length >> 1);
+      this.bytes = Buffer.concat([this.bytes, written]);
+      this.failUnlessDone(outcome, "write");
+    });
+  }
+
+  sync(): Promise<void> {
+    if (this.isPrompt && this.jobs.length === 0) return this.syncInTime();
+    return this.ask("sync", (outcome) => this.beginSync(outcome)());
+  }
+
+  replace(parts: Iterable<Uint8Array>): Promise<void> {
+    return this.ask("replace", (given) => {
+      this.refuse();
+      if (this.isCramped) throw new DiskError("disk-full", "a disk without room for a second file");
+      const bytes = Buffer.concat([...parts]);
+      this.requireRoom(bytes.length, given);
+      this.changeCount++;
+      this.replacementCount++;
+      this.bytes = bytes;
+      this.doubt = null;
+      this.failUnlessDone(given ?? this.nextOutcome(), "replacement");
+      this.safe = bytes;
+    });
+  }
+
+  /** Carries out the oldest calls. */
+  work(count = Number.POSITIVE_INFINITY): void {
+    for (let done = 0; done < count && this.jobs.length > 0; done++) this.jobs.shift()?.run();
+  }
+
+  /** Ends the oldest call in this way, and lets the caller hear of it. */
+  async step(outcome: Outcome): Promise<void> {
+    this.jobs.shift()?.run(outcome);
+    for (let turn = 0; turn < TURNS; turn++) await Promise.resolve();
+  }
+
+  /** Carries out all calls, and those that follow from them, but not without end. */
+  async drain(): Promise<void> {
+    for (let left = DRAINED_MAX; this.jobs.length > 0 && left > 0; left--) await this.step("done");
+  }
+
+  /** The disk after a crash that takes this share of what was not synced, 0 to 1. */
+  afterCrash(share: number): FakeDisk {
+    const rest = this.unsynced();
+    return new FakeDisk(
+      Buffer.concat([this.safe, rest.subarray(0, rest.length - Math.round(rest.length * share))]),
+    );
+  }
+
+  /** What one crash leaves: all that is safe, and some of the rest, or zeros in its place. */
+  drawCrash(pick: RandomInt): Uint8Array {
+    const rest = this.unsynced();
+    const kept = rest.subarray(0, pick(rest.length + 1));
+    const isBlank = kept.length === 0 && pick(2) === 0;
+    return Buffer.concat([this.safe, kept, new Uint8Array(isBlank ? pick(BLANK_BYTES) : 0)]);
+  }
+
+  private unsynced(): Uint8Array {
+    return this.doubt === "replacement" ? new Uint8Array(0) : this.bytes.subarray(this.safe.length);
+  }
+
+  private async syncInTime(): Promise<void> {
+    const end = this.beginSync();
+    await this.syncTime();
+    end();
+  }
+
+  /** Returns what ends the sync. It covers what the file holds now. */
+  private beginSync(given?: Outcome): () => void {
+    const { bytes, replacementCount } = this;
+    this.syncCount++;
+    if (this.problem !== "disk-full") this.refuse();
+    this.failUnlessDone(given ?? this.nextOutcome(), "write");
+    return () => {
+      const isSameFile = this.replacementCount === replacementCount;
+      if (this.doubt === null && isSameFile && bytes.length >= this.safe.length) this.safe = bytes;
+    };
+  }
+
+  private nextOutcome(): Outcome {
+    if (this.failuresLeft === 0) return "done";
+    this.failuresLeft--;
+    return "disk-failed";
+  }
+
+  private failUnlessDone(outcome: Outcome, what: "write" | "replacement"): void {
+    if (outcome === "done") return;
+    this.doubt ??= what;
+    throw new DiskError(outcome, `the ${what} failed`);
+  }
+
+  private requireRoom(more: number, outcome: Outcome | undefined): void {
+    if (outcome === "disk-full" || this.bytes.length + more > this.capacity)
+      throw new DiskError("disk-full", "no room");
+  }
+
+  private refuse(): void {
+    if (this.problem === null) return;
+    const code = this.problem === "disk-full" ? "disk-full" : "disk-failed";
+    throw new DiskError(code, "a disk that refuses for a while");
+  }
+
+  private ask<Result>(name: string, work: (outcome?: Outcome) => Result): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      function run(outcome?: Outcome): void {
+        try {
+          resolve(work(outcome));
+        } catch (error) {
+          reject(error);
+        }
+      }
+      this.jobs.push({ name, run });
+      if (this.isPrompt) this.work();
+    });
+  }
+}

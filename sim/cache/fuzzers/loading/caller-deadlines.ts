@@ -1,0 +1,95 @@
+/**
+ * Calls that begin together in a namespace have their own deadlines, shorter or longer than the usual one, while
+ * the network fails at some step. Each one has all of its time and no more, and the namespace counts it once.
+ */
+import { IndeterminateError, type Namespace, UnavailableError } from "../../../../src/index.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { named } from "../harness/node-states.ts";
+import { TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks, type Links } from "../harness/watched-links.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { LOADS, OTHER_WRITES, type PartCall, READS, storesOf } from "./namespace-calls.ts";
+import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
+import { growthOf, mustBeSame } from "./same.ts";
+
+const ONE_WAY_MS = 5;
+const USUAL_MS = 60;
+/** Some are over in the millisecond in which an answer comes. */
+const DEADLINES_MS = [10, 11, 11, 21, 27, 43, 90];
+
+const COUNTED_READS: Readonly<Record<string, PartCall>> = {
+  ...READS,
+  remainingMs: (part, key, options) => part.remainingMs(key, options),
+};
+
+type NamedCall = readonly [name: string, call: PartCall];
+
+interface Scene extends TimedCluster {
+  readonly pick: RandomInt;
+  readonly links: Links;
+  readonly part: Namespace;
+  readonly answeredTrips: number;
+  readonly what: string;
+}
+
+/** Without a deadline, each step of such a call has the usual time. */
+const hasSteps = ([name]: NamedCall): boolean => name in LOADS || name.endsWith("Many");
+
+/** Returns what is wrong, or null. */
+export function checkOwnDeadlines(pick: RandomInt): Promise<string | null> {
+  const [links, policy, timing] = [createLinks(0), oneOf(pick, POLICIES), { ...QUIET, deadlineMs: USUAL_MS }];
+  const calls = Object.entries({ ...COUNTED_READS, ...LOADS, ...OTHER_WRITES, ...storesOf(policy) });
+  return inTimedCluster(pick, { policy, ...WITH_GUEST, timing, connect: links.connect }, async (cluster) => {
+    for (const answeredTrips of [0, 1, 1 + pick(3)]) {
+      links.delayOf = () => 0;
+      const place = await drawNamespace(pick, cluster.caches);
+      const part = place.at(named(cluster.caches, GUEST));
+      // Otherwise the node may hear of a clearing only now.
+      if (pick(2) === 0) await part.set("other", 0, TTL_MS);
+      await cluster.pass(1);
+      const what = `nothing came after ${answeredTrips} round trips in ${place.text}`;
+      const [scene, before] = [{ ...cluster, pick, links, part, answeredTrips, what }, countsOf(part)];
+      const counted = await tryCalls(
+        scene,
+        calls.filter((call) => !hasSteps(call)),
+      );
+      const wanted: Record<string, number> = {};
+      for (const name of counted) wanted[name] = (wanted[name] ?? 0) + 1;
+      mustBeSame(growthOf(before, countsOf(part)), growthOf({}, wanted), `${what}, and it counted`);
+      await tryCalls(scene, calls.filter(hasSteps));
+    }
+  });
+}
+
+function countsOf(part: Namespace): Record<string, number> {
+  const { hits, misses, getErrors, writes, writeErrors } = part.getStats();
+  return { reads: hits + misses, getErrors, writes, writeErrors };
+}
+
+/** Returns the count to which each call adds. */
+function tryCalls(scene: Scene, calls: readonly NamedCall[]): Promise<string[]> {
+  const { pick, clock, shift, pass, links, answeredTrips } = scene;
+  const lostMs = clock.now().monoMs + answeredTrips * 2 * ONE_WAY_MS;
+  links.delayOf = () => (clock.now().monoMs < lostMs ? ONE_WAY_MS : Infinity);
+  // A real clock counts parts of milliseconds.
+  const partMs = pick(2) / 2;
+  void pass(1).then(() =>
+    Object.assign(shift, { monoMs: shift.monoMs + partMs, wallMs: shift.wallMs + partMs }),
+  );
+  return Promise.all(calls.map((call) => tryCall(scene, call)));
+}
+
+async function tryCall({ pick, clock, part, what }: Scene, [name, call]: NamedCall): Promise<string> {
+  const options =
+    hasSteps([name, call]) || pick(5) > 0 ? { deadlineMs: oneOf(pick, DEADLINES_MS) } : undefined;
+  const startMs = clock.now().monoMs;
+  const { error } = await endOf(call(part, `${name} ${startMs}`, options));
+  const [tookMs, limitMs] = [clock.now().monoMs - startMs, options?.deadlineMs ?? USUAL_MS];
+  const isOver =
+    (error instanceof UnavailableError || error instanceof IndeterminateError) && tookMs > limitMs - 1;
+  const isRight = tookMs < limitMs + 2 && (error === null || isOver);
+  must(isRight, `${what}, and ${name} with ${limitMs} ms ended after ${tookMs} ms with ${String(error)}`);
+  if (name in COUNTED_READS) return error === null ? "reads" : "getErrors";
+  return error === null ? "writes" : "writeErrors";
+}

@@ -1,0 +1,33 @@
+/** Two nodes clear a namespace at the same time, and one of them uses it in between. Afterwards all must see the same values. */
+import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { Gate } from "../harness/held-frames.ts";
+import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
+import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+/** Returns what is wrong, or null. */
+export function checkRivalClears(pick: RandomInt): Promise<string | null> {
+  const gate = new Gate();
+  const options = { policy: oneOf(pick, [...SAFE_POLICIES, "abd", "abd"]), connect: gate.connect };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    const [quick = caches[0], slow = caches[1]] = shuffled(pick, caches);
+    const [used, other] = [quick.namespace(API_NAMESPACE), slow.namespace(API_NAMESPACE)];
+    if (pick(2) === 0) await used.clear();
+    gate.rule = (from, _to, { type }) => from === slow.self && type !== "read";
+    const clearing = other.clear(PATIENT);
+    await pass(1);
+    await used.clear(PATIENT);
+    await used.set(KEY, "between", TTL_MS, PATIENT);
+    gate.rule = null;
+    await clearing;
+    for (let value = 0; value < 3; value++) {
+      const [writer, reader] = pick(2) === 0 ? [used, other] : [other, used];
+      await writer.set(KEY, value, TTL_MS);
+      const found = await reader.get(KEY);
+      must(
+        found === value,
+        `two nodes had cleared a namespace together. One wrote ${value}, the other read ${String(found)}`,
+      );
+    }
+  });
+}

@@ -1,0 +1,66 @@
+/**
+ * Two nodes load the same key, and the replicas forget another key between the beginnings of these loads. One load may end, then somebody
+ * writes the key, and then the rest ends. No load may replace that write.
+ */
+import type { Cache } from "../../../../src/index.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { load } from "../../workload/api/load-methods.ts";
+import { hasRecord, named } from "../harness/node-states.ts";
+import { TTL_MS } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+const MEMBERS = ["a", "b", "c"];
+/** It is no member, so it has forgotten nothing itself. */
+const GUEST = "guest";
+const OTHER = "other";
+const TIMING = { expiryMs: 20, repairMs: 100, graceMs: 400 };
+const STEPS_MAX = 100;
+const WRITES_MAX = 6;
+
+/** Returns what is wrong, or null. */
+export function checkRivalLoads(pick: RandomInt): Promise<string | null> {
+  const policy = oneOf(pick, [...POLICIES, "abd"]);
+  const options = { policy, nodes: [...MEMBERS, GUEST], members: MEMBERS, timing: TIMING };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    /** Returns what lets the load end. */
+    function begin(cache: Cache, key: string): () => Promise<unknown> {
+      let give = (): void => {};
+      const given = new Promise<string>((resolve) => (give = () => resolve(`from ${cache.self}`)));
+      const loading = endOf(load(pick(6), cache, key, () => given, { ttlMs: TTL_MS }));
+      return () => (give(), Promise.all([loading, pass(1)]));
+    }
+
+    for (let left = 1 + pick(WRITES_MAX); left > 0; left--) await caches[0].set(OTHER, left, TTL_MS);
+    await caches[0].delete(OTHER);
+    await pass(1);
+    const countHolders = (): number => caches.filter((cache) => hasRecord(cache, OTHER)).length;
+    const [early, late] = shuffled(pick, caches) as [Cache, Cache];
+    // Nobody knows when the replicas will forget, so each step loads a new key, and the last one counts.
+    let [key, ends] = ["", [] as (() => Promise<unknown>)[]];
+    for (let step = 0; countHolders() > 0; step++) {
+      must(step < STEPS_MAX, "the owners kept a deleted key long after its grace");
+      if (countHolders() === MEMBERS.length) {
+        for (const end of ends) await end();
+        key = `key ${step}`;
+        ends = [begin(early, key)];
+      }
+      await pass(TIMING.expiryMs);
+    }
+    ends.push(begin(late, key));
+    await pass(1);
+    if (pick(3) === 0) ends.reverse();
+    if (pick(4) > 0) await ends.shift()?.();
+    const writer = pick(2) === 0 ? named(caches, GUEST) : oneOf(pick, caches);
+    const value = oneOf(pick, ["written", undefined]);
+    await (value === undefined ? writer.delete(key) : writer.set(key, value, TTL_MS));
+    for (const end of ends) {
+      await end();
+      const found = await oneOf(pick, caches).get<string>(key);
+      must(
+        found === value,
+        `two loads began before ${writer.self} made their key ${value}, and then it was ${found}`,
+      );
+    }
+  });
+}

@@ -1,0 +1,99 @@
+/**
+ * No step of a load waits for nodes that are known to be gone: to read its key, its namespace or its tags, to have
+ * its turn, or to store its value. The network reports them, before the load or during it, or they have left two
+ * pings unanswered.
+ */
+import type { Cache } from "../../../../src/index.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { load } from "../../workload/api/load-methods.ts";
+import { suspects } from "../harness/node-states.ts";
+import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks } from "../harness/watched-links.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { drawNamespace, NO_NAMESPACE, type Place } from "./places.ts";
+
+const LOAD_MS = 30;
+/** Two loads take less with all their steps. */
+const SOON_MS = 200;
+const HEALTH_MS = 1000;
+const WAYS = ["had left", "left meanwhile", "were silent"] as const;
+
+interface Call {
+  readonly key: string;
+  readonly place: Place;
+  readonly options: { readonly tags: readonly string[]; readonly waitForOthersMs: number };
+}
+
+/** Returns what is wrong, or null. */
+export function checkGoneNodes(pick: RandomInt): Promise<string | null> {
+  const [policy, way] = [oneOf(pick, SAFE_POLICIES), oneOf(pick, WAYS)];
+  const options = {
+    policy,
+    nodes: FIVE,
+    timing: { ...QUIET, healthMs: HEALTH_MS },
+    connect: createLinks(1).connect,
+  };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const { caches, network, pass, until } = cluster;
+    const [cache, rival, ...others] = shuffled(pick, caches) as [Cache, Cache, ...Cache[]];
+    const gone = others.slice(pick(2)).map(({ self }) => self);
+    const calls = await drawCalls(pick, cluster, cache);
+    const leave = (): void => gone.forEach((node) => network.leave(node));
+    if (way === "had left") leave();
+    else if (way === "left meanwhile") {
+      // The node stands in line behind these.
+      for (const call of calls) if (pick(2) === 0) void endOf(loadSlowly(pick, cluster, rival, call));
+      void pass(LOAD_MS).then(leave);
+    } else {
+      network.cut(
+        gone,
+        FIVE.filter((node) => !gone.includes(node)),
+      );
+      await until(5 * HEALTH_MS, () =>
+        caches.every((each) => gone.includes(each.self) || suspects(each, gone)),
+      );
+    }
+    await pass(10);
+    await Promise.all(
+      calls.map((call) => requireSoon(pick, cluster, cache, call, `${gone.length} nodes ${way}`)),
+    );
+  });
+}
+
+/** Some keys have a value, which a read may give only when it has asked for its tag. */
+async function drawCalls(pick: RandomInt, { caches }: TimedCluster, cache: Cache): Promise<Call[]> {
+  const places = [NO_NAMESPACE, await drawNamespace(pick, caches), await drawNamespace(pick, caches)];
+  const calls = keysOf(16).map(async (key): Promise<Call> => {
+    const [place, tags] = [oneOf(pick, [NO_NAMESPACE, ...places]), pick(2) === 0 ? [`tag ${pick(100)}`] : []];
+    if (tags.length > 0 && pick(2) === 0) await place.at(cache).set(key, key, TTL_MS, { tags });
+    return { key, place, options: { tags, waitForOthersMs: oneOf(pick, [0, 1000, 1000]) } };
+  });
+  return Promise.all(calls);
+}
+
+function loadSlowly(
+  pick: RandomInt,
+  { pass }: TimedCluster,
+  cache: Cache,
+  { key, place, options }: Call,
+): Promise<unknown> {
+  return load(pick(6), place.at(cache), key, () => pass(LOAD_MS).then(() => key), options);
+}
+
+async function requireSoon(
+  pick: RandomInt,
+  cluster: TimedCluster,
+  cache: Cache,
+  call: Call,
+  what: string,
+): Promise<void> {
+  const { key, place, options } = call;
+  // A read does wait, and must not hold up the load.
+  if (pick(3) === 0) void endOf(place.at(cache).getMany([key]));
+  const startMs = cluster.clock.now().monoMs;
+  const value = await loadSlowly(pick, cluster, cache, call);
+  const tookMs = cluster.clock.now().monoMs - startMs;
+  const seen = `a load in ${place.text} with ${JSON.stringify(options)} gave ${String(value)} after ${tookMs} ms`;
+  must(value === key && tookMs < SOON_MS, `${what}, and ${seen}`);
+}

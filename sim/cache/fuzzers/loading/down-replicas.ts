@@ -1,0 +1,46 @@
+/** The network has reported replicas as gone. A load does not wait for them. */
+import type { Clock } from "@phyxius/clock";
+import type { Transport } from "../../../../src/wire/transport/transport.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { load } from "../../workload/api/load-methods.ts";
+import { Gate } from "../harness/held-frames.ts";
+import { named } from "../harness/node-states.ts";
+import { FIVE, KEY, PATIENT, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+const SOON_MS = 50;
+
+/** Returns what is wrong, or null. */
+export function checkGoneReplicas(pick: RandomInt): Promise<string | null> {
+  const [gate, links] = [new Gate(), createLinks(1)];
+  const options = {
+    policy: oneOf(pick, SAFE_POLICIES),
+    nodes: FIVE,
+    timing: QUIET,
+    connect: (transport: Transport, clock: Clock) => gate.connect(links.connect(transport, clock)),
+  };
+  return inTimedCluster(pick, options, async ({ caches, network, clock, pass }) => {
+    const gone = shuffled(pick, replicasAmong(FIVE)).slice(pick(2));
+    const cache = named(
+      caches,
+      shuffled(pick, FIVE).find((node) => !gone.includes(node)),
+    );
+    await pass(10);
+    const leave = (): void => gone.forEach((node) => network.leave(node));
+    // They are gone already, or go before they answer. Then the network reports each of them only once.
+    if (pick(2) === 0) leave();
+    else {
+      gate.rule = (_from, to) => gone.includes(to);
+      void pass(1 + pick(10)).then(leave);
+    }
+    const startMs = clock.now().monoMs;
+    const value = await load(pick(6), cache, KEY, () => "loaded", PATIENT);
+    const tookMs = clock.now().monoMs - startMs;
+    must(
+      value === "loaded" && tookMs < SOON_MS,
+      `${gone.length} owners were gone, and a load took ${tookMs} ms`,
+    );
+  });
+}

@@ -1,0 +1,81 @@
+/** A call that may load, with any options and any source, and what it must leave in the cache. */
+import type { LoadOptions } from "../../../../src/index.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+export const TAGS = ["red", "blue"];
+export const DEFAULT_TTL_MS = 70;
+/** Longer than any loader takes that is not late, and shorter than any time to live. */
+export const LOAD_MS = 20;
+
+const VALUES = [null, 0, false, "", "@1:", ["list"]];
+const FAILURES = ["throws", "rejects", "is late", "gives NaN", "gets a wrong ttl"] as const;
+const WRONG_TTLS = [-1, Number.NaN, "1", undefined, Number.MAX_SAFE_INTEGER];
+
+export interface DrawnLoad {
+  readonly failure: (typeof FAILURES)[number] | null;
+  /** What the loader gives. */
+  readonly value: unknown;
+  readonly tookMs: number;
+  /** For how long the cache keeps that, and for how much longer as a stale value. */
+  readonly freshMs: number;
+  readonly staleMs: number;
+  readonly options: LoadOptions;
+}
+
+/** @param hasVersions whether the policy has tags and stale values */
+export function drawLoad(pick: RandomInt, hasVersions: boolean): DrawnLoad {
+  const failure = pick(4) === 0 ? oneOf(pick, FAILURES) : null;
+  const isNone = failure === null && pick(4) === 0;
+  const some = pick(2) === 0 ? oneOf(pick, VALUES) : `value ${pick(1000)}`;
+  const value = isNone ? undefined : failure === "gives NaN" ? Number.NaN : some;
+  const ttlMs = oneOf(pick, [undefined, 0, 0, 30, 30, 45, 45, 100, 100, Infinity]);
+  const [staleMs, negativeTtlMs] = [
+    oneOf(pick, [undefined, 60, 3000, 3000, 3000]),
+    oneOf(pick, [undefined, 35, 120]),
+  ];
+  const wrongMs = oneOf(pick, WRONG_TTLS) as number;
+  const decide = (given: unknown): number =>
+    JSON.stringify(given) !== JSON.stringify(value) || failure === "gets a wrong ttl"
+      ? wrongMs
+      : (ttlMs ?? DEFAULT_TTL_MS);
+  const options = {
+    ttlMs: failure === "gets a wrong ttl" || pick(3) === 0 ? decide : ttlMs,
+    staleMs,
+    negativeTtlMs,
+    loadMs: LOAD_MS,
+    tags: TAGS.filter(() => hasVersions && pick(3) === 0),
+    waitForOthersMs: oneOf(pick, [undefined, 0, 500]),
+    whenUnavailable: oneOf(pick, [undefined, "load", "fail"] as const),
+  };
+  return {
+    failure,
+    value,
+    tookMs: failure === "throws" ? 0 : failure === "is late" ? LOAD_MS + 1 : 3 + pick(LOAD_MS - 3),
+    freshMs: isNone ? (negativeTtlMs ?? 0) : (ttlMs ?? DEFAULT_TTL_MS),
+    staleMs: isNone || !hasVersions ? 0 : (staleMs ?? 0),
+    options,
+  };
+}
+
+/** What the cache holds of a key. */
+export interface Kept {
+  /** Undefined: a loader has said that there is none. */
+  readonly value: unknown;
+  readonly freshUntilMs: number;
+  readonly untilMs: number;
+  readonly tags: readonly string[];
+}
+
+export function keptOf({ value, freshMs, staleMs, options }: DrawnLoad, startMs: number): Kept | undefined {
+  if (freshMs === 0) return undefined;
+  const freshUntilMs = startMs + freshMs;
+  return { value, freshUntilMs, untilMs: freshUntilMs + staleMs, tags: options.tags ?? [] };
+}
+
+export type Status = "miss" | "negative" | "hit" | "stale";
+
+export function statusOf(kept: Kept | undefined, nowMs: number): Status {
+  if (kept === undefined || nowMs >= kept.untilMs) return "miss";
+  if (kept.value === undefined) return "negative";
+  return nowMs < kept.freshUntilMs ? "hit" : "stale";
+}

@@ -1,0 +1,129 @@
+/** Tags and namespaces whose deletion comes at a bad moment, reaches one replica only, or is known to replicas who are away. */
+import { type Cache, createPlacement, type KeyedOperations, UnavailableError } from "../../../../src/index.ts";
+import { generationKeyOf } from "../../../../src/base/key-names.ts";
+import type { Transport } from "../../../../src/wire/transport/transport.ts";
+import { createCodec } from "../../../../src/wire/codec.ts";
+import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { hearsLate, saysLate } from "../harness/skew.ts";
+import { TTL_MS } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
+import { load } from "../../workload/api/load-methods.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+const NODES = ["a", "b", "c", "d"];
+const KEY = "value";
+const LATE_MS = 10;
+const codec = createCodec({ frameBytesMax: 16_777_216 });
+
+/** The source changes just after a slow node's loader has read it, and a program deletes a tag. Returns what is wrong, or null. */
+export function checkTagAfterRead(pick: RandomInt): Promise<string | null> {
+  const late = oneOf(pick, [saysLate, saysLate, hearsLate]);
+  const options: TimedOptions = {
+    policy: oneOf(pick, POLICIES),
+    replication: oneOf(pick, [1, 3]),
+    connect: (transport, clock) => (transport.self === "a" ? late(transport, clock, LATE_MS) : transport),
+  };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    const [slow, other] = caches;
+    const part = pick(2) === 0 ? (cache: Cache) => cache : (cache: Cache) => cache.namespace(API_NAMESPACE);
+    const tags = Array.from({ length: 1 + pick(3) }, (_, place) => `tag ${place} ${pick(100)}`);
+    const tag = pick(4) === 0 ? "another tag" : oneOf(pick, tags);
+    if (pick(2) === 0) await other.deleteTag(tag);
+    const staleMs = pick(2) * TTL_MS;
+    if (pick(2) === 0) await load(0, part(other), KEY, () => "older", { ttlMs: 1, staleMs, tags });
+    await pass(2 * LATE_MS);
+    const read = pick(3) === 0 ? undefined : "old";
+    let deleting: Promise<unknown> = Promise.resolve();
+    const loader = (): string | undefined => ((deleting = endOf(other.deleteTag(tag))), read);
+    const times = { ttlMs: TTL_MS, negativeTtlMs: TTL_MS, waitForOthersMs: pick(2) * 10 * LATE_MS };
+    await load(pick(6), part(slow), KEY, loader, { ...times, tags });
+    // A stale value is loaded again in the background.
+    await pass(20 * LATE_MS);
+    await deleting;
+    const found = await load(pick(6), part(oneOf(pick, caches)), KEY, () => "new", { ...times, tags });
+    const what = `a loader read ${read} for the tags ${tags.join()}, then a program deleted "${tag}"`;
+    must(found === (tags.includes(tag) ? "new" : read), `${what}, and the next load gave ${found}`);
+  });
+}
+
+const READS: readonly ((part: KeyedOperations) => Promise<unknown>)[] = [
+  (part) => part.get(KEY),
+  async (part) => (await part.read(KEY)).value,
+  async (part) => ((await part.getMany([KEY])).get(KEY) as { readonly value?: unknown }).value,
+  (part) => part.getOrLoad(KEY, () => undefined),
+];
+
+/** Under `quorum`, a node meets a clearing that one replica has, and then asks the others. Returns what is wrong, or null. */
+export function checkHalfClearing(pick: RandomInt): Promise<string | null> {
+  const name = `${API_NAMESPACE} ${pick(100)}`;
+  const group = generationKeyOf(name);
+  const replicas = createPlacement({ nodes: NODES, replication: 3 }).ownersOf(group);
+  let isLost = false;
+  const connect = (transport: Transport): Transport => ({
+    ...transport,
+    send(to, frame) {
+      const message = isLost ? codec.decode(frame) : null;
+      if (message?.type !== "store" || message.record.key !== group) transport.send(to, frame);
+    },
+  });
+  return inTimedCluster(pick, { policy: "quorum", nodes: NODES, connect }, async ({ caches, network }) => {
+    const only = oneOf(pick, replicas);
+    const clearer = caches[NODES.indexOf(only)] as Cache;
+    const client = caches.find(({ self }) => !replicas.includes(self)) as Cache;
+    const kept = client.namespace(name);
+    const part = (): KeyedOperations => (pick(2) === 0 ? kept : client.namespace(name));
+    if (pick(2) === 0) await clearer.namespace(name).clear();
+    await part().set(KEY, "old", TTL_MS);
+    isLost = true;
+    await endOf(clearer.namespace(name).clear({ deadlineMs: LATE_MS }));
+    network.cut([client.self], [replicas.find((replica) => replica !== only) as string]);
+    await oneOf(pick, READS)(part());
+    for (const value of ["new", pick(2) === 0 ? "newer" : undefined]) {
+      await (value === undefined ? part().delete(KEY) : part().set(KEY, value, TTL_MS));
+      for (const away of [only, oneOf(pick, replicas)]) {
+        network.heal();
+        network.cut([client.self], [away]);
+        const found = await oneOf(pick, READS)(part());
+        must(
+          found === value,
+          `a clearing reached only ${only}, a node wrote ${value}, and it read ${String(found)}`,
+        );
+      }
+    }
+  });
+}
+
+const KEYS = Array.from({ length: 8 }, (_, number) => `key ${number}`);
+
+/** Nodes cannot ask some replicas of tags. A listing or a count is exact all the same, or fails. Returns what is wrong, or null. */
+export function checkListedTags(pick: RandomInt): Promise<string | null> {
+  const [policy, replication] = [oneOf(pick, POLICIES), 1 + pick(3)];
+  const options = { policy, replication, nodes: NODES, timing: { deadlineMs: 3 * LATE_MS } };
+  return inTimedCluster(pick, options, async ({ caches: [cache, other], network, pass }) => {
+    const namespace = pick(2) === 0 ? undefined : API_NAMESPACE;
+    const part = namespace === undefined ? other : other.namespace(namespace);
+    const tags = Array.from({ length: 3 }, (_, place) => `tag ${place} ${pick(100)}`);
+    const [deleted = "", deletedBefore = ""] = tags;
+    await other.deleteTag(deletedBefore);
+    const tagOf = new Map(KEYS.map((key) => [key, oneOf(pick, tags)]));
+    for (const [key, tag] of tagOf) await part.set(key, 1, TTL_MS, { tags: [tag] });
+    await other.deleteTag(deleted);
+    await pass(1);
+    const there = KEYS.filter((key) => tagOf.get(key) !== deleted);
+    const away = NODES.slice(1).filter(() => pick(2) === 0);
+    // The node that lists may still reach them.
+    network.cut(away, pick(2) === 0 ? NODES : NODES.slice(1));
+    const mayFail = away.length > (replication === 3 && policy !== "async-primary" ? 1 : 0);
+    const limit = { namespace, deadlineMs: oneOf(pick, [2, 5]) * LATE_MS };
+    const listing = cache.listKeys(limit).then(({ keys }) => keys.toSorted().join());
+    const ends = await Promise.all([endOf(listing), endOf(cache.countKeys(limit))]);
+    for (const [place, { value, error }] of ends.entries()) {
+      const isRight =
+        value === [there.join(), there.length][place] || (mayFail && error instanceof UnavailableError);
+      must(
+        isRight,
+        `with [${away.join()}] away, a node listed or counted ${there.join()} as ${String(value ?? error)}`,
+      );
+    }
+  });
+}

@@ -1,0 +1,106 @@
+/**
+ * A node exports keys in every state, and another cluster imports them, which has a past of its own. The import
+ * stores exactly what nothing there has overtaken, each value with its end, its stale time and its tags, and
+ * counts all of them right.
+ */
+import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import { type Cache, openCache } from "../../../../src/index.ts";
+import { FileTree } from "../../../engine/world/disks/file-tree.ts";
+import { computerOf } from "../../adapter/simulated-computer.ts";
+import { TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { type Inhabitant, isLive, LIVE_TAGS, populate, type Population } from "./population.ts";
+import { mustBeSame } from "./same.ts";
+
+const FILE = "/values";
+
+/** What a call that may load finds of each key that has a value. */
+type Held = Map<Inhabitant, readonly [status: string, value: string]>;
+
+/** Returns what is wrong, or null. */
+export function checkMovedValues(pick: RandomInt): Promise<string | null> {
+  const sizes = oneOf(pick, [{}, { snapshotBytesPerPart: 300 }]);
+  const hooks = { ...NO_HOOKS, sizes, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const policy = oneOf(pick, POLICIES);
+  return inTimedCluster(pick, { policy, hooks, timing: QUIET }, async (cluster) => {
+    const { caches, clock, pass } = cluster;
+    const population = await populate(pick, cluster, 7);
+    const exported = population.inhabitants.filter((each) => isLive(each) || each.fate === "stale");
+    mustBeSame(await oneOf(pick, caches).exportTo(FILE), { values: exported.length }, "an export gave");
+    await pass(1 + pick(100));
+    const again = await oneOf(pick, caches).importFrom(FILE);
+    mustBeSame(
+      [again.stored, again.skipped],
+      [0, exported.length],
+      "a cluster imported its own export, and stored and skipped",
+    );
+    const next = await openCache({
+      clock,
+      hooks,
+      policy: oneOf(pick, POLICIES),
+      timing: QUIET,
+      random: () => 0.5,
+    });
+    await importInto(pick, cluster, next, { ...population, inhabitants: exported }).finally(() =>
+      next.stop(),
+    );
+  });
+}
+
+async function importInto(
+  pick: RandomInt,
+  cluster: TimedCluster,
+  next: Cache,
+  { places, inhabitants }: Population,
+): Promise<void> {
+  const [tag, cleared] = [oneOf(pick, [...LIVE_TAGS, null, null]), oneOf(pick, [...places, null])?.name];
+  if (tag !== null) await next.deleteTag(tag);
+  if (cleared !== undefined) await next.namespace(cleared).clear();
+  const held: Held = new Map();
+  const own = inhabitants.filter(() => pick(5) === 0);
+  for (const each of own) {
+    const [part, isSet] = [each.place.at(next), pick(2) === 0];
+    await (isSet ? part.set(each.key, "newer", TTL_MS) : part.delete(each.key));
+    if (isSet) held.set(each, ["hit", "newer"]);
+  }
+  const isEnded = ({ place, tags }: Inhabitant): boolean =>
+    tags.some((each) => each === tag) || (cleared !== undefined && place.name === cleared);
+  const stored = inhabitants.filter((each) => !own.includes(each) && !isEnded(each));
+  for (const each of stored) held.set(each, [isLive(each) ? "hit" : "stale", each.value]);
+  const what = `a cluster had deleted the tag ${tag}, the namespace ${cleared} and some keys, and`;
+  const counts = {
+    stored: stored.length,
+    skipped: inhabitants.length - stored.length,
+    failed: 0,
+    error: null,
+  };
+  mustBeSame(await next.importFrom(FILE), counts, `${what} an import gave`);
+  for (const { place, key, freshUntilMs } of stored.filter(isLive)) {
+    const leftMs = freshUntilMs - cluster.clock.now().monoMs;
+    mustBeSame(await place.at(next).remainingMs(key), leftMs, `${what} the time of an imported value was`);
+  }
+  await requireHeld(next, inhabitants, held, `${what} after an import`);
+  const later = oneOf(pick, LIVE_TAGS);
+  await next.deleteTag(later);
+  for (const each of stored) if (each.tags.includes(later)) held.delete(each);
+  await requireHeld(next, inhabitants, held, `${what} after an import and the deletion of "${later}"`);
+}
+
+async function requireHeld(
+  cache: Cache,
+  inhabitants: readonly Inhabitant[],
+  held: Held,
+  what: string,
+): Promise<void> {
+  for (const each of inhabitants) {
+    // A load that fails changes nothing.
+    const found = await each.place
+      .at(cache)
+      .lookupOrLoad(each.key, () => Promise.reject(new Error("down")))
+      .catch(() => null);
+    const seen = found === null || found.status === "negative" ? found?.status : [found.status, found.value];
+    mustBeSame(seen, held.get(each), `${what} ${each.value} (${each.fate}) was`);
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * An import meets an outage, writes, forgotten deletions, or the generations of another cluster. It counts right,
+ * and revives nothing.
+ */
+import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import { type Cache, type Imported, openCache, UnavailableError } from "../../../../src/index.ts";
+import { FileTree } from "../../../engine/world/disks/file-tree.ts";
+import { computerOf } from "../../adapter/simulated-computer.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { hasRecord, named } from "../harness/node-states.ts";
+import { KEY, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks } from "../harness/watched-links.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { GUEST, WITH_GUEST } from "./places.ts";
+import { mustBeSame } from "./same.ts";
+
+const FILE = "/values";
+const KEYS = keysOf(5);
+const TIMING = { ...QUIET, graceMs: 1500, expiryMs: 300, deadlineMs: 100 };
+const BRIEF_MS = 300;
+
+interface Scene extends TimedCluster {
+  readonly pick: RandomInt;
+  readonly policy: string;
+  /** Runs the work on a new cache that is alone, and has the same files. */
+  readonly alone: (work: (cache: Cache) => Promise<unknown>) => Promise<unknown>;
+}
+
+/** Returns what is wrong, or null. */
+export function checkTroubledImports(pick: RandomInt): Promise<string | null> {
+  const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const setup = { policy: oneOf(pick, POLICIES), hooks, timing: TIMING, defaultTtlMs: BRIEF_MS };
+  return inTimedCluster(
+    pick,
+    { ...setup, ...WITH_GUEST, connect: createLinks(1).connect },
+    async (cluster) => {
+      async function alone(work: (cache: Cache) => Promise<unknown>): Promise<unknown> {
+        const cache = await openCache({ ...setup, clock: cluster.clock, random: () => 0.5 });
+        return work(cache).finally(() => cache.stop());
+      }
+      const scene = { ...cluster, pick, policy: setup.policy, alone };
+      await importIntoTwin(scene);
+      await alone(async (old) => {
+        await old.setMany(
+          [...KEYS, KEY].map((key) => [key, "old"]),
+          TTL_MS,
+        );
+        await old.exportTo(FILE);
+      });
+      await importCutOff(scene);
+      await importBesideWrites(scene);
+      await importAfterForgetting(scene);
+      await exportTogether(scene);
+    },
+  );
+}
+
+const countsOf = ({ stored, skipped, failed }: Imported): object => ({ stored, skipped, failed });
+
+/** Two caches have the same past, so they may give the same versions. The deletions of the later one still count. */
+async function importIntoTwin({ pass, alone }: Scene): Promise<void> {
+  const begin = (cache: Cache) => Promise.all([cache.namespace("part").clear(), cache.deleteTag("tag")]);
+  await alone(async (old) => {
+    await begin(old);
+    await old.namespace("part").set(KEY, "old", TTL_MS);
+    await old.set(KEY, "old", TTL_MS, { tags: ["tag"] });
+    await old.exportTo(FILE);
+  });
+  await pass(1);
+  await alone(async (next) => {
+    await begin(next);
+    const what =
+      "a cache deleted a namespace and a tag after another one had exported them, and an import gave";
+    mustBeSame(countsOf(await next.importFrom(FILE)), { stored: 0, skipped: 2, failed: 0 }, what);
+  });
+}
+
+async function importCutOff({ caches, network }: Scene): Promise<void> {
+  network.cut([GUEST], WITH_GUEST.members);
+  const imported = await named(caches, GUEST).importFrom(FILE);
+  network.heal();
+  const what = "a node reached no owner, and its import gave";
+  mustBeSame(countsOf(imported), { stored: 0, skipped: 0, failed: KEYS.length + 1 }, what);
+  must(imported.error instanceof UnavailableError, `${what} the error ${String(imported.error)}`);
+}
+
+/** Each key is written at another step of the import, and that write stays. */
+async function importBesideWrites({ pick, caches, pass }: Scene): Promise<void> {
+  await caches[0].delete(KEY);
+  const writes = KEYS.map((key) => pass(pick(4)).then(() => caches[0].set(key, "new", TTL_MS)));
+  const [{ stored, skipped }] = await Promise.all([oneOf(pick, caches).importFrom(FILE), ...writes]);
+  const what = "a node imported keys while another one wrote them, and";
+  mustBeSame(stored + skipped, KEYS.length + 1, `${what} it stored or skipped`);
+  mustBeSame(
+    await Promise.all(KEYS.map((key) => caches[0].get(key))),
+    KEYS.map(() => "new"),
+    `${what} they had`,
+  );
+}
+
+async function importAfterForgetting({ pick, policy, caches, within }: Scene): Promise<void> {
+  await within(4 * TIMING.graceMs, () => !caches.some((cache) => hasRecord(cache, KEY)));
+  // Under `async-primary`, only a replica knows that it has forgotten a deletion.
+  const node = policy === "async-primary" || pick(3) === 0 ? oneOf(pick, WITH_GUEST.members) : GUEST;
+  const { stored } = await named(caches, node).importFrom(FILE);
+  mustBeSame(stored, 0, `the owners had time to forget a deletion, and ${node} imported values:`);
+}
+
+/** Nodes that export to the same file at the same time leave one whole export. */
+async function exportTogether({ caches, alone }: Scene): Promise<void> {
+  const exported = await Promise.all(caches.map((cache) => cache.exportTo(FILE)));
+  await alone(async (next) => {
+    const { stored } = await next.importFrom(FILE);
+    must(
+      exported.some(({ values }) => values === stored),
+      `nodes exported ${JSON.stringify(exported)}, and the file had ${stored} values`,
+    );
+  });
+}

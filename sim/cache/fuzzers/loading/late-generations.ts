@@ -1,0 +1,126 @@
+/** Answers about the generations of namespaces and tags come late. Nothing may get older by that, or live longer. */
+import { type Clock, ms } from "@phyxius/clock";
+import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import { type Cache, createInMemoryNetwork, type KeyedOperations, openCache } from "../../../../src/index.ts";
+import type { Transport } from "../../../../src/wire/transport/transport.ts";
+import { FileTree } from "../../../engine/world/disks/file-tree.ts";
+import { computerOf } from "../../adapter/simulated-computer.ts";
+import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { createVirtualTime } from "../harness/virtual-time.ts";
+import { TTL_MS } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+const KEY = "value";
+const DELAYS_MS = [0, 0, 10, 40, 40];
+const CALLS = 8;
+const LOOK_MS = 10;
+const LOOKS = 10;
+
+/** A way to connect nodes, on which each message leaves after the time that is drawn for it. */
+function delaying(delayMs: () => number): (transport: Transport, clock: Clock) => Transport {
+  return (transport, clock) => ({
+    ...transport,
+    send(to, frame) {
+      const lateMs = delayMs();
+      if (lateMs === 0) transport.send(to, frame);
+      else void clock.sleep(ms(lateMs)).then(() => transport.send(to, frame));
+    },
+  });
+}
+
+/** Writes from before a clearing end in any order, while their node writes the key anew. Returns what is wrong, or null. */
+export function checkLateAnswers(pick: RandomInt): Promise<string | null> {
+  let isSlow = false;
+  const options = {
+    policy: oneOf(pick, POLICIES),
+    replication: oneOf(pick, [1, 1, 3]),
+    nearCopies: { staleMsMax: 1000 },
+    connect: delaying(() => (isSlow ? oneOf(pick, DELAYS_MS) : 0)),
+  };
+  return inTimedCluster(pick, options, async ({ caches: [client, other], pass }) => {
+    const name = `${API_NAMESPACE} ${pick(100)}`;
+    const part = client.namespace(name);
+    await part.set(KEY, "old", TTL_MS);
+    isSlow = true;
+    const calls = [];
+    for (let call = 0; call < CALLS; call++) {
+      calls.push(endOf(part.set("another key", call)));
+      await pass(1);
+    }
+    isSlow = false;
+    await other.namespace(name).clear();
+    await pass(LOOK_MS);
+    await part.set(KEY, "new", TTL_MS);
+    for (let look = 0; look < LOOKS; look++) {
+      const found = await part.get(KEY);
+      must(found === "new", `a node wrote a key after a clearing, and later read ${String(found)}`);
+      await pass(LOOK_MS);
+    }
+    for (const { error } of await Promise.all(calls)) if (error !== null) throw error;
+  });
+}
+
+/** A node exports values of which it must ask others whether they count. Returns what is wrong, or null. */
+export function checkSlowExport(pick: RandomInt): Promise<string | null> {
+  let lateMs = 0;
+  const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const options = { policy: oneOf(pick, POLICIES), hooks, connect: delaying(() => lateMs) };
+  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+    const cache = oneOf(pick, caches);
+    const name = pick(2) === 0 ? `${API_NAMESPACE} ${pick(100)}` : null;
+    const tags = name === null || pick(2) === 0 ? [`tag ${pick(100)}`] : [];
+    const endMs = clock.now().monoMs + TTL_MS;
+    await (name === null ? cache : cache.namespace(name)).set(KEY, 1, TTL_MS, { tags });
+    await pass(LOOK_MS);
+    lateMs = 1 + pick(40);
+    await cache.exportTo("/values");
+    const alone = await openCache({ clock, hooks, random: () => 0.5 });
+    try {
+      await alone.importFrom("/values");
+      const leftMs = await (name === null ? alone : alone.namespace(name)).remainingMs(KEY);
+      const trueMs = endMs - clock.now().monoMs;
+      must(
+        leftMs === trueMs,
+        `a value had ${trueMs} ms left, and after an export and an import ${leftMs} ms`,
+      );
+    } finally {
+      await alone.stop();
+    }
+  });
+}
+
+/** Two clusters of one node do the same, and so give the same versions. The second skips what the first wrote before its clearing. */
+export function checkTwinClearings(pick: RandomInt): Promise<string | null> {
+  const { clock, pass, drive } = createVirtualTime();
+  const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const [policy, isTag] = [oneOf(pick, POLICIES), pick(2) === 0];
+  const partOf = (cache: Cache): KeyedOperations => (isTag ? cache : cache.namespace(API_NAMESPACE));
+
+  async function afterClearing(work: (cache: Cache) => Promise<void>): Promise<void> {
+    const transport = createInMemoryNetwork({ nodes: ["a"] }).join("a");
+    const cache = await openCache({ clock, hooks, policy, transport, start: "new", random: () => 0.5 });
+    try {
+      await (isTag ? cache.deleteTag("tag") : cache.namespace(API_NAMESPACE).clear());
+      await work(cache);
+    } finally {
+      await cache.stop();
+    }
+  }
+
+  async function moveValue(): Promise<void> {
+    await afterClearing(async (cache) => {
+      await partOf(cache).set(KEY, 1, TTL_MS, { tags: isTag ? ["tag"] : [] });
+      await cache.exportTo("/values");
+    });
+    await pass(1 + pick(1000));
+    await afterClearing(async (cache) => {
+      await cache.importFrom("/values");
+      const found = await partOf(cache).get(KEY);
+      must(found === undefined, `under ${policy}, an import brought a value from before a clearing back`);
+    });
+  }
+
+  return drive(moveValue());
+}

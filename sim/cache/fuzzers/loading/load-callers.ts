@@ -1,0 +1,103 @@
+/**
+ * Callers come while slow loads of their key are under way, and some give up. Each waits exactly until its own
+ * deadline, its own signal, or the end of a load whose time to live was not over when it came. A node begins a
+ * load only if there is no such load.
+ */
+import { AbortedError, LoadError, UnavailableError } from "../../../../src/index.ts";
+import { type End, endOf, must } from "../../workload/api/api-call.ts";
+import { load } from "../../workload/api/load-methods.ts";
+import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { drawPlace, type Place } from "./places.ts";
+
+const CALLERS = 7;
+/** Callers come at multiples of it. Loads end, and callers give up, at other times. */
+const BEAT_MS = 10;
+
+interface Load {
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly fails: boolean;
+}
+
+interface Call extends End<number | undefined> {
+  readonly startMs: number;
+  readonly endMs: number;
+  /** How and when it gives up. */
+  readonly limit: "none" | "deadline" | "signal";
+  readonly limitMs: number;
+}
+
+/** Returns what is wrong, or null. */
+export function checkLoadCallers(pick: RandomInt): Promise<string | null> {
+  const options = { policy: oneOf(pick, POLICIES), replication: oneOf(pick, [1, 3]), timing: QUIET };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const place = await drawPlace(pick, cluster.caches);
+    await Promise.all(keysOf(5).map((key) => crowd(pick, cluster, place, key)));
+  });
+}
+
+async function crowd(
+  pick: RandomInt,
+  { caches, clock, pass }: TimedCluster,
+  place: Place,
+  key: string,
+): Promise<void> {
+  const [part, zeroMs] = [place.at(oneOf(pick, caches)), clock.now().monoMs];
+  const nowMs = (): number => clock.now().monoMs - zeroMs;
+  const [ttlMs, isDecided] = [oneOf(pick, [2 * BEAT_MS, 5 * BEAT_MS, TTL_MS]), pick(2) === 0];
+  const options = { ttlMs: isDecided ? () => ttlMs : ttlMs, tags: oneOf(pick, [[], [], ["tag"]]) };
+  const loads: Load[] = [];
+  async function loader(): Promise<number> {
+    const own = { startMs: nowMs(), endMs: nowMs() + BEAT_MS * (1 + pick(8)) + 1, fails: pick(4) === 0 };
+    const number = loads.push(own) - 1;
+    await pass(own.endMs - own.startMs);
+    if (own.fails) throw new Error("the source is down");
+    return number;
+  }
+  async function call(beats: number): Promise<Call> {
+    await pass(beats * BEAT_MS);
+    const [limit, forMs] = [
+      oneOf(pick, ["none", "none", "deadline", "signal"] as const),
+      BEAT_MS * pick(9) + 9,
+    ];
+    const [startMs, giving] = [nowMs(), new AbortController()];
+    if (limit === "signal") void pass(forMs).then(() => giving.abort());
+    const limits = { deadlineMs: limit === "deadline" ? forMs : undefined, signal: giving.signal };
+    const end = await endOf(load(pick(6), part, key, loader, { ...options, ...limits }));
+    return { ...end, startMs, endMs: nowMs(), limit, limitMs: limit === "none" ? Infinity : startMs + forMs };
+  }
+  const calls = await Promise.all(Array.from({ length: CALLERS }, () => call(pick(12))));
+  const lifetime = `${ttlMs} ms${isDecided ? " by a function" : ""}`;
+  const what = `in ${place.text}, values lived ${lifetime}, the loads were ${JSON.stringify(loads)}`;
+  for (const each of calls) {
+    const seen = JSON.stringify({ ...each, error: String(each.error) });
+    must(isRight(each, loads, ttlMs), `${what}, and a call was ${seen}`);
+  }
+  for (const [number, { startMs }] of loads.entries()) {
+    must(isNeeded(startMs, loads.slice(0, number), ttlMs), `${what}, and nobody needed load ${number}`);
+  }
+}
+
+/**
+ * Whether the last one of the earlier loads has failed, is too old, or was overtaken by what another one has
+ * stored.
+ */
+function isNeeded(nowMs: number, earlier: readonly Load[], ttlMs: number): boolean {
+  const last = earlier.at(-1);
+  if (last === undefined || nowMs >= last.startMs + ttlMs || (last.fails && nowMs >= last.endMs)) return true;
+  return earlier.slice(0, -1).some(({ fails, endMs }) => !fails && endMs >= last.startMs && endMs <= nowMs);
+}
+
+function isRight(
+  { value, error, startMs, endMs, limit, limitMs }: Call,
+  loads: readonly Load[],
+  ttlMs: number,
+): boolean {
+  if (endMs >= limitMs)
+    return endMs === limitMs && error instanceof (limit === "signal" ? AbortedError : UnavailableError);
+  if (error instanceof LoadError) return loads.some((each) => each.fails && each.endMs === endMs);
+  const given = loads[value ?? -1];
+  return given !== undefined && startMs < given.startMs + ttlMs && endMs === Math.max(startMs, given.endMs);
+}

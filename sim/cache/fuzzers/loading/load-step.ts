@@ -1,0 +1,107 @@
+/** One call that may load, compared with what the docs say: its end, its events and its counts. */
+import { type Cache, LoadError } from "../../../../src/index.ts";
+import { must } from "../../workload/api/api-call.ts";
+import type { VirtualTime } from "../harness/virtual-time.ts";
+import type { RandomInt } from "../harness/random.ts";
+import { type DrawnLoad, type Kept, keptOf, LOAD_MS, type Status, statusOf } from "./drawn-loads.ts";
+import type { Place } from "./places.ts";
+import { mustBeSame } from "./same.ts";
+import { type WatchedLoad, watchLoad } from "./watched-load.ts";
+
+export const STALE_PAUSE_MS = 1000;
+
+/** The counts that the look at the cache adds to. */
+const LOOKED = {
+  hit: ["hits", "ownHits"],
+  stale: ["hits", "ownHits", "stale"],
+  miss: ["misses", "ownMisses"],
+  negative: ["misses", "ownMisses", "negatives"],
+};
+
+/** All that the fuzzer knows of a key. */
+export interface KeyModel {
+  readonly key: string;
+  /** All calls for the key have this option. */
+  readonly pauseMs: number | undefined;
+  kept: Kept | undefined;
+  /** By node, unless a load has ended well there since. */
+  readonly failures: Map<Cache, { readonly atMs: number; readonly thrown: Error | null }>;
+}
+
+interface LoadStep {
+  readonly cache: Cache;
+  readonly place: Place;
+  readonly model: KeyModel;
+  readonly drawn: DrawnLoad;
+  /** Happens while the loader runs, and tells the model. Returns whether that makes the load outdated. */
+  readonly disturb: (() => Promise<boolean>) | null;
+}
+
+/** Makes the call, waits for the end of its load, and tells the model. */
+export async function tryLoad(pick: RandomInt, time: VirtualTime, step: LoadStep): Promise<void> {
+  const { cache, place, model, drawn, disturb } = step;
+  const { key, pauseMs, kept, failures } = model;
+  const [startMs, failed] = [time.clock.now().monoMs, failures.get(cache)];
+  const status = statusOf(kept, startMs);
+  const pausedForMs = pauseMs ?? (status === "stale" ? STALE_PAUSE_MS : 0);
+  const isPaused = failed !== undefined && startMs < failed.atMs + pausedForMs;
+  const given = JSON.stringify({ ...drawn, pauseMs });
+  const what = `a call in ${place.text} met a ${status}${isPaused ? " in a pause" : ""}, with ${given}, and`;
+  let isOutdated = false;
+  const meanwhile = async (): Promise<void> => void (isOutdated = (await disturb?.()) ?? false);
+  const seen = await watchLoad(pick, time, { cache, place, key, drawn, pauseMs, meanwhile });
+
+  const loads = (status === "miss" || status === "stale") && !isPaused;
+  mustBeSame(seen.asked, loads ? [key] : [], `${what} its loader was asked for`);
+  requireTraces(seen, status, loads ? drawn : null, what);
+  if (status !== "miss") requireResult(seen, status, kept?.value, what);
+  else if (isPaused) requireFailure(seen, failed.thrown, what);
+  else if (drawn.failure !== null) requireFailure(seen, seen.thrown, what);
+  else requireResult(seen, drawn.value === undefined ? "negative" : "loaded", drawn.value, what);
+
+  if (!loads) return;
+  if (drawn.failure !== null) {
+    failures.set(cache, { atMs: startMs + loadMsOf(drawn), thrown: seen.thrown });
+    return;
+  }
+  failures.delete(cache);
+  // A value whose tag was deleted meanwhile still replaces the stale one.
+  if (isOutdated && model.kept === kept) model.kept = undefined;
+  if (isOutdated) return;
+  model.kept = keptOf(drawn, startMs);
+  // A load that only ends a stale value may say either.
+  if (status === "miss" || drawn.freshMs > 0) {
+    mustBeSame(seen.isStored, drawn.freshMs > 0, `${what} isStored was`);
+  }
+}
+
+const loadMsOf = ({ tookMs }: DrawnLoad): number => Math.min(tookMs, LOAD_MS);
+
+/** @param load null if the call must not load */
+function requireTraces(seen: WatchedLoad, status: Status, load: DrawnLoad | null, what: string): void {
+  const [events, counted] = [[] as string[], [...LOOKED[status]]];
+  if (load?.failure === null) {
+    events.push("started", load.value === undefined ? "no value" : "a value");
+    counted.push("loads");
+  } else if (load !== null) {
+    events.push("started", "load-failed");
+    counted.push("loadErrors", "load-failed");
+  }
+  mustBeSame(seen.events, events, `${what} the events were`);
+  mustBeSame(seen.counted, counted.toSorted(), `${what} the node counted`);
+  const waitedMs = load !== null && status === "miss" ? loadMsOf(load) : 0;
+  mustBeSame(seen.tookMs, waitedMs, `${what} its milliseconds were`);
+}
+
+function requireResult(seen: WatchedLoad, status: string, value: unknown, what: string): void {
+  const { value: result, error, isStored } = seen;
+  mustBeSame(result?.status ?? String(error), status, `${what} it ended with`);
+  mustBeSame(result?.status === "negative" ? undefined : result?.value, value, `${what} it gave`);
+  if (result?.status === "loaded") mustBeSame(isStored, result.isStored, `${what} its event had isStored`);
+}
+
+function requireFailure({ value, error }: WatchedLoad, thrown: Error | null, what: string): void {
+  must(error instanceof LoadError, `${what} it ended with ${value?.status ?? String(error)}`);
+  const hasCause = thrown === null || (error as LoadError).cause === thrown;
+  must(hasCause, `${what} its error did not have that of the loader as its cause`);
+}

@@ -1,0 +1,41 @@
+/** A node reaches the replicas of keys, while its questions for the generations of namespaces and tags may be lost. */
+import type { Namespace } from "../../../../src/index.ts";
+import { isGenerationKey } from "../../../../src/base/key-names.ts";
+import type { Message } from "../../../../src/base/messages.ts";
+import { Gate } from "../harness/held-frames.ts";
+import { named } from "../harness/node-states.ts";
+import { TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { drawNamespace, GUEST, type NamedPlace, WITH_GUEST } from "./places.ts";
+
+export const TIMING = { ...QUIET, deadlineMs: 100, retryMs: 10, retryMsMax: 10 };
+
+export interface Scene extends TimedCluster {
+  readonly pick: RandomInt;
+  readonly place: NamedPlace;
+  /** That of the guest, which asks in vain. */
+  readonly part: Namespace;
+  readonly lose: (isLost: boolean) => void;
+}
+
+const isOfGeneration = (message: Message): boolean => "key" in message && isGenerationKey(message.key);
+
+/** The guest has found a value in the namespace before the work begins. Returns what is wrong, or null. */
+export function withLostQuestions(
+  pick: RandomInt,
+  work: (scene: Scene) => Promise<void>,
+): Promise<string | null> {
+  const gate = new Gate();
+  const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: TIMING, connect: gate.connect };
+  function lose(isLost: boolean): void {
+    gate.rule = isLost ? (from, _to, message) => from === GUEST && isOfGeneration(message) : null;
+  }
+  return inTimedCluster(pick, options, async (cluster) => {
+    const place = await drawNamespace(pick, cluster.caches);
+    const part = place.at(named(cluster.caches, GUEST));
+    await part.set("first", 1, TTL_MS);
+    await part.get("first");
+    await work({ ...cluster, pick, place, part, lose });
+  });
+}

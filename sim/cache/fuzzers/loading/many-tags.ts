@@ -1,0 +1,43 @@
+/** A value has up to 16 tags, with any names. Each of them deletes it, and no other tag does. */
+import type { Cache } from "../../../../src/index.ts";
+import { load } from "../../workload/api/load-methods.ts";
+import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { drawPlace } from "./places.ts";
+import { mustBeSame } from "./same.ts";
+
+const TAGS_MAX = 16;
+/** Every object has such properties, or the text of a record has such characters. */
+const ODD_TAGS = ["__proto__", "constructor", "0", "a:b", '"}', "@1:", "é😀"];
+const DELETIONS = 3;
+
+/** Returns what is wrong, or null. */
+export function checkManyTags(pick: RandomInt): Promise<string | null> {
+  const options = { policy: oneOf(pick, POLICIES), replication: 1, timing: QUIET };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    const [place, any] = [await drawPlace(pick, caches), (): Cache => oneOf(pick, caches)];
+    const names = [...ODD_TAGS, ...keysOf(TAGS_MAX - ODD_TAGS.length + 1), place.name ?? "no name"];
+    const values = keysOf(6).map((key) => {
+      const tags = shuffled(pick, names).slice(0, oneOf(pick, [2, 6, 9, TAGS_MAX]));
+      return { key, tags, isLoaded: pick(2) === 0 };
+    });
+    const deleted = [pick(3) === 0 ? "__proto__" : oneOf(pick, ODD_TAGS), ...shuffled(pick, names)];
+    for (const tag of deleted.slice(0, DELETIONS)) {
+      const writes = values.map(({ key, tags, isLoaded }) => {
+        const part = place.at(any());
+        return isLoaded
+          ? load(pick(6), part, key, () => key, { tags })
+          : part.set(key, key, TTL_MS, { tags });
+      });
+      await Promise.all(writes);
+      await any().deleteTag(tag);
+      await pass(1);
+      const reads = values.map(async (each) => {
+        const what = `the tag ${tag} was deleted, and a get of ${JSON.stringify(each)} in ${place.text} gave`;
+        mustBeSame(await place.at(any()).get(each.key), each.tags.includes(tag) ? undefined : each.key, what);
+      });
+      await Promise.all(reads);
+    }
+  });
+}

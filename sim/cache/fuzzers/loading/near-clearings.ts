@@ -1,0 +1,116 @@
+/**
+ * With near copies, a node may find a cleared value for `staleMsMax`, and no longer. It does not find it at all
+ * after its own clearing. What it writes after a clearing stays, and it keeps copies of that again.
+ */
+import type { Namespace } from "../../../../src/index.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { named } from "../harness/node-states.ts";
+import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks, type Links } from "../harness/watched-links.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { LOADS, READS, storesOf } from "./namespace-calls.ts";
+import { drawNamespace, GUEST, type NamedPlace, WITH_GUEST } from "./places.ts";
+
+const STALE_MS = 300;
+const LATE_MS = 40;
+const SETTLE_MS = 10;
+
+interface Scene extends TimedCluster {
+  readonly pick: RandomInt;
+  readonly policy: string;
+  readonly links: Links;
+  readonly place: NamedPlace;
+  /** That of the node with the copies. */
+  readonly part: Namespace;
+}
+
+/** Returns what is wrong, or null. */
+export function checkNearClearings(pick: RandomInt): Promise<string | null> {
+  const [links, policy] = [createLinks(1), oneOf(pick, POLICIES)];
+  const options = {
+    policy,
+    ...WITH_GUEST,
+    nearCopies: { staleMsMax: STALE_MS },
+    timing: QUIET,
+    connect: links.connect,
+  };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const place = await drawNamespace(pick, cluster.caches);
+    const scene = { ...cluster, pick, policy, links, place, part: place.at(named(cluster.caches, GUEST)) };
+    for (const story of shuffled(pick, [clearElsewhere, clearHere, clearHere, writeAfterClearing])) {
+      await keepCopy(scene);
+      await story(scene);
+    }
+  });
+}
+
+async function keepCopy({ pick, caches, pass, links, place, part }: Scene): Promise<void> {
+  await place.at(caches[0]).set(KEY, "old", TTL_MS);
+  await pass(SETTLE_MS);
+  const { version } = await part.read(KEY);
+  await pass(SETTLE_MS);
+  const copy = part.peek(KEY);
+  must(
+    copy?.value === "old" && copy.version === version,
+    `a node read ${version} in ${place.text}, and its copy was ${JSON.stringify(copy)}`,
+  );
+  const [name, read] = oneOf(
+    pick,
+    Object.entries({ ...READS, ...LOADS }).filter(([each]) => each !== "read"),
+  );
+  const { length } = links.sent;
+  await read(part, KEY);
+  must(links.sent.length === length, `a node had a near copy in ${place.text}, and ${name} sent a request`);
+}
+
+async function requireCleared({ pick, part }: Scene, what: string): Promise<void> {
+  must(part.peek(KEY) === undefined, `${what}, and peek found the old value`);
+  const reads = shuffled(pick, Object.entries({ ...READS, ...LOADS })).map(async ([name, read]) => {
+    must((await read(part, KEY)) === undefined, `${what}, and ${name} found the old value`);
+  });
+  await Promise.all(reads);
+}
+
+/** The node has asked just before, and hears the answer late. */
+async function clearElsewhere(scene: Scene): Promise<void> {
+  const { pick, caches, pass, links, place, part } = scene;
+  const lateMs = oneOf(pick, [1, LATE_MS, LATE_MS]);
+  links.delayOf = (_from, to) => (to === GUEST ? lateMs : 1);
+  const reading = endOf(part.read(KEY));
+  await pass(2);
+  links.delayOf = () => 1;
+  await place.at(caches[0]).clear();
+  await Promise.all([reading, pass(STALE_MS)]);
+  await requireCleared(scene, `another node cleared ${place.text} ${STALE_MS} ms ago`);
+}
+
+/** A read may be under way, and the program may use another object for the namespace. */
+async function clearHere(scene: Scene): Promise<void> {
+  const { pick, caches, pass, place, part } = scene;
+  const clearing = pick(2) === 0 ? part : named(caches, GUEST).namespace(place.name);
+  const reading = pick(2) === 0 ? null : endOf(pass(pick(4)).then(() => part.read("other")));
+  await clearing.clear();
+  await requireCleared(scene, `a node cleared ${place.text}`);
+  await reading;
+}
+
+/** The node has not heard of the clearing, and each of its writes goes to the new keys all the same. */
+async function writeAfterClearing({ caches, policy, place, part }: Scene): Promise<void> {
+  const [other, what] = [place.at(caches[0]), `another node cleared ${place.text}, and the next`];
+  await other.clear();
+  await other.setMany(
+    [
+      ["deleted", 1],
+      ["touched", 1],
+    ],
+    TTL_MS,
+  );
+  const stores = Object.entries(storesOf(policy)).map(async ([name, store]) => {
+    await store(part, name);
+    must((await other.read(name)).value === 1, `${what} ${name} was lost`);
+  });
+  const [isTouched] = await Promise.all([part.touch("touched", TTL_MS), part.delete("deleted"), ...stores]);
+  must(isTouched, `${what} touch found no value`);
+  must((await other.read("deleted")).value === undefined, `${what} delete was lost`);
+}

@@ -1,0 +1,43 @@
+/** A namespace is cleared while the answers to an earlier read are on their way. No later read goes by those answers. */
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { Gate } from "../harness/held-frames.ts";
+import { named } from "../harness/node-states.ts";
+import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
+
+const STALE_MS = 200;
+
+/** With near copies, only the node that has cleared must know at once. Returns what is wrong, or null. */
+export function checkOvertakenQuestions(pick: RandomInt): Promise<string | null> {
+  const gate = new Gate();
+  const nearCopies = oneOf(pick, [undefined, { staleMsMax: STALE_MS }]);
+  const options = {
+    policy: oneOf(pick, POLICIES),
+    ...WITH_GUEST,
+    nearCopies,
+    timing: QUIET,
+    connect: gate.connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    const place = await drawNamespace(pick, caches);
+    const guest = named(caches, GUEST);
+    const part = place.at(guest);
+    await part.set(KEY, "cleared", TTL_MS);
+    await pass(2 * STALE_MS);
+    gate.rule = (_from, to) => to === GUEST;
+    const earlier = endOf<unknown>(pick(2) === 0 ? part.get(KEY) : part.getMany([KEY]));
+    await pass(1);
+    gate.rule = null;
+    await place.at(nearCopies === undefined ? oneOf(pick, caches) : guest).clear();
+    void pass(1).then(() => gate.release(GUEST));
+    if (pick(2) === 0) await earlier;
+    for (const found of [await part.get(KEY), await earlier.then(() => part.get(KEY))]) {
+      must(
+        found === undefined,
+        `${place.text} was cleared during a slow read, and a later read found its value`,
+      );
+    }
+  });
+}

@@ -1,0 +1,21 @@
+import { must } from "../../workload/api/api-call.ts";
+
+function textOf(value: unknown): string | undefined {
+  return JSON.stringify(value, (_name, part: unknown) => (part === Infinity ? "Infinity" : part));
+}
+
+/** Throws unless both are the same as JSON, with their properties in the same order. */
+export function mustBeSame(seen: unknown, wanted: unknown, what: string): void {
+  must(textOf(seen) === textOf(wanted), `${what} ${textOf(seen)} in place of ${textOf(wanted)}`);
+}
+
+/** By how much each count has grown. It leaves out those that have not. */
+export function growthOf(
+  before: Readonly<Record<string, number>>,
+  after: Readonly<Record<string, number>>,
+): string[] {
+  return Object.entries(after)
+    .map(([name, count]) => [name, count - (before[name] ?? 0)] as const)
+    .flatMap(([name, more]) => (more === 0 ? [] : [more === 1 ? name : `${more} ${name}`]))
+    .toSorted();
+}

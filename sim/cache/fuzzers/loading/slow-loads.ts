@@ -1,0 +1,83 @@
+/**
+ * Room is short, so nodes forget deletions early. They must remember one while a slow load of its key is under way, whichever
+ * other loads begin and end meanwhile. When all loads are over, they must forget it soon.
+ */
+import type { Cache, KeyedOperations, LoadOptions } from "../../../../src/index.ts";
+import { endOf, API_NAMESPACE } from "../../workload/api/api-call.ts";
+import { load } from "../../workload/api/load-methods.ts";
+import { TTL_MS } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+const KEY = "slow";
+const ROUND_MS = 40;
+/** In this time, nodes forget what nothing holds back. */
+const FORGET_MS = 6 * ROUND_MS;
+const PATIENCE_MS = 5000;
+const OTHERS_MAX = 4;
+const BALLAST = 6;
+const BALLAST_LENGTH = 100;
+/** With the ballast, each of them leaves less than half of the room, and enough for all loads. */
+const ROOMS = [
+  { limits: { recordsMax: 2 * BALLAST } },
+  { limits: { bytesMax: 1.5 * BALLAST * BALLAST_LENGTH } },
+  { limits: { recordsMax: BALLAST, stubsMax: 1 }, eviction: "lru" },
+] as const;
+
+/** Returns what is wrong, or null. */
+export function checkSlowLoads(pick: RandomInt): Promise<string | null> {
+  const [policy, room] = [oneOf(pick, POLICIES), oneOf(pick, ROOMS)];
+  const options = { policy, ...room, timing: { expiryMs: ROUND_MS, retryMs: ROUND_MS / 2 } };
+  return inTimedCluster(pick, options, (cluster) => deleteWhileLoading(pick, cluster, "eviction" in room));
+}
+
+async function deleteWhileLoading(
+  pick: RandomInt,
+  { caches, pass, within }: TimedCluster,
+  evicts: boolean,
+): Promise<string | null> {
+  const isNamed = pick(3) === 0;
+  const partOf = (cache: Cache): KeyedOperations => (isNamed ? cache.namespace(API_NAMESPACE) : cache);
+  const any = (): KeyedOperations => partOf(caches[pick(caches.length)] as Cache);
+  const [loading, deleting] = [any(), any()];
+  for (let place = 0; place < BALLAST; place++) {
+    await caches[0].set(`ballast ${place}`, "b".repeat(BALLAST_LENGTH), TTL_MS);
+  }
+
+  /** It begins before the slow one, or after it, and ends in one of three ways. */
+  async function loadOther(place: number): Promise<void> {
+    const [way, end, afterMs, forMs] = [pick(6), pick(3), pick(2) * pick(FORGET_MS), pick(FORGET_MS / 2)];
+    const loader = async (): Promise<number | undefined> => {
+      await pass(forMs);
+      if (end === 0) throw new Error("the source has failed");
+      return end === 1 ? undefined : place;
+    };
+    await pass(afterMs);
+    await endOf(load(way, loading, `other ${place}`, loader, { ttlMs: evicts ? 0 : TTL_MS }));
+  }
+  const others = Array.from({ length: pick(OTHERS_MAX + 1) }, (_, place) => loadOther(place));
+  await pass(pick(2 * ROUND_MS));
+
+  const source = { calls: 0, give: (): void => {} };
+  const given = new Promise<string>((resolve) => (source.give = () => resolve("outdated")));
+  // Its caller may give up, and the load goes on.
+  const ways: readonly LoadOptions[] = [{}, { deadlineMs: 3 * ROUND_MS }, { waitForOthersMs: ROUND_MS }];
+  const options = { ttlMs: TTL_MS, ...ways[pick(ways.length)] };
+  const asking = endOf(load(pick(6), loading, KEY, () => (source.calls++, given), options));
+  if (!(await within(PATIENCE_MS, () => source.calls > 0)))
+    return "nobody called the loader of a missing key";
+  await deleting.delete(KEY);
+  await Promise.all(others);
+  await pass(FORGET_MS);
+  source.give();
+  await Promise.all([asking, pass(ROUND_MS)]);
+  for (const cache of caches) {
+    if ((await partOf(cache).get(KEY)) === undefined) continue;
+    return `a key was deleted during its load and ${others.length} others, and ${cache.self} found it afterwards`;
+  }
+
+  const remembers = (cache: Cache): boolean =>
+    [...cache.getStateSnapshot().records.keys()].some((key) => key.endsWith(KEY));
+  const isForgotten = await within(PATIENCE_MS, () => !caches.some(remembers));
+  return isForgotten ? null : `all loads were over, and a deleted key took room for ${PATIENCE_MS} ms more`;
+}

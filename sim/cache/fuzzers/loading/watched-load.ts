@@ -1,0 +1,84 @@
+/** Makes one call that may load, and notes all that a program can see of it. */
+import type { Cache, Loaded, LoadOptions, Namespace } from "../../../../src/index.ts";
+import { type End, endOf } from "../../workload/api/api-call.ts";
+import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
+import type { VirtualTime } from "../harness/virtual-time.ts";
+import type { RandomInt } from "../harness/random.ts";
+import type { DrawnLoad } from "./drawn-loads.ts";
+import type { Place } from "./places.ts";
+import { growthOf } from "./same.ts";
+
+interface LoadCall {
+  readonly cache: Cache;
+  readonly place: Place;
+  readonly key: string;
+  readonly drawn: DrawnLoad;
+  readonly pauseMs: LoadOptions["pauseMs"];
+  /** Happens while the loader runs, if it does. */
+  readonly meanwhile: () => Promise<void>;
+}
+
+export interface WatchedLoad extends End<Loaded> {
+  readonly tookMs: number;
+  /** The keys that the loader was given. */
+  readonly asked: readonly string[];
+  /** What the loader threw, if anything. */
+  readonly thrown: Error | null;
+  readonly events: readonly string[];
+  /** What the last event says. */
+  readonly isStored: boolean | undefined;
+  /** The statistics that grew: see `growthOf`. */
+  readonly counted: readonly string[];
+}
+
+/** Resolves when the call and its load are over. Messages must take no time. */
+export async function watchLoad(
+  pick: RandomInt,
+  { clock, pass }: VirtualTime,
+  call: LoadCall,
+): Promise<WatchedLoad> {
+  const { cache, place, key, drawn, pauseMs, meanwhile } = call;
+  const { failure, value, options } = drawn;
+  const thrown = failure === "throws" || failure === "rejects" ? new Error("the source is down") : null;
+  const asked: string[] = [];
+  function loader(given: string): Promise<unknown> {
+    asked.push(given);
+    if (failure === "throws") throw thrown;
+    return pass(drawn.tookMs).then(() => (thrown === null ? value : Promise.reject(thrown)));
+  }
+  const [startMs, before, endWatch] = [clock.now().monoMs, countsOf(call), watchEvents(cache)];
+  const ending = endOf(lookUpOrLoad(pick(2), place.at(cache), key, loader, { ...options, pauseMs }));
+  const took = ending.then(() => clock.now().monoMs - startMs);
+  await pass(1);
+  const counted = growthOf(before, countsOf(call));
+  if (asked.length > 0 && drawn.tookMs > 0) {
+    await meanwhile();
+    const disturbed = countsOf(call);
+    await pass(drawn.tookMs + 1);
+    counted.push(...growthOf(disturbed, countsOf(call)));
+  }
+  return { ...endWatch(), ...(await ending), tookMs: await took, asked, thrown, counted: counted.toSorted() };
+}
+
+function watchEvents(cache: Cache): () => { events: string[]; isStored: boolean | undefined } {
+  const events: string[] = [];
+  let isStored: boolean | undefined;
+  const end = cache.subscribe((event) => {
+    if (event.type === "cache.load.started") events.push("started");
+    if (event.type === "cache.load.error") events.push(event.code);
+    if (event.type !== "cache.load.completed") return;
+    events.push(event.isNegative ? "no value" : "a value");
+    ({ isStored } = event);
+  });
+  return () => {
+    end();
+    return { events, isStored };
+  };
+}
+
+function countsOf({ cache, place }: LoadCall): Record<string, number> {
+  const { hits, misses, getErrors, writes, loading, failuresByKind } = cache.getStats();
+  const own = place.name === undefined ? { hits, misses } : (place.at(cache) as Namespace).getStats();
+  const counts = { hits, misses, getErrors, writes, ownHits: own.hits, ownMisses: own.misses };
+  return { ...counts, ...loading, ...failuresByKind };
+}

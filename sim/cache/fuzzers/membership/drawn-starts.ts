@@ -1,0 +1,61 @@
+/** Draws the members among which a node starts with an empty memory. */
+import { majorityOf } from "../../../../src/replication/membership/placement.ts";
+import { neededOf } from "../../../../src/replication/quorum/catch-up.ts";
+import { FIVE } from "../harness/settings.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { answers, type Peer, type Role, type Setting, STEP_MS, WAITS } from "./fake-start.ts";
+
+/** The roles of each kind of story. */
+const CASTS: readonly (readonly Role[])[] = [
+  ["empty", "empty", "voter", "partial", "down", "over"],
+  ["empty", "voter", "voter", "partial", "down"],
+  ["empty", "empty", "empty", "empty", "empty", "empty", "empty", "voter", "silent", "down", "over"],
+];
+
+function drawPeer(pick: RandomInt, node: string, role: Role, isOneSilent: boolean, knowsShare: number): Peer {
+  const earlier = ["empty", "empty in another life", "down", "over"] as const;
+  const turnsLate = isOneSilent && role === "voter" && pick(3) > 0;
+  const usual = answers({ role }) && pick(5) === 0 ? oneOf(pick, earlier) : null;
+  const misses = oneOf(pick, [null, null, null, "call", "news"] as const);
+  if (role === "silent" && pick(3) === 0)
+    return { node, role, before: "empty", knowsNode: false, hadNothing: false, misses: null };
+  const before = turnsLate ? "empty until it is called" : usual;
+  return { node, role, before, knowsNode: pick(3) < knowsShare, hadNothing: pick(6) === 0, misses };
+}
+
+export function drawSetting(pick: RandomInt): Setting {
+  const kind = pick(CASTS.length);
+  const [isOneSilent, replication] = [kind === 2, oneOf(pick, [3, 5])];
+  const [self = "", ...others] = shuffled(pick, FIVE).slice(replication === 3 ? pick(3) : 0);
+  const knowsShare = kind === 1 ? 3 : pick(2);
+  const peers = others.map((node, place) => {
+    const role = isOneSilent && place === 0 ? "silent" : oneOf(pick, CASTS[kind] as readonly Role[]);
+    return drawPeer(pick, node, role, isOneSilent, knowsShare);
+  });
+  const [wasOvertaken, isChanging] = [pick(6) === 0, pick(6) === 0];
+  const isSlow = isOneSilent && !wasOvertaken && pick(6) === 0;
+  return {
+    self,
+    peers,
+    replication,
+    quorum: oneOf(pick, [1, 2, majorityOf(replication)]),
+    silentMax: replication - majorityOf(replication),
+    callMs: isSlow ? WAITS.silenceMs + STEP_MS : STEP_MS,
+    isChanging,
+    movedMs: kind === 1 && pick(4) === 0 ? 300 : 0,
+    wasOvertaken,
+  };
+}
+
+export const fallsSilent = ({ role, before }: Peer): boolean => role === "silent" && before !== null;
+
+/** Whether the node cannot simply catch up, and it is certain what it must do instead. */
+export function hasOneOutcome({ peers, replication }: Setting): boolean {
+  const lacking = peers.filter(({ role }) => role !== "voter");
+  if (lacking.length <= replication - 1 - neededOf(replication)) return false;
+  // A member that comes back during a roll call may count as silent in that call.
+  if (peers.some(fallsSilent) && peers.some(({ before }) => before === "over")) return false;
+  // Somebody must be there to tell which incarnations are over.
+  const hasEnds = peers.some(({ role, before }) => role === "over" || before === "over");
+  return !hasEnds || peers.some((peer) => answers(peer) && peer.before === null);
+}

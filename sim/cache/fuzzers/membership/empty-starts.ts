@@ -1,0 +1,121 @@
+/**
+ * A node starts with an empty memory among members of every kind. It catches up, begins blank, deletes what too few remember, goes
+ * on without the silent, or waits: each in its case and at its time, as `docs/decisions/0022-restarts.md` says.
+ */
+import { neededOf } from "../../../../src/replication/quorum/catch-up.ts";
+import { must } from "../../workload/api/api-call.ts";
+import type { RandomInt } from "../harness/random.ts";
+import { drawSetting, fallsSilent, hasOneOutcome } from "./drawn-starts.ts";
+import { mustEqual, playTimes } from "./member-parts.ts";
+import { answers, playArrival, type Played, type Setting, WAITS } from "./fake-start.ts";
+
+const STORIES = 24;
+/** Round trips and lost messages take so long at most. */
+const SPARE_MS = 220;
+/** So long the fuzzer watches a node that must wait. */
+const WATCHED_MS = 1000;
+
+interface Expected {
+  readonly deeds: readonly string[];
+  readonly fromMs: number;
+  /** Infinity if the node waits. */
+  readonly untilMs: number;
+}
+
+const WAITING: Expected = { deeds: [], fromMs: 0, untilMs: Infinity };
+
+const silenceMsOf = ({ wasOvertaken }: Setting): number => WAITS.silenceMs * (wasOvertaken ? 2 : 1);
+
+/** All that answer are empty, and enough to go on alone. Returns when they do so at the earliest, or Infinity. */
+function declaredMs(setting: Setting): number {
+  const { peers, silentMax, callMs, isChanging } = setting;
+  const present = peers.filter(answers);
+  const count = peers.filter(({ role }) => role === "silent" || role === "over").length;
+  const isEmpty = present.length > 0 && present.every(({ role }) => role === "empty");
+  if (!isEmpty || count > silentMax || isChanging || callMs > WAITS.silenceMs) return Infinity;
+  const silenceMs = silenceMsOf(setting);
+  const hasRestarted = present.some(
+    ({ knowsNode, before }) => knowsNode || before === "empty in another life",
+  );
+  return silenceMs + (hasRestarted ? WAITS.patienceMs.blank : silenceMs);
+}
+
+/** Some remember the node, and too few. It waits for the members before it that are stuck too. */
+function buriedMs({ self, peers, replication, isChanging, movedMs }: Setting): number {
+  if (isChanging && movedMs === 0) return Infinity;
+  const givers = peers.filter(({ role }) => role === "voter" || role === "partial");
+  const before = peers.filter(({ node, role }) => node < self && (role === "empty" || role === "partial"));
+  const { blank, partial } = WAITS.patienceMs;
+  return movedMs + (givers.length < neededOf(replication) ? blank : partial) * (before.length + 1);
+}
+
+function expectedOf(setting: Setting): Expected {
+  const { peers, quorum, isChanging } = setting;
+  const present = peers.filter(answers);
+  const givers = present.filter(({ role }) => role !== "empty");
+  const declared = peers.filter(({ role }) => role === "silent").map(({ node }) => `declares ${node}`);
+  const isRemembered = givers.some(({ knowsNode, hadNothing }) => knowsNode && !hadNothing);
+  const dueMs = declared.length > 0 ? declaredMs(setting) : isRemembered ? buriedMs(setting) : 0;
+  if (dueMs === Infinity) return WAITING;
+  const untilMs = dueMs + SPARE_MS;
+  // A member that falls silent after its gift misses one round only.
+  const fromMs = dueMs - (peers.some(fallsSilent) ? silenceMsOf(setting) : 0);
+  if (present.length + 1 < quorum) return { deeds: declared, fromMs, untilMs: untilMs + WATCHED_MS };
+  const blank = [...(isChanging ? [] : ["clears"]), ...givers.map(({ node }) => `pulls ${node} again`)];
+  return { deeds: [...declared, ...(isRemembered ? ["buries"] : blank), "votes"], fromMs, untilMs };
+}
+
+/** Two rounds have found each member as it is, and the node knows what it may report the past. */
+function mustHaveAsked(
+  { peers }: Setting,
+  { deeds, heard, catchUp, incarnations }: Played,
+  what: () => string,
+): void {
+  const present = peers.filter(answers);
+  const hasDeclared = peers.some(({ role }) => role === "silent");
+  const words = present.flatMap(({ node }) => [
+    `gift ${node}`,
+    `call ${node}`,
+    ...(hasDeclared ? [`ends ${node}`] : []),
+  ]);
+  mustEqual(
+    words.filter((word) => !heard.has(word)),
+    [],
+    () => `${what()}, and voted without these answers`,
+  );
+  mustEqual(
+    catchUp.isFirst(),
+    !deeds.has("buries"),
+    () => `${what()}; whether it counts as the first life is`,
+  );
+  const isBlank = present.every(({ role }) => role === "empty");
+  const restarted = present.filter(({ before }) => before === "empty in another life" && !isBlank);
+  mustEqual(
+    incarnations.seenRestarted().toSorted(),
+    restarted.map(({ node }) => node).toSorted(),
+    () => `${what()}, and remembers earlier lives of`,
+  );
+}
+
+function arrive(pick: RandomInt): void {
+  const setting = drawSetting(pick);
+  const what = (): string =>
+    `a node started empty in ${JSON.stringify(setting)} with ${JSON.stringify(WAITS)}`;
+  if (!hasOneOutcome(setting)) return;
+  const { deeds, fromMs, untilMs } = expectedOf(setting);
+  const fake = playArrival(setting, untilMs === Infinity ? WATCHED_MS : untilMs);
+  mustEqual(
+    [...fake.deeds.keys()].toSorted(),
+    deeds.toSorted(),
+    () => `${what()}, and by ${untilMs} ms it did`,
+  );
+  for (const [deed, atMs] of fake.deeds) {
+    if (atMs < fromMs) must(false, `${what()}, and ${deed} after ${atMs} ms, and not after ${fromMs} ms`);
+  }
+  if (fake.deeds.has("votes")) mustHaveAsked(setting, fake, what);
+}
+
+/** Returns what is wrong, or null. */
+export function checkArrivals(pick: RandomInt): string | null {
+  return playTimes(STORIES, () => arrive(pick));
+}

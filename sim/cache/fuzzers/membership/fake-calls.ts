@@ -1,0 +1,40 @@
+/** The calls of a node whose peers a fuzzer fakes. */
+import { NO_VOTES } from "../../../../src/base/votes.ts";
+import type { Standing } from "../../../../src/replication/membership/roll-call.ts";
+import type { PendingCall, Rpc } from "../../../../src/wire/transport/rpc.ts";
+import type { KnownIncarnation, Message, PullReply } from "../../../../src/base/messages.ts";
+
+/** The incarnation of the node. */
+export const OWN_INCARNATION = 2;
+
+export interface FakeCalls {
+  readonly rpc: Rpc;
+  /** By the number of the request. */
+  readonly pending: Map<number, PendingCall>;
+}
+
+interface Listeners {
+  readonly onSent: (to: string, message: Message) => void;
+  readonly onIncarnationsSent?: (to: string) => void;
+}
+
+export function playCalls({ onSent, onIncarnationsSent = () => {} }: Listeners): FakeCalls {
+  const pending = new Map<number, PendingCall>();
+  let lastRequest = 0;
+  const rpc = {
+    incarnation: OWN_INCARNATION,
+    nextRequest: () => ++lastRequest,
+    encode: (message: Message) => ({ message }),
+    send: (to: string, { message }: { readonly message: Message }) => onSent(to, message),
+    tellLives: onIncarnationsSent,
+    expect: (request: number, call: PendingCall) => pending.set(request, call),
+    forget: (request: number) => pending.delete(request),
+  };
+  return { rpc: rpc as never, pending };
+}
+
+/** What a member answers to a roll call. */
+export function replyOf(standing: Standing, known: readonly KnownIncarnation[], request: number): PullReply {
+  const nothing = { records: [], coveredTo: null, votes: NO_VOTES };
+  return { type: "pull-reply", request, requester: OWN_INCARNATION, ...standing, known, ...nothing };
+}

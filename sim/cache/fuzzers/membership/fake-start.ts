@@ -1,0 +1,216 @@
+/** A node starts with an empty memory among members that a fuzzer fakes. This file records what the node does, and when. */
+import { createControlledClock } from "@phyxius/clock";
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import { NO_VOTES } from "../../../../src/base/votes.ts";
+import { createArrival } from "../../../../src/replication/membership/arrival.ts";
+import { endOf, isEnd } from "../../../../src/replication/membership/incarnation-numbers.ts";
+import { START_MS } from "../harness/virtual-time.ts";
+import { createParts, type MemberParts, membersNamed } from "./member-parts.ts";
+import { OWN_INCARNATION, playCalls, replyOf } from "./fake-calls.ts";
+
+export const STEP_MS = 10;
+export const WAITS = { retryMs: 20, silenceMs: 150, patienceMs: { blank: 400, partial: 700 } };
+/** By then every member has its last role. */
+const SETTLED_MS = 40;
+
+/** A partial member votes on some keys. Of one that is over, the others tell so. */
+export type Role = "empty" | "partial" | "voter" | "down" | "over" | "silent";
+
+export interface Peer {
+  readonly node: string;
+  readonly role: Role;
+  /** What it was until the first roll call left, or until it had answered that. */
+  readonly before: "empty" | "empty in another life" | "empty until it is called" | "down" | "over" | null;
+  readonly knowsNode: boolean;
+  readonly hadNothing: boolean;
+  /** It misses the first roll call, or the first news of declared incarnations. */
+  readonly misses: "call" | "news" | null;
+}
+
+export interface Setting {
+  readonly self: string;
+  readonly peers: readonly Peer[];
+  readonly replication: number;
+  readonly quorum: number;
+  readonly silentMax: number;
+  /** How long the answer to a roll call takes. */
+  readonly callMs: number;
+  readonly isChanging: boolean;
+  /** When a change of members is complete; 0 for never. */
+  readonly movedMs: number;
+  /** Others have declared the last incarnation of the node over. */
+  readonly wasOvertaken: boolean;
+}
+
+export interface Played extends MemberParts {
+  /** When the node first did each thing, such as "votes" or "declares b". */
+  readonly deeds: Map<string, number>;
+  /** What the members had told in their last role when the node began to vote, such as "gift b" or "call b". */
+  readonly heard: Set<string>;
+}
+
+export const answers = ({ role }: Pick<Peer, "role">): boolean =>
+  ["empty", "partial", "voter"].includes(role);
+
+class Stage {
+  readonly clock = createControlledClock({ initialTime: START_MS });
+  readonly calls = playCalls({
+    onSent: (to, { request }) => this.ask(to, request),
+    onIncarnationsSent: (to) => this.notify(to),
+  });
+  readonly fake: Played;
+  private readonly setting: Setting;
+  private readonly end = endOf(1, this.clock);
+  private due: { readonly atMs: number; readonly run: () => void }[] = [];
+  /** What has happened once, such as "missed b". */
+  private readonly past = new Set<string>();
+  nowMs = 0;
+
+  constructor(setting: Setting) {
+    const { self, replication, isChanging } = setting;
+    const peers = setting.peers.map(({ node }) => node);
+    const members = membersNamed([self, ...peers]);
+    const configuration = isChanging
+      ? { epoch: 2, members, previous: members }
+      : { epoch: 1, members, previous: null };
+    const options = {
+      self,
+      peers,
+      configuration,
+      replication,
+      incarnation: OWN_INCARNATION,
+      mustCatchUp: true,
+    };
+    this.setting = setting;
+    this.fake = { ...createParts(this.clock, options), deeds: new Map(), heard: new Set() };
+    this.fake.membership.onMove(() => {
+      for (const call of this.calls.pending.values()) call.onMove?.();
+    });
+    this.later(SETTLED_MS + STEP_MS, () => this.hearOfThoseWhoWere("down", "over"));
+  }
+
+  note(deed: string): void {
+    if (!this.fake.deeds.has(deed)) this.fake.deeds.set(deed, this.nowMs);
+  }
+
+  step(): void {
+    this.nowMs += STEP_MS;
+    this.clock.advanceBy(STEP_MS);
+    const due = this.due.filter(({ atMs }) => atMs <= this.nowMs);
+    this.due = this.due.filter(({ atMs }) => atMs > this.nowMs);
+    for (const { run } of due) run();
+  }
+
+  /** @param request null for a pull */
+  ask(node: string, request: number | null): void {
+    const { incarnations, catchUp, heard, membership } = this.fake;
+    const peer = this.peerNamed(node);
+    if (request !== null && this.isFirst("roll call")) this.later(0, () => this.hearOfThoseWhoWere("over"));
+    if (request !== null && peer.misses === "call" && this.isFirst(`missed ${node}`)) return;
+    const { role, incarnation, isLast } = this.stateOf(peer);
+    if (role === "down") this.later(STEP_MS, () => this.reset(node));
+    if (!answers({ role })) return;
+    if (request !== null) this.past.add(`called ${node}`);
+    const [standing, known] = [{ incarnation, missing: this.missingOf(node, role) }, this.knownTo(peer)];
+    const { epoch } = membership;
+    this.later(request === null ? STEP_MS : this.setting.callMs, () => {
+      if (!incarnations.hear(node, incarnation)) return;
+      incarnations.learnAll(known);
+      const call = this.calls.pending.get(request ?? 0);
+      if (isLast && !catchUp.isDone()) heard.add(`${request === null ? "gift" : "call"} ${node}`);
+      call?.onReply(node, replyOf(standing, known, request ?? 0));
+      const gift = { ...standing, known, ...(peer.hadNothing && { hadNothing: true as const }) };
+      if (request === null && epoch === membership.epoch) catchUp.notePulled(node, gift, NO_VOTES);
+    });
+  }
+
+  private hearOfThoseWhoWere(...roles: readonly Peer["before"][]): void {
+    for (const { node, before } of this.setting.peers) {
+      if (roles.includes(before)) this.fake.incarnations.hear(node, this.end + 2);
+    }
+  }
+
+  private notify(node: string): void {
+    if (this.peerNamed(node).misses !== "news" || !this.isFirst(`missed ${node}`))
+      this.past.add(`told ${node}`);
+  }
+
+  private reset(node: string): void {
+    if (this.stateOf(this.peerNamed(node)).role !== "down") return;
+    const calls = [...this.calls.pending.values()];
+    this.fake.incarnations.noteDown(node);
+    for (const call of calls) call.onReset(node);
+  }
+
+  private stateOf({ node, role, before }: Peer): { role: Role; incarnation: number; isLast: boolean } {
+    const isSettled = this.past.has("roll call") || this.nowMs >= SETTLED_MS;
+    const isLast = before === "empty until it is called" ? this.past.has(`called ${node}`) : isSettled;
+    if (before === null || before === role || isLast)
+      return { role, incarnation: this.end + 2, isLast: true };
+    const incarnation = this.end + (before === "empty in another life" ? 1 : 2);
+    return { role: before === "down" || before === "over" ? before : "empty", incarnation, isLast };
+  }
+
+  private missingOf(node: string, role: Role): string[] {
+    const { self, peers } = this.setting;
+    if (role === "empty") return [self, ...peers.map((peer) => peer.node)];
+    return role === "partial" && node !== self ? [self] : [];
+  }
+
+  private knownTo({ node, knowsNode }: Peer): { node: string; incarnation: number }[] {
+    const { self, peers } = this.setting;
+    const { incarnations } = this.fake;
+    const over = peers.filter(({ role, before }) => role === "over" || before === "over");
+    const reported = incarnations.restarted.filter(
+      (incarnation) => isEnd(incarnation.incarnation) && this.past.has(`told ${node}`),
+    );
+    if (reported.length > 0) this.fake.heard.add(`ends ${node}`);
+    const ends = over.map((peer) => ({ node: peer.node, incarnation: this.end }));
+    return [...ends, ...reported, ...(knowsNode ? [{ node: self, incarnation: OWN_INCARNATION }] : [])];
+  }
+
+  private peerNamed(node: string): Peer {
+    return this.setting.peers.find((peer) => peer.node === node) as Peer;
+  }
+
+  private isFirst(event: string): boolean {
+    return !this.past.has(event) && this.past.add(event).has(event);
+  }
+
+  private later(delayMs: number, run: () => void): void {
+    this.due.push({ atMs: this.nowMs + delayMs, run });
+  }
+}
+
+/** Ends when the node votes, or after that time. */
+export function playArrival(setting: Setting, limitMs: number): Played {
+  const stage = new Stage(setting);
+  const { fake, clock } = stage;
+  const { catchUp, incarnations, membership } = fake;
+  const arrival = createArrival({
+    ...setting,
+    ...fake,
+    ...WAITS,
+    clock,
+    rpc: stage.calls.rpc,
+    hooks: NO_HOOKS,
+    isPossible: true,
+    pull: (node) => (catchUp.isDone() ? stage.note(`pulls ${node} again`) : stage.ask(node, null)),
+    bury: () => stage.note(catchUp.isDone() ? "buries too late" : "buries"),
+    clear: () => stage.note(catchUp.isDone() ? "clears too late" : "clears"),
+  });
+  if (setting.wasOvertaken) arrival.startOver();
+  while (stage.nowMs < limitMs && !catchUp.isDone()) {
+    if (stage.nowMs % WAITS.retryMs === 0) arrival.ask();
+    stage.step();
+    if (stage.nowMs === setting.movedMs)
+      membership.adopt({ ...membership.configuration, epoch: 3, previous: null });
+    for (const { node, role, before } of setting.peers) {
+      const isOthersWord = role === "over" || before === "over";
+      if (!isOthersWord && isEnd(incarnations.latestOf(node))) stage.note(`declares ${node}`);
+    }
+  }
+  if (catchUp.isDone()) stage.note("votes");
+  arrival.stop();
+  return fake;
+}

@@ -1,0 +1,56 @@
+/**
+ * Two nodes restart empty, so that too few remember some keys, or all. They wait as long as the docs say. Then these keys are
+ * deleted, and all others keep their values.
+ */
+import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
+import { hasRecord, votes } from "../harness/node-states.ts";
+import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+const CLUSTERS = [
+  { nodes: ["a", "b", "c"], waitMs: 3000 },
+  { nodes: ["a", "b", "c", "d"], waitMs: 30_000 },
+];
+const KEY_COUNT = 6;
+/** Nodes notice the end of a wait when they next ask, and the second one then catches up with the first. */
+const LATE_MS = 4000;
+
+/** Returns what is wrong, or null. */
+export function checkForgottenKeys(pick: RandomInt): Promise<string | null> {
+  const { nodes, waitMs } = oneOf(pick, CLUSTERS);
+  const options = { nodes, policy: oneOf(pick, SAFE_POLICIES), replication: 3 };
+  return inTimedCluster(pick, options, async ({ caches, pass, until, restart }) => {
+    const keys = Array.from({ length: KEY_COUNT }, (_, number) => `${number} ${pick(1000)}`);
+    await Promise.all(keys.map((key) => caches[0].set(key, 1, FOREVER_MS)));
+    await pass(1);
+    const kept = shuffled(pick, caches);
+    const crashed = kept.splice(0, 2);
+    const isOfBoth = (key: string): boolean => crashed.every((cache) => hasRecord(cache, key));
+    // A node that held nothing has nothing to wait for.
+    while (!keys.some(isOfBoth)) {
+      const key = `more ${keys.length}`;
+      keys.push(key);
+      await caches[0].set(key, 1, FOREVER_MS);
+      await pass(1);
+    }
+    const lost = new Set(keys.filter(isOfBoth));
+    const back = await restart(
+      crashed.map(({ self }) => self),
+      "rejoin",
+    );
+    const firstMs = await until(waitMs + LATE_MS, () => back.some(votes));
+    const lastMs = firstMs + (await until(LATE_MS, () => back.every(votes)));
+    must(
+      firstMs >= waitMs && lastMs <= waitMs + LATE_MS,
+      `two nodes restarted empty, and voted after ${firstMs} and ${lastMs} ms, not after ${waitMs}`,
+    );
+    const reader = oneOf(pick, [...kept, ...back]);
+    for (const key of keys) {
+      const [found, isLost] = [await reader.get<number>(key), lost.has(key)];
+      must(
+        found === (isLost ? undefined : 1),
+        `two nodes restarted empty, and "${key}" was ${found} though ${isLost ? "too few" : "enough"} remembered it`,
+      );
+    }
+  });
+}

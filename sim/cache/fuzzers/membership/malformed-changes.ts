@@ -1,0 +1,45 @@
+/** A change of members that is not well formed is refused with the error for wrong arguments. A member without a zone has the zone null. */
+import { InvalidArgumentError } from "../../../../src/base/errors.ts";
+import { firstConfiguration, membersAfter } from "../../../../src/base/configuration.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { FIVE } from "../harness/settings.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { membersNamed, mustEqual, playTimes } from "./member-parts.ts";
+
+const BEFORE = firstConfiguration(membersNamed(["a", "b", "c", "d"]));
+const RIGHT = { add: ["e"], drain: ["a"], remove: ["b"] };
+const STORIES = 12;
+
+const after = (change: object): unknown => membersAfter(BEFORE, change, FIVE, 1);
+
+function drawWrong(pick: RandomInt): object {
+  const [name, list] = oneOf(pick, Object.entries(RIGHT));
+  return oneOf<object>(pick, [
+    { [name]: oneOf(pick, [list[0], list[0], new Set(list), 1]) },
+    { [oneOf(pick, ["ad", "drained", "replace"])]: ["c"] },
+    { add: [{ id: "e", zone: oneOf(pick, [0, 1, false, ["east"]]) }] },
+  ]);
+}
+
+function refuse(pick: RandomInt): void {
+  const change = { ...RIGHT, ...drawWrong(pick) };
+  let end: unknown;
+  try {
+    end = JSON.stringify(after(change));
+  } catch (error) {
+    end = error;
+  }
+  must(end instanceof InvalidArgumentError, `the change ${JSON.stringify(change)} ended with ${String(end)}`);
+  const zone = oneOf(pick, [undefined, null, "", "east"]);
+  const wanted = [...BEFORE.members, { id: "e", zone: zone ?? null }];
+  mustEqual(
+    after({ add: [{ id: "e", zone }], drain: undefined }),
+    wanted,
+    () => `adding a member in the zone ${zone} gave`,
+  );
+}
+
+/** Returns what is wrong, or null. */
+export function checkMalformedChanges(pick: RandomInt): string | null {
+  return playTimes(STORIES, () => refuse(pick));
+}

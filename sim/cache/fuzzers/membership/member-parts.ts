@@ -1,0 +1,112 @@
+/** What a node knows of its cluster, without the node. A fuzzer fakes all others, and needs no network and no promise. */
+import { type Atom, createAtom } from "@phyxius/atom";
+import type { Clock } from "@phyxius/clock";
+import { createPlacement } from "../../../../src/index.ts";
+import { NO_VOTES } from "../../../../src/base/votes.ts";
+import type { Configuration, Member } from "../../../../src/base/configuration.ts";
+import { createIncarnations, type Incarnations } from "../../../../src/replication/membership/incarnations.ts";
+import { createMembership, type Membership } from "../../../../src/replication/membership/membership.ts";
+import { type CatchUpWatch, createCatchUp } from "../../../../src/replication/quorum/catch-up.ts";
+import { type CacheState, createInitialState } from "../../../../src/base/state.ts";
+import { must, problemOf } from "../../workload/api/api-call.ts";
+import { FIVE } from "../harness/settings.ts";
+import { shuffled, type RandomInt } from "../harness/random.ts";
+import { Steps } from "../../../../src/base/steps.ts";
+
+const CHANGES = 6;
+
+export interface MemberParts {
+  readonly self: string;
+  readonly state: Atom<CacheState>;
+  readonly membership: Membership;
+  readonly incarnations: Incarnations;
+  readonly catchUp: CatchUpWatch;
+}
+
+interface PartsOptions {
+  readonly self: string;
+  readonly peers: readonly string[];
+  readonly configuration: Configuration;
+  readonly replication: number;
+  readonly incarnation: number;
+  readonly mustCatchUp: boolean;
+  readonly hasFixedOwners?: boolean;
+}
+
+export function createParts(clock: Clock, options: PartsOptions): MemberParts {
+  const { self, peers, replication, mustCatchUp, hasFixedOwners = true } = options;
+  const state = createAtom(createInitialState(self, peers, options), clock);
+  const hooks = { sizes: { ownersKnown: 4 } };
+  const membership = createMembership({
+    self,
+    peers,
+    state,
+    replication,
+    hasFixedOwners,
+    steps: new Steps(clock, Infinity),
+    hooks,
+  });
+  const incarnations = createIncarnations(state, new Set([self, ...peers]), self, mustCatchUp);
+  const catchUp = createCatchUp(self, state, membership, incarnations);
+  return { self, state, membership, incarnations, catchUp };
+}
+
+export const membersNamed = (ids: readonly string[]): Member[] =>
+  ids.toSorted().map((id) => ({ id, zone: null }));
+
+export const idsOf = (members: readonly Member[] | null): string[] => (members ?? []).map(({ id }) => id);
+
+/** Configurations in the order of their epochs. Each stable one has so many members at least. */
+export function drawHistory(pick: RandomInt, replication: number): Configuration[] {
+  const draw = (): Member[] => membersNamed(shuffled(pick, FIVE).slice(0, replication + pick(3)));
+  let previous = draw();
+  const history: Configuration[] = [{ epoch: 1, members: previous, previous: null }];
+  for (let epoch = 2; epoch <= 2 * CHANGES; epoch += 2) {
+    const members = draw();
+    history.push({ epoch, members, previous }, { epoch: epoch + 1, members, previous: null });
+    previous = members;
+  }
+  return history;
+}
+
+/** The replicas of a key: while members change, the old ones and then the new ones. */
+export function groupsOf({ members, previous }: Configuration, replication: number, key: string): string[][] {
+  const lists = previous === null ? [members] : [previous, members];
+  return lists.map((list) => [...createPlacement({ nodes: idsOf(list), replication }).ownersOf(key)]);
+}
+
+/** These peers have given the node all that they hold. */
+export function give({ catchUp, incarnations }: MemberParts, peers: readonly string[]): void {
+  for (const peer of peers) {
+    catchUp.notePulled(peer, { incarnation: incarnations.latestOf(peer), missing: [], known: [] }, NO_VOTES);
+  }
+}
+
+export const someOf = <Item>(pick: RandomInt, items: readonly Item[]): Item[] =>
+  items.filter(() => pick(2) === 0);
+
+/** Plays a cheap story so many times. Returns the first problem that it throws, or null. */
+export function playTimes(times: number, story: () => void): string | null {
+  try {
+    for (let time = 0; time < times; time++) story();
+    return null;
+  } catch (error) {
+    return problemOf(error);
+  }
+}
+
+/** The same for a story that awaits something. */
+export async function playInTurn(times: number, story: () => Promise<void>): Promise<string | null> {
+  try {
+    for (let time = 0; time < times; time++) await story();
+    return null;
+  } catch (error) {
+    return problemOf(error);
+  }
+}
+
+/** Throws unless both are the same as JSON. */
+export function mustEqual(found: unknown, wanted: unknown, what: () => string): void {
+  const [here, there] = [JSON.stringify(found), JSON.stringify(wanted)];
+  if (here !== there) must(false, `${what()}: ${here}, and not ${there}`);
+}

@@ -1,0 +1,38 @@
+/** Two nodes restart empty, and one of them can catch up only with the help of the other. */
+import { must } from "../../workload/api/api-call.ts";
+import { Gate } from "../harness/held-frames.ts";
+import { named, votes } from "../harness/node-states.ts";
+import { FIVE, KEY, TTL_MS } from "../harness/settings.ts";
+import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+const CAUGHT_UP_MS = 5000;
+
+/** A node must ask again a peer that had nothing to give at first. Returns what is wrong, or null. */
+export function checkLateGiver(pick: RandomInt): Promise<string | null> {
+  const gate = new Gate();
+  const options = {
+    nodes: FIVE,
+    policy: oneOf(pick, SAFE_POLICIES),
+    replication: 5,
+    syncMs: oneOf(pick, [1, undefined]),
+    connect: gate.connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, pass, within, restart }) => {
+    const [taker = "", giver = "", far = ""] = shuffled(pick, FIVE);
+    await oneOf(pick, caches).set(KEY, 1, TTL_MS);
+    await pass(10);
+    gate.rule = (from, to) => from === far && (to === taker || to === giver);
+    const back = await restart([taker, giver], "rejoin");
+    await pass(100 + pick(1000));
+    gate.rule = (from, to) => from === far && to === taker;
+    must(
+      await within(CAUGHT_UP_MS, () => votes(named(back, giver))),
+      "a node heard all others, and did not catch up",
+    );
+    must(
+      await within(CAUGHT_UP_MS, () => votes(named(back, taker))),
+      `${taker} heard three owners that vote, and did not catch up`,
+    );
+  });
+}

@@ -1,0 +1,47 @@
+/** Only the node that began a change of members votes for it. The others decide on another change while that node is cut off. */
+import type { Cache } from "../../../../src/index.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { Gate } from "../harness/held-frames.ts";
+import { named } from "../harness/node-states.ts";
+import { FIVE, PATIENT } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+/** Within this time a node notices that nobody conducts its change, or that the others have moved on. */
+const NOTICE_MS = 8000;
+
+const membersOf = (cache: Cache): string =>
+  cache
+    .members()
+    .members.map(({ id }) => id)
+    .toSorted()
+    .join(", ");
+
+/** Returns what is wrong, or null. */
+export function checkOutvotedChange(pick: RandomInt): Promise<string | null> {
+  const [first = "", second = "", third = "", added = "", rival = ""] = shuffled(pick, FIVE);
+  const gate = new Gate();
+  const members = [first, second, third];
+  const syncMs = oneOf(pick, [undefined, 1]);
+  const options = { nodes: FIVE, members, syncMs, policy: oneOf(pick, POLICIES), connect: gate.connect };
+  return inTimedCluster(pick, options, async ({ caches, network, within, restart }) => {
+    gate.rule = (from, to, message) =>
+      from !== to && message.type === "vote" && message.configuration !== null;
+    await endOf(named(caches, first).changeMembers({ add: [added] }, { deadlineMs: 100 }));
+    network.cut([first, added], [second, third, rival]);
+    gate.rule = null;
+    const loser = named(syncMs !== undefined && pick(2) === 0 ? await restart([first]) : caches, first);
+    const winner = named(caches, second);
+    await winner.changeMembers({ add: [rival] }, PATIENT);
+    const hasMoved = await within(pick(NOTICE_MS), () => loser.members().epoch > 1);
+    must(!hasMoved, "one of three members voted for a change, and began it");
+
+    network.heal();
+    gate.release(oneOf(pick, [second, third, null]));
+    const decided = [...members, rival].toSorted().join(", ");
+    must(
+      await within(NOTICE_MS, () => [loser, winner].every((cache) => membersOf(cache) === decided)),
+      `a majority had decided on ${decided}, and two nodes had ${membersOf(loser)} and ${membersOf(winner)}`,
+    );
+  });
+}

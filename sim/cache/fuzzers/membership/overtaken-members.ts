@@ -1,0 +1,119 @@
+/** The members change while a node is in the middle of something. What it heard before counts no more, and it asks the new ones. */
+import { createPlacement } from "../../../../src/index.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { carries, Gate } from "../harness/held-frames.ts";
+import { holds, named } from "../harness/node-states.ts";
+import { PATIENT } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+const NODES = ["a", "b", "c", "d", "e", "f"];
+
+/**
+ * A read finds a value that one replica has, and hears of new members before it writes that back. It may return the value only when a
+ * majority of the new replicas has it. Returns what is wrong, or null.
+ */
+export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
+  const [reader = "", holder = "", second = "", third = "", ...add] = shuffled(pick, NODES);
+  const [gate, key] = [new Gate(), `key ${pick(1000)}`];
+  const members = [holder, second, third];
+  const options = { nodes: NODES, members, policy: oneOf(pick, ["abd", "paxos"]), connect: gate.connect };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const { caches, network, pass } = cluster;
+    await named(caches, second).set(key, "old");
+    gate.rule = (_from, _to, message) => carries(message, "new");
+    await endOf(named(caches, holder).set(key, "new", 60_000, { deadlineMs: 10 }));
+    gate.release(holder);
+    // If one answer is prompt and the other lost, the members change within the first step of the read, and not after it.
+    const prompt = pick(2) === 0 ? holder : null;
+    gate.rule = (from, to, message) =>
+      to === reader ? from !== prompt : to !== holder && carries(message, "new");
+    network.cut([reader], [third]);
+    const reading = endOf(named(caches, reader).get(key, PATIENT));
+    await pass(1);
+    if (prompt !== null) gate.release(null);
+    network.cut(
+      [holder],
+      NODES.filter((node) => node !== reader),
+    );
+    await named(caches, second).changeMembers({ add, remove: [holder] });
+    // The answers wait at the gate. Behind them comes the refusal of a repeated request, which names the new members.
+    await pass(400);
+    const replicas = createPlacement({ nodes: [second, third, ...add] }).ownersOf(key);
+    // The write-back reaches only the first replica to which it goes.
+    let reached: string | undefined;
+    gate.rule = (from, to, message) =>
+      carries(message, "new") && (from !== reader || to !== (reached ??= to));
+    gate.release(reader);
+    network.heal();
+    const early = await Promise.race([reading, pass(50)]);
+    const holders = replicas.filter((node) => holds(named(caches, node), "new"));
+    must(early?.value !== "new" || holders.length > 1, `a read returned what only [${holders.join()}] held`);
+    gate.rule = null;
+    const { value, error } = await reading;
+    must(error === null, `a read failed since the members had changed: ${String(error)}`);
+    const later = await named(caches, oneOf(pick, replicas)).get(key);
+    must(
+      later === "new" || later === value,
+      `a read returned ${String(value)}, and the next ${String(later)}`,
+    );
+  });
+}
+
+/**
+ * A node has completed a change, and is cut off before the members confirm that. A second change replaces most of them, and they stop.
+ * The first call must end when the node is back. Returns what is wrong, or null.
+ */
+export function checkOvertakenChange(pick: RandomInt): Promise<string | null> {
+  const [first = "", second = "", third = "", added = "", ...add] = shuffled(pick, NODES);
+  const gate = new Gate();
+  const members = [first, second, third];
+  const options = { nodes: NODES, members, policy: oneOf(pick, POLICIES), connect: gate.connect };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const { caches, network, pass } = cluster;
+    const [coordinator, other] = [named(caches, first), named(caches, second)];
+    const isThrough = (): boolean => coordinator.members().epoch > 2;
+    await coordinator.set("key", "value");
+    gate.rule = (_from, to) => to === first && isThrough();
+    const changing = endOf(coordinator.changeMembers({ add: [added] }));
+    must(await cluster.within(3000, isThrough), "a change of members did not end");
+    await pass(1);
+    const drain = [second, third, added];
+    await other.changeMembers({ add, drain });
+    for (const node of drain) network.leave(node);
+    await Promise.all(drain.map((node) => named(caches, node).stop()));
+    gate.rule = null;
+    const end = await Promise.race([changing, pass(5000)]);
+    must(end !== undefined, "a change of members waited for those whom a later change had drained");
+    must(end?.error === null, `a complete change of members ended with ${String(end?.error)}`);
+    must((await coordinator.get("key", PATIENT)) === "value", "two changes of members lost a value");
+  });
+}
+
+/** A cluster shrinks to one member, or grows from one. No node answers by itself in between. */
+export function checkLoneMember(pick: RandomInt): Promise<string | null> {
+  const [lone = "", ...others] = shuffled(pick, NODES.slice(0, 3));
+  const [gate, grows] = [new Gate(), pick(2) === 0];
+  const keys = Array.from({ length: 5 }, (_, number) => `${number} ${pick(1000)}`);
+  const policy = oneOf(pick, [...SAFE_POLICIES, "paxos"]);
+  const members = grows ? [lone] : [lone, ...others];
+  const options = { members, policy, replication: 1, connect: gate.connect };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    const cache = named(caches, lone);
+    await Promise.all(keys.map((key) => cache.set(key, "old")));
+    // The change stays before the keys move, or after that.
+    const held = oneOf(pick, ["pull-reply", "configuration"]);
+    gate.rule = (_from, _to, { type }) => type === held;
+    const changing = endOf(cache.changeMembers(grows ? { add: others } : { drain: others }));
+    await pass(1 + pick(20));
+    for (const key of keys) {
+      const found = await cache.get<string>(key);
+      must(found === "old", `the members changed, and ${lone} read ${found} before that was complete`);
+      await cache.set(key, "new");
+    }
+    gate.rule = null;
+    const { error } = await changing;
+    must(error === null, `a change from or to one member ended with ${String(error)}`);
+    for (const key of keys) must((await cache.get(key)) === "new", "a change of members lost a write");
+  });
+}

@@ -1,0 +1,150 @@
+/**
+ * A change of members begins when enough members have all that they own, and is completed when enough new members have taken over. The
+ * call resolves when a majority and all drained nodes know, and waits for nobody else. It completes a rival change first, and fails if
+ * that has changed the members. Whenever it ends, it leaves no request and no timer.
+ */
+import { ConflictingChangeError } from "../../../../src/base/errors.ts";
+import { finalOf, jointOf } from "../../../../src/base/configuration.ts";
+import { majorityOf } from "../../../../src/replication/membership/placement.ts";
+import { type End, endOf, must } from "../../workload/api/api-call.ts";
+import type { RandomInt } from "../harness/random.ts";
+import { drawStory, LATE_MS, type Story } from "./drawn-changes.ts";
+import { idsOf, membersNamed, mustEqual, playInTurn } from "./member-parts.ts";
+import { FakeChange, REPLICATION, RETRIES, STEP_MS } from "./fake-change.ts";
+
+const STORIES = 20;
+/** So many members may be missing in each step of a change. */
+const SPARE = REPLICATION - majorityOf(REPLICATION);
+/** When the members allow a step, the node takes it within so long. */
+const STEP_TAKES_MS = 2 * RETRIES.retryMsMax + 8 * STEP_MS;
+const HIGH_BALLOT = { counter: 1000, node: "rival", incarnation: 1 };
+
+/** When so many of these nodes have the habit. */
+function whenEnough(
+  { habits }: Story,
+  nodes: readonly string[],
+  count: number,
+  habit: "wholeMs" | "takesOverMs" | "hearsMs",
+): number {
+  return nodes.map((node) => habits[node]?.[habit] ?? 0).toSorted((a, b) => a - b)[count - 1] ?? 0;
+}
+
+function prepareRival({ parts, votes }: FakeChange, { self, from, rival, rivalTo }: Story): void {
+  const configuration = jointOf(parts.membership.configuration, membersNamed(rivalTo));
+  if (rival === "under way") parts.membership.adopt(configuration);
+  if (rival !== "promised" && rival !== "accepted") return;
+  const bound = {
+    promised: HIGH_BALLOT,
+    accepted: rival === "accepted" ? { ballot: HIGH_BALLOT, configuration } : null,
+  };
+  for (const node of from) votes.set(`1 ${node}`, bound);
+  if (rival === "accepted" && from.includes(self)) {
+    parts.state.swap((current) => ({ ...current, membership: { ...current.membership, votes: bound } }));
+  }
+}
+
+/** The members at the end, and whether the call must fail. */
+function outcomeOf({ self, from, to, rival, rivalTo, isAsked }: Story): [readonly string[], boolean] {
+  const hasPart = from.includes(self) || (rival === "under way" && rivalTo.includes(self));
+  if (!isAsked) return [hasPart || rival === "under way" ? rivalTo : from, false];
+  if (rival === "nowhere" || rival === "promised") return [to, false];
+  const isHarmless = rivalTo.join() === (rival === "accepted" ? to : from).join();
+  return isHarmless ? [to, false] : [rivalTo, true];
+}
+
+/** Each step of a change without a rival comes neither too early nor too late. */
+function mustBeOnTime({ deeds, epochs, nowMs }: FakeChange, story: Story, what: string): void {
+  const { self, from, to, drained } = story;
+  const others = to.filter((node) => node !== self);
+  const majority = majorityOf(to.length) - (to.length - others.length);
+  const notified = drained.filter((node) => node !== self);
+  const steps: [string, number | undefined, number][] = [
+    ["proposed", deeds.get("proposes"), whenEnough(story, from, from.length - SPARE, "wholeMs")],
+    ["completed", deeds.get("enters epoch 3"), whenEnough(story, to, to.length - SPARE, "takesOverMs")],
+    [
+      "resolved",
+      nowMs,
+      Math.max(
+        whenEnough(story, others, majority, "hearsMs"),
+        whenEnough(story, notified, notified.length, "hearsMs"),
+      ),
+    ],
+  ];
+  // A member that is away may be needed for a later step.
+  const backMs = Math.max(
+    ...Object.values(story.habits).map(({ wholeMs, away }) => (away === null ? 0 : wholeMs)),
+  );
+  const ownMs = story.habits[self]?.wholeMs ?? 0;
+  let lastMs = 0;
+  for (const [deed, atMs = Infinity, dueMs] of steps) {
+    const latestMs =
+      Math.max(dueMs, lastMs, deed === "proposed" ? 0 : Math.max(backMs, ownMs)) + STEP_TAKES_MS;
+    must(
+      atMs >= dueMs && atMs <= latestMs,
+      `${what}, and ${deed} after ${atMs} ms, and not from ${dueMs} to ${latestMs} ms`,
+    );
+    lastMs = atMs;
+  }
+  const unnotified = [...from, ...to].filter(
+    (node) => node !== self && !deeds.has(`tells ${node} of epoch 3`),
+  );
+  mustEqual(
+    [unnotified, notified.filter((node) => epochs.get(node) !== 3)],
+    [[], []],
+    () => `${what}; those that it did not tell, and the drained that do not know, are`,
+  );
+}
+
+/** Returns how the call ended, or null at its deadline. */
+async function run(fake: FakeChange, story: Story, what: string): Promise<End<unknown> | null> {
+  const { reconfiguration, context, parts } = fake;
+  const plan = { from: membersNamed(story.from), to: membersNamed(story.to), drained: story.drained };
+  const ends: End<unknown>[] = [];
+  void endOf<unknown>(
+    story.isAsked ? reconfiguration.change(context, plan) : reconfiguration.finish(context),
+  ).then((end) => ends.push(end));
+  if (story.rival === "complete")
+    parts.membership.adopt(finalOf(jointOf(parts.membership.configuration, membersNamed(story.rivalTo))));
+  while (ends.length === 0 && fake.nowMs < story.deadlineMs) {
+    must(
+      fake.nowMs < Math.max(...LATE_MS) + 5 * STEP_TAKES_MS,
+      `${what}, and was not done after ${fake.nowMs} ms`,
+    );
+    await fake.step();
+  }
+  fake.end();
+  return ends[0] ?? null;
+}
+
+async function conduct(pick: RandomInt): Promise<void> {
+  const story = drawStory(pick);
+  const what = `a node conducted ${JSON.stringify(story)}`;
+  const fake = new FakeChange(pick, story);
+  prepareRival(fake, story);
+  const end = await run(fake, story, what);
+  mustEqual(
+    [fake.calls.pending.size, fake.clock.getPendingTimerCount()],
+    [0, 0],
+    () => `${what}, and left so many requests and timers`,
+  );
+  if (end === null) return;
+  const [members, isConflict] = outcomeOf(story);
+  must(
+    isConflict ? end.error instanceof ConflictingChangeError : end.error === null,
+    `${what}, and ended with ${String(end.error)}`,
+  );
+  const { configuration } = fake.parts.membership;
+  const isLeft =
+    !story.isAsked && story.rival === "under way" && ![...story.from, ...story.rivalTo].includes(story.self);
+  mustEqual(
+    [idsOf(configuration.members), configuration.previous === null],
+    [members, !isLeft],
+    () => `${what}; its members, and whether they are final, are`,
+  );
+  if (story.rival === "nowhere" || story.rival === "promised") mustBeOnTime(fake, story, what);
+}
+
+/** Returns what is wrong, or null. */
+export function checkConductedChanges(pick: RandomInt): Promise<string | null> {
+  return playInTurn(STORIES, () => conduct(pick));
+}

@@ -1,0 +1,61 @@
+/** The namespace of a cluster that is compared with a model is cleared. */
+import { ms } from "@phyxius/clock";
+import { createPlacement } from "../../../../src/index.ts";
+import { generationKeyOf } from "../../../../src/base/key-names.ts";
+import type { Draw } from "../../../engine/kernel/draw.ts";
+import { failKnown } from "../../workload/api/api-call.ts";
+import { getAll, getSome, setAll } from "./all-keys.ts";
+import { TTLS_MS } from "./operations.ts";
+import { hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
+import { drawNode, partOf, type Session, sparesOf } from "./session.ts";
+import { STALE_MS } from "./world.ts";
+
+/** Another node has just read the namespace. Its reads may be stale for a moment, but its writes must not go to what was cleared. */
+export async function clear(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock, model } = session;
+  if (world.namespace === undefined) return null;
+  const cache = drawNode(session, draw);
+  // A replica of the generation hears of the clearing at once, and a node that is no member is none.
+  const other = cluster.cacheOf(
+    draw.pick("other", [drawNode(session, draw.at("other")).self, ...sparesOf(session)]),
+  );
+  await getAll(session, other);
+  await cache.namespace(world.namespace).clear();
+  model.delete(() => true);
+  if (draw.uniform("writes") < 0.6) await setAll(session, other, draw.pick("ttl", TTLS_MS));
+  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  if (!hasPrimary(session)) await getSome(session, draw, other);
+  await getAll(session, cache);
+  return `${cache.self} clears the namespace`;
+}
+
+const LOOK = { deadlineMs: 40 };
+/** With these, a primary answers clients, and passes nothing on. */
+const ANSWERS: ReadonlySet<string> = new Set(["policy-reply", "ping", "pong"]);
+
+/** A primary takes a clearing along that one node has met. That node must go back to the keys that all others use. */
+export async function loseClearing(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock, trail } = session;
+  const { namespace, replication } = world;
+  if (namespace === undefined || replication < 2 || !hasPrimary(session) || !mayRestart(session)) return null;
+  const placement = createPlacement({ nodes: cluster.members(), replication });
+  const [primary = ""] = placement.ownersOf(generationKeyOf(namespace));
+  if (primary === world.nodes[0]) return null;
+  await recover(session);
+  const others = world.nodes.filter((node) => node !== primary);
+  const reader = cluster.cacheOf(draw.pick("reader", others));
+  trail.push(
+    `${primary} clears the namespace, only ${reader.self} hears of it, and ${primary} restarts empty`,
+  );
+  cluster.linkDelays = (from, _to, type) => (from !== primary || ANSWERS.has(type) ? [0] : []);
+  await cluster.cacheOf(primary).namespace(namespace).clear();
+  session.happened.add("clear");
+  await partOf(session, reader).read("unused", LOOK).catch(failKnown);
+  await cluster.restart(primary, "lost");
+  cluster.linkDelays = null;
+  await recoverFromCrash(session);
+  await setAll(session, reader, Infinity);
+  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  for (const node of cluster.members()) await getAll(session, cluster.cacheOf(node));
+  return "all use the same keys again";
+}

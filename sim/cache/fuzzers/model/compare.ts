@@ -1,0 +1,170 @@
+/**
+ * Draws a whole cluster, uses it, disturbs it, and compares every answer with a model. Other API operations try one feature each. Here
+ * features meet in any combination, and as one program makes all calls, it knows exactly what each of them must return.
+ */
+import { type Clock, ms } from "@phyxius/clock";
+import { type Cache, openCache } from "../../../../src/index.ts";
+import { messageOf } from "../../../../src/base/errors.ts";
+import type { CacheSetup } from "../../../../src/node/setup.ts";
+import { createDraw, type Draw } from "../../../engine/kernel/draw.ts";
+import { mixString } from "../../../engine/kernel/mix.ts";
+import { createPick, must } from "../../workload/api/api-call.ts";
+import { getAll, listAll, setAll } from "./all-keys.ts";
+import { busy, leftOver, unhealthy, unread, unrepaired, unsettled } from "./quiescence.ts";
+import { startCluster } from "./cluster.ts";
+import { disturb } from "./events.ts";
+import { createFollowers, type Followers } from "./following.ts";
+import { createModel, type Model } from "./model.ts";
+import { crowd, passLock, timeLeft } from "./one-key.ts";
+import { getCutOff, TTLS_MS, useKeys } from "./operations.ts";
+import { race } from "./race.ts";
+import { recover } from "./recovery.ts";
+import { drawNode, eventually, partOf, type Session } from "./session.ts";
+import { drawWorld, type EventName, skewMsOf, SLEEP_MS_MAX, STALE_MS, worldText } from "./world.ts";
+
+export const STEPS = 32;
+/** With long values, each step takes much time. */
+const LONG_STEPS = 15;
+const KINDS = [
+  "use",
+  "use",
+  "use",
+  "use",
+  "setAll",
+  "getAll",
+  "getCutOff",
+  "list",
+  "wait",
+  "race",
+  "race",
+  "lock",
+  "crowd",
+  "stale",
+] as const;
+const WAITS_MS = [30, 200, 1300];
+/** After any other event, a follower may hear that everything has changed, in place of what has. */
+const HARMLESS: ReadonlySet<EventName> = new Set(["sleep", "setBack", "deleteTag"]);
+/** A follower has heard of a change by then. */
+const NOTIFICATION_MS = 30;
+const LAST_TTL_MS = 100;
+/** How many steps the message of a wrong answer names. */
+const SHOWN = 12;
+
+export interface Comparison {
+  readonly policy: string;
+  readonly clock: Clock;
+  /** Decides everything. */
+  readonly id: string;
+  /** Default: the cache as it is. */
+  readonly open?: (setup: CacheSetup) => Promise<Cache>;
+}
+
+/** The machine must not stand still meanwhile. @throws Error if an answer is wrong, or an operation fails */
+export async function compareWithModel({ policy, clock, id, open = openCache }: Comparison): Promise<void> {
+  const draw = createDraw(mixString(0, id));
+  const world = drawWorld(policy, draw.at("world"));
+  const cluster = await startCluster(world, { clock, pick: createPick(id), open });
+  const model: Model = createModel((ttlMs) => earlyMs(session, ttlMs));
+  const session: Session = {
+    world,
+    cluster,
+    model,
+    clock,
+    namespaces: new Map(),
+    happened: new Set(),
+    versions: new Map(),
+    cutOff: null,
+    sleptMs: 0,
+    setBackMs: 0,
+    lastNumber: 0,
+    lastToken: 0,
+    trail: [],
+  };
+  const followers = createFollowers(session);
+  try {
+    await takeSteps(session, draw.at("step"), followers);
+    await comeToRest(session, draw.at("rest"), followers);
+  } catch (error) {
+    const where = `in a cluster of ${worldText(world)}, after: ${session.trail.slice(-SHOWN).join("; ")}`;
+    throw new Error(`${cluster.flood ?? messageOf(error)}, ${where}`, { cause: error });
+  } finally {
+    followers.end();
+    await cluster.stop();
+  }
+}
+
+/** Each transfer takes its time and four thousandths of the time since the last message off a relative time to live, and a record may move often. */
+function earlyMs({ world, sleptMs }: Session, ttlMs: number): number {
+  const { isRelative, latencyMs } = world;
+  const transfers = 10;
+  return isRelative
+    ? transfers * (latencyMs + 1 + 0.004 * (ttlMs + Math.min(sleptMs, SLEEP_MS_MAX)))
+    : 2 * skewMsOf(world);
+}
+
+async function takeSteps(session: Session, draws: Draw, followers: Followers): Promise<void> {
+  const { world, clock, happened } = session;
+  const steps = world.valueLength === 0 ? STEPS : LONG_STEPS;
+  // Calls wait for a cluster that starts. A follower would hear only later that everything may have changed.
+  if (!world.isStartGiven) {
+    await useKeys(session, draws.at(0));
+    await recover(session);
+    await eventually(session, () => unsettled(session));
+    if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  }
+  for (let step = 1; step <= steps; step++) {
+    await followers.begin();
+    const changed = await takeStep(session, draws.at(step));
+    await clock.sleep(ms(world.hasNear ? STALE_MS + 1 : NOTIFICATION_MS));
+    if (changed.length === 0 || [...happened].some((name) => !HARMLESS.has(name))) continue;
+    must(!followers.areLost(), "nothing was wrong, and a follower heard that everything may have changed");
+    const unreported = followers.unreported(changed);
+    must(unreported === undefined, `"${unreported}" had changed, and a follower did not hear of it`);
+  }
+}
+
+/** Resolves with the keys that have changed. */
+async function takeStep(session: Session, draw: Draw): Promise<readonly string[]> {
+  const kind = draw.uniform("event") < session.world.eventShare ? "disturb" : draw.pick("kind", KINDS);
+  if (kind === "use") return useKeys(session, draw);
+  if (kind === "setAll") return setAll(session, drawNode(session, draw), draw.pick("ttl", TTLS_MS));
+  if (kind === "getAll") await getAll(session, drawNode(session, draw));
+  else if (kind === "getCutOff") await getCutOff(session, draw);
+  else if (kind === "list") await listAll(session, draw);
+  else if (kind === "race") await race(session, draw);
+  else if (kind === "lock") await passLock(session, draw);
+  else if (kind === "disturb") await disturb(session, draw.at("disturb"));
+  else if (kind === "stale") await timeLeft(session, draw);
+  else if (kind === "crowd") await crowd(session, draw);
+  else await session.clock.sleep(ms(draw.pick("wait", WAITS_MS)));
+  return [];
+}
+
+/** Changes all keys, and then one key more often than a node with small sizes remembers. */
+async function changeMuch(session: Session, cache: Cache): Promise<readonly string[]> {
+  const { changesTold = 0 } = session.world.sizes;
+  const again = () => partOf(session, cache).set("often", 0, LAST_TTL_MS);
+  // Followers hear of the first change at once, and then rest for a moment.
+  await again();
+  const changed = await setAll(session, cache, LAST_TTL_MS);
+  for (let count = 0; count < 2 * changesTold; count++) await again();
+  return changed;
+}
+
+async function comeToRest(session: Session, draw: Draw, followers: Followers): Promise<void> {
+  const { cluster } = session;
+  session.trail.push("rest");
+  await recover(session);
+  await eventually(session, () => unhealthy(session) ?? unrepaired(session));
+  for (const node of cluster.members()) await getAll(session, cluster.cacheOf(node));
+  await followers.begin();
+  const changed = await changeMuch(session, drawNode(session, draw));
+  await eventually(session, () => {
+    const unreported = followers.unreported(changed);
+    return unreported === undefined ? null : `"${unreported}" had changed, and a follower did not hear of it`;
+  });
+  followers.end();
+  await eventually(session, () => leftOver(session) ?? busy(session));
+  const problem = cluster.flood ?? unread(session);
+  must(problem === null, problem ?? "");
+}

@@ -1,0 +1,121 @@
+/** Nodes of a cluster that is compared with a model crash and come back. */
+import { ms } from "@phyxius/clock";
+import type { Draw } from "../../../engine/kernel/draw.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { getAll, setAll } from "./all-keys.ts";
+import { unready } from "./quiescence.ts";
+import { hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
+import { drawNode, eventually, type Session } from "./session.ts";
+import { STALE_MS } from "./world.ts";
+
+/** Within this time, a node without a journal stops waiting for nodes that are down. */
+const GIVEN_UP_MS = 2600;
+/** Journals have noted by then which records their nodes have voted for. */
+const NOTED_MS = 1200;
+
+export async function restart(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock } = session;
+  const isKept = world.syncMs !== null && draw.uniform("kept") < 0.6;
+  if (!mayRestart(session) || (!isKept && world.replication < 2)) return null;
+  // A node that starts may meet one that is silent, and must wait for it if it has forgotten something.
+  if (hasPrimary(session) || draw.uniform("silent") < 0.5) await recover(session);
+  else await eventually(session, () => unready(session));
+  const node = draw.pick("node", cluster.members().slice(isKept ? 0 : 1));
+  await cluster.restart(node, isKept ? "kept" : "lost");
+  const isWaiting = !isKept && session.cutOff !== null;
+  if (isWaiting) await clock.sleep(ms(draw.pick("for", [50, 700])));
+  const isMissed = !isKept && world.replication < 3;
+  if (isWaiting || isMissed || world.room === "tight" || hasPrimary(session)) await recoverFromCrash(session);
+  return `${node} restarts ${isKept ? "with its journal" : "empty"}`;
+}
+
+/** A node loses its journal while another one is down, whose journal is whole. */
+export async function loseJournal(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock } = session;
+  if (world.replication < 2 || hasPrimary(session) || !mayRestart(session)) return null;
+  await recover(session);
+  const node = draw.pick("node", cluster.members().slice(1));
+  const down = draw.pick(
+    "down",
+    cluster.members().filter((other) => other !== node),
+  );
+  cluster.network.leave(down);
+  await cluster.restart(node, "lost");
+  await clock.sleep(ms(draw.pick("for", [50, GIVEN_UP_MS, GIVEN_UP_MS])));
+  await cluster.restart(down, "kept");
+  await recover(session);
+  await getAll(session, cluster.cacheOf(node));
+  return `${node} restarts empty while ${down} is down`;
+}
+
+export async function powerLoss(session: Session): Promise<string | null> {
+  const { world, cluster } = session;
+  if (!mayRestart(session)) return null;
+  await recover(session);
+  await Promise.all(world.nodes.map((node) => cluster.restart(node, "kept")));
+  const problem = unready(session);
+  must(problem === null, `all nodes have read their journals, and ${problem}`);
+  await recoverFromCrash(session);
+  return "all lose power";
+}
+
+/** All nodes come back to disks on which they can only go on with their old journals. What they add there must outlast a crash. */
+export async function crampedRestart(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock } = session;
+  if (!mayRestart(session)) return null;
+  await recover(session);
+  session.trail.push("all lose power, and have no room for a second journal");
+  await Promise.all(world.nodes.map((node) => cluster.restart(node, "cramped")));
+  await recoverFromCrash(session);
+  await setAll(session, drawNode(session, draw), Infinity);
+  await powerLoss(session);
+  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  await getAll(session, drawNode(session, draw.at("reader")));
+  return "all lose power, and have room again";
+}
+
+/** All nodes come back to full disks. Reads go on, of whatever was written a while before. */
+export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock } = session;
+  if (hasPrimary(session) || !mayRestart(session) || world.room === "tight") return null;
+  // An election must write.
+  if (world.policy === "multi-paxos") return null;
+  // Under `paxos`, a read must write if a replica has only a copy. Nothing here writes generations anew.
+  const hasGenerations = session.happened.has("clear") || session.happened.has("deleteTag");
+  if (world.policy === "paxos" && hasGenerations) return null;
+  await recover(session);
+  await setAll(session, drawNode(session, draw), Infinity);
+  await clock.sleep(ms(NOTED_MS));
+  await powerLoss(session);
+  session.trail.push("all lose power, and their disks are full");
+  for (const node of world.nodes) cluster.spoilDisk(node, "disk-full");
+  await getAll(session, drawNode(session, draw.at("reader")));
+  for (const node of world.nodes) cluster.spoilDisk(node, null);
+  return "all have room again";
+}
+
+/**
+ * Two of three restart empty. The third cannot know that its values are the latest, so all are deleted after a while. If it ends
+ * too, the others go on without it.
+ */
+export async function forget(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock, model } = session;
+  const [first = "", ...others] = cluster.members();
+  const isThree = others.length === 2 && world.replication === 3;
+  if (!isThree || world.syncMs !== null || hasPrimary(session) || !mayRestart(session)) return null;
+  await recover(session);
+  await Promise.all(others.map((node) => cluster.restart(node, "lost")));
+  // The first node may end only where members never change, since nobody else would know the present ones.
+  const isLast = world.nodes.length === 3 && draw.uniform("last") < 0.5;
+  if (isLast) {
+    await clock.sleep(ms(draw.pick("after", [0, 30, 500])));
+    cluster.network.leave(first);
+    await eventually(session, () => unready(session));
+    await cluster.restart(first, "lost");
+  }
+  await recover(session);
+  await clock.sleep(ms(STALE_MS + 1));
+  model.delete(() => true);
+  session.lastToken = 0;
+  return `${others.join(" and ")} restart empty${isLast ? `, and later ${first}` : ""}`;
+}

@@ -1,0 +1,122 @@
+/** What happens to a cluster that is compared with a model, between the calls of its clients. */
+import { ms } from "@phyxius/clock";
+import type { Draw } from "../../../engine/kernel/draw.ts";
+import { absence, cut, fullDisk, lateWrites } from "./absences.ts";
+import { getAll, listAll } from "./all-keys.ts";
+import { backup } from "./backup.ts";
+import { clear, loseClearing } from "./clearings.ts";
+import { crampedRestart, forget, fullRestart, loseJournal, powerLoss, restart } from "./crashes.ts";
+import { runOut } from "./deadlines.ts";
+import { fill } from "./fill.ts";
+import { halfWrites } from "./partial-writes.ts";
+import { listAgain } from "./listings.ts";
+import { loseOne } from "./lost-message.ts";
+import { lose, move, newcomerForgets, rivals } from "./members.ts";
+import { oneFull } from "./full-replica.ts";
+import { outage } from "./outage.ts";
+import { drawNode, type Session, TAGS } from "./session.ts";
+import { twoForget } from "./majority-amnesia.ts";
+import { type EventName, SLEEP_MS_MAX, STALE_MS } from "./world.ts";
+
+/** Resolves with what has happened, or with null if that cannot happen now. */
+type Event = (session: Session, draw: Draw) => Promise<string | null>;
+
+/** All machines sleep. Not every monotonic clock counts that time, and relative times to live need one that does. */
+async function sleep(session: Session, draw: Draw): Promise<string> {
+  const { world, cluster } = session;
+  const sleptMs = draw.pick("for", [700, SLEEP_MS_MAX]);
+  session.sleptMs += sleptMs;
+  cluster.shift.wallMs += sleptMs;
+  if (world.isRelative || draw.uniform("counted") < 0.5) cluster.shift.monoMs += sleptMs;
+  return `all sleep for ${sleptMs} ms`;
+}
+
+/** Of all steps together. Nodes keep ended records so much longer. */
+const SET_BACK_MS_MAX = 2500;
+
+async function setBack(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, model, happened } = session;
+  // Under `quorum`, a node that has not looked at its clock between two steps knows only their sum.
+  const isUncounted = cluster.shift.wallMs !== cluster.shift.monoMs;
+  if (world.policy === "quorum" && (isUncounted || happened.has("setBack"))) return null;
+  const byMs = draw.pick("by", [100, 1200, 1200, SET_BACK_MS_MAX]);
+  if (session.setBackMs + byMs > SET_BACK_MS_MAX) return null;
+  session.setBackMs += byMs;
+  cluster.shift.wallMs -= byMs;
+  if (!world.isRelative) model.delay(byMs);
+  return `all wall clocks are set back by ${byMs} ms`;
+}
+
+async function deleteTag(session: Session, draw: Draw): Promise<string> {
+  const cache = drawNode(session, draw);
+  const tag = draw.pick("tag", TAGS);
+  await cache.deleteTag(tag);
+  session.model.delete((_key, { tags }) => tags.includes(tag));
+  return `${cache.self} deletes the tag ${tag}`;
+}
+
+const EVENT: Readonly<Record<EventName, Event>> = {
+  cut,
+  restart,
+  move,
+  sleep,
+  setBack,
+  clear,
+  deleteTag,
+  powerLoss,
+  loseJournal,
+  lose,
+  forget,
+  outage,
+  fill,
+  absence,
+  lateWrites,
+  fullDisk,
+  halfWrites,
+  fullRestart,
+  listAgain,
+  rivals,
+  twoForget,
+  backup,
+  newcomerForgets,
+  loseOne,
+  runOut,
+  oneFull,
+  loseClearing,
+  crampedRestart,
+};
+
+/** Keys change in these. */
+const WRITING: ReadonlySet<EventName> = new Set([
+  "move",
+  "lose",
+  "fill",
+  "fullRestart",
+  "newcomerForgets",
+  "crampedRestart",
+]);
+
+/** Resolves with the event of the world that has happened, or with null if none can. */
+async function happen(session: Session, draw: Draw): Promise<EventName | null> {
+  for (const name of draw.shuffle("events", session.world.events)) {
+    const happened = await EVENT[name](session, draw);
+    if (happened === null) continue;
+    session.happened.add(name);
+    session.trail.push(happened);
+    return name;
+  }
+  return null;
+}
+
+/** Lets an event happen. Often a node reads everything just before and just after. */
+export async function disturb(session: Session, draw: Draw): Promise<void> {
+  const { world, cluster } = session;
+  const reader = draw.uniform("reads") < 0.5 ? drawNode(session, draw.at("reader")).self : null;
+  if (reader !== null) await getAll(session, cluster.cacheOf(reader));
+  const name = await happen(session, draw);
+  if (name === null || reader === null || reader === session.cutOff || !cluster.members().includes(reader))
+    return;
+  if (world.hasNear && WRITING.has(name)) await session.clock.sleep(ms(STALE_MS + 1));
+  await getAll(session, cluster.cacheOf(reader));
+  if (draw.uniform("lists") < 0.5) await listAll(session, draw.at("list"));
+}

@@ -1,0 +1,78 @@
+/** Loads of single keys in a cluster that is compared with a model. They leave values that become stale, or the word that there is none. */
+import type { Cache, Loaded } from "../../../../src/index.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
+import { countRecords, loading } from "./quiescence.ts";
+import { ask, type Call, drawTags, overwrite, remove } from "./key-call.ts";
+import type { Span } from "./model.ts";
+import { eventually, nowMs, requireFound, valueText } from "./session.ts";
+
+const STALES_MS = [0, 0, 400, 60_000, 60_000];
+/** The next step finds most of these stale. */
+const BRIEF_TTLS_MS = [20, 20, 150];
+const NOTHING_SHARE = 0.25;
+
+/** A load waits neither for replicas that its node suspects, nor for that node to catch up. */
+function mayGiveUp(cache: Cache): boolean {
+  const { nodes, catchUp } = cache.getStateSnapshot();
+  return !catchUp.isDone || nodes.some(({ isSuspected }) => isSuspected);
+}
+
+/** Checks the answer of a load that has found something in the cache. */
+function requireKept({ session, cache, key }: Call, loaded: Loaded<string>, span: Span): void {
+  const { model } = session;
+  const what = `a load at ${cache.self}`;
+  if (loaded.status === "hit") return requireFound(session, key, loaded.value, span, what);
+  const found = loaded.status === "negative" ? undefined : loaded.value;
+  const isKept = model.keptOf(key, span) !== "absent" && model.entryOf(key)?.value === found;
+  const isRight = isKept && model.presenceOf(key, span) !== "present";
+  must(isRight, `${what} found "${key}" ${loaded.status}, with ${valueText(found)}`);
+}
+
+export async function getOrLoad(call: Call): Promise<boolean> {
+  const { session, draw, cache, part, key, ttlMs, trouble } = call;
+  const { model } = session;
+  const value = draw.uniform("nothing") < NOTHING_SHARE ? undefined : call.value;
+  const [tags, staleMs] = [drawTags(call), draw.pick("stale", STALES_MS)];
+  const negativeTtlMs = draw.pick("negative", [150, 60_000]);
+  const waitForOthersMs = draw.pick("wait", [0, 100]);
+  const options = { ttlMs, staleMs, negativeTtlMs, tags, waitForOthersMs, whenUnavailable: "fail" } as const;
+  const [wasImpatient, heldBefore] = [mayGiveUp(cache), countRecords(session, key)];
+  let calls = 0;
+  const loader = (): string | undefined => (calls++, value);
+  // A load goes on when its caller has given up.
+  trouble?.doubt(key);
+  const [loaded, answered] = await ask(call, (limit) =>
+    lookUpOrLoad(draw.int("way", 0, 1), part, key, loader, { ...options, ...limit }),
+  );
+  const what = `a load of "${key}" at ${cache.self}`;
+  const isStale = loaded.status === "stale";
+  if (isStale || calls === 0) requireKept(call, loaded, answered);
+  else {
+    must(model.keptOf(key, answered) !== "present", `${what} asked the source for what the cache had`);
+    const found = loaded.status === "loaded" ? loaded.value : undefined;
+    must(found === value && loaded.status !== "hit", `${what} returned ${valueText(found)}`);
+  }
+  if (!isStale && calls === 0) return false;
+  if (trouble !== null) return overwrite(call);
+  if (isStale) await eventually(session, () => loading(session, cache.self));
+  must(calls === 1, `${what} asked the source ${calls} times`);
+  const span = { ...answered, untilMs: nowMs(session) };
+  // Where the old value had not ended for all replicas, either may stay.
+  if (model.keptOf(key, span) === "either") return overwrite(call);
+  // A replica that forgets what the load has met cannot order the two.
+  const isExcused = wasImpatient || mayGiveUp(cache) || countRecords(session, key) < heldBefore;
+  const isStored = loaded.status === "loaded" ? loaded.isStored : !isExcused;
+  must(isStored || isExcused, `${what} was not stored`);
+  if (!isStored) return overwrite(call);
+  if (value === undefined) model.write(key, value, negativeTtlMs, span, { tags });
+  else model.write(key, value, ttlMs, span, { tags, staleMs });
+  return value !== undefined;
+}
+
+/** Most keys have a value, so a load would hardly ever store anything without this. */
+export async function loadAnew(call: Call): Promise<boolean> {
+  const wasThere = await remove(call);
+  const hasChanged = await getOrLoad({ ...call, ttlMs: call.draw.pick("brief", BRIEF_TTLS_MS) });
+  return wasThere || hasChanged;
+}

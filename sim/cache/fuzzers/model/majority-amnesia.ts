@@ -1,0 +1,89 @@
+/**
+ * Two members of a cluster that is compared with a model lose their memory together. Keys of which they were the majority may be
+ * lost. None may get an outdated value back, and all others keep theirs.
+ */
+import { ms } from "@phyxius/clock";
+import { type Cache, createPlacement } from "../../../../src/index.ts";
+import { namedKeyOf } from "../../../../src/base/key-names.ts";
+import { majorityOf } from "../../../../src/replication/membership/placement.ts";
+import type { Draw } from "../../../engine/kernel/draw.ts";
+import { failKnown, must } from "../../workload/api/api-call.ts";
+import { setAll } from "./all-keys.ts";
+import { disagreeing } from "./quiescence.ts";
+import { hasPrimary, mayRestart, recover } from "./recovery.ts";
+import { drawNode, eventually, type Limit, partOf, type Session, sparesOf, valueText } from "./session.ts";
+import { STALE_MS, TIMING } from "./world.ts";
+
+/** The first of the two deletes what it cannot know after 30 rounds of repairs. */
+const DELETED_MS = 30 * TIMING.repairMs;
+const CHANGE_MS = 4 * DELETED_MS;
+const LOOK = { deadlineMs: 40 };
+
+/** Replaces all values, in such a way that one node may not hear of it. */
+async function writeWithout(session: Session, draw: Draw, missing: string | null): Promise<void> {
+  const { cluster } = session;
+  await setAll(session, drawNode(session, draw), Infinity);
+  await eventually(session, () => disagreeing(session));
+  const others = cluster.members().filter((node) => node !== missing);
+  cluster.linkDelays = (from, to) => (from === missing || to === missing ? [] : [0]);
+  await setAll(session, cluster.cacheOf(draw.pick("writer", others)), Infinity);
+}
+
+/** The keys of which too few replicas will know the latest value. */
+function keysAtRisk({ world, cluster, happened }: Session, forgetting: readonly string[]): readonly string[] {
+  // The generations of namespaces and tags have replicas of their own.
+  if (happened.has("clear") || happened.has("deleteTag")) return world.keys;
+  const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });
+  const held = forgetting.flatMap((node) => [...cluster.cacheOf(node).getStateSnapshot().records.keys()]);
+  return held.flatMap((key) => {
+    const left = placement.ownersOf(key).filter((replica) => !forgetting.includes(replica));
+    return left.length >= majorityOf(world.replication) ? [] : (namedKeyOf(key)?.key ?? []);
+  });
+}
+
+async function requireLatest(
+  session: Session,
+  cache: Cache,
+  key: string,
+  mayBeLost: boolean,
+  limit: Limit,
+): Promise<void> {
+  const { value } = await partOf(session, cache).read(key, limit);
+  const latest = session.model.entryOf(key)?.value;
+  const isRight = value === latest || (value === undefined && mayBeLost);
+  must(isRight, `${cache.self} found ${valueText(value)} in "${key}", and not ${valueText(latest)}`);
+}
+
+export async function twoForget(session: Session, draw: Draw): Promise<string | null> {
+  const { world, cluster, clock, trail } = session;
+  const isPossible = world.replication >= 3 && world.syncMs === null && world.room !== "tight";
+  if (!isPossible || hasPrimary(session) || !mayRestart(session)) return null;
+  await recover(session);
+  const [first = "", ...others] = cluster.members();
+  const forgetting = draw.shuffle("nodes", others).slice(0, 2);
+  const staying = cluster.members().filter((node) => !forgetting.includes(node));
+  const missing = draw.pick("missing", [...staying, ...staying, null]);
+  await writeWithout(session, draw, missing);
+  const atRisk = keysAtRisk(session, forgetting);
+  trail.push(`${missing ?? "nobody"} misses the writes, and ${forgetting.join(" and ")} restart empty`);
+  await Promise.all(forgetting.map((node) => cluster.restart(node, "lost")));
+  cluster.linkDelays = null;
+
+  const lookAtAll = (own: Draw, limit: Limit): readonly Promise<void>[] =>
+    world.keys.map((key) =>
+      requireLatest(session, drawNode(session, own.at(key)), key, atRisk.includes(key), limit),
+    );
+  const add = sparesOf(session).slice(0, draw.int("add", 0, 1));
+  await clock.sleep(ms(draw.pick("after", [0, 30, 300])));
+  await Promise.all(lookAtAll(draw.at("early"), LOOK).map((look) => look.catch(failKnown)));
+  if (add.length > 0) {
+    trail.push(`an operator adds ${add[0]}`);
+    await cluster.cacheOf(first).changeMembers({ add }, { deadlineMs: CHANGE_MS });
+  } else if (staying.length > 1) await clock.sleep(ms(DELETED_MS));
+  await recover(session);
+  await Promise.all(lookAtAll(draw.at("late"), {}));
+  session.lastToken = 0;
+  await setAll(session, drawNode(session, draw.at("last")), Infinity);
+  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  return "all can vote again";
+}

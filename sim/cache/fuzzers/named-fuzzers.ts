@@ -1,0 +1,38 @@
+/** The fuzzers that the operation `edge` of a plan can name. */
+import { createControlledClock } from "@phyxius/clock";
+import { DEFAULT_EDGES, type FuzzerName } from "../workload/fuzzer-names.ts";
+import { oneOf, type RandomInt } from "./harness/random.ts";
+import type { Fuzzer } from "./harness/fuzzer.ts";
+import { START_MS } from "./harness/virtual-time.ts";
+import { REPAIR_FUZZERS } from "./repair/index.ts";
+import { API_FUZZERS } from "./api/index.ts";
+import { WAL_FUZZERS } from "./wal/index.ts";
+import { LOADING_FUZZERS } from "./loading/index.ts";
+import { MEMBERSHIP_FUZZERS } from "./membership/index.ts";
+import { NEAR_FUZZERS } from "./near/index.ts";
+import { PAXOS_FUZZERS } from "./paxos/index.ts";
+import { PRIMARY_FUZZERS } from "./primary/index.ts";
+import { REPLICATION_FUZZERS } from "./replication/index.ts";
+import { TTL_FUZZERS } from "./ttl/index.ts";
+
+export const NAMED_FUZZERS: Readonly<Record<FuzzerName, Fuzzer>> = {
+  ...REPAIR_FUZZERS,
+  ...API_FUZZERS,
+  ...WAL_FUZZERS,
+  ...LOADING_FUZZERS,
+  ...MEMBERSHIP_FUZZERS,
+  ...NEAR_FUZZERS,
+  ...PAXOS_FUZZERS,
+  ...PRIMARY_FUZZERS,
+  ...REPLICATION_FUZZERS,
+  ...TTL_FUZZERS,
+};
+
+/** Runs one of them. Returns what is wrong, or null. */
+export async function runNamedFuzzer(
+  pick: RandomInt,
+  name: FuzzerName = oneOf(pick, DEFAULT_EDGES),
+): Promise<string | null> {
+  const problem = await NAMED_FUZZERS[name](pick, createControlledClock({ initialTime: START_MS }));
+  return problem === null ? null : `${problem} (edge check ${name})`;
+}

@@ -1,0 +1,82 @@
+/** Nodes take turns with one key. Each call takes no more round trips than `docs/decisions/0023-paxos.md` says. */
+import type { Clock } from "@phyxius/clock";
+import type { Cache } from "../../../../src/index.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { shifted } from "../harness/skew.ts";
+import { FIVE, KEY, TTL_MS, NO_REPAIR } from "../harness/settings.ts";
+import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+const TRIP_MS = 6;
+const STEPS = 14;
+const HEALTH_MS = 100;
+const SKEW_MS = 400;
+const CHANGES: readonly ((cache: Cache) => Promise<unknown>)[] = [
+  (cache) => cache.set(KEY, 1, TTL_MS),
+  (cache) => cache.increment(KEY),
+  (cache) => cache.touch(KEY, TTL_MS),
+];
+
+/** Makes calls one after the other, and counts their round trips. */
+function createMeter({ clock, pass }: TimedCluster) {
+  const story: string[] = [];
+  return async (tripsMax: number, what: string, call: Promise<unknown>): Promise<void> => {
+    const startMs = clock.now().monoMs;
+    await call;
+    const trips = (clock.now().monoMs - startMs) / TRIP_MS;
+    story.push(what);
+    must(trips <= tripsMax, `the last of these took ${trips} round trips: ${story.join(", ")}`);
+    await pass(TRIP_MS);
+  };
+}
+
+async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly Cache[]): Promise<void> {
+  const [replicas, within] = [replicasAmong(FIVE), createMeter(cluster)];
+  let cache = oneOf(pick, users);
+  await within(3, `a change at ${cache.self}`, cache.set(KEY, 0, TTL_MS));
+  let last: Cache | null = cache;
+  for (let step = 0; step < STEPS; step++) {
+    if (pick(2) === 0) cache = oneOf(pick, users);
+    const { self } = cache;
+    if (pick(4) === 0) await within(1, `a read at ${self}`, cache.get(KEY));
+    if (pick(8) === 0) {
+      cluster.shift.wallMs -= SKEW_MS;
+      last = null;
+    }
+    // A replica knows of every ballot. Any other node may have to be refused first.
+    const trips = (): number => (cache === last ? 1 : replicas.includes(self) ? 2 : 3);
+    if (pick(4) === 0) {
+      await within(trips(), `a conflict at ${self}`, cache.compareAndSet(KEY, null, 0));
+      await within(1, "a read elsewhere", oneOf(pick, users).get(KEY));
+    }
+    await within(trips(), `a change at ${self}`, oneOf(pick, CHANGES)(cache));
+    last = cache;
+  }
+}
+
+/** Clocks differ and go back, and one replica may be away for so long that the others suspect it. Returns what is wrong, or null. */
+export function checkBallotCosts(pick: RandomInt): Promise<string | null> {
+  const links = createLinks(TRIP_MS / 2);
+  const away = oneOf(pick, [undefined, oneOf(pick, replicasAmong(FIVE))]);
+  const clockOf = (_node: string, clock: Clock): Clock =>
+    shifted(clock, { wallMs: pick(SKEW_MS), monoMs: 0 });
+  const timing = { ...NO_REPAIR, healthMs: HEALTH_MS };
+  const options = {
+    policy: "paxos",
+    nodes: FIVE,
+    clockSkewMs: SKEW_MS,
+    clockOf,
+    timing,
+    connect: links.connect,
+  };
+  return inTimedCluster(pick, options, async (cluster) => {
+    links.delayOf = (from, to) => (from === away || to === away ? Infinity : TRIP_MS / 2);
+    await cluster.pass(away === undefined ? TRIP_MS : 4 * HEALTH_MS);
+    await takeTurns(
+      pick,
+      cluster,
+      cluster.caches.filter(({ self }) => self !== away),
+    );
+  });
+}

@@ -1,0 +1,130 @@
+/**
+ * Calls for one key wait for each other at their node, while some give up and something goes wrong. They are linearizable, a write
+ * that has certainly failed never shows, and a caller with enough time gets its turn.
+ */
+import { type Cache, IndeterminateError, StoreFullError } from "../../../../src/index.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { KEY, TTL_MS, NO_REPAIR, PATIENT } from "../harness/settings.ts";
+import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks, type Links } from "../harness/watched-links.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { Crowd, type KindName } from "./concurrent-calls.ts";
+
+const TIMING = { ...NO_REPAIR, retryMs: 15, retryMsMax: 30 };
+/** The calls begin within so long, which is a few round trips. */
+const SPAN_MS = 12;
+const CALLS = 9;
+const ROUNDS = 4;
+const KEY_BYTES = "key 0".length;
+/** All other inputs have three digits, and no sum has more than four. */
+const LARGE = 100_000;
+const MIXES: readonly (readonly KindName[])[] = [
+  ["set", "set", "set", "delete", "get"],
+  ["get", "get", "get", "set", "increment"],
+  ["increment", "increment", "take", "touch", "delete", "set", "get"],
+];
+
+interface Scene extends TimedCluster {
+  readonly pick: RandomInt;
+  readonly links: Links;
+}
+
+/** Only a caller who gives up, or a value that does not fit, may fail. The outcome of writes that are joined with those may be open. */
+async function gather(
+  { pick, caches, clock, pass }: Scene,
+  crowd: Crowd,
+  usual: Cache,
+  mayBeLarge: boolean,
+): Promise<void> {
+  const mix = oneOf(pick, MIXES);
+  const calls = Array.from({ length: CALLS }, async (_, place) => {
+    const [cache, kind] = [pick(4) === 0 ? oneOf(pick, caches) : usual, oneOf(pick, mix)];
+    const input = 100 + (1 << place) + (mayBeLarge && kind === "set" && pick(3) === 0 ? LARGE : 0);
+    const deadlineMs = pick(3) === 0 ? 1 + pick(2 * SPAN_MS) : PATIENT.deadlineMs;
+    await pass(pick(2) * pick(SPAN_MS));
+    const startMs = clock.now().monoMs;
+    const error = await crowd.call(cache, kind, input, { deadlineMs });
+    const tookMs = clock.now().monoMs - startMs;
+    const isJoined = error instanceof IndeterminateError && (kind === "set" || kind === "delete");
+    const hasNoRoom =
+      mayBeLarge &&
+      (error instanceof StoreFullError ? kind !== "delete" : error instanceof IndeterminateError);
+    const isRight = error === null || tookMs === deadlineMs || isJoined || hasNoRoom;
+    must(
+      isRight && tookMs <= Math.min(deadlineMs, PATIENT.deadlineMs / 2),
+      `a ${kind} with ${deadlineMs} ms in a crowd ended after ${tookMs} ms with ${String(error)}`,
+    );
+  });
+  await Promise.all(calls);
+}
+
+/** For a while, the node loses what it says or what it hears, or any message may get lost. */
+async function loseMessages({ pick, links, pass }: Scene, { self }: Cache): Promise<void> {
+  const usual = links.delayOf;
+  const isLost = oneOf<(from: string, to: string) => boolean>(pick, [
+    (from) => from === self,
+    (_from, to) => to === self,
+    () => pick(3) === 0,
+    () => false,
+  ]);
+  await pass(pick(SPAN_MS));
+  links.delayOf = (from, to) => (isLost(from, to) ? Infinity : usual(from, to));
+  await pass(1 + pick(3 * SPAN_MS));
+  links.delayOf = usual;
+}
+
+async function finish({ pick, caches, pass }: Scene, crowd: Crowd): Promise<void> {
+  await pass(2 * TIMING.retryMsMax);
+  await crowd.call(oneOf(pick, caches), "get", 0, PATIENT);
+  crowd.requireOrder();
+}
+
+function linksOf(pick: RandomInt): Links {
+  const links = createLinks(1);
+  links.delayOf = () => 1 + pick(3);
+  return links;
+}
+
+/** Messages get lost, and the nodes may be full or have journals. Returns what is wrong, or null. */
+export function checkCrowdedKeys(pick: RandomInt): Promise<string | null> {
+  const [links, isFull] = [linksOf(pick), pick(3) === 0];
+  const limits = isFull ? { bytesMax: KEY_BYTES + 3 } : {};
+  const syncMs = oneOf(pick, [undefined, undefined, 2]);
+  const options = { policy: "paxos", limits, syncMs, timing: TIMING, connect: links.connect };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const scene = { ...cluster, pick, links };
+    for (let round = 0; round < ROUNDS; round++) {
+      const [key, cache] = [`key ${round}`, oneOf(pick, cluster.caches)];
+      const crowd = new Crowd(key);
+      await crowd.call(cache, "set", 100, PATIENT);
+      await Promise.all([gather(scene, crowd, cache, isFull), loseMessages(scene, cache)]);
+      await finish(scene, crowd);
+      if (isFull) await cache.delete(key, PATIENT);
+    }
+  });
+}
+
+/** The only member answers at once. It hands its keys to another node. Returns what is wrong, or null. */
+export function checkCrowdedMoves(pick: RandomInt): Promise<string | null> {
+  const links = linksOf(pick);
+  const options = { policy: "paxos", members: ["a"], timing: TIMING, connect: links.connect };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const scene = { ...cluster, pick, links };
+    for (let round = 0; round < ROUNDS / 2; round++) {
+      const [member, next] = [cluster.caches[round] as Cache, cluster.caches[round + 1] as Cache];
+      const [crowd, cache] = [new Crowd(`key ${round}`), oneOf(pick, [member, member, next])];
+      await crowd.call(cache, "set", 100, PATIENT);
+      const change = { add: [next.self], remove: [member.self] };
+      const moving = cluster.pass(pick(SPAN_MS)).then(() => member.changeMembers(change, PATIENT));
+      await gather(scene, crowd, cache, false);
+      await gather(scene, crowd, oneOf(pick, [member, next]), false);
+      await moving;
+      await finish(scene, crowd);
+      await next.set(KEY, round, TTL_MS, PATIENT);
+      must(
+        next.peek(KEY)?.value === round,
+        "a node had become the only member, and a peek did not find its value",
+      );
+    }
+  });
+}

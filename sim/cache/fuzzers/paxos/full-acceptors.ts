@@ -1,0 +1,89 @@
+/** Some replicas are full. A write that needs no room succeeds, one that needs room is refused before it is sent, and the log says who was full. */
+import { type Cache, IndeterminateError, StoreFullError } from "../../../../src/index.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { holds, named } from "../harness/node-states.ts";
+import { FIVE, KEY, QUIET } from "../harness/settings.ts";
+import { inTimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks } from "../harness/watched-links.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+const REPLICAS = FIVE.slice(0, 3);
+const SMALL = "small";
+const LARGE = "a value that is larger";
+/** The key and the small value fill a node. */
+const CRAMPED = { bytesMax: KEY.length + JSON.stringify(SMALL).length };
+const TRIP_MS = 2;
+const WRITES: readonly ((cache: Cache, key: string, value: string) => Promise<unknown>)[] = [
+  (cache, key, value) => cache.set(key, value),
+  (cache, key, value) => cache.update(key, () => value, Infinity),
+];
+
+/** Returns what is wrong, or null. */
+export function checkFullReplicas(pick: RandomInt): Promise<string | null> {
+  const limitsOf = Object.fromEntries(REPLICAS.map((replica) => [replica, CRAMPED]));
+  const options = {
+    policy: "paxos",
+    nodes: FIVE.slice(0, 4),
+    members: REPLICAS,
+    limitsOf,
+    timing: QUIET,
+    connect: createLinks(TRIP_MS / 2).connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    for (const cache of shuffled(pick, caches)) {
+      for (const key of shuffled(pick, [KEY, "new key"])) {
+        if (pick(3) === 0) await cache.delete(KEY);
+        await oneOf(pick, WRITES)(cache, KEY, SMALL);
+        await pass(TRIP_MS);
+        const { error } = await endOf(oneOf(pick, WRITES)(cache, key, LARGE));
+        await pass(TRIP_MS);
+        const what = `${cache.self} wrote a larger value to "${key}" on full owners`;
+        must(error instanceof StoreFullError, `${what}, and it ended with ${String(error)}`);
+        must(!caches.some((each) => holds(each, LARGE)), `${what}, and one of them kept it`);
+      }
+    }
+    await oneOf(pick, caches).delete("new key");
+  });
+}
+
+/** The replicas have used up their reserve too, or one of them has. Returns what is wrong, or null. */
+export function checkRefusedVotes(pick: RandomInt): Promise<string | null> {
+  const full = shuffled(pick, REPLICAS).slice(0, 1 + pick(2));
+  const links = createLinks(TRIP_MS);
+  const limitsOf = Object.fromEntries(full.map((replica) => [replica, { recordsMax: 2 }]));
+  const options = {
+    policy: "paxos",
+    nodes: FIVE.slice(0, 4),
+    members: REPLICAS,
+    limitsOf,
+    timing: QUIET,
+    connect: links.connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    const cache = named(caches, "d");
+    // Deletions may use the reserve, which is half of the limit.
+    for (const key of ["one", "two", "three"]) await cache.delete(key);
+    await pass(2 * TRIP_MS);
+    links.delayOf = (from) => (full.includes(from) ? TRIP_MS / 2 : TRIP_MS);
+    const { error } = await endOf(cache.delete(KEY));
+    const what = `${full.join(" and ")} had no room for a deletion`;
+    const blamed = cache
+      .getAuditLog({ key: KEY, type: "cache.replication.failure" })
+      .map((event) => "nodeId" in event && event.nodeId);
+    must(
+      full.every((replica) => blamed.includes(replica)),
+      `${what}, and the audit log named [${blamed.join()}]`,
+    );
+    must(
+      full.length === 1 ? error === null : error instanceof IndeterminateError,
+      `${what}, and it ended with ${String(error)}`,
+    );
+    if (!(error instanceof IndeterminateError)) return;
+    const refusers =
+      error.answers?.replicas.filter(({ said }) => said === "full").map(({ node }) => node) ?? [];
+    must(
+      refusers.toSorted().join() === full.toSorted().join(),
+      `${what}, and the error named [${refusers.join()}]`,
+    );
+  });
+}

@@ -1,0 +1,73 @@
+/**
+ * A primary forgets who leads the keys that it no longer holds. Each write of such a key still gets a higher version than all before, and
+ * after a rival the primary asks the other replicas again.
+ */
+import type { CacheRecord } from "../../../../src/base/record.ts";
+import { counterAt, epochOf } from "../../../../src/policies/primary/epochs.ts";
+import { playTimes } from "../membership/member-parts.ts";
+import { FIVE } from "../harness/settings.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { FakePrimary } from "./fake-primary.ts";
+
+const STORIES = 8;
+const STEPS = 30;
+
+/** What has happened to a key. */
+interface Past {
+  /** The next write must have a higher counter. */
+  floor: number;
+  hasRival: boolean;
+}
+
+/** @param meanwhile what happens while the write goes to the disk */
+function write(node: FakePrimary, key: string, past: Past, meanwhile: () => void): void {
+  const { answers } = node.ask({ kind: "set", key });
+  const hasAsked = node.followAll().some(({ kind }) => kind === "lead");
+  node.must(hasAsked || !past.hasRival, "it led without asking");
+  meanwhile();
+  node.sync();
+  node.followAll();
+  node.mustEqual(
+    answers.map(({ outcome }) => outcome),
+    ["done"],
+    "it answered",
+  );
+  const { counter } = (node.store.get(key) as CacheRecord).version;
+  node.must(
+    counter > past.floor,
+    `it wrote "${key}" with the counter ${counter}, which is not above ${past.floor}`,
+  );
+  Object.assign(past, { floor: counter, hasRival: false });
+}
+
+function hearRival(pick: RandomInt, node: FakePrimary, key: string, past: Past): void {
+  const epoch = epochOf(past.floor) + 1 + pick(9);
+  node.hearRival(epoch, key);
+  Object.assign(past, { floor: counterAt(epoch + 1), hasRival: true });
+}
+
+function drop(node: FakePrimary, key: string): void {
+  const held = node.store.get(key);
+  node.note(`it dropped "${key}"`);
+  if (held !== undefined) node.store.drop([held]);
+}
+
+function clearLeads(pick: RandomInt): void {
+  const start = pick(4) === 0 ? "caught up" : "first";
+  const node = new FakePrimary({ self: oneOf(pick, FIVE), replication: 2, hasDisk: true, start });
+  const pasts = node.ownKeys().map((key): [string, Past] => [key, { floor: 0, hasRival: false }]);
+  const calmSteps = pick(STEPS);
+  for (let step = 0; step < STEPS; step++) {
+    const [key, past] = oneOf(pick, pasts);
+    const [other, otherPast] = oneOf(pick, pasts);
+    const hasRival = step >= calmSteps && other !== key && pick(2) === 0;
+    write(node, key, past, () => hasRival && hearRival(pick, node, other, otherPast));
+    if (pick(4) > 0) drop(node, key);
+  }
+  node.mustBeIdle();
+}
+
+/** Returns what is wrong, or null. */
+export function checkClearedLeads(pick: RandomInt): string | null {
+  return playTimes(STORIES, () => clearLeads(pick));
+}

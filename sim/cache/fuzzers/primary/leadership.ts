@@ -1,0 +1,67 @@
+/**
+ * A node leads a key without asking only if nobody else can have acknowledged a write that it lacks. It is the first replica, in its first
+ * incarnation, and has been a member from the start or has taken over from every member before.
+ */
+import type { Configuration } from "../../../../src/base/configuration.ts";
+import { createRights } from "../../../../src/policies/primary/rights.ts";
+import { drawHistory, give, groupsOf, idsOf, playTimes } from "../membership/member-parts.ts";
+import { keysOf } from "../harness/settings.ts";
+import type { RandomInt } from "../harness/random.ts";
+import { FakeNode } from "./fake-node.ts";
+
+const SELF = "a";
+const KEYS = keysOf(6);
+const STORIES = 10;
+
+/** Moves on, and may miss configurations. Returns whether the node has all that the members before had acknowledged. */
+function moveOn(
+  pick: RandomInt,
+  node: FakeNode,
+  history: readonly Configuration[],
+  hadAll: boolean,
+): boolean {
+  const { membership } = node.parts;
+  const from = membership.configuration;
+  const to = history[Math.min(from.epoch + pick(2) * pick(4), history.length - 1)] as Configuration;
+  const givers = idsOf(from.previous).filter((id) => id !== SELF);
+  const missed = pick(3) === 0 ? givers.splice(pick(2), 1) : [];
+  give(node.parts, givers);
+  node.note(`it moved on to ${JSON.stringify(to)} without the word of [${missed.join()}]`);
+  membership.adopt(to);
+  const stable = to.previous === null ? to : (history[to.epoch - 2] as Configuration);
+  const isMember = idsOf(stable.members).includes(SELF);
+  const hasAll =
+    stable === from ? hadAll : isMember && stable.epoch === from.epoch + 1 && missed.length === 0;
+  node.mustEqual(
+    node.probes.splice(0),
+    stable !== from && isMember && !hasAll ? ["took-over-part"] : [],
+    "it reported",
+  );
+  return hasAll;
+}
+
+function holdRights(pick: RandomInt): void {
+  const [replication, isFirst] = [1 + pick(3), pick(6) > 0];
+  const history = drawHistory(pick, replication);
+  const configuration = history[pick(4) === 0 ? 2 : 0] as Configuration;
+  const node = new FakeNode({ self: SELF, replication, configuration, start: "first" });
+  const { membership, catchUp } = node.parts;
+  const rights = createRights({ ...node.kit, catchUp: { ...catchUp, isFirst: () => isFirst } });
+  let hasAll = configuration.epoch === 1 && idsOf(configuration.members).includes(SELF);
+  while (membership.epoch < history.length) {
+    const isFirstReplica = (key: string): boolean =>
+      groupsOf(membership.configuration, replication, key).every(([replica]) => replica === SELF);
+    const wanted = hasAll && isFirst ? KEYS.filter(isFirstReplica) : [];
+    node.mustEqual(
+      KEYS.filter((key) => rights.holds(key)),
+      wanted,
+      `in ${isFirst ? "its first" : "a later"} life it had the right to lead`,
+    );
+    hasAll = moveOn(pick, node, history, hasAll);
+  }
+}
+
+/** Returns what is wrong, or null. */
+export function checkRightsToLead(pick: RandomInt): string | null {
+  return playTimes(STORIES, () => holdRights(pick));
+}

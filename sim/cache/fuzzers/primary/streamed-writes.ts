@@ -1,0 +1,181 @@
+/**
+ * A primary sends each write to the other replicas at once, and again to those that are silent, ever more slowly. It sends only the
+ * newest write of a key, only of so many keys, and only while it leads the key. It reports each answer once.
+ */
+import { type CacheRecord, operationId } from "../../../../src/base/record.ts";
+import { firstConfiguration } from "../../../../src/base/configuration.ts";
+import { groupsOf, membersNamed, playTimes } from "../membership/member-parts.ts";
+import { FIVE } from "../harness/settings.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { type Sent, SIZES, TIMING } from "./fake-node.ts";
+import { CLIENT, FOLLOWS, FakePrimary } from "./fake-primary.ts";
+
+const STORIES = 8;
+const STEPS = 40;
+const GAP_MAX = TIMING.repairMs / TIMING.retryMs;
+const RIVAL_EPOCH = 7;
+
+interface Write {
+  readonly operation: string;
+  readonly sinceMs: number;
+  /** What it has sent to the replicas that have not answered. */
+  silent: Sent[];
+  /** In rounds: how long ago it was sent, and when it is due again. */
+  age: number;
+  gap: number;
+}
+
+interface Scene {
+  readonly pick: RandomInt;
+  readonly node: FakePrimary;
+  /** The keys that the node leads. */
+  readonly keys: Set<string>;
+  /** By key, the oldest first. */
+  readonly writes: Map<string, Write>;
+  /** All first messages, also of writes that are over. */
+  readonly history: Sent[];
+}
+
+type Step = (scene: Scene, key: string) => void;
+
+function mustHaveSent({ node, writes, history }: Scene, key: string, operation: string, sent: Sent[]): void {
+  const record = node.store.get(key) as CacheRecord;
+  node.mustEqual(
+    sent.map((each) => [each.to, each.kind, each.record]),
+    node.othersOf(key).map((to) => [to, "append", record]),
+    "it sent",
+  );
+  history.push(...sent);
+  writes.delete(key);
+  const [oldest = ""] = writes.keys();
+  if (writes.size === SIZES.writesUnderWay) writes.delete(oldest);
+  if (sent.length > 0)
+    writes.set(key, { operation, sinceMs: node.clock.now().monoMs, silent: sent, age: 0, gap: 1 });
+}
+
+const write: Step = (scene, key) => {
+  const { number } = scene.node.ask({ kind: oneOf(scene.pick, ["set", "delete"] as const), key });
+  mustHaveSent(scene, key, operationId(CLIENT, 1, number), scene.node.sent.splice(0));
+};
+
+function passRound({ node, writes }: Scene): void {
+  node.passRound();
+  const sent = node.sent.splice(0);
+  const again = [...writes].filter(([key]) => sent.some((each) => each.key === key)).map(([, each]) => each);
+  node.mustEqual(
+    sent,
+    again.flatMap(({ silent }) => silent),
+    "it sent again",
+  );
+  node.must(again.length <= SIZES.writesPerRound, `it sent ${again.length} writes in one round`);
+  for (const [key, each] of writes) {
+    const [isDue, isSent] = [++each.age >= each.gap, again.includes(each)];
+    const mayWait = again.length === SIZES.writesPerRound && each.age === each.gap;
+    node.must(
+      isSent === isDue || (isDue && mayWait),
+      `"${key}" was due after ${each.gap} rounds, and ${isSent ? "" : "not "}sent after ${each.age}`,
+    );
+    if (isSent) Object.assign(each, { age: 0, gap: Math.min(2 * each.gap, GAP_MAX) });
+  }
+}
+
+const wait: Step = (scene) => {
+  for (let left = oneOf(scene.pick, [1, 1, 2, 3, 3 * GAP_MAX]); left > 0 && scene.writes.size > 0; left--)
+    passRound(scene);
+};
+
+const answer: Step = ({ pick, node, keys, writes, history }) => {
+  const sent = history.at(-1 - pick(6));
+  if (sent === undefined) return;
+  const { key, to: nodeId } = sent;
+  const outcome = oneOf(pick, [
+    "follows",
+    "follows",
+    "follows",
+    "follows",
+    "full",
+    "full",
+    "nonsense",
+    "refuses",
+  ]);
+  node.answer(sent, { outcome, epoch: RIVAL_EPOCH });
+  const events = node.takeEvents("cache.replication");
+  const open = writes.get(key);
+  if (open?.silent.includes(sent) !== true || outcome === "nonsense")
+    return node.mustEqual(events, [], "it told");
+  const about = { operation: open.operation, key, nodeId };
+  const error = outcome === "full" ? "the store is full" : `it follows epoch ${RIVAL_EPOCH}`;
+  const event =
+    outcome === "follows"
+      ? { type: "cache.replication.success", ...about }
+      : { type: "cache.replication.failure", ...about, error };
+  node.mustEqual(events, [event], "it told");
+  open.silent = open.silent.filter((each) => each !== sent);
+  if (outcome === "refuses") keys.delete(key);
+  if (outcome === "refuses" || open.silent.length === 0) writes.delete(key);
+};
+
+const hearRival: Step = ({ pick, node, keys, writes }, key) => {
+  if (pick(3) > 0 || node.store.get(key) === undefined) return;
+  const reply = node.hearRival(RIVAL_EPOCH, key);
+  node.mustEqual([reply?.body, reply?.record], [FOLLOWS, node.store.get(key)], "it answered");
+  keys.delete(key);
+  writes.delete(key);
+};
+
+/** What it still leads goes to the old replicas and the new ones. */
+const move: Step = (scene) => {
+  const { pick, node, keys, writes } = scene;
+  const { membership, self } = node.parts;
+  if (membership.epoch > 1 || pick(2) === 0) return;
+  node.move(shuffled(pick, FIVE).slice(pick(3)));
+  const [sent, before] = [node.sent.splice(0), [...writes]];
+  writes.clear();
+  for (const key of keys) {
+    if (groupsOf(membership.configuration, membership.replication, key).at(-1)?.[0] !== self)
+      keys.delete(key);
+  }
+  node.mustEqual(
+    sent.filter(({ key }) => !keys.has(key)),
+    [],
+    "of keys that it does not lead it sent",
+  );
+  for (const [key, { operation }] of before) {
+    if (keys.has(key))
+      mustHaveSent(
+        scene,
+        key,
+        operation,
+        sent.filter((each) => each.key === key),
+      );
+  }
+};
+
+function stream(pick: RandomInt): void {
+  const [self = "", ...others] = shuffled(pick, FIVE);
+  const configuration = firstConfiguration(membersNamed([self, ...others.slice(pick(2))]));
+  const node = new FakePrimary({
+    self,
+    replication: oneOf(pick, [1, 2, 3, 3, 3]),
+    start: "first",
+    configuration,
+  });
+  const keys = new Set(node.ownKeys().slice(0, SIZES.writesUnderWay + 2));
+  const scene: Scene = { pick, node, keys, writes: new Map(), history: [] };
+  for (let left = STEPS; left > 0 && keys.size > 0; left--) {
+    oneOf(pick, [write, write, write, answer, answer, answer, wait, wait, hearRival, move])(
+      scene,
+      oneOf(pick, [...keys]),
+    );
+    const sinceMs = Math.min(...[...scene.writes.values()].map((each) => each.sinceMs));
+    node.must(node.kit.underWay.oldestMs() <= sinceMs, "its oldest write did not count as under way");
+    node.mustEqual(node.calls.pending.size, scene.writes.size, "it awaited answers to so many writes");
+  }
+  for (const sent of scene.history) if (node.calls.pending.has(sent.request)) node.answer(sent, FOLLOWS);
+  node.mustBeIdle();
+}
+
+/** Returns what is wrong, or null. */
+export function checkStreamedWrites(pick: RandomInt): string | null {
+  return playTimes(STORIES, () => stream(pick));
+}

@@ -1,0 +1,91 @@
+/**
+ * A node that has caught up tells a barrier since when it has work under way. It then ignores just the requests that the barrier says
+ * are over, and confirms no list that it cannot read.
+ */
+import { isDeepStrictEqual } from "node:util";
+import type { Json, Message } from "../../../../src/base/messages.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { hasRecord } from "../harness/node-states.ts";
+import { TTL_MS } from "../harness/settings.ts";
+import { amongFakePeers, SELF, type Stage } from "../harness/fake-peers.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { recordOf } from "./fake-messages.ts";
+
+const ROUNDS = 20;
+const NO_ENTRIES: readonly Json[] = [["c", 1], ["c", 1, -1], [1, 1, 1], ["c", "1", 1], ["c", 1.5, 1], "c"];
+
+/** Returns the body of the node's answer to a barrier; undefined if it gives none. */
+type Ask = (body: Json) => Json | undefined;
+
+interface Work {
+  readonly sinceMs: number;
+  readonly end: () => void;
+}
+
+/** Returns what is wrong, or null. */
+export function checkBarrierAnswers(pick: RandomInt): Promise<string | null> {
+  return amongFakePeers(pick, { peers: ["b", "c"], works: [] }, async (stage) => {
+    const { kit, pass } = stage;
+    const ask = createAsk(stage);
+    const begun: Work[] = [];
+    let ignoredUpTo = 0;
+    for (let round = 1; round <= ROUNDS; round++) {
+      await pass(pick(5));
+      for (let count = pick(3); count > 0; count--) begun.push(begin(pick, stage, `key ${round} ${count}`));
+      for (let count = pick(3); count > 0; count--) begun.splice(pick(begun.length + 1), 1)[0]?.end();
+      if (pick(4) === 0) {
+        kit.catchUp.startOver();
+        const answer = ask(oneOf<Json>(pick, [null, []]));
+        must(answer === undefined, "the node had not caught up, and answered a barrier");
+        kit.catchUp.begin(false);
+      }
+      mustReport(stage, ask, begun);
+      const wrong = oneOf<Json>(pick, [true, {}, ...NO_ENTRIES.map((entry) => [["b", 1, 0], entry])]);
+      must(ask(wrong) === undefined, `the node confirmed ${JSON.stringify(wrong)} as a list of requests`);
+      const upTo = pick(50);
+      const over = [SELF, "b", "c"].map((node) => [node, 1, node === "c" ? upTo : 0]);
+      must(ask(over) === true, "the node did not confirm what a barrier said was over");
+      ignoredUpTo = Math.max(ignoredUpTo, upTo);
+      mustIgnore(stage, `stored ${round}`, ignoredUpTo + pick(2), ignoredUpTo);
+    }
+  });
+}
+
+function createAsk({ onSend, deliver }: Stage): Ask {
+  const head = { type: "policy", incarnation: 1, kind: "barrier", key: "", record: null } as const;
+  const sent: Message[] = [];
+  let requests = 0;
+  onSend((_to, message) => void sent.push(message));
+  return (body) => {
+    sent.length = 0;
+    deliver("b", { ...head, request: ++requests, body });
+    return sent.find((message) => message.type === "policy-reply")?.body;
+  };
+}
+
+/** Work of one of two kinds, which began a while ago. */
+function begin(pick: RandomInt, { kit, nowMs }: Stage, key: string): Work {
+  const sinceMs = nowMs() - pick(100);
+  kit.rpc.nextRequest();
+  if (pick(2) === 0) return { sinceMs, end: kit.underWay.begin(sinceMs) };
+  const record = recordOf(key, 1, "1", 0);
+  kit.hints.add("b", record, sinceMs);
+  return { sinceMs, end: () => kit.hints.settle("b", record) };
+}
+
+function mustReport({ kit, nowMs }: Stage, ask: Ask, begun: readonly Work[]): void {
+  const usedUpTo = kit.rpc.lastRequest;
+  const { lastRequest, ...times } = ask(null) as { readonly lastRequest: number };
+  const oldestMs = Math.min(...begun.map(({ sinceMs }) => sinceMs));
+  const wanted = { nowMs: nowMs(), sinceMs: begun.length === 0 ? null : oldestMs };
+  const reported = `the node told a barrier ${JSON.stringify({ ...times, lastRequest })}`;
+  must(isDeepStrictEqual(times, wanted), `${reported}, and not ${JSON.stringify(wanted)}`);
+  must(lastRequest >= usedUpTo, `${reported}, and had made request ${usedUpTo}`);
+}
+
+function mustIgnore({ cache, kit, deliver }: Stage, key: string, request: number, upTo: number): void {
+  const record = recordOf(key, 1, "1", kit.ttl.nowMs() + TTL_MS);
+  deliver("c", { type: "store", incarnation: 1, request, record });
+  const [found, wanted] = [hasRecord(cache, key), request > upTo].map((is) => (is ? "took" : "ignored"));
+  must(found === wanted, `requests up to ${upTo} were over, and the node ${found} request ${request}`);
+}

@@ -1,0 +1,131 @@
+/**
+ * When room is short, a node drops ended records within seconds. But first all work must be over that any node had begun when the
+ * replicas confirmed them, and all nodes must ignore its requests: also those that are no members, that restart, or that are silent.
+ */
+import type { CacheRecord } from "../../../../src/index.ts";
+import { generationKeyOf, tagKeyOf } from "../../../../src/base/key-names.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
+import { type FakeReplicas, playReplicas } from "./fake-replicas.ts";
+import { amongFakePeers, type FakeOptions, SELF, type Stage } from "../harness/fake-peers.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { recordOf } from "./fake-messages.ts";
+import { type FakeWork, playWork, WORK_MS_MAX } from "./fake-work.ts";
+import { createLinkDelays, LATE_MS_MAX, type LinkDelays } from "./link-delays.ts";
+
+const REPLICAS = ["b", "c"];
+/** It is no member, and has work like any other node. */
+const GUEST = "d";
+const NODES = [SELF, ...REPLICAS, GUEST];
+const RETRIES = { retryMs: 20, retryMsMax: 40 };
+const GRACE_MS = 128_000;
+/** These stay, and keep the room short. */
+const LASTING = [generationKeyOf("names"), tagKeyOf("tag"), ...keysOf(8).map(tagKeyOf)];
+const EVENTS = 24;
+const ASKED_MAX = 5;
+
+/** Each of these ways leaves no room. */
+const ROOMS: readonly Partial<FakeOptions>[] = [
+  { limits: { recordsMax: LASTING.length } },
+  { eviction: "lru", limits: { recordsMax: 5, stubsMax: 5 } },
+  { eviction: "lru", limits: { recordsMax: 1000, bytesMax: 100_000, stubsMax: LASTING.length } },
+];
+
+interface Cast {
+  readonly replicas: FakeReplicas;
+  readonly work: FakeWork;
+  readonly linkDelays: LinkDelays;
+}
+
+function drawOptions(pick: RandomInt): FakeOptions {
+  return {
+    ...oneOf(pick, ROOMS),
+    peers: NODES.slice(1),
+    members: [SELF, ...REPLICAS],
+    works: ["expiry"],
+    clockSkewMs: oneOf(pick, [0, 600]),
+    timing: { ...RETRIES, expiryMs: oneOf(pick, [120, 120, 120, 1500]), graceMs: GRACE_MS },
+  };
+}
+
+/** Returns what is wrong, or null. */
+export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
+  return amongFakePeers(pick, drawOptions(pick), async (stage) => {
+    const { kit } = stage;
+    const linkDelays = createLinkDelays(pick);
+    const work = playWork(pick, stage, linkDelays);
+
+    function onDrop({ key, value, expireAtMs }: CacheRecord, settledMs: number): void {
+      must(!LASTING.includes(key), "the node dropped the rest of a generation before its grace was over");
+      const endedMs = kit.ttl.nowMs() - expireAtMs;
+      const isUseless = value === null || endedMs > 2 * kit.clockSkewMs;
+      must(isUseless, `the node dropped a value ${endedMs} ms after its end`);
+      const present = NODES.filter((node) => node !== GUEST || !kit.incarnations.isDown(GUEST));
+      work.mustBeOver(present, settledMs);
+    }
+
+    const treat = (replica: string) => ({ delaysMs: linkDelays.delaysOf(replica), refuses: () => false });
+    const replicas = playReplicas(stage, { treat, onDrop, incarnationOf: work.incarnationOf });
+    for (const key of LASTING) replicas.put(recordOf(key, 1, null, kit.ttl.nowMs() + pick(2) * TTL_MS));
+    await disturb(pick, stage, { replicas, work, linkDelays });
+    linkDelays.isCalm = true;
+    await mustMakeRoom(pick, stage, { replicas, work, linkDelays });
+  });
+}
+
+/** Records end and work begins. Peers restart, fall silent and lose their connections. In the end, only the guest may be gone. */
+async function disturb(
+  pick: RandomInt,
+  stage: Stage,
+  { replicas, work, linkDelays: { silent } }: Cast,
+): Promise<void> {
+  const { cache, kit, after, pass, reset } = stage;
+  const guestLeaves = pick(2 * EVENTS);
+  for (let event = 0; event <= EVENTS; event++) {
+    if (event === guestLeaves) {
+      silent.add(GUEST);
+      // Nothing comes over a connection after it has broken.
+      after(LATE_MS_MAX, () => reset(GUEST));
+    }
+    const [peer, way] = [oneOf(pick, event < guestLeaves ? [...REPLICAS, GUEST] : REPLICAS), pick(12)];
+    if (event % 3 === 0) {
+      const [value, endMs] = [oneOf(pick, [null, null, "1"]), kit.ttl.nowMs() - pick(2) * pick(1500)];
+      replicas.put(recordOf(`key ${pick(4)}`, event + 1, value, endMs));
+    }
+    for (const node of NODES) if (pick(2) === 0) work.begin(node);
+    if (way < 2) work.restart(peer, way === 0);
+    if (way === 2) {
+      silent.add(peer);
+      if (peer !== GUEST && pick(2) === 0) reset(peer);
+      await pass(oneOf(pick, [200, 200, 2600]));
+      const { unanswered } = cache.getStats();
+      must(
+        unanswered <= ASKED_MAX * NODES.length,
+        `${peer} was silent, and ${unanswered} questions piled up`,
+      );
+      silent.delete(peer);
+    }
+    await pass(pick(WORK_MS_MAX));
+  }
+}
+
+/** All answer, and always have some work. Two barriers are enough: the one under way, and the next. */
+async function mustMakeRoom(
+  pick: RandomInt,
+  { cache, kit, pass }: Stage,
+  { replicas, work, linkDelays }: Cast,
+): Promise<void> {
+  const barrierMs = 4 * (RETRIES.retryMsMax + RETRIES.retryMs + 2 * linkDelays.oneWayMs) + 2 * WORK_MS_MAX;
+  const hasValue = [...replicas.held.values()].some(({ value }) => value !== null);
+  const servedMs = hasValue ? 2 * kit.clockSkewMs + GRACE_MS / 100 : 0;
+  const limitMs = 3 * kit.timing.expiryMs + 2 * barrierMs + servedMs;
+  for (let waitedMs = 0; replicas.held.size > LASTING.length; waitedMs += WORK_MS_MAX / 2) {
+    must(
+      waitedMs < limitMs,
+      `room was short, all had answered for ${waitedMs} ms, and ended records were left`,
+    );
+    work.begin(oneOf(pick, NODES));
+    await pass(WORK_MS_MAX / 2);
+  }
+  must(cache.getStats().unanswered === 0, "the node had made room, and still waited for answers");
+}

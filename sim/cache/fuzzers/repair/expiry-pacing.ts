@@ -1,0 +1,65 @@
+/**
+ * Many records end together, and all work takes time. A node drops them in steps that are short and follow each other closely. It rests
+ * between rounds, but not for long.
+ */
+import { createShortSteps } from "../../../../src/replication/repair/short-steps.ts";
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { keysOf } from "../harness/settings.ts";
+import { playReplicas } from "./fake-replicas.ts";
+import { amongFakePeers, type Stage } from "../harness/fake-peers.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { recordOf } from "./fake-messages.ts";
+
+const KEYS = keysOf(120);
+const TIMING = { expiryMs: 4000, graceMs: 6000 };
+/** The docs say about 2 ms. */
+const TURN_MS_MAX = 6;
+const LOOK_MS = 0.1;
+/** All steps together, with their pauses, take no longer. */
+const STEPS_MS = 2500;
+
+/** Returns what is wrong, or null. */
+export function checkBriskClearing(pick: RandomInt): Promise<string | null> {
+  const sizes = {
+    recordsPerSettling: 1 + pick(2),
+    dropsTogether: 1 + pick(2),
+    recordsPerLook: oneOf(pick, [8, 8192]),
+  };
+  const options = { peers: oneOf(pick, [[], [], ["b"]]), timing: TIMING, hooks: { ...NO_HOOKS, sizes } };
+  return amongFakePeers(pick, { ...options, works: ["expiry"] }, async (stage) => {
+    const { kit, longestTurnMs, pass, slowDown } = stage;
+    mustRest(pick, stage);
+    const treat = () => ({ delaysMs: [pick(3)], refuses: () => false });
+    const { put, held } = playReplicas(stage, { treat, incarnationOf: () => 1, onDrop() {} });
+    for (const key of KEYS) put(recordOf(key, 1, null, kit.ttl.nowMs() - 3 * TIMING.graceMs));
+    slowDown(() => LOOK_MS);
+    // One round settles them, and one of the next two drops them.
+    await pass(3 * TIMING.expiryMs + STEPS_MS);
+    must(held.size === 0, `${KEYS.length} records had ended, and ${held.size} were left after three rounds`);
+    must(
+      longestTurnMs() <= TURN_MS_MAX,
+      `a node dropped ended records, and one turn took ${longestTurnMs()} ms`,
+    );
+  });
+}
+
+/** Rounds take a small share of the time, whatever the wall shows, and however many have gone before. */
+function mustRest(pick: RandomInt, { clock, shift }: Stage): void {
+  const restMsMax = oneOf(pick, [50, 60_000]);
+  const steps = createShortSteps(clock, restMsMax);
+  for (let round = 0; round < 10; round++) {
+    const count = 1 + pick(20);
+    for (let step = 0; step < count; step++) {
+      steps.begin();
+      shift.monoMs += 1;
+      steps.end();
+    }
+    steps.rest();
+    const [leastMs, mostMs] = [Math.min(restMsMax - 1, 5 * count), Math.min(restMsMax, 50 * count)];
+    shift.monoMs += leastMs;
+    must(!steps.mayBegin(), `a round took ${count} ms, and the next one could begin ${leastMs} ms later`);
+    shift.monoMs += mostMs - leastMs;
+    must(steps.mayBegin(), `a round took ${count} ms, and the next one could not begin ${mostMs} ms later`);
+  }
+}

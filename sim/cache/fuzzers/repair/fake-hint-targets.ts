@@ -1,0 +1,85 @@
+/** Fake replicas that a node hands hints to. They judge each hint that comes, and answer it late, without room for it, or never. */
+import type { CacheRecord } from "../../../../src/index.ts";
+import type { StoreRequest } from "../../../../src/base/messages.ts";
+import { must } from "../../workload/api/api-call.ts";
+import type { Stage } from "../harness/fake-peers.ts";
+import type { RandomInt } from "../harness/random.ts";
+import { headOf } from "./fake-messages.ts";
+
+export const ROUND_MS = 1000;
+export const GRACE_MS = 80_000;
+export const HINT_MS = (3 / 8) * GRACE_MS;
+/** The slowest connection carries a value of that length in that time. */
+export const LONG = { length: 70_000, takesMs: 4200 };
+
+interface Hint {
+  readonly replica: string;
+  readonly record: CacheRecord;
+  readonly writtenMs: number;
+  /** A long value may be on its way until then. */
+  arrivesMs: number;
+}
+
+export interface FakeTakers {
+  /** The hints that wait for an answer, by replica and key. */
+  readonly hints: Map<string, Hint>;
+  readonly silent: Set<string>;
+  /** All replicas store every hint, and answer. */
+  isCalm: boolean;
+  /** Gives the node a hint. */
+  readonly add: (replica: string, record: CacheRecord, writtenMs: number) => void;
+  /** Breaks the connection, and a long value on it is lost. */
+  readonly reset: (replica: string) => void;
+}
+
+export const isLong = ({ value }: CacheRecord): boolean => value?.length === LONG.length;
+
+export function playTakers(pick: RandomInt, stage: Stage): FakeTakers {
+  const { kit, after, nowMs, deliver } = stage;
+  const hints = new Map<string, Hint>();
+  /** When each replica last confirmed a hint, and when it was last sent one. */
+  const [tookMs, sentMs] = [new Map<string, number>(), new Map<string, number>()];
+  const takers: FakeTakers = {
+    hints,
+    silent: new Set(),
+    isCalm: false,
+    add(replica, record, writtenMs) {
+      kit.hints.add(replica, record, writtenMs);
+      hints.set(`${replica} ${record.key}`, { replica, record, writtenMs, arrivesMs: 0 });
+    },
+    reset(replica) {
+      for (const hint of hints.values()) if (hint.replica === replica) hint.arrivesMs = 0;
+      stage.reset(replica);
+    },
+  };
+
+  function mustBeDue({ replica, writtenMs, arrivesMs }: Hint): void {
+    const ageMs = nowMs() - writtenMs;
+    must(ageMs <= HINT_MS, `the node sent a hint ${ageMs} ms after its write`);
+    must(nowMs() >= arrivesMs, "the node sent a long value again while it could be on its way");
+    const isSpared =
+      sentMs.get(replica) !== nowMs() || nowMs() - (tookMs.get(replica) ?? -Infinity) <= ROUND_MS;
+    must(isSpared, `${replica} had not confirmed a hint for a round, and the node sent it several`);
+    sentMs.set(replica, nowMs());
+  }
+
+  function take(replica: string, request: StoreRequest): void {
+    const name = `${replica} ${request.record.key}`;
+    const hint = hints.get(name) as Hint;
+    const isOpen = hint?.record.version.counter === request.record.version.counter;
+    must(isOpen, `the node sent the hint "${name}", which was answered, replaced or void`);
+    mustBeDue(hint);
+    if (isLong(hint.record)) hint.arrivesMs = nowMs() + LONG.takesMs;
+    if (!takers.isCalm && (takers.silent.has(replica) || pick(6) === 0)) return;
+    const [{ arrivesMs }, isStored] = [hint, takers.isCalm || pick(5) > 0];
+    after(1 + pick((isLong(hint.record) ? LONG.takesMs : ROUND_MS) - 1), () => {
+      if (hint.arrivesMs !== arrivesMs) return;
+      if (hints.get(name) === hint) hints.delete(name);
+      if (isStored) tookMs.set(replica, nowMs());
+      deliver(replica, { type: "store-reply", ...headOf(request), isStored });
+    });
+  }
+
+  stage.onSend((to, message) => void (message.type === "store" && take(to, message)));
+  return takers;
+}

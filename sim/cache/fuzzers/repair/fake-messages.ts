@@ -1,0 +1,17 @@
+/** What the fuzzers among fake peers put into messages. */
+import type { CacheRecord } from "../../../../src/index.ts";
+import type { RequestMessage } from "../../../../src/base/messages.ts";
+
+/** What every reply begins with. */
+export function headOf({ request, incarnation: requester }: RequestMessage, incarnation = 1) {
+  return { incarnation, request, requester, known: [] };
+}
+
+export function recordOf(
+  key: string,
+  counter: number,
+  value: string | null,
+  expireAtMs: number,
+): CacheRecord {
+  return { key, version: { counter, node: "b", incarnation: 1 }, value, expireAtMs, operation: counter };
+}

@@ -1,0 +1,79 @@
+/**
+ * A node hands each hint to its replica until that answers, and for three eighths of the grace at most. It spares a replica that is
+ * silent, does not send a long value again while that may be on its way, and sends nothing to a former replica.
+ */
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
+import { amongFakePeers, type FakeOptions, SELF, type Stage } from "../harness/fake-peers.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import {
+  GRACE_MS,
+  HINT_MS,
+  isLong,
+  LONG,
+  type FakeTakers,
+  playTakers,
+  ROUND_MS,
+} from "./fake-hint-targets.ts";
+import { recordOf } from "./fake-messages.ts";
+
+const REPLICAS = ["b", "c"];
+const MEMBERS = [SELF, ...REPLICAS];
+const NEXT_MEMBERS = [SELF, "b", "d"];
+const KEYS = keysOf(10);
+const PER_ROUND = 5;
+const ROUNDS = 12;
+const OPTIONS: FakeOptions = {
+  peers: [...REPLICAS, "d"],
+  members: MEMBERS,
+  works: ["hints"],
+  hooks: { ...NO_HOOKS, sizes: { hintsPerRound: PER_ROUND } },
+  timing: { repairMs: ROUND_MS, graceMs: GRACE_MS },
+};
+
+/** Returns what is wrong, or null. */
+export function checkHandedHints(pick: RandomInt): Promise<string | null> {
+  return amongFakePeers(pick, OPTIONS, async (stage) => {
+    const { cache, kit, move, nowMs, pass } = stage;
+    const takers = playTakers(pick, stage);
+    const { hints } = takers;
+    await disturb(pick, stage, takers);
+    if (pick(3) === 0) {
+      move(NEXT_MEMBERS, MEMBERS);
+      move(NEXT_MEMBERS, null);
+      for (const [name, { replica }] of hints) if (!NEXT_MEMBERS.includes(replica)) hints.delete(name);
+    }
+    takers.isCalm = true;
+    const hasLong = [...hints.values()].some(({ record }) => isLong(record));
+    await pass((3 + KEYS.length / PER_ROUND) * ROUND_MS + (hasLong ? 3 * LONG.takesMs : 0));
+    const left = [...hints].find(([, { writtenMs }]) => nowMs() - writtenMs < HINT_MS);
+    must(left === undefined, `all owners answered, and the hint "${left?.[0]}" did not arrive`);
+    await pass(ROUND_MS);
+    const isIdle = kit.hints.size === 0 && cache.getStats().unanswered === 0;
+    must(isIdle, "all hints had arrived, and the node still kept some, or waited for answers");
+  });
+}
+
+/** Replicas miss writes, fall silent and lose their connections. The wall clock is set. In the end they miss most keys. */
+async function disturb(pick: RandomInt, stage: Stage, { add, reset, silent }: FakeTakers): Promise<void> {
+  const { kit, nowMs, pass, shift } = stage;
+  let counter = 0;
+
+  function write(key: string, value: string | null): void {
+    const record = recordOf(key, ++counter, value, kit.ttl.nowMs() + oneOf(pick, [0, TTL_MS]));
+    const ageMs = value === "1" && pick(3) === 0 ? HINT_MS - pick(3 * ROUND_MS) : 0;
+    for (const replica of REPLICAS) if (pick(4) > 0) add(replica, record, nowMs() - ageMs);
+  }
+
+  write(oneOf(pick, KEYS), "l".repeat(LONG.length));
+  for (let round = 1; round <= ROUNDS; round++) {
+    const replica = oneOf(pick, REPLICAS);
+    if (pick(3) === 0 && !silent.delete(replica)) silent.add(replica);
+    if (pick(6) === 0) reset(replica);
+    if (pick(3) === 0) shift.wallMs = pick(20 * ROUND_MS) - 10 * ROUND_MS;
+    await pass(pick(2 * ROUND_MS));
+    const missed = KEYS.filter(() => round === ROUNDS || pick(8) === 0);
+    for (const key of missed) write(key, oneOf(pick, ["1", "1", null]));
+  }
+}

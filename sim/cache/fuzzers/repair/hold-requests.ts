@@ -1,0 +1,72 @@
+/**
+ * A node is asked to hold records that another one wants to forget. It takes those that it owns. It vouches only for what it holds
+ * and may vote on, and only in the configuration in which it was asked.
+ */
+import type { CacheRecord } from "../../../../src/index.ts";
+import type { SettleReply } from "../../../../src/base/messages.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { hasRecord } from "../harness/node-states.ts";
+import { FIVE, keysOf, TTL_MS } from "../harness/settings.ts";
+import { amongFakePeers, type Stage } from "../harness/fake-peers.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { recordOf } from "./fake-messages.ts";
+
+const KEYS = keysOf(12);
+const MEMBERS = FIVE.slice(0, 4);
+const SYNC_MS = 4;
+const QUESTIONS = 10;
+
+/** Returns what is wrong, or null. */
+export function checkVouchedRecords(pick: RandomInt): Promise<string | null> {
+  const [recordsMax, syncMs] = [oneOf(pick, [2, 4, 100]), oneOf(pick, [undefined, SYNC_MS])];
+  const options = { peers: MEMBERS.slice(1), members: MEMBERS, works: [], limits: { recordsMax }, syncMs };
+  return amongFakePeers(pick, options, async (stage) => {
+    const { cache, kit, move, pass, deliver } = stage;
+    const { membership, catchUp } = kit;
+    let asked = { records: [] as CacheRecord[], epoch: 0, answers: 0 };
+    stage.onSend((_to, reply) => {
+      if (reply.type !== "settle-reply") return;
+      must(asked.epoch === membership.epoch, "the members had changed, and the node vouched for records");
+      mustBeTrue(stage, asked.records, reply, recordsMax > KEYS.length);
+      asked.answers++;
+    });
+    for (let request = 1; request <= QUESTIONS; request++) {
+      if (pick(5) === 0) catchUp.startOver();
+      else catchUp.begin(false);
+      const [keys, endMs] = [KEYS.filter(() => pick(3) === 0), kit.ttl.nowMs() - pick(TTL_MS)];
+      const records = keys.map((key) => recordOf(key, 1 + pick(request), null, endMs));
+      asked = { records, epoch: membership.epoch, answers: 0 };
+      deliver("b", { type: "settle", incarnation: 1, request, records });
+      if (pick(3) === 0) deliver("c", { type: "ping", incarnation: request + 1, request: 1 });
+      if (pick(4) === 0) move(MEMBERS, null);
+      await pass(5 * SYNC_MS);
+      const isAnswered = asked.answers === 1 || asked.epoch < membership.epoch;
+      must(isAnswered, `the node answered ${asked.answers} times whether it held records`);
+      const stray = KEYS.find((key) => hasRecord(cache, key) && !membership.mayHold(key));
+      must(stray === undefined, `the node took over "${stray}", which it does not own`);
+    }
+  });
+}
+
+function mustBeTrue(
+  { kit }: Stage,
+  asked: readonly CacheRecord[],
+  reply: SettleReply,
+  hasRoom: boolean,
+): void {
+  const { store, catchUp, membership, incarnations } = kit;
+  const lacking = asked
+    .filter(
+      ({ key, version }) => (store.get(key)?.version.counter ?? 0) < version.counter || !catchUp.mayVote(key),
+    )
+    .map(({ key }) => key);
+  const [found, wanted] = [reply.refused, lacking].map((keys) => keys.toSorted().join());
+  must(found === wanted, `the node could not vouch for [${wanted}], and refused [${found}]`);
+  const isWilling = !hasRoom || !catchUp.isDone() || !lacking.some((key) => membership.mayHold(key));
+  must(isWilling, `the node had room, and refused [${found}]`);
+  const incarnation = reply.known.find(({ node }) => node === "c")?.incarnation ?? 1;
+  must(
+    incarnation === incarnations.latestOf("c"),
+    "the node vouched for records, and kept a restart to itself",
+  );
+}

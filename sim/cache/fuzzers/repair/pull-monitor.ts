@@ -1,0 +1,89 @@
+/** The parts of a node that a pull works with. They judge each pull that the node counts as whole. */
+import { isDeepStrictEqual } from "node:util";
+import type { PullHost } from "../../../../src/replication/repair/pull-host.ts";
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import type { CacheRecord } from "../../../../src/index.ts";
+import { NO_VOTES, type Votes } from "../../../../src/base/votes.ts";
+import type { Pulled } from "../../../../src/base/state.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { keysOf } from "../harness/settings.ts";
+import { type Page, PAGE_MS_MAX, type FakeGiver } from "./fake-pull-source.ts";
+import type { Stage } from "../harness/fake-peers.ts";
+import type { RandomInt } from "../harness/random.ts";
+import { Steps } from "../../../../src/base/steps.ts";
+
+export const KEYS = keysOf(6);
+
+export function mustHold({ kit }: Stage, records: readonly CacheRecord[]): void {
+  const lacking = records.find(
+    ({ key, version }) => (kit.store.get(key)?.version.counter ?? 0) < version.counter,
+  );
+  must(
+    lacking === undefined,
+    `the node said that it had all that the giver held, and lacked "${lacking?.key}"`,
+  );
+}
+
+/** A node with a disk that is slow, and sometimes fails. */
+export function hostOf(pick: RandomInt, stage: Stage, giver: FakeGiver): PullHost {
+  const { kit, after, judged } = stage;
+  const { store, membership } = kit;
+
+  function notePulled(
+    _peer: string,
+    { incarnation, missing, known, hadNothing }: Pulled,
+    votes: Votes,
+  ): void {
+    const run = giver.pages.slice(giver.pages.findLastIndex(({ request }) => request.after === null));
+    const [first, last] = [run[0], run.at(-1)] as [Page, Page];
+    const isOne = run.every(
+      ({ reply, epoch }) => reply.incarnation === incarnation && epoch === membership.epoch,
+    );
+    must(isOne, "the node counted a pull during which the giver restarted or the members changed");
+    mustHold(stage, first.held);
+    must(
+      isDeepStrictEqual(missing, first.reply.missing),
+      "the node did not count what the giver missed when a pull began",
+    );
+    must(
+      isDeepStrictEqual(known, last.reply.known),
+      "the node did not count the restarts that the giver knew of when a pull ended",
+    );
+    must(
+      isDeepStrictEqual(votes, last.reply.votes),
+      "the node did not take over what bound the giver as a voter",
+    );
+    const wasEmpty = first.held.length + first.request.held.length === 0;
+    must(
+      (hadNothing === true) === wasEmpty,
+      `the node was wrong about whether both had nothing: it said ${hadNothing}`,
+    );
+    must(
+      store.forgotten() >= (last.reply.forgotten ?? 0),
+      "the node did not learn how much the giver had forgotten",
+    );
+  }
+
+  return {
+    ...kit,
+    hooks: { ...NO_HOOKS, sizes: { versionsPerPull: 1 + pick(4) } },
+    catchUp: { ...kit.catchUp, notePulled: judged(notePulled) },
+    takeOver(records, done) {
+      const keep = (): void => done((giver.isCalm || pick(12) > 0) && store.applyAll(records));
+      if (pick(3) === 0) keep();
+      else after(pick(PAGE_MS_MAX), keep);
+    },
+    epoch: () => membership.epoch,
+    votes: () => NO_VOTES,
+    forgotten: () => 0,
+    others: () => membership.others,
+    records: () => kit.state.deref().records,
+    shared: {
+      isLarge: () => false,
+      inOrder: () => KEYS.flatMap((key) => store.get(key) ?? []),
+      sample: () => [],
+    },
+    trees: { with: () => null, note() {} },
+    steps: new Steps(kit.clock, Infinity),
+  };
+}

@@ -1,0 +1,122 @@
+/**
+ * A pull counts only when all its pages came from one incarnation of the giver, in one configuration, and the node holds them. Whoever waits
+ * for one hears of it once, unless it has given up. Every pull ends, and is work under way until then.
+ */
+import { createPulls, type Pulls } from "../../../../src/replication/repair/pulls.ts";
+import { takeAll } from "../../../../src/replication/repair/take-all.ts";
+import type { CacheRecord } from "../../../../src/index.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { GIVER, PAGE_MS_MAX, type FakeGiver, playGiver } from "./fake-pull-source.ts";
+import { amongFakePeers, SELF, type Stage } from "../harness/fake-peers.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { hostOf, KEYS, mustHold } from "./pull-monitor.ts";
+
+const RETRY_MS = 30;
+const EVENTS = 40;
+/** Two pulls of the shortest pages fit into that. */
+const CALM_MS = 4 * (KEYS.length + 2) * 2 * PAGE_MS_MAX;
+
+interface Waiter {
+  state: "waits" | "told" | "gave up";
+  giveUp: () => void;
+}
+
+/** Returns what is wrong, or null. */
+export function checkWholePulls(pick: RandomInt): Promise<string | null> {
+  return amongFakePeers(pick, { peers: [GIVER, "c"], works: [] }, async (stage) => {
+    const { cache, kit, clock, judged, nowMs, pass } = stage;
+    const giver = playGiver(pick, stage);
+    const pulls = createPulls(hostOf(pick, stage, giver));
+    watchBeginnings(stage, pulls);
+    const waiters: Waiter[] = [];
+    const waiting = (): Waiter[] => waiters.filter(({ state }) => state === "waits");
+
+    function wait(): void {
+      const [held, waiter]: [readonly CacheRecord[], Waiter] = [
+        giver.held(),
+        { state: "waits", giveUp() {} },
+      ];
+      const onTaken = (): void => {
+        must(
+          waiter.state === "waits",
+          `the node said that it had all to a waiter that ${waiter.state === "told" ? "knew" : "gave up"}`,
+        );
+        mustHold(stage, held);
+        waiter.state = "told";
+      };
+      waiters.push(waiter);
+      waiter.giveUp = takeAll(
+        pulls,
+        GIVER,
+        { clock, retryMs: RETRY_MS, onStop: kit.onStop },
+        judged(onTaken),
+      );
+    }
+
+    function giveUp(): void {
+      for (const waiter of waiting()) Object.assign(waiter, { state: "gave up" }).giveUp();
+      must(pulls.oldestMs() === Infinity, "the node gave up a pull, and it was still under way");
+    }
+
+    const acts = [
+      ...[0, 1, 2].map(() => () => giver.write(oneOf(pick, KEYS))),
+      () => giver.incarnation++,
+      () => pulls.urge(GIVER),
+      () => pulls.begin(GIVER, pick(2) === 0),
+      () => pulls.tend(() => pick(2) === 0),
+      () => stage.move([SELF, GIVER, "c"], null),
+      wait,
+      () => pick(2) === 0 && waiting().length > 0 && giveUp(),
+    ];
+    for (const key of KEYS.slice(pick(2) * KEYS.length)) giver.write(key);
+    for (let event = 0; event < EVENTS; event++) {
+      oneOf(pick, acts)();
+      await pass(pick(2 * PAGE_MS_MAX));
+      const { unanswered } = cache.getStats();
+      must(unanswered <= 1, `the node waited for ${unanswered} pages of one peer`);
+      must(
+        unanswered === 0 || pulls.oldestMs() <= nowMs(),
+        "the node waited for a page, and told of no pull under way",
+      );
+    }
+    await mustEnd(stage, pulls, giver, waiting().length === 0 && pick(2) === 0);
+    must(
+      waiting().length === 0,
+      "the giver answered, and the node did not tell all who waited that it had all",
+    );
+  });
+}
+
+/** A pull is under way since it asked for its first page. */
+function watchBeginnings({ nowMs, onSend }: Stage, pulls: Pulls): void {
+  let first = { request: 0, sentMs: 0 };
+  onSend((_to, page) => {
+    if (page.type !== "pull") return;
+    if (page.after === null && page.request !== first.request)
+      first = { request: page.request, sentMs: nowMs() };
+    must(
+      pulls.oldestMs() <= first.sentMs,
+      `a pull began at ${first.sentMs}, and the node said ${pulls.oldestMs()}`,
+    );
+  });
+}
+
+/** The giver answers everything from now on, or is gone. The node only tends its pulls. */
+async function mustEnd(
+  { cache, pass }: Stage,
+  pulls: Pulls,
+  giver: FakeGiver,
+  isGone: boolean,
+): Promise<void> {
+  Object.assign(giver, { isCalm: true, isSilent: isGone });
+  if (isGone || pulls.oldestMs() < Infinity) pulls.begin(GIVER, false);
+  for (let waitedMs = 0; waitedMs < CALM_MS; waitedMs += RETRY_MS) {
+    await pass(RETRY_MS);
+    pulls.tend(() => isGone);
+  }
+  const { requests } = giver;
+  await pass(2 * RETRY_MS);
+  const isOver =
+    pulls.oldestMs() === Infinity && cache.getStats().unanswered === 0 && giver.requests === requests;
+  must(isOver, `the giver ${isGone ? "was gone" : "answered"}, and the node went on pulling`);
+}

@@ -1,0 +1,119 @@
+/**
+ * A node compares its records with each other member in turn, whoever is silent or gone. While it misses records of others, it asks
+ * these quickly at first, and then at least twice in a round. It gives up a pull from a node that is gone.
+ */
+import { isRollCall } from "../../../../src/replication/membership/roll-call.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { FIVE } from "../harness/settings.ts";
+import { amongFakePeers, SELF, type Stage } from "../harness/fake-peers.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+const PEERS = FIVE.filter((node) => node !== SELF);
+const RETRY_MS = 40;
+const CHANGES = 2;
+
+interface Question {
+  readonly type: "tree" | "pull";
+  readonly to: string;
+  readonly atMs: number;
+}
+
+/** Lets so many rounds pass, and returns what the node has asked meanwhile. Nobody answers. */
+type Listen = (rounds: number) => Promise<readonly Question[]>;
+
+/** Returns what is wrong, or null. */
+export function checkRepairPace(pick: RandomInt): Promise<string | null> {
+  const drawMembers = (): string[] => [SELF, ...shuffled(pick, PEERS).slice(pick(3))].toSorted();
+  const timing = { repairMs: oneOf(pick, [400, 1000]), retryMs: RETRY_MS };
+  let members = drawMembers();
+  return amongFakePeers(pick, { peers: PEERS, members, works: ["repair"], timing }, async (stage) => {
+    const { kit, move, reset, deliver } = stage;
+    const listen = createListen(stage);
+    for (let change = 0; change < CHANGES; change++) {
+      if (pick(2) === 0) reset(oneOf(pick, kit.membership.others));
+      await mustTakeTurns(stage, listen);
+      for (const peer of PEERS) deliver(peer, { type: "ping", incarnation: 1, request: 1 });
+      const [old, next] = [members, drawMembers()];
+      move(next, old);
+      await mustHurry(
+        stage,
+        listen,
+        old.filter((node) => node !== SELF),
+      );
+      await mustTakeTurns(stage, listen);
+      move(next, null);
+      members = next;
+    }
+    kit.catchUp.startOver();
+    move(members, null);
+    await mustHurry(stage, listen, kit.membership.others);
+    kit.catchUp.begin(false);
+    await mustTend(pick, stage, listen);
+  });
+}
+
+function createListen({ kit, nowMs, onSend, pass }: Stage): Listen {
+  const questions: Question[] = [];
+  onSend((to, message) => {
+    const isAsked = message.type === "tree" || (message.type === "pull" && !isRollCall(message));
+    if (isAsked) questions.push({ type: message.type, to, atMs: nowMs() });
+  });
+  return async (rounds) => {
+    questions.length = 0;
+    await pass(rounds * kit.timing.repairMs + 1);
+    return [...questions];
+  };
+}
+
+async function mustTakeTurns({ kit, nowMs }: Stage, listen: Listen): Promise<void> {
+  const { others } = kit.membership;
+  const turns = (await listen(others.length + 1)).filter(({ type }) => type === "tree").map(({ to }) => to);
+  const skipped = others.find((peer) => !turns.includes(peer));
+  must(
+    skipped === undefined,
+    `the node compared its records with [${turns.join()}], and not with ${skipped}`,
+  );
+  const sinceMs = kit.underWay.oldestMs();
+  must(sinceMs <= nowMs(), `the node waited for comparisons, and told of work under way since ${sinceMs}`);
+}
+
+async function mustHurry({ kit, nowMs }: Stage, listen: Listen, givers: readonly string[]): Promise<void> {
+  const { repairMs } = kit.timing;
+  const questions = await listen(4);
+  for (const giver of givers) {
+    const timesMs = questions
+      .filter(({ type, to }) => type === "pull" && to === giver)
+      .map(({ atMs }) => atMs);
+    const waitsMs = timesMs.map((atMs, place) => (timesMs[place + 1] ?? nowMs()) - atMs);
+    const what = `the node missed the records of ${giver}, and asked again after [${waitsMs.join()}] ms`;
+    must(
+      waitsMs.slice(0, 3).some((waitMs) => waitMs <= 2 * RETRY_MS),
+      what,
+    );
+    must(
+      waitsMs.every((waitMs) => waitMs <= repairMs / 2),
+      what,
+    );
+  }
+}
+
+/** The node has caught up without its open pulls. It asks again those who are there, and waits no more for the others. */
+async function mustTend(pick: RandomInt, { kit, nowMs, reset }: Stage, listen: Listen): Promise<void> {
+  const { others } = kit.membership;
+  const [caughtUpMs, gone] = [nowMs(), others.filter(() => pick(2) === 0)];
+  gone.forEach(reset);
+  await listen(2);
+  const pulls = (await listen(2)).filter(({ type }) => type === "pull");
+  const asked = others.filter((peer) => pulls.some(({ to }) => to === peer));
+  const there = others.filter((peer) => !gone.includes(peer));
+  must(
+    asked.join() === there.join(),
+    `[${there.join()}] were there, and the node went on pulling from [${asked.join()}]`,
+  );
+  there.forEach(reset);
+  await listen(others.length);
+  must(
+    kit.underWay.oldestMs() >= caughtUpMs,
+    "all peers were gone, and old work of the node was still under way",
+  );
+}

@@ -1,0 +1,83 @@
+/** Work on many records goes in short steps, so that it holds up no call. */
+import { createDueRecords } from "../../../../src/replication/repair/due-records.ts";
+import { createShortSteps } from "../../../../src/replication/repair/short-steps.ts";
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { hasRecord } from "../harness/node-states.ts";
+import { keysOf, QUIET, SOON_MS } from "../harness/settings.ts";
+import { inTimedCluster } from "../harness/timed-cluster.ts";
+import { withKits } from "../harness/with-kits.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+/** The docs say about 2 ms. */
+const STEP_MS_MAX = 4;
+/** Longer than all rounds together. */
+const LONG_TTL_MS = 600_000;
+
+/** Few of many records are due. No step looks through all the others. Returns what is wrong, or null. */
+export function checkLongSearches(pick: RandomInt): Promise<string | null> {
+  const keys = keysOf(200);
+  const hooks = { ...NO_HOOKS, sizes: { recordsPerLook: 1 } };
+  const timing = { ...QUIET, statisticsMs: 60_000, expiryMs: 300 };
+  const options = {
+    policy: "quorum",
+    members: ["a", "b"],
+    hooks,
+    timing,
+    limits: { recordsMax: keys.length },
+  };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const [cache] = cluster.caches;
+    await cache.setMany(
+      keys.map((key) => [key, 1]),
+      LONG_TTL_MS,
+    );
+    const ended = [oneOf(pick, keys), oneOf(pick, keys)];
+    for (const key of ended) await cache.delete(key);
+    cluster.slowDown(() => 0.1);
+    await cluster.until(SOON_MS, () => !ended.some((key) => hasRecord(cache, key)));
+    const longestMs = cluster.longestTurnMs();
+    must(longestMs <= 2 * STEP_MS_MAX, `two nodes looked for ended keys, and one turn took ${longestMs} ms`);
+  });
+}
+
+/** Each record takes time. A round finds all that are due, in short steps, and the rests between rounds stay short. */
+export function checkShortSteps(pick: RandomInt): Promise<string | null> {
+  const [policy, kits] = withKits("quorum");
+  const keys = keysOf(130 + pick(40));
+  const recordMs = (4 + pick(2)) / 100;
+  return inTimedCluster(pick, { policy, members: ["a"] }, async ({ caches: [cache], clock, shift }) => {
+    for (const key of keys) await cache.set(key, 1, LONG_TTL_MS);
+    function spend(durationMs: number): true {
+      shift.monoMs += durationMs;
+      shift.wallMs += durationMs;
+      return true;
+    }
+    const steps = createShortSteps(clock, LONG_TTL_MS);
+    const due = createDueRecords(kits.find(({ self }) => self === "a") as PolicyKit, steps, () =>
+      spend(recordMs),
+    );
+    for (let round = 1; round <= 30; round++) {
+      for (due.begin(); due.isUnderWay();) {
+        const sinceMs = shift.monoMs;
+        steps.begin();
+        due.goOn();
+        steps.end();
+        must(shift.monoMs - sinceMs <= STEP_MS_MAX, `a step took ${shift.monoMs - sinceMs} ms`);
+      }
+      must(
+        due.found.length === keys.length,
+        `round ${round} found ${due.found.length} of ${keys.length} records`,
+      );
+      due.giveUp();
+      spend(SOON_MS / 4);
+    }
+    steps.begin();
+    spend(SOON_MS);
+    steps.end();
+    steps.rest();
+    spend(SOON_MS);
+    must(steps.mayBegin(), "a process stood still in a step, and rested for longer than that");
+  });
+}

@@ -1,0 +1,75 @@
+/** A node that asks replicas, without a network. A fuzzer sees whom it asks, and answers in their place. */
+import { createFailStop } from "../../../../src/base/fail-stop.ts";
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import type { Owners } from "../../../../src/base/configuration.ts";
+import type { Hedging } from "../../../../src/replication/quorum/hedging.ts";
+import type { QuorumCallHost, QuorumRequest } from "../../../../src/replication/quorum/quorum-call.ts";
+import type { PendingCall } from "../../../../src/wire/transport/rpc.ts";
+import type { ReplyMessage } from "../../../../src/base/messages.ts";
+
+export const SELF = "a";
+
+export class AskingNode {
+  epoch = 1;
+  nowMs = 0;
+  /** The answer times that hedged reads have measured. */
+  readonly latencies: number[] = [];
+  replicas: Owners = { nodes: [], groups: [] };
+  /** Null while the node may not vote. */
+  ownAnswer: ReplyMessage | null = null;
+  /** The timer of a hedged read, while it runs. */
+  widen: (() => void) | null = null;
+  readonly incarnations = new Map<string, number>();
+  readonly listeners = new Map<number, PendingCall>();
+  readonly sent: { readonly to: string; readonly request: number }[] = [];
+  private lastRequest = 1;
+
+  incarnationOf(node: string): number {
+    return this.incarnations.get(node) ?? 1;
+  }
+
+  host(isHedged: boolean): QuorumCallHost {
+    const rpc = {
+      nextRequest: () => ++this.lastRequest,
+      encode: (request: QuorumRequest) => request,
+      send: (to: string, { request }: QuorumRequest) => void this.sent.push({ to, request }),
+      expect: (request: number, call: PendingCall) => void this.listeners.set(request, call),
+      forget: (request: number) => void this.listeners.delete(request),
+      awaits: (request: number) => this.listeners.has(request),
+    };
+    const membership = Object.defineProperty({ quorumsOf: () => this.replicas }, "epoch", {
+      get: () => this.epoch,
+    });
+    const incarnations = Object.defineProperty(
+      { latestOf: (node: string) => this.incarnationOf(node) },
+      "restarted",
+      {
+        get: () => [...this.incarnations].map(([node, incarnation]) => ({ node, incarnation })),
+      },
+    );
+    const parts = { rpc, membership, incarnations } as unknown as QuorumCallHost;
+    return {
+      ...parts,
+      self: SELF,
+      hooks: NO_HOOKS,
+      hedging: isHedged ? this.hedging() : null,
+      failStop: createFailStop((problem) => {
+        throw new Error(problem);
+      }),
+      answerLocally: () => this.ownAnswer,
+    };
+  }
+
+  /** The last replica is the nearest. */
+  private hedging(): Hedging {
+    return {
+      order: (targets) => [...targets.keys()].toReversed(),
+      nowMs: () => this.nowMs,
+      note: (latencyMs) => void this.latencies.push(latencyMs),
+      later: (widen) => {
+        this.widen = widen;
+        return { cancel: () => void (this.widen = null), isActive: () => this.widen !== null };
+      },
+    };
+  }
+}

@@ -1,0 +1,124 @@
+/** What others have given to a node that catches up, and what follows from that by the rules at the top of `catch-up.ts`. */
+import { mergeVotes } from "../../../../src/replication/membership/agreement.ts";
+import { NO_VOTES, type Votes } from "../../../../src/base/votes.ts";
+import type { Member } from "../../../../src/base/configuration.ts";
+import type { Membership } from "../../../../src/replication/membership/membership.ts";
+import type { Pulled } from "../../../../src/base/state.ts";
+
+export const SELF = "a";
+
+type Group = readonly string[];
+
+const idsOf = (members: readonly Member[] | null): Group => (members ?? []).map(({ id }) => id);
+/** So many of the others share a node with the rest of every majority. */
+const meetingMajorities = (size: number): number => size - Math.floor(size / 2);
+
+export class Gifts {
+  isDone = false;
+  isFirst = false;
+  votes: Votes = NO_VOTES;
+  readonly needed: number;
+  readonly last = new Map<string, Pulled>();
+  private readonly kept = new Map<string, Pulled>();
+  private readonly membership: Membership;
+
+  constructor(membership: Membership, needed = meetingMajorities(membership.replication)) {
+    this.membership = membership;
+    this.needed = needed;
+  }
+
+  clear(): void {
+    this.last.clear();
+    this.kept.clear();
+  }
+
+  /** A gift counts if it comes from the present incarnation of its giver, and is better than the one before. */
+  note(peer: string, gift: Pulled, votes: Votes, isPresentIncarnation: boolean): void {
+    this.last.set(peer, gift);
+    const reserves = this.inTime().get(peer)?.missing.length ?? Infinity;
+    if (!this.isDone && isPresentIncarnation && gift.missing.length < reserves) {
+      this.kept.set(peer, gift);
+      this.votes = mergeVotes(this.votes, votes);
+      this.isDone = this.votes.accepted === null && this.hasAll();
+    }
+    const isNew = (other: string): boolean =>
+      this.last.get(other)?.known.every(({ node }) => node !== SELF) === true;
+    this.isFirst ||= this.isDone && this.membership.others.every(isNew);
+  }
+
+  standing(keys: readonly string[]): object {
+    const { isDone, isFirst, votes, membership } = this;
+    const { members, previous } = membership.configuration;
+    const inTime = this.inTime();
+    const votesOnMembers = [idsOf(members), idsOf(previous)].every((group) =>
+      this.isCaughtUp(group, meetingMajorities(group.length)),
+    );
+    const votesOn = (key: string): boolean => {
+      const { nodes, groups } = membership.quorumsOf(key);
+      return groups.every((places) =>
+        this.isCaughtUp(
+          places.map((place) => nodes[place] as string),
+          this.needed,
+        ),
+      );
+    };
+    const isBlank =
+      !isDone && [...inTime].filter(([peer, gift]) => !gift.missing.includes(peer)).length < this.needed;
+    const missing = isDone ? [] : this.missing();
+    return {
+      isDone,
+      isFirst,
+      isBlank,
+      votesOn: isDone ? keys : votesOnMembers && votes.accepted === null ? keys.filter(votesOn) : [],
+      votesOnMembers: isDone || votesOnMembers,
+      missing,
+      outdated: missing.filter((peer) => this.kept.has(peer) && !inTime.has(peer)),
+      reserves: isBlank ? [SELF, ...membership.others] : missing,
+      boundBy: votes,
+    };
+  }
+
+  /** The gifts of those who were alive together. Where all have to give and members stay, any incarnation will do. */
+  private inTime(
+    group: Group = this.membership.others,
+    isAllNeeded = this.needed === this.membership.replication - 1,
+  ): Map<string, Pulled> {
+    const gifts = [...this.kept].filter(([peer]) => group.includes(peer));
+    if (isAllNeeded && this.membership.configuration.previous === null) return new Map(gifts);
+    const reported = gifts.flatMap(([peer, { known }]) => known.filter(({ node }) => node !== peer));
+    return new Map(
+      gifts.filter(([peer, gift]) =>
+        reported.every(
+          (incarnation) => incarnation.node !== peer || incarnation.incarnation <= gift.incarnation,
+        ),
+      ),
+    );
+  }
+
+  private countVoters(group: Group, enough: number): number {
+    return [...this.inTime(group, enough >= group.length - 1)].filter(
+      ([peer, { missing }]) =>
+        missing.length === 0 ||
+        group.filter((node) => node !== peer && !missing.includes(node)).length >= enough,
+    ).length;
+  }
+
+  private isCaughtUp(group: Group, enough: number): boolean {
+    return !group.includes(SELF) || this.countVoters(group, enough) >= enough;
+  }
+
+  private missing(): Group {
+    const inTime = this.inTime();
+    return this.membership.others.filter((peer) => inTime.get(peer)?.missing.length !== 0);
+  }
+
+  /** A member needs enough replicas of any key. Another node needs the word of a majority that it is none. */
+  private hasAll(): boolean {
+    const { configuration, replication } = this.membership;
+    const [members, previous] = [idsOf(configuration.members), idsOf(configuration.previous)];
+    if ([...members, ...previous].includes(SELF))
+      return replication - 1 - this.missing().length >= this.needed;
+    const majority = Math.floor(members.length / 2) + 1;
+    return previous.length === 0 && this.countVoters(members, majority) >= majority;
+  }
+}

@@ -1,0 +1,69 @@
+/** What the replicas hold when a read begins, and what follows from that. */
+import type { CacheRecord } from "../../../../src/index.ts";
+import { isValue } from "../../../../src/storage/store/stored-value.ts";
+import { TTL_MS } from "../harness/settings.ts";
+import { oneOf } from "../harness/random.ts";
+import { closeVersions, give, recordsOf, type Scene, tripMs } from "./scene.ts";
+
+/** A loader has said that there is no value. */
+const NO_VALUE = "@0:";
+const MOMENT_MS = 0.5;
+
+export interface Reading {
+  readonly startMs: number;
+  /** All records that the story has made. */
+  readonly made: readonly CacheRecord[];
+  readonly newest: CacheRecord | undefined;
+  readonly isAgreed: boolean;
+  /** Reaches all replicas while their first answers are on the way. */
+  readonly replacement: CacheRecord | undefined;
+}
+
+export function drawReading(scene: Scene): Reading {
+  const { pick, key, replicas, voters, read, clock, clockSkewMs, counter } = scene;
+  const [startMs, answersMs] = [clock.now().wallMs, tripMs(scene, read)];
+  const lifetimes = [TTL_MS, TTL_MS, 0, answersMs - MOMENT_MS, answersMs + MOMENT_MS];
+  const made = closeVersions(scene).map((version, place): CacheRecord => {
+    const value = oneOf(pick, [null, NO_VALUE, ...lifetimes.map(() => String(place))]);
+    const leftMs = value === NO_VALUE ? TTL_MS : oneOf(pick, lifetimes);
+    const expireAtMs = startMs + (value === null ? 0 : clockSkewMs + leftMs);
+    return { key, version, value, expireAtMs, operation: 1 };
+  });
+  const choices = [0, 1, 2].slice(pick(3)).map(() => made[pick(made.length + 1)]);
+  for (const replica of replicas) {
+    const record = oneOf(pick, choices);
+    if (record !== undefined) give(scene, replica, record);
+    // What it has forgotten of other keys is no version of this one.
+    else if (pick(2) === 0) replica.kit.store.noteForgotten(counter + 1);
+  }
+  const heard = voters.slice(0, read);
+  const [newest] = recordsOf(scene, heard);
+  const isAgreed = heard.every((replica) => replica.recordOf(key) === newest);
+  if (answersMs === 0 || pick(3) > 0) return { startMs, made, newest, isAgreed, replacement: undefined };
+  const version = { counter: counter + 2, node: "y", incarnation: 1 };
+  const replacement = { key, version, value: "9", expireAtMs: startMs + TTL_MS, operation: 1 };
+  void scene
+    .pass(answersMs - 2 * MOMENT_MS)
+    .then(() => replicas.map((replica) => give(scene, replica, replacement)));
+  return { startMs, made: [...made, replacement], newest, isAgreed, replacement };
+}
+
+function isLive({ clockSkewMs }: Scene, record: CacheRecord | undefined, atMs: number): boolean {
+  return record !== undefined && isValue(record.value) && atMs + clockSkewMs < record.expireAtMs;
+}
+
+/** What a call must go by that decides at this time. */
+export function presentAt(
+  scene: Scene,
+  { startMs, newest, replacement }: Reading,
+  atMs: number,
+): CacheRecord | undefined {
+  if (isLive(scene, newest, atMs)) return newest;
+  return isLive(scene, newest, startMs) ? replacement : undefined;
+}
+
+/** A value that ends during a call may cost more round trips. */
+export function mayReadAgain(scene: Scene, { startMs, newest }: Reading): boolean {
+  const leftMs = (newest?.expireAtMs ?? 0) - scene.clockSkewMs - startMs;
+  return leftMs > 0 && leftMs < TTL_MS;
+}

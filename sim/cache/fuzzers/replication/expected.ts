@@ -1,0 +1,10 @@
+/** Compares all that a fuzzer sees with what must be. */
+import { must } from "../../workload/api/api-call.ts";
+
+/** Throws at the first field that differs. */
+export function mustMatch(done: string, seen: object, expected: object): void {
+  for (const [name, wanted] of Object.entries(expected)) {
+    const [here, there] = [Reflect.get(seen, name), wanted].map((value) => JSON.stringify(value));
+    if (here !== there) must(false, `${done}: "${name}" was ${here}, and not ${there}`);
+  }
+}

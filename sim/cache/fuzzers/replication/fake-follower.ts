@@ -1,0 +1,43 @@
+/** A replica under `async-primary` whose disk a fuzzer controls, and to which it speaks as the successor of the primary. */
+import type { WriteEnd } from "../../../../src/storage/wal/record-log.ts";
+import type { CacheRecord } from "../../../../src/index.ts";
+import { asyncPrimary } from "../../../../src/policies/async-primary.ts";
+import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
+import type { PolicyNode } from "../../../../src/policies/policy.ts";
+import type { Json, PolicyRequest, ReplyMessage } from "../../../../src/base/messages.ts";
+import { KEY } from "../harness/settings.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
+
+export const [PRIMARY, SUCCESSOR, FOLLOWER] = replicasAmong(["a", "b", "c"]) as [string, string, string];
+/** The number of each request, and the incarnation of its sender. */
+export const ASKED = { request: 1000, incarnation: 1 };
+
+export class Replica {
+  kit!: PolicyKit;
+  node!: PolicyNode;
+  end: WriteEnd = "kept";
+  hasRoom = true;
+  /** Null if the disk answers at once. */
+  writes: (() => void)[] | null = null;
+  readonly replies: ReplyMessage[] = [];
+
+  create(kit: PolicyKit): PolicyNode {
+    const keep: PolicyKit["keep"] = (record, done) => {
+      const write = (): void => (this.end === "kept" ? kit.keep(record, done) : done(this.end));
+      if (this.writes === null) write();
+      else this.writes.push(write);
+    };
+    const reply: PolicyKit["reply"] = (to, message) => void (to === SUCCESSOR && this.replies.push(message));
+    const wants = (record: CacheRecord): boolean => this.hasRoom && kit.store.wants(record);
+    const apply = (record: CacheRecord): boolean => this.hasRoom && kit.store.apply(record);
+    this.kit = kit;
+    return (this.node = asyncPrimary.create({ ...kit, store: { ...kit.store, wants, apply }, keep, reply }));
+  }
+
+  /** Hands it a request of the successor. */
+  ask(kind: string, record: CacheRecord | null, body: Json): void {
+    const request: PolicyRequest = { type: "policy", ...ASKED, kind, key: KEY, record, body };
+    const reply = this.node.answer(SUCCESSOR, request);
+    if (reply !== null) this.replies.push(reply);
+  }
+}

@@ -1,0 +1,96 @@
+/** Under every policy, a loaded value takes the place of what the load has met. It gives way to a write meanwhile, and not to a touch. */
+import type { Cache } from "../../../../src/index.ts";
+import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
+import { named } from "../harness/node-states.ts";
+import type { VirtualTime } from "../harness/virtual-time.ts";
+import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
+import { createLinks, type Links } from "../harness/watched-links.ts";
+import { withKits } from "../harness/with-kits.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustMatch } from "./expected.ts";
+
+const STORIES = 8;
+const SOON_MS = 20;
+const SETTLED_MS = 3 * SOON_MS;
+
+interface Scene extends VirtualTime {
+  readonly key: string;
+  readonly policy: string;
+  readonly cache: Cache;
+  /** In their order. */
+  readonly replicas: readonly PolicyKit[];
+}
+
+type Past = (scene: Scene) => Promise<unknown>;
+
+/** All replicas but the last one forget a deletion. */
+async function forget({ key, cache, replicas, pass }: Scene): Promise<void> {
+  await cache.delete(key);
+  await pass(SETTLED_MS);
+  for (const { store } of replicas.slice(0, 2)) store.drop([store.get(key) ?? []].flat());
+}
+
+const makeStale: Past = ({ key, cache }) =>
+  cache.getOrLoad(key, () => "old", { ttlMs: SOON_MS, staleMs: TTL_MS });
+
+const PASTS: readonly (readonly [string, Past])[] = [
+  ["no value", async () => {}],
+  ["a deletion", ({ key, cache }) => cache.delete(key)],
+  ["an ended value", ({ key, cache }) => cache.set(key, "old", SOON_MS)],
+  ["a forgotten deletion", forget],
+  ["a stale value", makeStale],
+  ["a stale value", makeStale],
+];
+
+const CALLS = {
+  get: (cache: Cache, key: string) => cache.get(key),
+  touch: (cache: Cache, key: string) => cache.touch(key, 2 * TTL_MS),
+  set: (cache: Cache, key: string) => cache.set(key, "written"),
+  delete: (cache: Cache, key: string) => cache.delete(key),
+};
+
+async function tryLoad(pick: RandomInt, scene: Scene, caches: readonly Cache[], links: Links): Promise<void> {
+  const { key, policy, cache, replicas, pass } = scene;
+  const [met, makePast] = oneOf(pick, PASTS);
+  const calls = [0, 1]
+    .slice(pick(3))
+    .map(() => oneOf(pick, ["get", "touch", "touch", "set", "delete"] as const));
+  const slowDown = (slow?: PolicyKit): void =>
+    void (links.delayOf = (from, to) => (from === slow?.self || to === slow?.self ? 3 : 1));
+  await makePast(scene);
+  await pass(SETTLED_MS);
+  // The load reads from other replicas than those that confirm its value.
+  slowDown(replicas[2]);
+  let isStored: boolean | undefined;
+  const unsubscribe = cache.subscribe(
+    (event) => void (event.type === "cache.load.completed" && ({ isStored } = event)),
+  );
+  await cache.getOrLoad(key, async () => {
+    slowDown(replicas[1]);
+    for (const call of calls) await CALLS[call](oneOf(pick, caches), key);
+    return "loaded";
+  });
+  await pass(3 * SETTLED_MS);
+  unsubscribe();
+  const last = calls.findLast((call) => call === "set" || call === "delete");
+  const expected = { value: last === undefined ? "loaded" : last === "set" ? "written" : undefined };
+  const value = await oneOf(pick, caches).get(key);
+  const done = `a load met ${met}, and these calls came meanwhile: [${calls.join()}]`;
+  mustMatch(done, { value }, expected);
+  // `abd` does not learn whether a replica holds something newer.
+  if (last === undefined || policy !== "abd") mustMatch(done, { isStored }, { isStored: last === undefined });
+}
+
+export function checkLoadsInPlace(pick: RandomInt): Promise<string | null> {
+  const [[policy, kits], links] = [withKits(oneOf(pick, [...POLICIES, "paxos", "paxos"])), createLinks(1)];
+  const nodes = pick(4) === 0 ? ["a"] : ["a", "b", "c"];
+  return inTimedCluster(pick, { policy, nodes, timing: QUIET, connect: links.connect }, async (cluster) => {
+    for (const key of keysOf(STORIES)) {
+      const names = kits[0]?.placement.ownersOf(key) ?? [];
+      const replicas = names.flatMap((name) => kits.filter(({ self }) => self === name));
+      const cache = named(cluster.caches, oneOf(pick, names.slice(0, 2)));
+      await tryLoad(pick, { ...cluster, key, policy: policy.name, cache, replicas }, cluster.caches, links);
+    }
+  });
+}

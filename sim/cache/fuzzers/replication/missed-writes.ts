@@ -1,0 +1,43 @@
+/** Nodes whose clocks differ write in turn, and each write misses another replica. The last one counts. */
+import type { Clock } from "@phyxius/clock";
+import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
+import { aheadOf } from "../harness/skew.ts";
+import { named } from "../harness/node-states.ts";
+import { FIVE, KEY, QUIET } from "../harness/settings.ts";
+import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+
+const NODES = [...FIVE, "f"];
+const APART_MS = 100;
+const ROUNDS = 4;
+
+/** Returns what is wrong, or null. */
+export function checkMissedWrites(pick: RandomInt): Promise<string | null> {
+  const [links, replicas] = [createLinks(1), replicasAmong(NODES)];
+  // They hold nothing of the key, so they know no earlier version.
+  const writers = NODES.filter((node) => !replicas.includes(node));
+  const options = {
+    policy: oneOf(pick, [...SAFE_POLICIES, "quorum", "quorum"]),
+    nodes: NODES,
+    clockOf: (node: string, clock: Clock) => aheadOf(clock, Math.max(0, writers.indexOf(node)) * APART_MS),
+    clockSkewMs: writers.length * APART_MS,
+    timing: QUIET,
+    connect: links.connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    for (let round = 1; round <= ROUNDS; round++) {
+      const deaf = shuffled(pick, replicas);
+      let last = "";
+      for (const [turn, writer] of shuffled(pick, writers).entries()) {
+        links.delayOf = (_from, to) => (to === deaf[turn] ? Infinity : 1);
+        last = `${writer} in round ${round}`;
+        await named(caches, writer).set(KEY, last, FOREVER_MS);
+      }
+      links.delayOf = () => 1;
+      const found = await oneOf(pick, caches).get<string>(KEY);
+      must(found === last, `three nodes wrote in turn, "${last}" last, and a read found "${found}"`);
+      await pass(options.clockSkewMs);
+    }
+  });
+}

@@ -1,0 +1,95 @@
+/**
+ * A call to replicas ends exactly when enough of each group have answered in their present incarnations and in the present configuration.
+ * Until then it asks those whose answers it lacks, and nobody else.
+ */
+import { type Granted, QuorumCall } from "../../../../src/replication/quorum/quorum-call.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { AskingNode, SELF } from "./asking-node.ts";
+import { type Question, QUESTIONS } from "./drawn-requests.ts";
+import { mustMatch } from "./expected.ts";
+import { QuorumModel } from "./quorum-model.ts";
+import { askSelf, type Calling, drawReplicas, drawStep, mayRestart } from "./quorum-steps.ts";
+
+const STEPS_MAX = 14;
+
+export async function tryQuorumCall(pick: RandomInt): Promise<void> {
+  const lingers = pick(2) === 0;
+  const scene = drawCall(pick, lingers);
+  const { node, question, model, call } = scene;
+  const done = [`a ${question.request.type} needs ${model.needed} of ${JSON.stringify(node.replicas)}`];
+  start(scene, done);
+  while (model.end === null && done.length < STEPS_MAX) {
+    const [name, step] = drawStep(scene);
+    done.push(name);
+    node.nowMs++;
+    compare(scene, done, step(scene));
+  }
+  if (model.end !== null) mustMatch(done.join(", "), { end: await call.ended }, { end: model.end });
+  const mayListen = lingers && model.end === "complete" && pick(3) > 0;
+  if (model.end === null || (call.isComplete && lingers && !mayListen)) call.abandon();
+  node.widen?.();
+  call.resend();
+  call.onMove();
+  const left = { sent: node.sent, isListening: node.listeners.size > 0 && !mayListen };
+  mustMatch(`${done.join(", ")}, and it was over`, left, { sent: [], isListening: false });
+}
+
+function drawCall(pick: RandomInt, lingers: boolean): Calling {
+  const [node, question, count] = [new AskingNode(), oneOf(pick, QUESTIONS), 1 + pick(5)];
+  const [hasTargets, isHedged] = [question.isAboutMembers ?? pick(6) === 0, pick(3) > 0];
+  node.replicas = drawReplicas(pick, count, !hasTargets);
+  const model = new QuorumModel(node.replicas, Math.max(1, count - pick(3)));
+  model.isTimed = isHedged && question.mayHedge === true && node.replicas.groups.length === 1;
+  const granted = question.mayHedge || pick(2) === 0 ? undefined : grant(pick, node, question, model);
+  const targets = hasTargets ? node.replicas.nodes : undefined;
+  const options = { ...question, needed: model.needed, targets, granted, lingers };
+  return { pick, node, question, model, call: new QuorumCall(node.host(isHedged), options), hasTargets };
+}
+
+function start(scene: Calling, done: readonly string[]): void {
+  const { node, model, call } = scene;
+  askSelf(scene);
+  mayRestart(scene);
+  call.start();
+  model.settle(node);
+  compare(scene, done, model.silent().slice(model.isTimed ? model.counted.size - model.needed : 0));
+  if (model.end !== null) return;
+  // An earlier call has asked those whose answers were granted.
+  for (const peer of model.counted.keys()) if (peer !== SELF) model.asked.set(peer, 0);
+}
+
+/** Answers of an earlier call, which count unless members have changed since. */
+function grant(pick: RandomInt, node: AskingNode, question: Question, model: QuorumModel): Granted {
+  const epoch = node.epoch - pick(2);
+  const replies = node.replicas.nodes.map((replica) => {
+    const given = pick(2) === 0 ? question.answer(pick, 1) : null;
+    if (given !== null && epoch === node.epoch) model.counted.set(replica, given);
+    return given?.reply ?? null;
+  });
+  return { epoch, replies };
+}
+
+function compare(
+  { pick, node, model, call }: Calling,
+  steps: readonly string[],
+  toAsk: readonly string[],
+): void {
+  const [done, sent] = [steps.join(", "), node.sent.splice(0)];
+  const asked = model.end === null ? toAsk.toSorted() : [];
+  for (const peer of asked) model.asked.set(peer, model.asked.get(peer) ?? node.nowMs);
+  mustMatch(done, { asked: sent.map(({ to }) => to).toSorted() }, { asked });
+  const isHeard = sent.every(({ request }) => node.listeners.get(request) === call);
+  must(isHeard, `${done}: the call does not listen for the answers that it has asked for`);
+  model.compare(pick, done, call);
+  if (model.asked.size === 0) return compareUnasked(done, model, call);
+  const awaited = model.silent().filter((peer) => model.asked.has(peer));
+  mustMatch(done, { awaited: call.unanswered() }, { awaited });
+}
+
+/** The node's own answer was enough. Then a read awaits nobody, and all others lack what a store has kept. */
+function compareUnasked(done: string, model: QuorumModel, call: QuorumCall): void {
+  const { type } = call.request;
+  if (type !== "read" && type !== "store") return;
+  mustMatch(done, { awaited: call.unanswered() }, { awaited: type === "read" ? [] : model.silent() });
+}

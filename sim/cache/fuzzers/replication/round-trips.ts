@@ -1,0 +1,138 @@
+/** What `docs/cache/policies.md` says that operations cost, on a network where each message takes a known time. */
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import type { Cache } from "../../../../src/index.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { FIVE, KEY, keysOf, NO_REPAIR } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
+import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+const ONE_WAY_MS = 3;
+const TRIP_MS = 2 * ONE_WAY_MS;
+const CALLS = {
+  set: (cache: Cache) => cache.set(KEY, 1),
+  get: (cache: Cache) => cache.get(KEY),
+  touch: (cache: Cache) => cache.touch(KEY, 500_000),
+  delete: (cache: Cache) => cache.delete(KEY),
+  compareAndSet: (cache: Cache, version: string | null) => cache.compareAndSet(KEY, version, 2),
+  increment: (cache: Cache) => cache.increment(KEY),
+};
+type Call = keyof typeof CALLS;
+/** The round trips of each call that a policy has. With `paxos`, the first change through a node takes one more. */
+const TRIPS: Readonly<Record<string, Partial<Record<Call, number>>>> = {
+  abd: { set: 2, get: 1, touch: 2, delete: 2 },
+  quorum: { set: 1, get: 1, touch: 2, delete: 1 },
+  "async-primary": { set: 1, get: 1, touch: 1, delete: 1, compareAndSet: 1 },
+  paxos: { set: 1, get: 1, touch: 1, delete: 1, compareAndSet: 1, increment: 1 },
+};
+
+/** No operation costs more than the table says. A slow or unreachable replica, unless it is the primary, delays nobody. */
+export function checkCosts(pick: RandomInt): Promise<string | null> {
+  const policy = oneOf(pick, [...POLICIES, "paxos"]);
+  const trips = TRIPS[policy] ?? {};
+  const replicas = replicasAmong(FIVE);
+  const slow = pick(3) === 0 ? replicas[1 + pick(2)] : undefined;
+  const slowMs = oneOf(pick, [4 * TRIP_MS, Infinity]);
+  const links = createLinks(ONE_WAY_MS);
+  links.delayOf = (from, to) => (from === slow || to === slow ? slowMs : ONE_WAY_MS);
+  const ttlMode = oneOf(pick, ["absolute", "relative"] as const);
+  // The table leaves out what a primary repeats.
+  const timing = { ...NO_REPAIR, ...(policy === "async-primary" && { retryMs: 1000, retryMsMax: 1000 }) };
+  const options = { policy, nodes: FIVE, ttlMode, timing, connect: links.connect };
+  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+    const users = caches.filter(({ self }) => self !== slow);
+    for (const cache of [0, 1].flatMap(() => users.splice(pick(users.length), 1))) {
+      let last: Call | null = null;
+      for (let step = 0; step < 5; step++) {
+        const call: Call =
+          last === null || last === "delete" ? "set" : oneOf(pick, Object.keys(trips) as Call[]);
+        const version = call === "compareAndSet" ? (await cache.read(KEY)).version : null;
+        await pass(2 * TRIP_MS);
+        const [startMs, before] = [clock.now().monoMs, links.sent.length];
+        await CALLS[call](cache, version);
+        const took = (clock.now().monoMs - startMs) / TRIP_MS;
+        await pass(2 * TRIP_MS);
+        const sent = links.sent.length - before;
+        const most = (trips[call] ?? 0) + (policy === "paxos" && last === null ? 1 : 0);
+        const others = replicas.filter((replica) => replica !== cache.self).length;
+        const sentMax = policy !== "async-primary" ? 2 * others * most : call === "get" ? 2 : 6;
+        must(
+          took <= most && (slow !== undefined || sent <= sentMax),
+          `${call} after ${last} through ${cache.self} took ${took} round trips and ${sent} messages; slow owner: ${slow}`,
+        );
+        last = call;
+      }
+    }
+  });
+}
+
+/** With `paxos`, a node remembers the keys that it changed last, however many came before. Those take one round trip. */
+export function checkLastKeys(pick: RandomInt): Promise<string | null> {
+  const count = 2 + pick(4);
+  const hooks = { ...NO_HOOKS, sizes: { ownRecords: count, ownVersions: count } };
+  const options = {
+    policy: "paxos",
+    nodes: FIVE,
+    hooks,
+    timing: NO_REPAIR,
+    connect: createLinks(ONE_WAY_MS).connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+    const cache = oneOf(pick, caches);
+    const keys = keysOf(count * (3 + pick(4)) + pick(count));
+    for (const key of keys) await cache.set(key, 1);
+    await pass(2 * TRIP_MS);
+    for (const key of keys.slice(-count)) {
+      const startMs = clock.now().monoMs;
+      await cache.set(key, 2);
+      const took = (clock.now().monoMs - startMs) / TRIP_MS;
+      must(took <= 1, `a change of one of the last ${count} of ${keys.length} keys took ${took} round trips`);
+    }
+  });
+}
+
+/** A hedged read asks as many replicas as it needs. It asks the others when it has waited as long as answers usually take. */
+export function checkHedgedReads(pick: RandomInt): Promise<string | null> {
+  const [policy, replication] = [oneOf(pick, ["abd", "quorum"]), oneOf(pick, [3, 5])];
+  const read = policy === "abd" ? (replication + 1) / 2 : 1 + pick(replication - 1);
+  const policyOptions = {
+    hedge: oneOf(pick, [90, 95, 100]),
+    ...(policy === "quorum" && { read, write: replication }),
+  };
+  const usualMs = 2 * (5 + pick(10));
+  const links = createLinks(usualMs / 2);
+  const options = {
+    policy,
+    policyOptions,
+    replication,
+    nodes: FIVE,
+    timing: NO_REPAIR,
+    connect: links.connect,
+  };
+  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+    const cache = oneOf(pick, caches);
+    const others = replicasAmong(FIVE, replication).filter((replica) => replica !== cache.self);
+    const needed = read - (replication - others.length);
+    await cache.set(KEY, 1);
+    await pass(usualMs);
+    for (let time = 0; time < 3; time++) await cache.get(KEY);
+    await pass(2 * usualMs);
+    for (const isLost of [false, false, needed > 0]) {
+      const startMs = clock.now().monoMs;
+      links.sent.length = 0;
+      const asked = () => links.sent.filter(({ from }) => from === cache.self);
+      // Answers now come sooner than usual, except that the first replica who is asked may never give one.
+      links.delayOf = (from) => (isLost && from === asked()[0]?.to ? Infinity : ONE_WAY_MS);
+      await cache.get(KEY);
+      const tookMs = clock.now().monoMs - startMs;
+      await pass(2 * usualMs);
+      const times = asked().map(({ atMs }) => atMs - startMs);
+      const isOnTime = (atMs: number, place: number): boolean =>
+        place < needed ? atMs === 0 : atMs >= usualMs && atMs <= usualMs + 2 && tookMs <= atMs + TRIP_MS;
+      must(
+        times.length === (isLost ? others.length : needed) && times.every(isOnTime),
+        `a read that needs ${needed} answers and loses ${Number(isLost)} asked after [${times.join()}] ms and took ${tookMs} ms, where ${usualMs} ms are usual`,
+      );
+    }
+  });
+}

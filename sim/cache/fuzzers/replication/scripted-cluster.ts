@@ -1,0 +1,127 @@
+/** A cluster in which a fuzzer decides what each replica holds, how far away it is, and whether it answers. */
+import type { Cache, CacheRecord } from "../../../../src/index.ts";
+import type { CacheEvent } from "../../../../src/base/observe/events.ts";
+import { policyNamed } from "../../../../src/policies/index.ts";
+import type { Policy } from "../../../../src/policies/policy.ts";
+import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
+import { type Shift, shifted } from "../harness/skew.ts";
+import type { VirtualTime } from "../harness/virtual-time.ts";
+import { FIVE } from "../harness/settings.ts";
+import { inTimedCluster } from "../harness/timed-cluster.ts";
+import { createLinks, type Links } from "../harness/watched-links.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+export const DEADLINE_MS = 200;
+/** A node ignores answers that come more than this after the end of their call: an eighth of the grace. */
+export const LATE_MS = 150;
+export const LIMITS = { recordsMax: 4, bytesMax: 4000 };
+/** No call asks twice before its deadline. */
+const TIMING = {
+  graceMs: 8 * LATE_MS,
+  deadlineMs: DEADLINE_MS,
+  retryMs: 4 * DEADLINE_MS,
+  retryMsMax: 4 * DEADLINE_MS,
+};
+
+export class ScriptedNode {
+  kit!: PolicyKit;
+  cache!: Cache;
+  /** How long a message takes between this node and the one that a story calls. */
+  distanceMs = 0;
+  /** While it catches up, a node may vote on some keys and not on others. */
+  votes: "on all keys" | "on this key" | "not" = "on all keys";
+  /** The highest counter in the journal of its last incarnation. */
+  recoveredUpTo = 0;
+  /** This node has heard that the other one owns no key any more. */
+  formerReplica: string | undefined;
+  readonly events: CacheEvent[] = [];
+  readonly shift: Shift = { wallMs: 0, monoMs: 0 };
+  readonly name: string;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  recordOf(key: string): CacheRecord | undefined {
+    return this.kit.state.deref().records.get(key);
+  }
+
+  /** Returns the parts for its policy, which follow what a story says of this node. */
+  adopt(kit: PolicyKit): PolicyKit {
+    this.kit = kit;
+    const isDone = (): boolean => this.votes === "on all keys";
+    const forgottenEver = (): number => Math.max(kit.store.forgottenEver(), this.recoveredUpTo);
+    const catchUp = { ...kit.catchUp, isDone, mayVote: () => this.votes !== "not" };
+    const ownersOf = (key: string): string[] =>
+      kit.placement.ownersOf(key).filter((name) => name !== this.formerReplica);
+    const placement = { ...kit.placement, replication: kit.placement.replication, ownersOf };
+    return { ...kit, catchUp, placement, store: { ...kit.store, forgottenEver } };
+  }
+
+  /** Forgets the last story. */
+  reset(): void {
+    this.kit.store.clear();
+    this.kit.state.swap((state) => ({ ...state, forgotten: 0 }));
+    this.kit.hints.dropOlder(Infinity);
+    this.events.length = 0;
+    this.votes = "on all keys";
+    this.recoveredUpTo = 0;
+    this.formerReplica = undefined;
+  }
+}
+
+export interface Stage extends VirtualTime {
+  readonly pick: RandomInt;
+  readonly isAbd: boolean;
+  readonly nodes: readonly ScriptedNode[];
+  readonly links: Links;
+  /** How many replicas must answer a read, and how many must confirm a write. */
+  readonly read: number;
+  readonly write: number;
+  readonly clockSkewMs: number;
+}
+
+/** Nothing runs in the background, so all that happens follows from the calls of a story. */
+function scripted(name: string, nodeOf: (name: string) => ScriptedNode): Policy {
+  const usual = policyNamed(name) as Policy;
+  const create: Policy["create"] = (kit) => usual.create(nodeOf(kit.self).adopt(kit));
+  // A report of what is wrong shows its name only.
+  return Object.assign({ toJSON: () => name }, usual, { background: [], create });
+}
+
+/** Returns what is wrong, or null. */
+export function inScriptedCluster(
+  pick: RandomInt,
+  { policy, eviction }: { readonly policy: "abd" | "quorum"; readonly eviction?: "lru" },
+  play: (stage: Stage) => Promise<void>,
+): Promise<string | null> {
+  const replication = oneOf(pick, [3, 3, 4, 5]);
+  const nodes = FIVE.slice(0, replication + 1).map((name) => new ScriptedNode(name));
+  const nodeOf = (name: string): ScriptedNode => nodes[FIVE.indexOf(name)] as ScriptedNode;
+  const [isAbd, majority] = [policy === "abd", Math.floor(replication / 2) + 1];
+  const drawSize = (): number =>
+    isAbd || pick(2) === 0 ? majority : oneOf(pick, [1, 1 + pick(replication)]);
+  const [read, write, clockSkewMs] = [drawSize(), drawSize(), oneOf(pick, [0, 20])];
+  const links = createLinks(0);
+  const options = {
+    policy: scripted(policy, nodeOf),
+    policyOptions: isAbd ? {} : { read, write },
+    replication,
+    nodes: nodes.map(({ name }) => name),
+    syncMs: oneOf(pick, [undefined, undefined, 0]),
+    clockSkewMs,
+    eviction,
+    limits: LIMITS,
+    timing: TIMING,
+    connect: links.connect,
+    clockOf: (name: string, clock: VirtualTime["clock"]) => shifted(clock, nodeOf(name).shift),
+  };
+  return inTimedCluster(pick, options, async (cluster) => {
+    for (const cache of cluster.caches) {
+      nodeOf(cache.self).cache = cache;
+      cache.subscribe((event) => void nodeOf(cache.self).events.push(event));
+    }
+    await cluster.pass(1);
+    await play({ ...cluster, pick, isAbd, nodes, links, read, write, clockSkewMs });
+  });
+}

@@ -1,0 +1,59 @@
+/** What a node under `quorum` does for replicas that answer late, or never. */
+import type { CacheRecord } from "../../../../src/index.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { TTL_MS } from "../harness/settings.ts";
+import { oneOf } from "../harness/random.ts";
+import { mustMatch } from "./expected.ts";
+import { closeVersions, compareRecords, give, namesOf, type Scene, SETTLED_MS, tripMs } from "./scene.ts";
+import { DEADLINE_MS, LATE_MS, type ScriptedNode } from "./scripted-cluster.ts";
+
+/** The grace grows by `clockSkewMs`, so the limit for late answers does by an eighth of that. */
+const MARGIN_MS = 3;
+
+/** Until the node has handed a write to each replica, the write is under way: nobody may forget what has replaced it. */
+export async function requireHints(
+  scene: Scene,
+  written: CacheRecord | undefined,
+  sinceMs: number,
+): Promise<void> {
+  const { pick, asker, replicas, voters, write } = scene;
+  const { hints, underWay } = asker.kit;
+  const isAlone = tripMs(scene, write) === 0;
+  // A node that is enough by itself asks the others only if it has to wait for its disk.
+  if (scene.isAbd || (isAlone && asker.kit.isDurable)) return;
+  const missed = replicas.filter((replica) => replica !== asker && (isAlone || !voters.includes(replica)));
+  await scene.pass(SETTLED_MS);
+  const oldest = (count: number): object => ({ sinceMs: count > 0 ? sinceMs : Infinity });
+  mustMatch("the work under way", { sinceMs: underWay.oldestMs() }, oldest(missed.length));
+  asker.formerReplica = pick(2) === 0 ? missed[0]?.name : undefined;
+  const expected = namesOf(missed).filter((name) => name !== asker.formerReplica);
+  await scene.pass(2 * DEADLINE_MS);
+  mustMatch("the work under way", { sinceMs: underWay.oldestMs() }, oldest(expected.length));
+  const hinted = replicas.filter(({ name }) => compareRecords(hints.for(name, 1)[0], written) === 0);
+  const done = `after a write, and with the former owner ${asker.formerReplica}`;
+  mustMatch(
+    done,
+    { hinted: namesOf(hinted), count: hints.size },
+    { hinted: expected, count: expected.length },
+  );
+}
+
+/** A read is under way until its last answer. That replica is repaired, unless others may have forgotten a deletion by then. */
+export async function tryLateReplica(scene: Scene): Promise<void> {
+  const { pick, key, asker, voters, read, clock } = scene;
+  if (voters.length === read || tripMs(scene, read) === 0) return;
+  const [late, isTooLate] = [voters.at(-1) as ScriptedNode, pick(2) === 0];
+  late.distanceMs = (tripMs(scene, read) + LATE_MS) / 2 + (isTooLate ? MARGIN_MS : -MARGIN_MS);
+  const [version, { wallMs, monoMs }] = [oneOf(pick, closeVersions(scene)), clock.now()];
+  const record = { key, version, value: "1", expireAtMs: wallMs + TTL_MS, operation: 1 };
+  for (const replica of voters.slice(0, read)) give(scene, replica, record);
+  await asker.cache.get(key);
+  await scene.pass(1);
+  mustMatch("a read awaits an answer", { sinceMs: asker.kit.underWay.oldestMs() }, { sinceMs: monoMs });
+  await scene.pass(2 * DEADLINE_MS);
+  const isRepaired = late.recordOf(key) !== undefined;
+  must(
+    isRepaired !== isTooLate,
+    `an owner answered after ${2 * late.distanceMs} ms, and was repaired: ${isRepaired}`,
+  );
+}

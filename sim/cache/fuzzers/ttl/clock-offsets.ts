@@ -1,0 +1,40 @@
+/** With relative times to live, wall clocks may be wrong by any amount. Each node still writes, and reads what the others wrote. */
+import type { Clock } from "@phyxius/clock";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { aheadOf } from "../harness/skew.ts";
+import { KEY, TTL_MS } from "../harness/settings.ts";
+import { inTimedCluster } from "../harness/timed-cluster.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+/** `quorum` orders writes by wall clocks in either mode. */
+const POLICIES = ["abd", "paxos", "paxos", "async-primary"];
+/** From a second to ten years. */
+const ERRORS_MS = [1000, 100_000, 4_000_000, 100_000_000, 320_000_000_000];
+const WRITES = 6;
+
+/** Returns what is wrong, or null. */
+export function checkFarClocks(pick: RandomInt): Promise<string | null> {
+  const errorsMs: number[] = [];
+  function clockOf(_node: string, clock: Clock): Clock {
+    const errorMs = (pick(3) - 1) * oneOf(pick, ERRORS_MS);
+    errorsMs.push(errorMs);
+    return aheadOf(clock, errorMs);
+  }
+  const options = { policy: oneOf(pick, POLICIES), ttlMode: "relative", clockOf } as const;
+  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+    const what = `wall clocks were wrong by ${errorsMs.join(", ")} ms`;
+    await pass(1);
+    for (let number = 0; number < WRITES; number++) {
+      const [writer, reader] = [oneOf(pick, caches), oneOf(pick, caches)];
+      const value = pick(4) === 0 ? undefined : number;
+      const { error } = await endOf(
+        value === undefined ? writer.delete(KEY) : writer.set(KEY, value, TTL_MS),
+      );
+      must(error === null, `${what}, and a write at ${writer.self} failed: ${String(error)}`);
+      const found = await reader.get<number>(KEY);
+      must(found === value, `${what}, ${writer.self} wrote ${value}, and ${reader.self} read ${found}`);
+      const leftMs = (await reader.remainingMs(KEY)) ?? TTL_MS;
+      must(leftMs <= TTL_MS && leftMs > 0.9 * TTL_MS, `${what}, and a new value had ${leftMs} ms left`);
+    }
+  });
+}

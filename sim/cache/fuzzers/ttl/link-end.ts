@@ -1,0 +1,79 @@
+/** One end of a link with relative times to live. A fuzzer hands it frames, sees what it sends, and sets its clock. */
+import { type Instant, ms } from "@phyxius/clock";
+import type { Transport } from "../../../../src/wire/transport/transport.ts";
+import { createRelativeLink } from "../../../../src/storage/ttl/relative-link.ts";
+import {
+  type Codec,
+  createCodec,
+  WIRE_FORMATS,
+  WIRE_VERSION,
+  type WireFormat,
+} from "../../../../src/wire/codec.ts";
+import type { Message } from "../../../../src/base/messages.ts";
+import { WireError } from "../../../../src/wire/wire-error.ts";
+import type { RandomInt } from "../harness/random.ts";
+
+export const PEERS = ["b", "c"];
+/** The incarnation of the node at this end. Nodes that do not count their incarnations take the number from the wall clock. */
+export const INCARNATION = 1_800_000_000_003;
+export const MILLION = 1_000_000;
+/** With one of a later release, so that the node has a version to choose. */
+const FORMATS = [...WIRE_FORMATS, { ...(WIRE_FORMATS.at(-1) as WireFormat), version: WIRE_VERSION + 1 }];
+
+export interface End {
+  /** Monotonic time. The wall shows anything. */
+  readonly clock: { nowMs: number };
+  readonly codec: Codec;
+  /** A codec that knows nothing of stamps. */
+  readonly plain: Codec;
+  /** The frame may lie in the middle of a buffer, as on a real connection. Returns the message, or the kind of the refusal. */
+  readonly hear: (from: string, frame: Uint8Array) => Message | string | null;
+  /** Returns the bytes that go out. */
+  readonly say: (to: string, frame: Uint8Array) => Uint8Array;
+}
+
+export function createEnd(pick: RandomInt, clockDriftPpm: number): End {
+  const newCodec = (): Codec => createCodec({ frameBytesMax: MILLION, formats: FORMATS });
+  let receive = (_from: string, _frame: Uint8Array): void => {};
+  let sent: Uint8Array = new Uint8Array(0);
+  let read: Message | null = null;
+  const transport: Transport = {
+    self: "a",
+    peers: PEERS,
+    send: (_to, frame) => void (sent = frame),
+    onFrame: (callback) => void (receive = callback),
+    onReset() {},
+  };
+  const clock = {
+    nowMs: pick(MILLION),
+    now: (): Instant => ({ monoMs: ms(clock.nowMs), wallMs: ms(pick(MILLION)) }),
+  };
+  const link = createRelativeLink({
+    transport,
+    codec: newCodec(),
+    clock,
+    incarnation: () => INCARNATION,
+    clockDriftPpm,
+  });
+  link.transport.onFrame((_from, frame) => void (read = link.codec.decode(frame)));
+  return {
+    clock,
+    codec: link.codec,
+    plain: newCodec(),
+    hear(from, frame) {
+      const [before, buffer] = [pick(9), new Uint8Array(frame.length + 64)];
+      buffer.set(frame, before);
+      try {
+        receive(from, pick(2) === 0 ? frame : buffer.subarray(before, before + frame.length));
+        return read;
+      } catch (error) {
+        if (error instanceof WireError) return error.kind;
+        throw error;
+      }
+    },
+    say(to, frame) {
+      link.transport.send(to, frame);
+      return sent;
+    },
+  };
+}

@@ -1,0 +1,88 @@
+/**
+ * With relative times to live, a node restates every time in every message, and changes nothing else. However two clocks drift within
+ * the limit, nothing ends later than at the sender, and nothing earlier than `docs/cache/operations.md` says.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { TICK_MS } from "../../../../src/storage/ttl/ttl-clock.ts";
+import type { Message } from "../../../../src/base/messages.ts";
+import { drawMessage } from "../components/drawn-messages.ts";
+import { must, problemOf } from "../../workload/api/api-call.ts";
+import { createEnd, type End, INCARNATION, MILLION } from "./link-end.ts";
+import { recordOf } from "../repair/fake-messages.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+const STORIES = 4;
+const MESSAGES = 40;
+/** What floating point numbers may lose. */
+const ROUNDING_MS = 1e-6;
+const PING: Message = { type: "ping", incarnation: INCARNATION, request: 1 };
+
+interface Side extends End {
+  /** How far its clock advances in a true millisecond. */
+  readonly rate: number;
+}
+
+/** Returns what is wrong, or null. */
+export function checkRestatedTimes(pick: RandomInt): string | null {
+  try {
+    for (let story = 0; story < STORIES; story++) tryClocks(pick, oneOf(pick, [0, 1000, 50_000]));
+    return null;
+  } catch (error) {
+    return problemOf(error);
+  }
+}
+
+function tryClocks(pick: RandomInt, ppm: number): void {
+  const drift = ppm / MILLION;
+  const drawSide = (): Side => ({ ...createEnd(pick, ppm), rate: 1 + oneOf(pick, [-drift, drift]) });
+  const [sender, receiver] = [drawSide(), drawSide()];
+
+  function pass(trueMs: number): void {
+    for (const { clock, rate } of [sender, receiver]) clock.nowMs += rate * trueMs;
+  }
+
+  function carry(from: Side, to: Side, message: Message, trueMs: number): Message | string | null {
+    const frame = from.say("b", from.codec.encode(message));
+    pass(trueMs);
+    return to.hear("b", frame);
+  }
+
+  const store: Message = { ...PING, type: "store", record: recordOf("key", 1, "1", 0) };
+  must(
+    carry(receiver, sender, store, pick(50)) === "clock",
+    "a node took a deadline from a peer that did not know its clock",
+  );
+  must(
+    carry(sender, receiver, store, 0) !== "clock",
+    "a node learnt nothing from the stamp of a message that it refused",
+  );
+  for (let count = 0; count < MESSAGES; count++) {
+    const [pingMs, gapMs, leftMs] = [pick(2) * pick(50), pick(2) * pick(5000), 100 + pick(100_000)];
+    carry(receiver, sender, PING, pingMs);
+    pass(gapMs);
+    const [endMs, dueMs] = [sender, receiver].map(({ clock, rate }) => clock.nowMs + rate * leftMs) as [
+      number,
+      number,
+    ];
+    const drawn = { ...drawMessage(pick), incarnation: INCARNATION };
+    const sent = withTimes(drawn, (name) => (name === "expireAtMs" ? endMs : sender.rate * leftMs));
+    const earlyMs = receiver.rate * pingMs + 4 * drift * (gapMs + leftMs) + 2 * TICK_MS;
+    const read = withTimes(carry(sender, receiver, sent, pick(2) * pick(50)) as Message, (name, foundMs) => {
+      const lateMs = foundMs - (name === "expireAtMs" ? dueMs : receiver.rate * leftMs);
+      const what = `clocks ran at ${sender.rate} and ${receiver.rate}, and the ${name} of a ${sent.type}`;
+      must(lateMs <= ROUNDING_MS, `${what} was ${lateMs} ms late`);
+      must(-lateMs <= earlyMs, `${what} was ${-lateMs} ms early, where ${earlyMs} ms are allowed`);
+      return 0;
+    });
+    const wanted = withTimes(sender.plain.decode(sender.plain.encode(sent)), () => 0);
+    must(isDeepStrictEqual(read, wanted), `a node changed more of a ${sent.type} than its times`);
+  }
+}
+
+/** A copy in which each time is replaced, wherever it stands. */
+function withTimes(message: Message, replace: (name: string, timeMs: number) => number): Message {
+  const text = JSON.stringify(message, (name, value: unknown) =>
+    typeof value === "number" && name.endsWith("Ms") ? replace(name, value) : value,
+  );
+  return JSON.parse(text) as Message;
+}

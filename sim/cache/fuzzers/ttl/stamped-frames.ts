@@ -1,0 +1,139 @@
+/**
+ * With relative times to live, a stamp stands before each frame. A node refuses a frame whose stamp is damaged or missing, and learns
+ * nothing from it. It takes a whole one wherever that lies in memory, and tells each peer the best that it knows of its latest incarnation.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { readStamp, type Stamp, STAMP_BYTES, stamped, withoutStamp } from "../../../../src/wire/stamp.ts";
+import { TICK_MS } from "../../../../src/storage/ttl/ttl-clock.ts";
+import { WIRE_VERSION } from "../../../../src/wire/codec.ts";
+import { must, problemOf } from "../../workload/api/api-call.ts";
+import { createEnd, type End, INCARNATION, MILLION, PEERS } from "./link-end.ts";
+import { recordOf } from "../repair/fake-messages.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+const STEPS = 40;
+const NO_STAMPS: readonly Stamp[] = [
+  { sentMs: Number.NaN, receiver: null },
+  { sentMs: Infinity, receiver: null },
+  { sentMs: 1, receiver: { incarnation: INCARNATION, aheadMs: Infinity } },
+  { sentMs: 1, receiver: { incarnation: INCARNATION, aheadMs: Number.NaN } },
+  { sentMs: 1, receiver: { incarnation: -1, aheadMs: 0 } },
+  { sentMs: 1, receiver: { incarnation: 1.5, aheadMs: 0 } },
+];
+
+/** Returns what is wrong, or null. */
+export function checkStampedFrames(pick: RandomInt): string | null {
+  const ppm = oneOf(pick, [0, 1000, 50_000]);
+  const [end, slowest] = [createEnd(pick, ppm), (MILLION - ppm) / (MILLION + ppm)];
+  const known = new Map<string, { readonly incarnation: number; readonly aheadMs: number }>();
+  try {
+    for (let step = 0; step < STEPS; step++) {
+      end.clock.nowMs += pick(1000);
+      const [peer, incarnation, sentMs] = [
+        oneOf(pick, PEERS),
+        1 + pick(2 + (step >> 3)),
+        end.clock.nowMs + pick(2000),
+      ];
+      mustRefuse(pick, end, peer, incarnation);
+      mustTake(pick, end, peer, incarnation, sentMs);
+      const [before, aheadMs] = [known.get(peer), sentMs - slowest * end.clock.nowMs];
+      if (
+        before === undefined ||
+        incarnation > before.incarnation ||
+        (incarnation === before.incarnation && aheadMs > before.aheadMs)
+      )
+        known.set(peer, { incarnation, aheadMs });
+      const to = oneOf(pick, PEERS);
+      const { sentMs: reportedMs, receiver } = mustPass(pick, end, to);
+      const lossMs = (known.get(to)?.aheadMs ?? 0) - (receiver?.aheadMs ?? 0);
+      const isBest =
+        receiver?.incarnation === known.get(to)?.incarnation && lossMs >= 0 && lossMs <= 2 * TICK_MS;
+      must(
+        isBest,
+        `a node knew ${JSON.stringify(known.get(to))} of a peer's clock, and told it ${JSON.stringify(receiver)}`,
+      );
+      must(
+        reportedMs === end.clock.nowMs,
+        `a node stamped a frame with ${reportedMs} when its clock showed ${end.clock.nowMs}`,
+      );
+    }
+    return null;
+  } catch (error) {
+    return problemOf(error);
+  }
+}
+
+/** The frames claim a clock that is far ahead, so the node must not believe them. */
+function mustRefuse(pick: RandomInt, { plain, hear }: End, peer: string, incarnation: number): void {
+  const frame = plain.encode({ type: "ping", incarnation, request: 1 });
+  const whole = stamped(frame, {
+    sentMs: 100 * MILLION,
+    receiver: { incarnation: INCARNATION, aheadMs: pick(1000) },
+  });
+  const flipped = (place: number): Uint8Array => whole.with(place, (whole[place] as number) ^ (1 << pick(8)));
+  const damaged = [
+    ["version", frame],
+    ["truncated", whole.slice(0, 1 + pick(STAMP_BYTES - 1))],
+    ["checksum", flipped(1 + pick(STAMP_BYTES - 1))],
+    ["checksum", flipped(whole.length - 1)],
+    ["malformed", stamped(frame, oneOf(pick, NO_STAMPS))],
+  ] as const;
+  for (const [kind, bytes] of damaged) {
+    const found = hear(peer, bytes);
+    must(
+      found === kind,
+      `a node had to refuse a frame as "${kind}", and made ${JSON.stringify(found)} of it`,
+    );
+  }
+}
+
+/** Even if the sender is wrong about the node's clock, the value ends no later than if the message had taken no time. */
+function mustTake(
+  pick: RandomInt,
+  { plain, codec, clock, hear }: End,
+  peer: string,
+  incarnation: number,
+  sentMs: number,
+): void {
+  const [epoch, leftMs, incarnationNumber] = [
+    1 + pick(5),
+    pick(5000),
+    oneOf(pick, [INCARNATION, INCARNATION, INCARNATION - 1, INCARNATION + 1]),
+  ];
+  const frame = plain.encode(
+    { type: "store", incarnation, request: 1, record: recordOf("key", 1, "1", sentMs + leftMs) },
+    epoch,
+  );
+  const read = hear(
+    peer,
+    stamped(frame, { sentMs, receiver: { incarnation: incarnationNumber, aheadMs: pick(3 * MILLION) } }),
+  );
+  if (incarnationNumber !== INCARNATION)
+    return must(
+      read === "clock",
+      `a node took a deadline for another of its lives as ${JSON.stringify(read)}`,
+    );
+  const isInTime =
+    typeof read === "object" && read?.type === "store" && read.record.expireAtMs <= clock.nowMs + leftMs;
+  must(isInTime, `at ${clock.nowMs}, a node took a value for ${leftMs} ms as ${JSON.stringify(read)}`);
+  plain.decode(frame);
+  must(
+    codec.epoch === epoch && codec.spoken === plain.spoken,
+    "a node was wrong about the epoch or the version of a stamped frame",
+  );
+}
+
+/** Behind the stamp, the frame is what it would be without one. Returns the stamp. */
+function mustPass(pick: RandomInt, { plain, codec, say }: End, to: string): Stamp {
+  const said = [
+    { type: "ping", incarnation: INCARNATION, request: 1 },
+    1 + pick(5),
+    WIRE_VERSION + pick(2),
+  ] as const;
+  const sent = say(to, codec.encode(...said));
+  must(
+    isDeepStrictEqual([...withoutStamp(sent)], [...plain.encode(...said)]),
+    `a stamp changed the frame of ${JSON.stringify(said)}`,
+  );
+  return readStamp(sent);
+}

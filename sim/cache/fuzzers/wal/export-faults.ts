@@ -1,0 +1,94 @@
+/** Whichever call to the computer fails in an export, the file holds one whole export. An import refuses any other file. */
+import type { Clock } from "@phyxius/clock";
+import type { Computer } from "../../../../src/storage/wal/file-system.ts";
+import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
+import { NO_HOOKS } from "../../../../src/base/hooks.ts";
+import { type Cache, createCache, DiskError, InvalidArgumentError } from "../../../../src/index.ts";
+import { FileTree } from "../../../engine/world/disks/file-tree.ts";
+import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { NO_ROOM, UnluckyComputer } from "./faulty-computer.ts";
+
+const FOLDER = "/backups";
+const FILE = `${FOLDER}/values`;
+/** The second looks like the last line of a file. */
+const KEYS = ["a", "values", "caf\u00e9"];
+/** Parts of a file may end within these characters, and some count as ends of lines or as marks of editors. */
+const TEXT = "\u00e9\u{1f600}\u2028\ufeff\r\n";
+
+type Open = (computer: Computer) => Cache;
+
+/** Returns what is wrong, or null. */
+export async function checkUnluckyExport(pick: RandomInt, clock: Clock): Promise<string | null> {
+  const machine = new UnluckyComputer(new FileTree(() => 0));
+  const started: Cache[] = [];
+  const open: Open = (computer) => {
+    const sizes = { snapshotBytesPerPart: 20 + pick(200) };
+    const hooks = { ...NO_HOOKS, sizes, files: createSnapshotFiles(computer) };
+    started.push(createCache({ clock, hooks, random: () => 0.5 }));
+    return started.at(-1) as Cache;
+  };
+  try {
+    await machine.lucky.mkdir(FOLDER, { recursive: true });
+    await exportWithMishap(pick, machine, open);
+    await refuseDamaged(pick, machine.lucky, open(machine.lucky));
+    return null;
+  } catch (error) {
+    return `an export met ${machine.met ?? "no mishap"}: ${String(error)}`;
+  } finally {
+    await Promise.all(started.map((cache) => cache.stop()));
+  }
+}
+
+async function exportWithMishap(pick: RandomInt, machine: UnluckyComputer, open: Open): Promise<void> {
+  const cache = open(machine.computer);
+  const fill = (round: number): Promise<unknown> =>
+    cache.setMany(new Map(KEYS.map((key) => [key, TEXT.repeat(round)])), FOREVER_MS);
+
+  async function requireWhole(round: number): Promise<void> {
+    const reader = open(machine.lucky);
+    await reader.importFrom(FILE);
+    const found = await Promise.all(KEYS.map((key) => reader.get(key)));
+    const isWhole = found.every((value) => value === TEXT.repeat(round));
+    must(isWhole, `its file held ${JSON.stringify(found)}`);
+    must(machine.lucky.countOpen() === 0, "a file stayed open");
+    must((await machine.lucky.readdir(FOLDER)).length === 1, "half a file stayed, and takes up room");
+  }
+
+  await fill(1);
+  await cache.exportTo(FILE);
+  await fill(2);
+  const mishap = oneOf(pick, [...NO_ROOM, "EIO", "EACCES"]);
+  machine.plan(mishap, pick(10));
+  const { error } = await endOf(cache.exportTo(FILE));
+  machine.plan(mishap, Infinity);
+  const code = NO_ROOM.includes(mishap) ? "disk-full" : "disk-failed";
+  const isReported =
+    machine.met === null ? error === null : error instanceof DiskError && error.code === code;
+  must(isReported, `it ended with ${String(error)}`);
+  await requireWhole(String(error).includes("as it was") ? 1 : 2);
+  await fill(3);
+  await Promise.all([cache.exportTo(FILE), cache.exportTo(FILE)]);
+  must(!machine.mayLoseName(), "it ended while a power cut could bring the old file back");
+  await requireWhole(3);
+}
+
+async function refuseDamaged(pick: RandomInt, computer: Computer, cache: Cache): Promise<void> {
+  const text = await computer.readFile(FILE, "utf8");
+  const lines = text.split(/(?<=\n)/);
+  const [at, line] = [pick(text.length - 1), pick(lines.length)];
+  const [damage, damaged] = oneOf(pick, [
+    ["a changed character", `${text.slice(0, at)}${text[at] === "1" ? "2" : "1"}${text.slice(at + 1)}`],
+    ["no end", text.slice(0, at)],
+    ["only its first lines", lines.slice(0, line).join("")],
+    ["a line less", lines.toSpliced(line, 1).join("")],
+    ["a line twice", lines.toSpliced(line, 0, lines[line] as string).join("")],
+    ["a value behind its end", text + (lines[1] as string)],
+  ] as const);
+  const file = await computer.open(FILE, "w+");
+  await file.writeFile(damaged);
+  const { error } = await endOf(cache.importFrom(FILE));
+  const isRefused = error instanceof InvalidArgumentError && error.code === "invalid-snapshot";
+  must(isRefused, `the import of a file with ${damage} ended with ${String(error)}`);
+  must(cache.getStateSnapshot().records.size === 0, `a value was stored from a file with ${damage}`);
+}

@@ -1,0 +1,105 @@
+/**
+ * A simulated computer on which any one call can fail, or meet a power cut. It also notes which names no sync of their own folder
+ * has covered: the simulated disk keeps those after any sync, and a real one may lose them.
+ */
+import { posix } from "node:path";
+import type { Computer, OpenFile } from "../../../../src/storage/wal/file-system.ts";
+import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
+import {
+  createSimulatedComputer,
+  type SimulatedComputer,
+} from "../../adapter/simulated-computer.ts";
+
+export const NO_ROOM = ["ENOSPC", "EDQUOT", "EFBIG"];
+export const POWER_CUT = "a power cut";
+export const MISHAPS = [...NO_ROOM, "EIO", "EIO", POWER_CUT, POWER_CUT];
+
+/** Runs before each call, and may delay it or make it fail. */
+type Before = (call: string) => void | Promise<void>;
+
+interface Plan {
+  readonly mishap: string;
+  callsLeft: number;
+  readonly second?: string | undefined;
+}
+
+export const systemError = (code: string): Error => Object.assign(new Error(code), { code });
+const plain = (path: string): string => path.replace(/^[a-z]:/i, "").replaceAll("\\", "/");
+
+/** The same functions, each of which waits for `before`. */
+export function intercepted<Parts extends object>(parts: Parts, before: Before): Parts {
+  const entries = Object.entries(parts).map(([name, part]: [string, unknown]) => {
+    if (typeof part !== "function" || ["close", "drawDigits", "cutOff", "countOpen"].includes(name))
+      return [name, part];
+    return [name, async (...args: unknown[]): Promise<unknown> => (await before(name), part(...args))];
+  });
+  return Object.fromEntries(entries) as Parts;
+}
+
+export class UnluckyComputer {
+  readonly computer: Computer;
+  /** The same files, without mishaps. */
+  readonly lucky: SimulatedComputer;
+  /** Which call the mishap has met; null while there was none. */
+  met: string | null = null;
+  isOff = false;
+  /** How often a file was synced for what was appended to it. */
+  syncCount = 0;
+  /** Whether a name was not safe at the last of these syncs. */
+  wasSyncInVain = false;
+  private planned: Plan = { mishap: "", callsLeft: Infinity };
+  private readonly unsynced = new Set<string>();
+
+  /** @param takeRoom throws if the disk has no room for so many more bytes */
+  constructor(files: FileTree, takeRoom: (bytes: number) => void = () => {}) {
+    const lucky = createSimulatedComputer({ files, sync: async () => {}, takeRoom });
+    const watched: Computer = {
+      ...lucky,
+      open: async (path, flags) => this.watch(await lucky.open(path, flags), plain(path)),
+      rename: (from, to) => lucky.rename(from, to).then(() => void this.unsynced.add(plain(to))),
+      mkdir: async (path, options) => {
+        const first = await lucky.mkdir(path, options);
+        if (first === undefined) return first;
+        for (let made = plain(path); made.startsWith(first); made = posix.dirname(made))
+          this.unsynced.add(made);
+        return first;
+      },
+    };
+    this.lucky = lucky;
+    this.computer = intercepted(watched, (call) => this.before(call));
+  }
+
+  /** So many calls go well before it. A second mishap meets the call after it, which often is one that cleans up. */
+  plan(mishap: string, callsLeft: number, second?: string): void {
+    this.planned = { mishap, callsLeft, second };
+  }
+
+  /** Whether a power cut may take away the name of a renamed file or of a new folder. Windows keeps names by itself. */
+  mayLoseName(): boolean {
+    return process.platform !== "win32" && this.unsynced.size > 0;
+  }
+
+  private watch(file: OpenFile, path: string): OpenFile {
+    const sync = async (): Promise<void> => {
+      await file.sync();
+      for (const name of this.unsynced) if (posix.dirname(name) === path) this.unsynced.delete(name);
+    };
+    const datasync = (): Promise<void> => {
+      this.syncCount++;
+      this.wasSyncInVain = this.mayLoseName();
+      return file.datasync();
+    };
+    return intercepted({ ...file, sync, datasync }, (call) => this.before(call));
+  }
+
+  private before(call: string): void {
+    const { mishap, second } = this.planned;
+    const canMeet = !NO_ROOM.includes(mishap) || /^(open|write|writeFile|sync|datasync|rename)$/.test(call);
+    if (!canMeet || this.planned.callsLeft-- !== 0) return;
+    this.met = `${mishap} in ${call}`;
+    if (second !== undefined) this.plan(second, 0);
+    if (mishap !== POWER_CUT) throw systemError(mishap);
+    this.isOff = true;
+    this.lucky.cutOff();
+  }
+}

@@ -1,0 +1,95 @@
+/** Processes open the folder of one journal at the same time, and each stands still now and then. Only one at a time gets it. */
+import type { Computer } from "../../../../src/storage/wal/file-system.ts";
+import { UnopenedError } from "../../../../src/storage/wal/disk.ts";
+import { createDiskOn } from "../../../../src/storage/wal/file-disk.ts";
+import { messageOf } from "../../../../src/base/errors.ts";
+import { FileTree } from "../../../engine/world/disks/file-tree.ts";
+import { computerOf } from "../../adapter/simulated-computer.ts";
+import { endOf } from "../../workload/api/api-call.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+import { intercepted, systemError } from "./faulty-computer.ts";
+
+const FOLDER = "/journal";
+const PROCESSES = 3;
+const TRIES = 5;
+/** Others can take the folder and leave it again in so many turns. */
+const PAUSE_TURNS = 700;
+
+async function turns(count: number): Promise<void> {
+  for (let turn = 0; turn < count; turn++) await Promise.resolve();
+}
+
+/** Returns what is wrong, or null. */
+export async function checkFolderRace(pick: RandomInt): Promise<string | null> {
+  const files = new FileTree(() => 0);
+  await computerOf(files).mkdir(FOLDER, { recursive: true });
+  const problems: string[] = [];
+  const holders = { now: 0, ever: 0 };
+  // A socket that is busy, or belongs to another user, still has an owner.
+  const busy = oneOf(pick, [null, null, "EAGAIN", "EACCES"]);
+
+  async function use(computer: Computer): Promise<void> {
+    const disk = createDiskOn(computer, FOLDER, 1);
+    const { error } = await endOf(disk.read(0, 1));
+    if (error === null) {
+      holders.ever++;
+      if (++holders.now > 1) problems.push("two processes had the folder of one journal");
+      await turns(pick(2) * pick(PAUSE_TURNS));
+      // A disk that is to close keeps the folder until it has written all.
+      const writing = disk.replace([Uint8Array.of(1)]);
+      const closing = disk.close();
+      await writing;
+      holders.now--;
+      await closing;
+    } else if (!(error instanceof UnopenedError))
+      problems.push(`a folder was refused with ${messageOf(error)}`);
+    await disk.close();
+  }
+
+  async function run(): Promise<void> {
+    const own = computerOf(files);
+    const call: Computer["call"] = async (path) => {
+      await own.call(path);
+      if (busy !== null) throw systemError(busy);
+    };
+    const pause = (name: string): Promise<void> =>
+      turns(pick(name === "symlink" ? 2 : 12) === 0 ? pick(PAUSE_TURNS) : 0);
+    for (let count = 0; count < TRIES; count++) await use(intercepted({ ...own, call }, pause));
+  }
+
+  await Promise.all(Array.from({ length: PROCESSES }, run));
+  if (holders.ever === 0) return "processes opened a free folder together, and none got it";
+  return problems[0] ?? (await comeTooLate(files)) ?? useWithoutLock(pick, computerOf(files));
+}
+
+/** Others come and go while a process makes its link, and again while it takes that back. Then it has the folder for itself. */
+async function comeTooLate(files: FileTree): Promise<string | null> {
+  const visits: Record<string, number> = { symlink: 2, rm: 1 };
+  async function visit(): Promise<boolean> {
+    const disk = createDiskOn(computerOf(files), FOLDER, 1);
+    const { error } = await endOf(disk.read(0, 1));
+    await disk.close();
+    return error === null;
+  }
+  const slow = intercepted(computerOf(files), async (name) => {
+    for (let left = visits[name] ?? 0; left > 0; left--) await visit();
+    visits[name] = 0;
+  });
+  const disk = createDiskOn(slow, FOLDER, 1);
+  await disk.read(0, 1);
+  const isShared = await visit();
+  await disk.close();
+  return isShared
+    ? "a process had come too late for a folder, and later had it together with another one"
+    : null;
+}
+
+/** On a file system without sockets or links, a journal works without the lock. */
+async function useWithoutLock(pick: RandomInt, own: Computer): Promise<string | null> {
+  const missing = oneOf(pick, ["listen", "symlink"]);
+  const computer = intercepted(own, (name) => {
+    if (name === missing) throw systemError("EPERM");
+  });
+  const { error } = await endOf(createDiskOn(computer, FOLDER, 1).replace([Uint8Array.of(1)]));
+  return error === null ? null : `a journal did not work where ${missing} fails: ${messageOf(error)}`;
+}

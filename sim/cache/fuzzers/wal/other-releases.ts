@@ -1,0 +1,130 @@
+/**
+ * A node refuses a journal or a snapshot of a later release, and does not take it for damage. It reads the journals of earlier ones.
+ * A journal that it may not open is not damaged either.
+ */
+import { isDeepStrictEqual } from "node:util";
+import type { Computer } from "../../../../src/storage/wal/file-system.ts";
+import { createDiskOn } from "../../../../src/storage/wal/file-disk.ts";
+import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";
+import { type FoundLog, readLog } from "../../../../src/storage/wal/read-log.ts";
+import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
+import { lineOf, readSnapshot } from "../../../../src/storage/wal/snapshot-format.ts";
+import { DiskError, InvalidArgumentError } from "../../../../src/index.ts";
+import { checksumOf } from "../../../../src/wire/checksum.ts";
+import { FileTree } from "../../../engine/world/disks/file-tree.ts";
+import { computerOf } from "../../adapter/simulated-computer.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { FakeDisk } from "../harness/fake-disk.ts";
+import { systemError } from "./faulty-computer.ts";
+import { firstIncarnationState, recordOf } from "./entries.ts";
+import { runStories } from "../harness/stories.ts";
+import { oneOf, type RandomInt } from "../harness/random.ts";
+
+const FOLDER = "/journal";
+const FILE = "/values";
+const LATEST_VERSION = 7;
+/** An entry has a prefix, and then a frame that ends with a checksum. In an incarnation, the version follows the type. */
+const [FRAME_AT, VERSION_AT, CHECKSUM_BYTES] = [8, 9, 4];
+/** The first release wrote these: an incarnation, a value, and a touched value that later releases cannot place among other writes. */
+const FIRST_ENTRIES = [
+  "EAAAAPd7+NQBAQRuMQIBAQRuMgOHCCAZ",
+  "HgAAAO7WTsoCCnBsYWluBQRuMgEBBiJhIgAAgFb+vHhCB1noTkQ=",
+  "IgAAAIL9CsACDnRvdWNoZWQGBG4zAAQCAQYiYiIAAIBW/rx4QgdtWBbK",
+];
+/** None of them says anything about what the file holds. */
+const REFUSALS = ["EACCES", "EPERM", "EROFS", "EBUSY", "EMFILE", "ENFILE"];
+
+/** Returns what is wrong, or null. */
+export function checkOtherReleases(pick: RandomInt): Promise<string | null> {
+  return runStories("a node with files of others", 1, async (trail) => {
+    const computer = computerOf(new FileTree(() => 0));
+    await readVersions(pick, trail);
+    await readFirstRelease(trail);
+    await importHeads(pick, computer, trail);
+    await failToOpen(computer, trail);
+  });
+}
+
+function inVersion(incarnation: Uint8Array, version: number): Uint8Array {
+  const bytes = Buffer.from(incarnation);
+  const end = bytes.length - CHECKSUM_BYTES;
+  bytes[VERSION_AT] = version;
+  bytes.writeUInt32LE(checksumOf(bytes, FRAME_AT, end), end);
+  return bytes;
+}
+
+async function readVersions(pick: RandomInt, trail: string[]): Promise<void> {
+  const { promised: _, ...plain } = firstIncarnationState();
+  const record = recordOf("key", 1 + pick(1000));
+  for (let version = 1; version <= LATEST_VERSION + 1; version++) {
+    trail.push(`a journal of version ${version}`);
+    const format = createLogFormat();
+    const incarnationState =
+      version === 1 ? { ...plain, membership: null } : version < 7 ? plain : { ...plain, policyState: "1" };
+    const head =
+      version === 1 ? format.life(incarnationState) : inVersion(format.life(incarnationState), version);
+    const { value, error } = await endOf(
+      readLog(new FakeDisk(Buffer.concat([head, format.record(record)])), format),
+    );
+    const isRead = isDeepStrictEqual(
+      [value?.status, value?.life, value?.records.get("key")],
+      ["whole", incarnationState, record],
+    );
+    const isRefused = error instanceof InvalidArgumentError && error.code === "invalid-options";
+    must(version > LATEST_VERSION ? isRefused : isRead, `it was found ${value?.status ?? String(error)}`);
+  }
+}
+
+async function readFirstRelease(trail: string[]): Promise<void> {
+  const entries = FIRST_ENTRIES.map((entry) => Buffer.from(entry, "base64"));
+  const read = (count: number): Promise<FoundLog> =>
+    readLog(new FakeDisk(Buffer.concat(entries.slice(0, count))), createLogFormat());
+  trail.push("a journal of the first release");
+  const { status, records } = await read(2);
+  must(
+    status === "whole" && records.get("plain")?.value === '"a"',
+    `it was found ${status}, with ${records.size} records`,
+  );
+  const { error } = await endOf(read(3));
+  must(error instanceof InvalidArgumentError, `a touched value in it caused ${String(error)}`);
+}
+
+async function importHeads(pick: RandomInt, computer: Computer, trail: string[]): Promise<void> {
+  const format = "cache-sim snapshot";
+  const place = { files: createSnapshotFiles(computer), bytesPerPart: 1000 };
+  const heads = [
+    { format, version: 2 + pick(9) },
+    { format, version: oneOf(pick, [0, "1", null]) },
+    { format: "other", version: 1 },
+  ];
+  for (const head of heads) {
+    trail.push(`a snapshot that begins with ${JSON.stringify(head)}`);
+    await computer.writeFile(FILE, lineOf(head) + lineOf({ values: 0 }));
+    const reading = readSnapshot(place, FILE);
+    const { error } = await endOf(reading.next().then(() => reading.next()));
+    const isRefused = error instanceof InvalidArgumentError && error.code === "invalid-snapshot";
+    must(isRefused && error.message.includes(FILE), `its import ended with ${String(error)}`);
+  }
+}
+
+async function failToOpen(computer: Computer, trail: string[]): Promise<void> {
+  const first = createDiskOn(computer, FOLDER, 100);
+  await first.append(createLogFormat().life(firstIncarnationState()));
+  for (const code of [...REFUSALS, "EIO"]) {
+    trail.push(`a journal that meets ${code}`);
+    const open: Computer["open"] = (path, flags) =>
+      path.endsWith("log") ? Promise.reject(systemError(code)) : computer.open(path, flags);
+    const { value, error } = await endOf(
+      readLog(createDiskOn({ ...computer, open }, FOLDER, 100), createLogFormat()),
+    );
+    const problem = error instanceof DiskError ? error.message : String(value?.problem);
+    must(
+      value?.status === (code === "EIO" ? "damaged" : undefined),
+      `it was found ${value?.status ?? problem}`,
+    );
+    must(
+      problem.includes(code) && problem.includes(FOLDER.slice(1)),
+      `the problem was given as "${problem}"`,
+    );
+  }
+}

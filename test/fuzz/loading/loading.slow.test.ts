@@ -1,5 +1,0 @@
-import { fuzz } from "../runner/fuzz.ts";
-import { LOADING_FUZZERS } from "./index.ts";
-import { amount } from "../../support/depth.ts";
-
-fuzz(LOADING_FUZZERS, amount(1, 2));

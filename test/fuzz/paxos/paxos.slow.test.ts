@@ -1,5 +1,0 @@
-import { fuzz } from "../runner/fuzz.ts";
-import { PAXOS_FUZZERS } from "./index.ts";
-import { amount } from "../../support/depth.ts";
-
-fuzz(PAXOS_FUZZERS, amount(1, 2));

@@ -1,0 +1,13 @@
+import { expect, test } from "vitest";
+import { createPick } from "../../sim/cache/workload/api/api-call.ts";
+import { fuzz } from "./runner/fuzz.ts";
+import { checkIdleNodes } from "../../sim/cache/fuzzers/repair/idle-timers.ts";
+import { REPAIR_FUZZERS } from "../../sim/cache/fuzzers/repair/index.ts";
+import { amount } from "../support/depth.ts";
+
+fuzz(REPAIR_FUZZERS, amount(1, 2));
+
+test("a node does not ask without end one whose incarnation it has declared over", async () => {
+  // In this draw two nodes restart and go on without the primary, which then answers again.
+  expect(await checkIdleNodes(createPick("c3#220"))).toBeNull();
+});

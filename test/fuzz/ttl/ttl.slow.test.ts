@@ -1,5 +1,0 @@
-import { fuzz } from "../runner/fuzz.ts";
-import { TTL_FUZZERS } from "./index.ts";
-import { amount } from "../../support/depth.ts";
-
-fuzz(TTL_FUZZERS, amount(1, 2));
