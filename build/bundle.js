@@ -7,7 +7,7 @@ import { esmExternalRequirePlugin } from "rolldown/plugins";
 import { noticesOf } from "./notices.js";
 import { TRANSFORM } from "./transpile.js";
 
-/** Runs Rolldown. The export condition `source` resolves the workspace's packages and `#fuzz` to their TypeScript files. */
+/** Runs Rolldown. The export condition `source` resolves the workspace's packages to their TypeScript files. */
 export const bundleSources = (options) =>
   build({
     resolve: { conditionNames: ["source", "node", "import", "default"] },

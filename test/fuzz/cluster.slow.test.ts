@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { FuzzCall } from "../../sim/cache/workload/api/fuzz-entry.ts";
+import type { FuzzCall } from "../../sim/cache/workload/api/api-call.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { outcomeOf, repeatedly } from "../support/api-runs.ts";
 import type { Fuzzer } from "../../sim/cache/fuzzers/harness/fuzzer.ts";

@@ -1,15 +1,19 @@
 /** The bundle entry `fuzz`: what the operations `edge`, `own` and `model` of a plan run. */
 import { createPick, must } from "../workload/api/api-call.ts";
-import type { FuzzEntry } from "../workload/api/fuzz-entry.ts";
+import type { FuzzerName } from "../workload/fuzzer-names.ts";
 import { own } from "./cluster/index.ts";
 import { compareWithModel } from "./model/compare.ts";
 import { runNamedFuzzer } from "./named-fuzzers.ts";
 
-export const entry: FuzzEntry = {
-  async edge(id, name) {
+/** Each function rejects if the cache gave a wrong response. */
+export const entry = {
+  /** Runs one fuzzer in its own virtual time. Without a name, the id chooses one of `DEFAULT_EDGES`. */
+  async edge(id: string, name: FuzzerName | undefined): Promise<void> {
     const problem = await runNamedFuzzer(createPick(id), name);
     must(problem === null, problem ?? "");
   },
+  /** Injects faults into a small cluster that runs on the machine's clock. */
   own,
+  /** Compares a random cluster with a model. The machine must not pause meanwhile. */
   model: compareWithModel,
 };

@@ -1,4 +1,4 @@
-/** The fuzzers of `test/fuzz/` that the operation `edge` can run. Plans have these names, and seeds choose by place, so both lists stay as they are. */
+/** The fuzzers that the operation `edge` can run. Plans have these names, and seeds choose by place, so both lists stay as they are. */
 
 /**
  * An operation that names no check draws one of these by its place. Never change this list: a saved plan would run another fuzzer, and

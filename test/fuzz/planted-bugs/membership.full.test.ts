@@ -1,6 +1,12 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { checkCrampedComparison, checkCrampedHandover } from "../../../sim/cache/fuzzers/repair/full-replicas.ts";
-import { checkChangedZones, checkPlannedMembers } from "../../../sim/cache/fuzzers/membership/change-planning.ts";
+import {
+  checkCrampedComparison,
+  checkCrampedHandover,
+} from "../../../sim/cache/fuzzers/repair/full-replicas.ts";
+import {
+  checkChangedZones,
+  checkPlannedMembers,
+} from "../../../sim/cache/fuzzers/membership/change-planning.ts";
 import { checkSilentNodes } from "../../../sim/cache/fuzzers/membership/silent-nodes.ts";
 import { PullSession } from "../../../src/replication/repair/pull.ts";
 import { TreeSession } from "../../../src/replication/repair/tree-session.ts";

@@ -1,11 +1,31 @@
 import { ms } from "@phyxius/clock";
 import { afterEach, expect, test, vi } from "vitest";
-import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "../../../sim/cache/fuzzers/loading/ended-generations.ts";
-import { checkLongLoads, checkPauses, checkWaitingWrites } from "../../../sim/cache/fuzzers/ttl/exact-times.ts";
-import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "../../../sim/cache/fuzzers/loading/late-generations.ts";
+import {
+  checkHalfClearing,
+  checkListedTags,
+  checkTagAfterRead,
+} from "../../../sim/cache/fuzzers/loading/ended-generations.ts";
+import {
+  checkLongLoads,
+  checkPauses,
+  checkWaitingWrites,
+} from "../../../sim/cache/fuzzers/ttl/exact-times.ts";
+import {
+  checkLateAnswers,
+  checkSlowExport,
+  checkTwinClearings,
+} from "../../../sim/cache/fuzzers/loading/late-generations.ts";
 import { checkFollowedRestart } from "../../../sim/cache/fuzzers/near/followed-restarts.ts";
-import { checkDroppedCopies, checkMissedInvalidation, checkSplitReplicas } from "../../../sim/cache/fuzzers/near/backed-copies.ts";
-import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "../../../sim/cache/fuzzers/membership/empty-voters.ts";
+import {
+  checkDroppedCopies,
+  checkMissedInvalidation,
+  checkSplitReplicas,
+} from "../../../sim/cache/fuzzers/near/backed-copies.ts";
+import {
+  checkAwaitedVote,
+  checkRareWrite,
+  checkSilentOfFive,
+} from "../../../sim/cache/fuzzers/membership/empty-voters.ts";
 import { checkForgottenKeys } from "../../../sim/cache/fuzzers/membership/forgotten-keys.ts";
 import { checkBusyBarriers } from "../../../sim/cache/fuzzers/repair/barriers-under-load.ts";
 import { checkRefusedRecords, checkSlowRounds } from "../../../sim/cache/fuzzers/repair/reclaimed-space.ts";
@@ -14,8 +34,15 @@ import {
   checkOvertakenChange,
   checkOvertakenRead,
 } from "../../../sim/cache/fuzzers/membership/overtaken-members.ts";
-import { checkCosts, checkHedgedReads, checkLastKeys } from "../../../sim/cache/fuzzers/replication/round-trips.ts";
-import { checkLostConfirmation, checkRenewedMeanwhile } from "../../../sim/cache/fuzzers/replication/lost-replies.ts";
+import {
+  checkCosts,
+  checkHedgedReads,
+  checkLastKeys,
+} from "../../../sim/cache/fuzzers/replication/round-trips.ts";
+import {
+  checkLostConfirmation,
+  checkRenewedMeanwhile,
+} from "../../../sim/cache/fuzzers/replication/lost-replies.ts";
 import { checkUnluckyJournal } from "../../../sim/cache/fuzzers/wal/file-faults.ts";
 import { checkSharedTrips, checkTurns } from "../../../sim/cache/fuzzers/paxos/waiting-calls.ts";
 import {
@@ -29,7 +56,11 @@ import { checkSteppedClocks } from "../../../sim/cache/fuzzers/ttl/stepped-clock
 import { checkFailingPrimaries } from "../../../sim/cache/fuzzers/primary/failing-primaries.ts";
 import { checkFollowedOutages } from "../../../sim/cache/fuzzers/near/followed-outages.ts";
 import { checkLineCosts, checkLoadLines } from "../../../sim/cache/fuzzers/loading/load-queues.ts";
-import { checkBlindLoads, checkLoadEnds, checkOneCallForMany } from "../../../sim/cache/fuzzers/loading/load-faults.ts";
+import {
+  checkBlindLoads,
+  checkLoadEnds,
+  checkOneCallForMany,
+} from "../../../sim/cache/fuzzers/loading/load-faults.ts";
 import { checkRetryWaits } from "../../../sim/cache/fuzzers/api/retry-backoff.ts";
 import { checkKeptPromises } from "../../../sim/cache/fuzzers/paxos/durable-promises.ts";
 import { checkForgottenChange } from "../../../sim/cache/fuzzers/paxos/forgotten-changes.ts";
@@ -58,8 +89,14 @@ import { checkCountedRepairs } from "../../../sim/cache/fuzzers/repair/in-flight
 import type { Policy } from "../../../src/policies/policy.ts";
 import { checkUnheardDecision } from "../../../sim/cache/fuzzers/membership/unheard-decisions.ts";
 import { checkWaysOfValues } from "../../../sim/cache/fuzzers/api/value-types.ts";
-import { checkCutOffWriters, checkWritesBeyondRoom } from "../../../sim/cache/fuzzers/api/concurrent-writes.ts";
-import { checkFollowedForgetting, checkForgottenBesideSilent } from "../../../sim/cache/fuzzers/repair/tombstone-grace.ts";
+import {
+  checkCutOffWriters,
+  checkWritesBeyondRoom,
+} from "../../../sim/cache/fuzzers/api/concurrent-writes.ts";
+import {
+  checkFollowedForgetting,
+  checkForgottenBesideSilent,
+} from "../../../sim/cache/fuzzers/repair/tombstone-grace.ts";
 import { checkPageSizes } from "../../../sim/cache/fuzzers/api/page-sizes.ts";
 import { checkKeptVotes } from "../../../sim/cache/fuzzers/paxos/durable-votes.ts";
 import { checkLateGiver } from "../../../sim/cache/fuzzers/membership/mutual-catch-up.ts";

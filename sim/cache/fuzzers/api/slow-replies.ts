@@ -1,12 +1,6 @@
 /** Answers take long. A call still ends by its deadline, says whether it may have happened, and gives no value whose time has ended meanwhile. */
 import { type Cache, IndeterminateError, type KeyedOperations } from "../../../../src/index.ts";
-import {
-  endOf,
-  API_NAMESPACE,
-  FOREVER_MS,
-  isFailure,
-  must,
-} from "../../workload/api/api-call.ts";
+import { endOf, API_NAMESPACE, FOREVER_MS, isFailure, must } from "../../workload/api/api-call.ts";
 import { FIVE, KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { createLinks } from "../harness/watched-links.ts";

@@ -1,6 +1,5 @@
 /** What becomes of a lock when the node of its holder is gone. A program has a small cluster for itself, and ends a part of it. */
-import { must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 
 const NAME = "work";

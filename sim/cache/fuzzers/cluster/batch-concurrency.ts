@@ -1,7 +1,6 @@
 /** Calls for many keys: how many operations they have under way at a time, and what becomes of them when a node is silent. */
 import { type Cache, edgeOf } from "../../../../src/index.ts";
-import { choiceOf, createPick, must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, choiceOf, createPick, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { within } from "../harness/deadlines.ts";
 

@@ -1,8 +1,7 @@
 /** What a program hears that follows changes while it knows of each of them. */
 import { ms } from "@phyxius/clock";
 import type { KeyChange } from "../../../../src/index.ts";
-import { must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 
 const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);

@@ -1,8 +1,7 @@
 /** What happens to a key of a small cluster while a loader runs for it, and who gets what that gives. */
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
-import { choiceOf, createPick, must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, choiceOf, createPick, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
 

@@ -1,8 +1,14 @@
 /** A node writes whose wall clock is far ahead. The write may fail, and its error must say whether it may have happened. */
 import { messageOf } from "../../../../src/base/errors.ts";
 import { DEFAULT_TIMING, IndeterminateError } from "../../../../src/index.ts";
-import { createPick, endOf, failKnown, FOREVER_MS, must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import {
+  type FuzzCall,
+  createPick,
+  endOf,
+  failKnown,
+  FOREVER_MS,
+  must,
+} from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { aheadOf } from "../harness/skew.ts";
 

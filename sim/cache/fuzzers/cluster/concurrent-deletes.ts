@@ -5,8 +5,7 @@
 import { ms } from "@phyxius/clock";
 import type { Cache, Namespace } from "../../../../src/index.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
-import { choiceOf, createPick, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, choiceOf, createPick, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
 import { hearsLate, saysLate } from "../harness/skew.ts";
 import { load } from "../../workload/api/load-methods.ts";

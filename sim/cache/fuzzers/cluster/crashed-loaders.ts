@@ -1,8 +1,7 @@
 /** Nodes that wait for each other's loads, when the one that loads is gone. */
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
-import { must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../workload/api/load-methods.ts";

@@ -6,8 +6,7 @@ import { changeWhileStale, loadUnreadable, shareLoads } from "./changed-while-lo
 import { askTheDying, callWhenCutOff } from "./partitioned-calls.ts";
 import { listWhenCutOff } from "./partitioned-listings.ts";
 import { clearMeanwhile, deleteMeanwhile } from "./concurrent-deletes.ts";
-import { createPick } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, createPick } from "../../workload/api/api-call.ts";
 import { answerLate } from "./late-replies.ts";
 import { askWithoutOne, countAtOnce } from "./batch-concurrency.ts";
 import { missLate, writeWhileLoading } from "./overtaken-loads.ts";

@@ -1,8 +1,7 @@
 /** A node to which all messages come late. What it knows was so when it asked, and not when it heard of it. */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
-import { endOf, must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, endOf, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 
 const STALE_MS = 100;

@@ -1,8 +1,7 @@
 /** Near copies of values whose replicas disagree about the time that is left. */
 import { ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
-import { createPick, must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, createPick, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { aheadOf, hearsLate } from "../harness/skew.ts";
 

@@ -1,8 +1,7 @@
 /** In a small cluster, something comes between the call of a loader and the end of its load. */
 import { ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
-import { createPick, endOf, must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, createPick, endOf, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { load } from "../../workload/api/load-methods.ts";
 

@@ -7,13 +7,13 @@ import {
   UnavailableError,
 } from "../../../../src/index.ts";
 import {
+  type FuzzCall,
   choiceOf,
   createPick,
   endOf,
   API_NAMESPACE,
   must,
 } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 

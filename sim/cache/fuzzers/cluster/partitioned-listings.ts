@@ -1,13 +1,13 @@
 /** Listings of several pages, while links between the nodes are cut. What is listed is complete, or there is an error. */
 import { UnavailableError } from "../../../../src/index.ts";
 import {
+  type FuzzCall,
   choiceOf,
   createPick,
   endOf,
   API_NAMESPACE,
   must,
 } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
 import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
 
 const KEYS = Array.from({ length: 12 }, (_, number) => `key ${number}`);

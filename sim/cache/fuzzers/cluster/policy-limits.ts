@@ -1,8 +1,7 @@
 /** What each policy refuses to do, and what even `naive` does right while nothing goes wrong. */
 import { ms } from "@phyxius/clock";
 import { type Cache, type KeyedOperations, NotSupportedError } from "../../../../src/index.ts";
-import { createPick, endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, createPick, endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 

@@ -1,7 +1,6 @@
 /** Nodes of a small cluster that come back: after a crash, with nothing in their memory, or after they were cut off. */
 import { ms } from "@phyxius/clock";
-import { createPick, endOf, must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, createPick, endOf, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../workload/api/load-methods.ts";

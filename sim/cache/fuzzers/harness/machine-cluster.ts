@@ -2,8 +2,7 @@
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
-import { createPick, isFailure, must } from "../../workload/api/api-call.ts";
-import type { FuzzCall } from "../../workload/api/fuzz-entry.ts";
+import { type FuzzCall, createPick, isFailure, must } from "../../workload/api/api-call.ts";
 import { watchTimers } from "./deadlines.ts";
 import { createTestCluster, type NodeOptions } from "./test-cluster.ts";
 

@@ -1,5 +1,10 @@
 /** Tags and namespaces whose deletion comes at a bad moment, reaches one replica only, or is known to replicas who are away. */
-import { type Cache, createPlacement, type KeyedOperations, UnavailableError } from "../../../../src/index.ts";
+import {
+  type Cache,
+  createPlacement,
+  type KeyedOperations,
+  UnavailableError,
+} from "../../../../src/index.ts";
 import { generationKeyOf } from "../../../../src/base/key-names.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { createCodec } from "../../../../src/wire/codec.ts";

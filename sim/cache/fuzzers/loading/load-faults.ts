@@ -1,5 +1,11 @@
 /** Loads whose source is slow or fails, or whose node cannot read the cache. */
-import { AbortedError, type Cache, LoadError, StoppedError, UnavailableError } from "../../../../src/index.ts";
+import {
+  AbortedError,
+  type Cache,
+  LoadError,
+  StoppedError,
+  UnavailableError,
+} from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { KEY, NO_REPAIR, QUIET } from "../harness/settings.ts";

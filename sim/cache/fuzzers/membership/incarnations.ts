@@ -5,7 +5,10 @@
 import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import { firstConfiguration } from "../../../../src/base/configuration.ts";
-import { createIncarnations, type Incarnations } from "../../../../src/replication/membership/incarnations.ts";
+import {
+  createIncarnations,
+  type Incarnations,
+} from "../../../../src/replication/membership/incarnations.ts";
 import {
   createNextIncarnation,
   endOf,

@@ -4,7 +4,10 @@ import type { Clock } from "@phyxius/clock";
 import { createPlacement } from "../../../../src/index.ts";
 import { NO_VOTES } from "../../../../src/base/votes.ts";
 import type { Configuration, Member } from "../../../../src/base/configuration.ts";
-import { createIncarnations, type Incarnations } from "../../../../src/replication/membership/incarnations.ts";
+import {
+  createIncarnations,
+  type Incarnations,
+} from "../../../../src/replication/membership/incarnations.ts";
 import { createMembership, type Membership } from "../../../../src/replication/membership/membership.ts";
 import { type CatchUpWatch, createCatchUp } from "../../../../src/replication/quorum/catch-up.ts";
 import { type CacheState, createInitialState } from "../../../../src/base/state.ts";

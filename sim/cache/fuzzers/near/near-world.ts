@@ -7,7 +7,11 @@ import type { Store } from "../../../../src/storage/store/store.ts";
 import type { Owners } from "../../../../src/base/configuration.ts";
 import { ReplicaChannel } from "../../../../src/replication/near/channel.ts";
 import { createNearCopies, type NearCopies } from "../../../../src/replication/near/near-copies.ts";
-import { createWatches, type Watches, type WatchesOptions } from "../../../../src/replication/near/watches.ts";
+import {
+  createWatches,
+  type Watches,
+  type WatchesOptions,
+} from "../../../../src/replication/near/watches.ts";
 import type { TtlClock } from "../../../../src/storage/ttl/ttl-clock.ts";
 import { shifted } from "../harness/skew.ts";
 import { type Letter, NearLink } from "./near-links.ts";

@@ -5,10 +5,7 @@
 import { posix } from "node:path";
 import type { Computer, OpenFile } from "../../../../src/storage/wal/file-system.ts";
 import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
-import {
-  createSimulatedComputer,
-  type SimulatedComputer,
-} from "../../adapter/simulated-computer.ts";
+import { createSimulatedComputer, type SimulatedComputer } from "../../adapter/simulated-computer.ts";
 
 export const NO_ROOM = ["ENOSPC", "EDQUOT", "EFBIG"];
 export const POWER_CUT = "a power cut";

@@ -4,10 +4,7 @@
  */
 import { createDiskOn, type FileDisk } from "../../../../src/storage/wal/file-disk.ts";
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
-import {
-  createSimulatedComputer,
-  type SimulatedComputer,
-} from "../../adapter/simulated-computer.ts";
+import { createSimulatedComputer, type SimulatedComputer } from "../../adapter/simulated-computer.ts";
 import { endOf, must, problemOf } from "../../workload/api/api-call.ts";
 import { intercepted, systemError } from "./faulty-computer.ts";
 import { runStories } from "../harness/stories.ts";

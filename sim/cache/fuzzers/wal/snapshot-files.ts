@@ -5,7 +5,11 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
-import { readSnapshot, type SnapshotEntry, writeSnapshot } from "../../../../src/storage/wal/snapshot-format.ts";
+import {
+  readSnapshot,
+  type SnapshotEntry,
+  writeSnapshot,
+} from "../../../../src/storage/wal/snapshot-format.ts";
 import { DiskError, InvalidArgumentError, StoppedError } from "../../../../src/index.ts";
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";

@@ -51,6 +51,9 @@ export interface ApiCall {
   readonly left: () => { readonly deadlineMs: number };
 }
 
+/** The part of an operation that a fuzzer uses. */
+export type FuzzCall = Pick<ApiCall, "clock" | "id" | "number" | "left">;
+
 const WRONG = "wrong answer: ";
 
 export function must(isRight: boolean, problem: string): void {

@@ -1,28 +1,8 @@
-/**
- * The operations `edge`, `own` and `model` run the fuzzers of `test/fuzz/`, on nodes of their own. That code is a bundle entry of
- * its own, which is loaded only for a plan that has one of them.
- */
-import type { Clock } from "@phyxius/clock";
+/** Loads the fuzzers, which are a bundle entry of their own, only for a plan with the operation `edge`, `own` or `model`. */
 import type { Plan } from "../../../engine/contract/plan.ts";
-import type { FuzzerName } from "../fuzzer-names.ts";
-import type { ApiCall } from "./api-call.ts";
+import type { entry } from "../../fuzzers/index.ts";
 
-/** What a fuzzer uses of the operation that runs it. */
-export type FuzzCall = Pick<ApiCall, "clock" | "id" | "number" | "left">;
-
-/** Each function rejects if the cache gave a wrong answer. */
-export interface FuzzEntry {
-  /** Runs one fuzzer in a virtual time of its own. Without a name, the id chooses one of `DEFAULT_EDGES`. */
-  readonly edge: (id: string, name: FuzzerName | undefined) => Promise<void>;
-  /** Disturbs a small cluster on the clock of the machine. */
-  readonly own: (call: FuzzCall) => Promise<void>;
-  /** Compares a random cluster with a model. The machine must not pause meanwhile. */
-  readonly model: (options: {
-    readonly policy: string;
-    readonly clock: Clock;
-    readonly id: string;
-  }) => Promise<void>;
-}
+type FuzzEntry = typeof entry;
 
 const OPERATIONS: ReadonlySet<string> = new Set<keyof FuzzEntry>(["edge", "own", "model"]);
 
@@ -34,7 +14,7 @@ export function needsFuzzEntry({ operations }: Pick<Plan, "operations">): boolea
 
 /** Reads files, so it must be over before a run begins. */
 export async function loadFuzzEntry(): Promise<void> {
-  loaded ??= (await import("#fuzz")).entry;
+  loaded ??= (await import("../../fuzzers/index.ts")).entry;
 }
 
 export function fuzzEntry(): FuzzEntry {
