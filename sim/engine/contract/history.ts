@@ -20,7 +20,7 @@ export const REFUSABLE_KINDS: ReadonlySet<OperationKind> = new Set([
 /** The error of an operation that the policy does not support. It certainly did not happen. */
 export const REFUSED = "not-supported";
 
-/** How the names of the clients begin that a run adds to see whether a quorum makes progress. No client of a plan has such a name. */
+/** The name prefix of the extra clients that probe whether a quorum makes progress. Plans cannot use it. */
 export const PROGRESS_CLIENT = "progress:";
 
 /** Whether a client of the plan called an operation. */
@@ -65,9 +65,7 @@ export interface Operation extends RegisterView {
    * client had given up by then: when it called the loader. The value's time to live begins there.
    */
   readonly takenUs?: number;
-  /**
-   * When the client had its result or gave up. `Infinity` if the operation was still open when the run ended.
-   */
+  /** When the client got its result or gave up. `Infinity` if the operation was open at the end of the run. */
   readonly returnUs: number;
   /** When the system must have answered: the call plus the plan's deadline. */
   readonly deadlineUs: number;
@@ -89,7 +87,7 @@ export interface Operation extends RegisterView {
   readonly error: string | null;
 }
 
-/** An operation as one on a register. Checkers of registers use this view. */
+/** An operation seen as a read or write of a register, for the register checkers. */
 export interface RegisterView {
   readonly kind: OperationKind;
   /**

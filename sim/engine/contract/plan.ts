@@ -34,7 +34,7 @@ const name = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/, "a name of letters, digits, '.', '_' or '-'");
 
-/** The name of an auditor has that of its machine in it. */
+/** Longer than `name`, because the clients of the final reads are named after their machines. */
 const clientName = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, "a name of letters, digits, '.', '_' or '-'");
@@ -62,9 +62,9 @@ export const planOperationSchema = z.strictObject({
   id: z.string().min(1).max(128),
   client: clientName,
   atMs: millis,
-  /** The least time between the end of the client's previous operation and this one, for clients that think. */
+  /** Think time: the minimum delay after the end of the client's previous operation. */
   afterMs: millis.optional(),
-  /** How long the system may take for this operation. Default: as long as for all. */
+  /** How long the system may take for this operation. Default: the plan's `deadlineMs`. */
   deadlineMs: millis.min(1).optional(),
   /** The name of the operation, its key, and its input (null if it takes none). */
   f: callName,
@@ -76,13 +76,13 @@ export const planOperationSchema = z.strictObject({
 
 export const planChangeSchema = z.strictObject({
   atMs: millis,
-  /** Another operator makes it, who does not wait until the changes before are complete. */
+  /** A second operator makes this change, without waiting for earlier changes to complete. */
   meanwhile: z.boolean().optional(),
-  /** The operator waits for a step of the protocol, from the time on at which it would have begun. */
+  /** Once the change is due, the operator waits for this step of the protocol. */
   when: changeWhenSchema.optional(),
   /** The machine that the operator asks first. Default: the first one that is up. */
   asks: name.optional(),
-  /** The operator asks once, and gives up after that time. Then the change is made all the same, or not at all. */
+  /** The operator sends one request and gives up after this time. The change may still take effect. */
   givesUpMs: millis.min(1).optional(),
   add: z.array(name).max(1000).optional(),
   drain: z.array(name).max(1000).optional(),
@@ -91,10 +91,10 @@ export const planChangeSchema = z.strictObject({
 
 export const CLIENTS_MAX = 10_000;
 
-/** The protocol of clients that use none and call the system directly, like programs that embed it. */
+/** The protocol name for clients that call the system directly, as an embedding program does. */
 export const CALLS = "calls";
 
-/** Behaviour of the world that a plan has to ask for, so that plans from before it replay unchanged. */
+/** Opt-in behaviours of the simulator. A saved plan lacks the rules added since, so it replays unchanged. */
 const ruleSchema = z.enum([
   // If the first start of the services is long, databases and disks begin as it leaves them: see `ProgramSystem.firstStart`.
   "after-first-start",
@@ -200,17 +200,15 @@ export const planSchema = z.strictObject({
   trials: trialsSchema.optional(),
   faults: z.array(faultSchema).max(100_000),
   /**
-   * How many machines may lack what they had confirmed, at any time. A fault that waits for a step lets it pass if
-   * it would exceed that. Without this field, no fault looks at the others.
+   * The most machines that may be missing acknowledged data at one time. A fault with `when` ignores its trigger if
+   * firing would exceed this limit. Default: no limit.
    */
   forgettingMax: z.number().int().min(0).max(1000).optional(),
   /** Changes of the cluster's members, one after the other unless they are made `meanwhile`. */
   changes: z.array(planChangeSchema).max(1000).optional(),
-  /** How much of each kind of fault of the scenario this seed has, from 0 (none) to 1. For information only. */
+  /** Swarm testing: this seed's intensity for each fault kind, from 0 (off) to 1. For information only. */
   swarm: z.record(name, probability).optional(),
-  /**
-   * The detours in the system's code that are switched on until all faults end, and how often each is taken.
-   */
+  /** The probability of each enabled detour: a rare code path that is forced until the faults end. */
   detours: z.record(z.string().min(1).max(128), probability).optional(),
   /**
    * Set if the run is a measurement. Clients then pay for the network when they use another machine than their own. In an open
@@ -223,7 +221,7 @@ export const planSchema = z.strictObject({
     .optional(),
   /** The start of the measurement window. */
   measuredFromMs: millis.optional(),
-  /** The system needed so long to start, and all times have been moved for that. For information only. */
+  /** The system's startup time, by which all other times have been shifted. For information only. */
   startupMs: millis.optional(),
   phases: z.strictObject({
     /** Faults may be active until this time. Then all of them end. */
@@ -241,9 +239,9 @@ export const planSchema = z.strictObject({
    */
   progress: z
     .strictObject({
-      /** How long the system may take for each of these. */
+      /** The time limit for each of these phases. */
       limitMs: millis,
-      /** For how long at least a fault is kept outside the quorum. Without it, only the final reads must succeed. */
+      /** The minimum time for which machines outside the quorum stay faulty. Without it, only the final reads must succeed. */
       keepMs: millis.optional(),
     })
     .optional(),
@@ -280,7 +278,7 @@ export const planSchema = z.strictObject({
       /** `fails` for a defect that the simulator must keep finding, `passes` for one that must not return. */
       expected: z.enum(["fails", "passes"]),
       invariant: text,
-      /** The certificate when the plan was kept: each kind of operation in it, without names. */
+      /** The counterexample when the plan was kept: each kind of operation in it, without names. */
       shape: z.array(z.string()).min(1),
       /** The kinds of operations that succeeded in the failing run. A repair that refuses them proves nothing. */
       worked: z.array(z.string()).optional(),
@@ -288,12 +286,12 @@ export const planSchema = z.strictObject({
     .optional(),
 });
 
-/** The parts of a plan on which it depends what a fault destroys. */
+/** The cluster settings that decide which data a fault destroys. */
 export function clusterOf({ cluster }: Pick<Plan, "cluster">): FaultyCluster {
   return { machines: cluster.machines, durability: cluster.durability ?? "memory" };
 }
 
-/** The faults that happen at any rate. Others wait for a moment at which the system can survive them. */
+/** The faults that are certain to happen. The others wait for a moment at which the system can survive them. */
 export function certainFaults({
   faults,
   forgettingMax,
@@ -310,7 +308,7 @@ export function isQuiet({
   return traffic === undefined && operations.every(({ atMs }) => atMs >= phases.settleMs);
 }
 
-/** The plan with phases that end at its own times, for runs that measure a system or go through its orders. */
+/** Makes each phase end at its planned time, for measurements and for enumerating interleavings. */
 export function withFixedPhases(given: Plan): Plan {
   const { progress: _, ...plan } = given;
   return plan;

@@ -10,18 +10,18 @@ import { createMeasuredCalls, type Measuring } from "./measured-calls.ts";
 import type { OriginRecord } from "../contract/application.ts";
 
 /** How often a waiting client looks for a machine that is up. */
-const RETRY_US = 100_000;
+const POLL_US = 100_000;
 
-/** A client that insists begins its next attempt so long after the last, and then ever later. */
-const AGAIN_US = { first: 50_000, max: 2_000_000 };
+/** The exponential backoff between the attempts of `insist`. */
+const BACKOFF_US = { first: 50_000, max: 2_000_000 };
 
 export interface Clients extends CallRecords {
   /** Schedules every operation of the plan. */
   start(): void;
-  /** Calls an operation that the plan has no time for, whatever else its client has open. */
+  /** Calls an unscheduled operation now, even if its client has another one in progress. */
   readonly send: (operation: PlanOperation, machine: string) => Sent;
   /**
-   * Lets clients go on with the operations that are planned before `untilMs`, each later by `shiftMs`. In a plan with `progress`, they
+   * Resumes the operations that are planned before `untilMs`, each delayed by `shiftMs`. In a plan with `progress`, clients
    * wait for this when the faults have ended, and again before the final reads. Until `endUs` they catch up with the workload,
    * or repeat a final read that fails.
    */
@@ -38,9 +38,9 @@ export interface Clients extends CallRecords {
   readonly areIdle: () => boolean;
   /** The operations that were called and are not in the plan. */
   added(): readonly { readonly operation: PlanOperation; readonly machine: string }[];
-  /** The ids of the operations that had to succeed: of those that were repeated, the last attempt. */
+  /** The ids of the operations that had to succeed. For a retried operation, this is its last attempt. */
   demanded(): ReadonlySet<string>;
-  /** The idle client whose operation is next calls it now. The final reads keep their times. */
+  /** Moves the next scheduled operation forward to now. The final reads keep their times. */
   hurry(): void;
   /** Undefined if the plan has no application. */
   originRecord(): OriginRecord | undefined;
@@ -69,7 +69,7 @@ export function createClients(
   const callMeasured = application?.request ?? callSystem;
   /** By client: the start of its next operation. */
   const upcoming: Scheduled[] = [];
-  const home = new Map(plan.clients.map((client) => [client.id, client.machine]));
+  const homeMachines = new Map(plan.clients.map((client) => [client.id, client.machine]));
 
   const waitsUntilUs =
     measuring === undefined && hasRule(plan, "waiting-clients") ? Math.round(plan.phases.healMs * 1000) : 0;
@@ -83,10 +83,10 @@ export function createClients(
     shiftUs: 0,
     endUs: Infinity,
   };
-  let held: (() => void)[] = [];
+  let paused: (() => void)[] = [];
   let busyCount = 0;
 
-  /** @param machine default: that of the client, or the next one that is up */
+  /** @param machine default: the client's own machine, or the next one that is up */
   function insist(
     client: number | null,
     first: PlanOperation,
@@ -94,9 +94,9 @@ export function createClients(
     { machine, untilUs }: { readonly machine?: string; readonly untilUs: number },
     done: (hasSucceeded: boolean) => void,
   ): void {
-    function ask(planned: PlanOperation, number: number, followsFailure: boolean): void {
-      const nextUs = kernel.nowUs + Math.min(AGAIN_US.max, AGAIN_US.first << Math.min(number - 1, 10));
-      const answered = ({ result, error }: OperationAnswer): void => {
+    function sendAttempt(planned: PlanOperation, number: number, followsFailure: boolean): void {
+      const nextUs = kernel.nowUs + Math.min(BACKOFF_US.max, BACKOFF_US.first << Math.min(number - 1, 10));
+      const onResponse = ({ result, error }: OperationAnswer): void => {
         const hasSucceeded = result === "ok" || error === REFUSED;
         const atUs = Math.max(kernel.nowUs, nextUs);
         if (hasSucceeded ? !(followsFailure && confirmsRecovery) : atUs >= untilUs) {
@@ -105,16 +105,16 @@ export function createClients(
         }
         const wantedUs = hasSucceeded ? grantedUs(planned) : Math.min(2 * grantedUs(planned), untilUs - atUs);
         const deadlineMs = Math.ceil(Math.max(grantedUs(first), wantedUs) / 1000);
-        const again = { ...attempt(`${first.id}~${number + 1}`), atMs: atUs / 1000, deadlineMs };
-        added.push({ operation: again, machine: machine ?? home.get(first.client) ?? "" });
-        at(atUs, again, () => ask(again, number + 1, !hasSucceeded));
+        const retry = { ...attempt(`${first.id}~${number + 1}`), atMs: atUs / 1000, deadlineMs };
+        added.push({ operation: retry, machine: machine ?? homeMachines.get(first.client) ?? "" });
+        scheduleAt(atUs, retry, () => sendAttempt(retry, number + 1, !hasSucceeded));
       };
-      call(client, planned, answered, machine);
+      call(client, planned, onResponse, machine);
     }
-    ask(first, 1, false);
+    sendAttempt(first, 1, false);
   }
 
-  function at(atUs: number, { id }: PlanOperation, work: () => void): Scheduled {
+  function scheduleAt(atUs: number, { id }: PlanOperation, work: () => void): Scheduled {
     const cause = operationCause(id);
     return kernel.schedule(atUs, cause.hash, WORLD_LANE, cause, work);
   }
@@ -140,10 +140,10 @@ export function createClients(
     listed: readonly PlanOperation[],
     drawn?: Iterator<PlanOperation, undefined>,
   ): void {
-    let place = 0;
-    const take = (): PlanOperation | undefined => drawn?.next().value ?? listed[place++];
+    let index = 0;
+    const take = (): PlanOperation | undefined => drawn?.next().value ?? listed[index++];
     let next = take();
-    /** The time that was left after the client's last wait, as a share of what the plan had left. */
+    /** Compresses the client's schedule after a wait: the time left, divided by the planned time left. */
     let pace = 1;
     function dueUs({ atMs }: PlanOperation): number {
       const atUs = Math.round(atMs * 1000);
@@ -151,31 +151,31 @@ export function createClients(
       return atUs >= waitsUntilUs ? atUs : waitsUntilUs - Math.round((waitsUntilUs - atUs) * pace);
     }
     function callOrWait(planned: PlanOperation): void {
-      const retryUs = kernel.nowUs + RETRY_US;
+      const retryUs = kernel.nowUs + POLL_US;
       if (retryUs >= waitsUntilUs || chooseMachine(planned.client) !== null) {
-        perform(client, planned, arm);
+        perform(client, planned, scheduleNext);
         return;
       }
       pace = (waitsUntilUs - retryUs) / (waitsUntilUs - Math.round(planned.atMs * 1000));
       kernel.schedule(retryUs, kernel.cause.hash, WORLD_LANE, kernel.cause, () => callOrWait(planned));
     }
-    function arm(): void {
-      const isLeft = (): boolean => (next?.atMs ?? Infinity) < plan.phases.settleMs;
-      while (kernel.nowUs > released.endUs && isLeft()) next = take();
+    function scheduleNext(): void {
+      const isBeforeFinalReads = (): boolean => (next?.atMs ?? Infinity) < plan.phases.settleMs;
+      while (kernel.nowUs > released.endUs && isBeforeFinalReads()) next = take();
       const planned = next;
       if (planned === undefined || planned.atMs >= released.untilMs) {
         busyCount--;
-        if (planned !== undefined) held.push(resume);
+        if (planned !== undefined) paused.push(resume);
         return;
       }
       next = take();
       const earliestUs =
         planned.afterMs === undefined ? 0 : kernel.nowUs + Math.round(planned.afterMs * 1000);
-      upcoming[client] = at(Math.max(dueUs(planned), earliestUs), planned, () => callOrWait(planned));
+      upcoming[client] = scheduleAt(Math.max(dueUs(planned), earliestUs), planned, () => callOrWait(planned));
     }
     function resume(): void {
       busyCount++;
-      arm();
+      scheduleNext();
     }
     resume();
   }
@@ -203,18 +203,18 @@ export function createClients(
     send(planned, machine) {
       const sent: Sent = { ended: null };
       const done = (answer: OperationAnswer): void => void (sent.ended = { answer, atUs: kernel.nowUs });
-      at(kernel.nowUs, planned, () => call(null, planned, done, machine));
+      scheduleAt(kernel.nowUs, planned, () => call(null, planned, done, machine));
       return sent;
     },
     release(untilMs, shiftMs, endUs) {
-      const waiting = held;
-      [released, held] = [{ untilMs, shiftUs: Math.round(shiftMs * 1000), endUs }, []];
+      const waiting = paused;
+      [released, paused] = [{ untilMs, shiftUs: Math.round(shiftMs * 1000), endUs }, []];
       for (const resume of waiting) resume();
     },
     insist(attempt, id, machine, untilUs, done) {
       const first = { ...attempt(id), atMs: kernel.nowUs / 1000 };
       added.push({ operation: first, machine });
-      at(kernel.nowUs, first, () => insist(null, first, attempt, { machine, untilUs }, done));
+      scheduleAt(kernel.nowUs, first, () => insist(null, first, attempt, { machine, untilUs }, done));
     },
     areIdle: () => busyCount === 0 && application?.isIdle() !== false,
     added: () => added,

@@ -1,4 +1,3 @@
-/** Which promises a run has broken, and which of them had ended by then. */
 import { withSharedViews } from "../contract/shared-views.ts";
 import { endedPromises, promiseEndUs } from "../contract/conditional-promises.ts";
 import type { History, Operation } from "../contract/history.ts";
@@ -7,6 +6,10 @@ import type { SubjectGuarantees } from "../contract/system.ts";
 import { OVER_BUDGET, waivedFromUs } from "./over-budget.ts";
 import { isBeyondLossBudget, LOSSY_NETWORK } from "./loss-budget.ts";
 
+/**
+ * Checks every invariant. A guarantee can end during a run, for example when the faults exceed their budget. Its violations are
+ * then marked `endedBy`, unless the history before that moment already violates it.
+ */
 export function judge(
   record: RunRecord,
   invariants: readonly Invariant[],
@@ -34,7 +37,7 @@ export function judge(
   return withSharedViews(history, () => invariants.flatMap(violationsOf));
 }
 
-/** What clients knew by then. Whatever was under way may have happened, or not. */
+/** Truncates the history at `untilUs`. Reads in progress are dropped, and other open operations become indeterminate. */
 export function recordUntil(record: RunRecord, untilUs: number): RunRecord {
   const history = record.history.flatMap((operation): readonly Operation[] => {
     if (operation.callUs >= untilUs) return [];
@@ -47,7 +50,7 @@ export function recordUntil(record: RunRecord, untilUs: number): RunRecord {
 }
 
 /**
- * Replaces the operations of certificates by those that the clients saw, each once. A check may have split an
+ * Replaces the operations of counterexamples by those that the clients saw, each once. A check may have split an
  * operation, such as a compare-and-set into a read and a write.
  */
 export function asRecorded(violations: readonly Violation[], history: History): readonly Violation[] {

@@ -1,4 +1,4 @@
-/** Drives a simulation through the phases of its plan: faults, progress of a quorum, rest, and the final reads. */
+/** Drives a simulation through the phases of its plan: faults, progress of a quorum, recovery, and the final reads. */
 import type { Invariant, MachineEnd } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
 import { collectRecord, type Phases } from "./collect.ts";
@@ -28,8 +28,8 @@ export const planDriver: RunDriver = async (simulation, options) => {
   return {};
 };
 
-/** How often a run looks whether it may end: after the last operation of a generated workload, and after an early audit. */
-const STEP_MS = { last: 2000, audit: 50 };
+/** Polling intervals for ending a run early: after the last operation of a generated workload, and after an early audit. */
+const POLL_MS = { last: 2000, audit: 50 };
 
 /** @param shiftMs how much later than planned the final reads have begun */
 async function runToEnd({ plan, system, kernel, clients }: Simulation, shiftMs: number): Promise<void> {
@@ -38,8 +38,8 @@ async function runToEnd({ plan, system, kernel, clients }: Simulation, shiftMs: 
   const awaited = plan.operations.filter(({ id, atMs }) =>
     isEarly ? atMs >= settleMs : id === system.workload.endsWith,
   );
-  const stepMs = isEarly ? STEP_MS.audit : STEP_MS.last;
-  for (let ms = settleMs + stepMs; awaited.length > 0 && ms < endMs; ms += stepMs) {
+  const pollMs = isEarly ? POLL_MS.audit : POLL_MS.last;
+  for (let ms = settleMs + pollMs; awaited.length > 0 && ms < endMs; ms += pollMs) {
     await kernel.run(micros(ms + shiftMs));
     if (awaited.every(({ id }) => clients.hasEnded(id))) return;
   }
@@ -54,7 +54,7 @@ function schedulePlan(simulation: Simulation): void {
   operator.start();
 }
 
-/** Each phase lasts at least as long as the plan says, and then until the system has done what it must. */
+/** Each phase lasts at least as long as the plan says, and then until its goal is met or `limitMs` has passed. */
 async function runByProgress(
   simulation: Simulation,
   { keepMs, limitMs }: NonNullable<Plan["progress"]>,
@@ -73,35 +73,35 @@ async function runByProgress(
   await kernel.run(micros(healedMs + settleMs - healMs));
   await runUntilIdle();
 
-  // Reads may repair what they find. So what background work has done is seen before the final ones begin.
-  const soFar = (machines: readonly MachineEnd[], settledMs = nowMs()): Phases => ({
+  // Read repair could hide broken background repair, so inspect the machines before the final reads.
+  const phasesSoFar = (machines: readonly MachineEnd[], settledMs = nowMs()): Phases => ({
     machines,
     quorum,
     times: { healMs: healedMs, settleMs: settledMs, endMs: nowMs() },
   });
-  const restFor = (awaited: readonly Invariant[], settledMs?: number) =>
+  const runUntilMet = (awaited: readonly Invariant[], settledMs?: number) =>
     runToRest(simulation, awaited, micros(limitMs), (machines) =>
-      collectRecord(simulation, soFar(machines, settledMs)),
+      collectRecord(simulation, phasesSoFar(machines, settledMs)),
     );
-  const first = await restFor(invariants);
+  const beforeReads = await runUntilMet(invariants);
   const settledMs = nowMs();
   const sentBefore = new Map(world.network.kinds);
 
   clients.release(Infinity, settledMs - settleMs, micros(settledMs + endMs - settleMs + limitMs));
   await runToEnd(simulation, settledMs - settleMs);
   await runUntilIdle();
-  // What has failed already is not waited for again. All else is, or it would fail with that.
-  const last = await restFor(
-    invariants.filter((each) => !first.unmet.includes(each)),
+  // Wait again only for the invariants that held before: the others have already used up their time limit.
+  const afterReads = await runUntilMet(
+    invariants.filter((each) => !beforeReads.unmet.includes(each)),
     settledMs,
   );
   return {
-    ...soFar(last.machines, settledMs),
-    ...(host === undefined && { settled: first.machines, sentBefore }),
+    ...phasesSoFar(afterReads.machines, settledMs),
+    ...(host === undefined && { settled: beforeReads.machines, sentBefore }),
   };
 }
 
-/** A plan without `progress` has fixed times. It is judged for leaks only if its clients have left the machines alone for a deadline. */
+/** A plan without `progress` has fixed times. Leaks are checked only if the clients are idle one deadline before the end. */
 async function runByTimes(simulation: Simulation): Promise<Phases> {
   const { plan, kernel, world, clients } = simulation;
   const [settleUs, endUs] = [micros(plan.phases.settleMs), micros(plan.phases.endMs)];

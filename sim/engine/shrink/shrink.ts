@@ -32,7 +32,7 @@ export interface ShrinkOptions {
   readonly registry: Registry;
   /** Which violations to consider. Default: all. */
   readonly isMeant?: (violation: Violation) => boolean;
-  /** If there are several, the first of these is chosen, or else the first of all. */
+  /** Selects the violation to preserve if there are several. Without a match, the first one is used. */
   readonly preferred?: (violation: Violation) => boolean;
   /** For Node.js programs: also remove pairs of parts and round every number, as for other systems. Takes several times the runs. */
   readonly isThorough?: boolean | undefined;
@@ -60,7 +60,7 @@ export interface Shrunk {
   readonly kind: "shrunk";
   readonly plan: Plan;
   readonly fingerprint: Fingerprint;
-  /** As the shrunk plan shows it. */
+  /** The violation in the run of the shrunk plan. */
   readonly violation: Violation;
   /** The plan before shrinking, with all its operations listed. */
   readonly original: Plan;
@@ -107,7 +107,7 @@ export async function shrink(
   const elapsed = (): number => performance.now() - startedMs;
   const original = withTrafficListed(plan, systemOf(registry, plan).workload);
   const { regression: _, ...given } = original;
-  const first = await believe(given, options);
+  const first = await runChecked(given, options);
   if (first.kind !== "ran") return first;
   const { outcome } = first;
   const meant = outcome.violations.filter(isMeant);
@@ -145,12 +145,12 @@ export async function shrink(
     ended = error.reason;
   }
 
-  // Its violation is shown, and some values are known to be secret only from decoded calls.
+  // Rerun the result with call decoding on: its violation gets printed, and decoding identifies secrets to hide.
   const { checksDeterminism } = options;
   const last =
     checksDeterminism === false && attempts.plan.choices === undefined
       ? null
-      : await believe(attempts.plan, { registry, checksDeterminism }, { warns: true });
+      : await runChecked(attempts.plan, { registry, checksDeterminism }, { warns: true });
   if (last !== null && last.kind !== "ran") return last;
   const proof = last === null ? attempts.violation : matching(last.outcome, fingerprint);
   if (proof === null) {
@@ -193,20 +193,20 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
   }
 }
 
-type Believed = { readonly kind: "ran"; readonly outcome: Outcome } | Exclude<Shrinking, Shrunk>;
+type CheckedRun = { readonly kind: "ran"; readonly outcome: Outcome } | Exclude<Shrinking, Shrunk>;
 
-/** Runs a plan twice. A difference that an installed server has caused is no reason to give up. */
-async function believe(
+/** Runs a plan twice to check determinism. Differences caused by an installed server are tolerated. */
+async function runChecked(
   plan: Plan,
   { registry, signal, checksDeterminism }: Pick<ShrinkOptions, "registry" | "signal" | "checksDeterminism">,
   extras: Pick<RunOptions, "warns"> = {},
-): Promise<Believed> {
+): Promise<CheckedRun> {
   const options = { ...optionsFor(registry, plan), ...extras, isAborted: () => signal?.aborted === true };
   const runs: Promise<Pick<Twice, "first" | "mismatch">> =
     checksDeterminism === false
       ? runToItsEnd(plan, options).then((first) => ({ first, mismatch: null }))
       : runTwice(plan, options);
-  const ran = await runs.catch(toNull);
+  const ran = await runs.catch(nullIfAborted);
   if (ran === null) return { kind: "interrupted" };
   const { first, mismatch } = ran;
   if (mismatch !== null && mismatch.isOutside !== true) return { kind: "nondeterministic", mismatch };
@@ -214,7 +214,7 @@ async function believe(
   return { kind: "ran", outcome: first.outcome };
 }
 
-function toNull(error: unknown): null {
+function nullIfAborted(error: unknown): null {
   if (error instanceof AbortedError) return null;
   throw error;
 }

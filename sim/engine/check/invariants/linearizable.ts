@@ -12,7 +12,7 @@ import { listed, named, placed, quoted } from "../wording.ts";
 import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 export interface LinearizableOptions {
-  /** `strict` without it. */
+  /** Default: `strict`. */
   readonly misses?: MissMode;
 }
 
@@ -20,13 +20,13 @@ export interface LinearizableOptions {
  * Every key behaves as one register that holds a value or nothing: each operation can be given one moment
  * between its call and its end so that every get returns what the key held at its moment.
  *
- * - A failed write did not happen; whoever reads its value reads a value from nowhere.
+ * - A failed write did not happen, so reading its value is a violation.
  * - An indeterminate write happened at any time after its call, or never.
- * - A delete writes a tombstone of its own, which nobody reads as a value: a value that comes back is found.
+ * - A delete writes a unique tombstone, so a deleted value that comes back is detected.
  * - A hit of a value that should have expired is not judged here, but by `no-expired-hit`.
- * - If the plan lets clocks differ, a value may be missed by twice that much before its time to live is over.
+ * - If the plan lets clocks differ, a value may expire early by twice the allowed skew.
  *
- * Exact for hits; for misses see register-misses.ts. Never a false alarm. At most one violation a key: the
+ * Exact for hits; for misses see register-misses.ts. Never a false alarm. At most one violation per key: the
  * first broken condition in the order thin air, read before write, two values at once, value came back, miss.
  */
 export function createLinearizable({ misses = "strict" }: LinearizableOptions = {}): Invariant {
@@ -60,7 +60,7 @@ export const linearizable: Invariant = createLinearizable();
 
 function describeZones(key: string, { condition, clusters, operations }: RegisterConflict): Counterexample {
   const [first, second] = clusters;
-  if (CHAINS[condition] !== undefined) return describeChain(key, CHAINS[condition], operations);
+  if (CHAIN_TEXTS[condition] !== undefined) return describeChain(key, CHAIN_TEXTS[condition], operations);
   if (first === undefined) {
     const read = operations.find(({ kind }) => kind === "get");
     if (read === undefined) return describeChain(key, "replaced a value that nobody wrote", operations);
@@ -76,7 +76,7 @@ function describeZones(key: string, { condition, clusters, operations }: Registe
       `${named(first.write)} was called to write it at ${time(first.write.callUs)}`;
     return { summary, operations };
   }
-  const notes = [held(first), held(second)];
+  const notes = [describeZone(first), describeZone(second)];
   if (condition === "two-values-at-once") {
     const summary = `${quoted(key)} held two values at once: ${span(first)}, and ${span(second)}`;
     return { summary, operations, notes };
@@ -87,8 +87,8 @@ function describeZones(key: string, { condition, clusters, operations }: Registe
   return { summary, operations, notes };
 }
 
-/** What is wrong with compare-and-sets alone; see `compare-and-set.ts`. */
-const CHAINS: Readonly<Partial<Record<RegisterConflict["condition"], string>>> = {
+/** Descriptions of conflicts among compare-and-sets; see `compare-and-set.ts`. */
+const CHAIN_TEXTS: Readonly<Partial<Record<RegisterConflict["condition"], string>>> = {
   "replaced-twice": "both replaced the same value, which only one can have found",
   "replaced-in-a-circle": "replaced each other's values in a circle, so that none can have been first",
   "replaced-too-early": "cannot all be right: a value had been replaced before it was last there",
@@ -103,13 +103,13 @@ function describeChain(key: string, what: string, operations: readonly RegisterO
 }
 
 function describeMisses(key: string, { misses, sources, removed, operations }: MissConflict): Counterexample {
-  const notes = removed.map(held);
+  const notes = removed.map(describeZone);
   const miss = misses[0] as Operation;
   const before = removed[0] as Cluster;
   if (misses.length > 1) {
     const summary =
       `${listed(misses.map(named))} found nothing in ${quoted(key)}, each after another value had been there, ` +
-      `but only ${listed(sources.map(remover))} can have removed one`;
+      `but only ${listed(sources.map(describeRemoval))} can have removed one`;
     return { summary, operations, notes };
   }
   const isStillRead = before.latestCallUs > miss.returnUs;
@@ -122,7 +122,7 @@ function describeMisses(key: string, { misses, sources, removed, operations }: M
   return { summary, operations, notes };
 }
 
-/** The value that a set wrote or a get returned, as a sentence names it. */
+/** The value that a set wrote or a get returned, formatted for a message. */
 function content({ value }: Operation): string {
   return value === null ? "nothing" : quoted(value);
 }
@@ -137,12 +137,12 @@ function span({ write, earliestEndUs, latestCallUs }: Cluster): string {
   return `${content(write)} from ${time(earliestEndUs)} to ${time(latestCallUs)}`;
 }
 
-function remover(source: Operation): string {
+function describeRemoval(source: Operation): string {
   return source.kind === "delete" ? named(source) : `${named(source)} (by expiring)`;
 }
 
-/** From when to when the operations of a cluster prove that its value was there. */
-function held(cluster: Cluster): string {
+/** Describes the interval in which the key must have held a cluster's value. */
+function describeZone(cluster: Cluster): string {
   const { write, earliestEnd, earliestEndUs, latestCall, latestCallUs } = cluster;
   if (isForward(cluster)) {
     return (

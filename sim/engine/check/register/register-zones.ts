@@ -14,7 +14,7 @@ import type { Mutable } from "../../kernel/collections.ts";
  * P. Gibbons and E. Korach, "Testing shared memories", SIAM J. Computing 26(4), 1997, section 4; in the words
  * of W. Golab, X. Li and M. Shah, "Analyzing consistency properties for fun and profit", PODC 2011.
  *
- * A value's *cluster* is its write and every read that returned it. In any right order a cluster is one
+ * A value's *cluster* is its write and every read that returned it. In any linearization a cluster is one
  * uninterrupted block, so only two of its moments matter: the earliest end f (from there on some operation of
  * the cluster has happened) and the latest call s (until there some has not).
  *
@@ -61,11 +61,11 @@ export function loneCluster(write: RegisterOperation): Cluster {
 }
 
 /**
- * Sorts one key's operations into clusters. Failed operations did not happen and reads without an answer say
- * nothing: both are left out. An indeterminate write stays, without an end; if nobody read its value it harms
- * nobody, since it may as well happen after everything else.
+ * Sorts one key's operations into clusters. Failed operations and reads without a response are left out.
+ * An indeterminate write stays, with no end time. If its value was never read it cannot cause a conflict,
+ * because it can be ordered after everything else.
  *
- * @throws when two writes have the same value, since then no verdict of this file would be right
+ * @throws when two writes have the same value, because the algorithm requires unique values
  */
 export function gatherClusters(operations: readonly RegisterOperation[]): Register | RegisterConflict {
   const clusters: Mutable<Cluster>[] = [];
@@ -78,10 +78,10 @@ export function gatherClusters(operations: readonly RegisterOperation[]): Regist
     if (operation.kind === "delete") continue;
     if (operation.replaces !== undefined) isChained = true;
     const value = writtenValue(operation);
-    const rival = byValue.get(value);
-    if (rival !== undefined) {
+    const duplicate = byValue.get(value);
+    if (duplicate !== undefined) {
       throw new Error(
-        `${rival.write.id} and ${operation.id} both write ${quoted(value)} to ${quoted(operation.key)}: ` +
+        `${duplicate.write.id} and ${operation.id} both write ${quoted(value)} to ${quoted(operation.key)}: ` +
           "the values written in a history must be unique",
       );
     }
@@ -125,7 +125,7 @@ export function gatherClusters(operations: readonly RegisterOperation[]): Regist
   return "condition" in chained ? chained : { clusters: chained.clusters, misses };
 }
 
-/** Conditions 3 and 4. Of the conflicts of a kind, the one that shows first. */
+/** Checks condition 3, then condition 4, and returns the earliest conflict. */
 export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict | null {
   const forward = clusters.filter(isForward).sort((a, b) => a.earliestEndUs - b.earliestEndUs);
   for (let index = 1; index < forward.length; index++) {
@@ -142,12 +142,12 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
     if (isForward(inside)) continue;
     const around = forward[countBelow(beginnings, inside.latestCallUs) - 1];
     if (around === undefined || inside.earliestEndUs >= around.latestCallUs) continue;
-    if (first === null || showsBefore(inside, first.inside)) first = { around, inside };
+    if (first === null || endsBefore(inside, first.inside)) first = { around, inside };
   }
   return first === null ? null : conflict("value-came-back", first.around, first.inside);
 }
 
-/** The whole check of one register that starts empty. Misses say nothing here. */
+/** Checks all four conditions for a register that starts empty. Ignores misses. */
 export function checkRegister(operations: readonly RegisterOperation[]): RegisterConflict | null {
   const register = gatherClusters(operations);
   return "condition" in register ? register : findZoneConflict(register.clusters);
@@ -174,7 +174,7 @@ function inventedValue(read: RegisterOperation, operations: readonly RegisterOpe
   return { condition: "thin-air", clusters: [], operations: inTimeOrder([...failed, read]) };
 }
 
-function showsBefore(a: Cluster, b: Cluster): boolean {
+function endsBefore(a: Cluster, b: Cluster): boolean {
   if (a.earliestEndUs !== b.earliestEndUs) return a.earliestEndUs < b.earliestEndUs;
   return compareByTime(a.write, b.write) < 0;
 }

@@ -64,9 +64,9 @@ type DrawnSystem = Pick<
   Partial<Pick<System, "policies" | "owners">>;
 
 /**
- * Draws an exact plan from a scenario. This is pure: the same scenario and seed give the same plan for every
- * subject, and, apart from operations, hook points, monitors, steps of the protocol and loss of synced data, for every system. Only a small world keeps
- * its machines if the parameters of the subject do not suit those that were drawn.
+ * Draws an exact plan from a scenario, as a pure function of the seed. Every policy gets the same plan, so policies can be
+ * compared. The exception is `worlds: small`, which keeps the scenario's cluster if the drawn one does not suit the policy.
+ * Between systems, only operations, hook points, monitors, protocol steps and the loss of synced data differ.
  *
  * Each decision has its own label (the n-th operation of a client, the i-th partition). So adding a client,
  * an operation or a kind of fault leaves all other decisions unchanged. Only the fault budget connects faults
@@ -89,7 +89,7 @@ export function drawPlan(scenario: Scenario, choice: PlanChoice): Plan {
   return rules === undefined ? plan : { ...plan, rules };
 }
 
-/** Under a built-in policy, the scenarios for services keep their aimed faults off, so that their seeds give the same runs as ever. */
+/** Under a built-in policy, the scenarios for services keep their aimed faults off, so that known seeds keep their runs. */
 function usesMessageKinds({ faults, tags }: Scenario, { system, policy }: PlanChoice): boolean {
   if (system.ownKindOf === undefined) return false;
   if (isSubjectFile(subjectBaseName(policy))) return true;
@@ -98,9 +98,9 @@ function usesMessageKinds({ faults, tags }: Scenario, { system, policy }: PlanCh
 }
 
 function drawByStrategy(scenario: Scenario, choice: PlanChoice): Plan {
-  if (scenario.strategy !== GUIDED) return drawIn(worldOf(scenario, choice), choice, choice.seed);
+  if (scenario.strategy !== GUIDED) return drawFields(worldOf(scenario, choice), choice, choice.seed);
   const first = { ...choice, seed: partsOf(choice.seed).first };
-  return drawVaried(worldOf(scenario, first), choice.seed, (world, seed) => drawIn(world, first, seed));
+  return drawVaried(worldOf(scenario, first), choice.seed, (world, seed) => drawFields(world, first, seed));
 }
 
 function worldOf(given: Scenario, { seed, system, policy }: PlanChoice): Scenario {
@@ -110,15 +110,15 @@ function worldOf(given: Scenario, { seed, system, policy }: PlanChoice): Scenari
   return smallWorldOf(given, system.smallWorld, createDraw(seed).at("world"), suits);
 }
 
-/** @param actionSeed draws the operations and the faults. The seed of the choice draws everything else */
-function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
+/** @param actionSeed draws the operations and the faults. `choice.seed` draws everything else */
+function drawFields(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
   const isMeasured = isMeasurement(given);
   const scenario = isMeasured ? withClientsAfterBoot(given) : given;
   const { seed, system, policy, invariants, onDropped } = choice;
   const draw = createDraw(seed);
   const actions = createDraw(actionSeed);
   const { cluster, network, disk, workload, phases, budget, releases } = scenario;
-  const { hooks, workload: asks, protocols = {} } = system;
+  const { hooks, workload: api, protocols = {} } = system;
   const isRelative = cluster.ttlMode === "relative";
   const healMs = phases.safetyMs;
   // The last request arrives in the middle of the settle phase. It must end before the final reads, and so must its last call to the system.
@@ -133,24 +133,24 @@ function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
   const rounds = drawRounds(scenario, draw.at("round"));
   const steps = stepNamesOf([system]);
   const changes = drawChanges(scenario, rounds, steps, draw.at("change"));
-  const members = asks.machines ?? membersAtFirst(scenario);
-  const lastMembers = asks.machines ?? membersAtLast({ cluster, changes });
-  const wanted = workload.isOnSpares === true ? (asks.machines ?? cluster.machines) : members;
+  const members = api.machines ?? membersAtFirst(scenario);
+  const lastMembers = api.machines ?? membersAtLast({ cluster, changes });
+  const eligible = workload.isOnSpares === true ? (api.machines ?? cluster.machines) : members;
   const hosts = clientHosts(
     scenario,
-    movesMachines({ cluster, changes }) ? lastingMembers({ cluster, changes }) : wanted,
+    movesMachines({ cluster, changes }) ? lastingMembers({ cluster, changes }) : eligible,
   );
-  const served = Math.min(workload.clientMachines ?? Infinity, hosts.length);
+  const hostCount = Math.min(workload.clientMachines ?? Infinity, hosts.length);
   const clients = Array.from({ length: workload.clients }, (_, i) => ({
     id: `c${i + 1}`,
-    machine: hosts[i % served] as string,
+    machine: hosts[i % hostCount] as string,
   }));
-  const stretch = drawTraceExcerpt(scenario, draw.at("trace"));
-  const traffic = trafficOf(scenario, actionSeed, asks);
-  const operations = traffic === undefined ? drawOperations(scenario, actions, rounds, stretch, asks) : [];
-  const keys = asks.isKeyed ? (stretch?.keys ?? workload.keys) : workload.keys.slice(0, 1);
+  const excerpt = drawTraceExcerpt(scenario, draw.at("trace"));
+  const traffic = trafficOf(scenario, actionSeed, api);
+  const operations = traffic === undefined ? drawOperations(scenario, actions, rounds, excerpt, api) : [];
+  const keys = api.isKeyed ? (excerpt?.keys ?? workload.keys) : workload.keys.slice(0, 1);
   const keySample = drawKeySample(scenario, keys, draw.at("key-sample"));
-  const audit = drawAudit(asks.audit === null ? [] : (keySample?.keys ?? keys), asks.audit ?? "", {
+  const audit = drawAudit(api.audit === null ? [] : (keySample?.keys ?? keys), api.audit ?? "", {
     machines: lastMembers,
     auditorsMax: CLIENTS_MAX - clients.length,
     deadlineMs: workload.deadlineMs,
@@ -158,14 +158,14 @@ function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
     endMs: auditedMs,
   });
   const { protocol } = workload;
-  const isSpoken = protocol !== undefined && Object.hasOwn(protocols, protocol);
+  const supportsProtocol = protocol !== undefined && Object.hasOwn(protocols, protocol);
   const swarm = drawSwarm(scenario, actions.at("swarm"));
   const detours = drawDetours(scenario, Object.keys(hooks?.detours ?? {}), draw.at("detour"));
   const strategy = drawStrategy(scenario.strategy, seed);
   const crashpoints = Object.keys(hooks?.crashpoints ?? {});
-  const hasAwaited = scenario.faults.some(({ when }) => when !== undefined);
-  const isGuarded = system.tellsRecovery === true && hasAwaited && budget.mayBeExceeded !== true;
-  const forgetsMuch = budget.forgetting > minorityOf(cluster.replication);
+  const hasTriggers = scenario.faults.some(({ when }) => when !== undefined);
+  const isGuarded = system.tellsRecovery === true && hasTriggers && budget.mayBeExceeded !== true;
+  const exceedsMinority = budget.forgetting > minorityOf(cluster.replication);
 
   return {
     format: PLAN_FORMAT,
@@ -189,12 +189,12 @@ function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
     network: structuredClone(withRegionLinks(network)),
     ...(scenario.origin !== undefined && {
       origin: structuredClone(scenario.origin),
-      application: applicationOf(scenario, stretch?.keys ?? workload.keys),
+      application: applicationOf(scenario, excerpt?.keys ?? workload.keys),
     }),
     ...(scenario.cpu !== undefined && { cpu: cpuCostsOf(scenario.cpu, policy) }),
     ...(cluster.durability === "journal" && { disk: { sync: { ...disk.sync } } }),
     clients: [...clients, ...audit.clients],
-    ...(isSpoken && { protocol }),
+    ...(supportsProtocol && { protocol }),
     deadlineMs: workload.deadlineMs,
     operations: [...operations, ...audit.operations],
     ...(traffic !== undefined && { traffic }),
@@ -209,7 +209,7 @@ function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
       isGuarded,
       onDropped,
     }),
-    ...((isGuarded || forgetsMuch) && { forgettingMax: budget.forgetting }),
+    ...((isGuarded || exceedsMinority) && { forgettingMax: budget.forgetting }),
     ...(changes.length > 0 && { changes }),
     ...(swarm !== null && { swarm: Object.fromEntries(swarm) }),
     ...(detours !== null && { detours }),
@@ -230,7 +230,7 @@ function drawIn(given: Scenario, choice: PlanChoice, actionSeed: number): Plan {
   };
 }
 
-/** Of the machines that can have clients, those in the places that `workload.from` names. */
+/** Restricts the machines that serve clients to the locations in `workload.from`. */
 function clientHosts(
   { name, cluster, workload: { from } }: Scenario,
   machines: readonly string[],
@@ -244,16 +244,16 @@ function clientHosts(
 }
 
 const LIMIT = { msMin: 60_000, settlePhases: 4 };
-/** The longest are longer than the time-outs of failure detectors. */
+/** The duration of the quorum phase. The maximum exceeds the timeouts of failure detectors. */
 const QUORUM_MS = { min: 100, max: 8000 };
 
-/** Bounds of measures are about the faults of the scenario, so no other is added. */
+/** The quorum phase adds a fault, so by default measurements and scenarios with `expect` bounds omit it. */
 function drawProgress(scenario: Scenario, invariants: readonly string[], draw: Draw): Plan["progress"] {
   const { phases, expect } = scenario;
   const { limitMs = Math.max(LIMIT.msMin, LIMIT.settlePhases * phases.settleMs) } = phases;
   const { quorumMs = expect.length === 0 && !isMeasurement(scenario) ? QUORUM_MS : undefined } = phases;
   if (quorumMs === undefined || !invariants.includes("operations-end")) return { limitMs };
-  // Idle time costs CPU time, so most are short.
+  // Idle time costs CPU time, so most quorum phases are short.
   const share = draw.uniform("keep");
   const keepMs = quorumMs.min + (quorumMs.max - quorumMs.min) * share * share * share * share;
   return { limitMs, keepMs: Math.round(keepMs) };
@@ -270,8 +270,8 @@ function hasAllMonitors(scenario: Scenario, seed: number, draw: Draw): boolean {
 }
 
 /**
- * The final reads of many keys may store again what they have found. After them, machines have this time to update each
- * other. So they have in small worlds, where each sends little at a time.
+ * Time for replicas to converge after the final reads, which may write back what they find. Needed with many keys, and in
+ * small worlds, where replicas exchange little data per message.
  */
 const QUIET_MS = 4000;
 const MANY_KEYS = 50;
@@ -316,26 +316,26 @@ const RING_MIN = 4;
  */
 function withClientsOnBothSides(plan: Plan, { machines }: Pick<System, "machines">): Plan {
   if (machines === undefined) return plan;
-  const asked = new Set(plan.clients.map(({ machine }) => machine));
-  if (asked.size < 2) return plan;
+  const contacted = new Set(plan.clients.map(({ machine }) => machine));
+  if (contacted.size < 2) return plan;
   const draw = createDraw(plan.seed).at("sides");
   const without = (side: readonly string[]): string[] => side.filter((name) => name !== machines.clients);
-  const isAsked = (side: readonly string[]): boolean => side.some((name) => asked.has(name));
+  const hasClients = (side: readonly string[]): boolean => side.some((name) => contacted.has(name));
 
-  function spare(fault: Fault): Fault {
+  function withoutClientMachine(fault: Fault): Fault {
     if (fault.kind === "rolling-partition")
       return { ...fault, machines: without(fault.machines), bridge: machines?.clients };
     if (fault.kind !== "partition" || fault.shape === "sides") return fault;
     const [left, right] = [without(fault.left), without(fault.right)];
     const isSplit =
-      fault.shape === "majority-ring" ? left.length >= RING_MIN : isAsked(left) && isAsked(right);
+      fault.shape === "majority-ring" ? left.length >= RING_MIN : hasClients(left) && hasClients(right);
     return isSplit ? { ...fault, left, right } : fault;
   }
 
   return {
     ...plan,
     faults: plan.faults.map((fault) =>
-      draw.uniform(`${fault.startMs}`) < BOTH_SIDES_SHARE ? spare(fault) : fault,
+      draw.uniform(`${fault.startMs}`) < BOTH_SIDES_SHARE ? withoutClientMachine(fault) : fault,
     ),
   };
 }

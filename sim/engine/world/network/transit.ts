@@ -21,14 +21,14 @@ export interface Departure {
   readonly quantile: number;
   /** Returns milliseconds for the quantile. */
   readonly sample: LatencySampler;
-  /** Microseconds that are added to them. */
+  /** Added to the sampled latency. */
   readonly extraUs: number;
   /** The message may not overtake an earlier ordered one, and no later ordered one may overtake it. */
   readonly isOrdered: boolean;
   readonly tie: number;
   /** When its last byte leaves the sender. A time in the past means now. */
   readonly leavesUs: number;
-  /** The first copy, if this is the second one. The second copy arrives later. */
+  /** For a duplicate: the arrival of the original, which comes first. */
   readonly first: Scheduled | null;
   readonly cause: Cause;
   readonly arrive: () => void;
@@ -41,11 +41,11 @@ export interface Departure {
 export class Transit {
   private readonly kernel: Kernel;
   private readonly conditions: LinkConditions;
-  /** Links with flights or waiting bytes. */
+  /** Links whose arrival times may still change, because they are slowed or have queued bytes. */
   private readonly unsettled = new Set<Link>();
-  private readonly holding = new Set<Link>();
+  private readonly clogged = new Set<Link>();
   private readonly longUs: number;
-  /** Arrivals of messages that were to be under way for at least `longUs`, and when these were sent. */
+  /** The send time of each message that was scheduled to take at least `longUs`. */
   private readonly late = new Map<Scheduled, number>();
 
   constructor(kernel: Kernel, conditions: LinkConditions, longUs: number) {
@@ -57,7 +57,7 @@ export class Transit {
   /**
    * Adds bytes to the queue of a link with limited bandwidth.
    *
-   * @returns when the last of them leaves, or -1 if there is no room
+   * @returns when the last of them leaves, or -1 if the queue is full
    */
   enqueue(link: Link, bytes: number, queueBytes = link.queueBytes): number {
     const { nowUs } = this.kernel;
@@ -93,7 +93,7 @@ export class Transit {
     return event;
   }
 
-  /** Records that something is under way until it arrives, if that is long. */
+  /** Records a transit that takes at least `longUs`. */
   noteJourney(fromUs: number, arrival: Scheduled): void {
     if (arrival.due - fromUs >= this.longUs) this.late.set(arrival, fromUs);
   }
@@ -102,7 +102,7 @@ export class Transit {
   get longJourneys(): TimeSpan[] {
     const spans = [...this.late]
       .map(([{ due }, fromUs]) => ({ fromUs, untilUs: due }))
-      // Some arrive earlier than it seemed when they were sent.
+      // `replan` may have moved an arrival forward.
       .filter(({ fromUs, untilUs }) => untilUs - fromUs >= this.longUs)
       .sort((a, b) => a.fromUs - b.fromUs);
     const merged: TimeSpan[] = [];
@@ -120,15 +120,15 @@ export class Transit {
     // Held messages come before everything else that is due at the same moment, link by link.
     const tie = -1 - link.place;
     addHeld(link, kernel.schedule(Infinity, tie, link.to.lane + ARRIVALS, kernel.cause, arrive));
-    this.holding.add(link);
+    this.clogged.add(link);
   }
 
   /** Call this when a clog was lifted. */
   release(): void {
-    for (const link of this.holding) {
+    for (const link of this.clogged) {
       this.conditions.apply(link);
       if (link.isClogged) continue;
-      this.holding.delete(link);
+      this.clogged.delete(link);
       const { held } = link;
       link.held = [];
       for (const event of held) this.kernel.reschedule(event, this.kernel.nowUs);
