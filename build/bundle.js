@@ -37,7 +37,7 @@ const modules = {
   hunter: "sim/cache/bugs/hunter.ts",
   "module-hooks": "sim/engine/registry/own-modules/module-hooks.ts",
   reaper: "sim/experiments/real/reaper-process.ts",
-  program: "sim/experiments/real/program/program-process.ts",
+  program: "sim/services/real/program-process.ts",
   "cache-node": "sim/cache/adapter/node-process.ts",
   "measured-node": "sim/cache/calibration/node-process.ts",
   echo: "sim/experiments/real/calibrate/echo-process.ts",

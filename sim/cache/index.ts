@@ -1,6 +1,6 @@
 import type { System } from "../engine/contract/system.ts";
 import type { SystemLoader } from "../engine/registry/registry.ts";
-import { machineFileLoader } from "../services/machine-file/service-file.ts";
+import { machineFileLoader } from "../cli/library/machine-file-loader.ts";
 import { cacheSystem } from "./cache.ts";
 
 export { invariants } from "./invariants/index.ts";

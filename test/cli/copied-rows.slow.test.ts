@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { headLine } from "../../sim/services/backends/copies.ts";
-import { latin1Command } from "../../sim/services/wire/resp.ts";
+import { latin1Command } from "../../sim/engine/wire/resp.ts";
 import { cli } from "../support/cli.ts";
 import { hasRedis } from "../support/redis-server.ts";
 import { projectOf } from "../support/user-project.ts";

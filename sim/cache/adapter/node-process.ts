@@ -17,7 +17,7 @@ import {
   joinSimulator,
   sendMessage,
   type ToProgram,
-} from "../../experiments/real/program/link.ts";
+} from "../../experiments/real/link.ts";
 import { loadFuzzEntry } from "../workload/api/fuzz-entry.ts";
 import { isRedisOperation } from "../workload/redis-input.ts";
 import { runApiOperation } from "../workload/api/run-api-operation.ts";

@@ -1,7 +1,7 @@
 /** A small Redis client. It speaks RESP2 to the server on its own machine. */
 import type { Connection, Sockets } from "../../../src/cluster/sockets.ts";
-import { inputOf, withoutWaiting } from "../../services/wire/input.ts";
-import { readResp, respCommand, type RespValue } from "../../services/wire/resp.ts";
+import { inputOf, withoutWaiting } from "../../engine/wire/input.ts";
+import { readResp, respCommand, type RespValue } from "../../engine/wire/resp.ts";
 
 /** A line, a number as text, a value, or a list with `items`. Null stands for no value. */
 export type RedisReply =

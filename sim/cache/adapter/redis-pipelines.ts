@@ -2,7 +2,7 @@
 import type { ServerCounts } from "../../../src/server/host.ts";
 import type { Data, ResultKind } from "../../engine/contract/history.ts";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
-import type { RespValue } from "../../services/wire/resp.ts";
+import type { RespValue } from "../../engine/wire/resp.ts";
 import { API_NAMESPACE } from "../workload/api/api-call.ts";
 import type { CacheRequest } from "../workload/cache-input.ts";
 import {

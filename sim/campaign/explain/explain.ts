@@ -6,7 +6,7 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import { CallRecording, createRecording, teeSinks } from "../../engine/trace/recording.ts";
-import { type CallStory, callStory } from "./calls/call-story.ts";
+import { type CallStory, callStory } from "../../services/explain/call-story.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
 import { createStateRecording } from "../../engine/trace/state-recording.ts";
 import { type ChoiceEffect, choiceEffect } from "./choice-effect.ts";

@@ -38,8 +38,8 @@ export async function runBatch(task: BatchTask, registry: Registry, control: Con
   try {
     if (task.job.trials === undefined) return await runSeeds(task, registry, control);
     const [{ runPairs }, { withHeldPairs }] = await Promise.all([
-      import("./run-pairs.ts"),
-      import("./unchanged-pairs.ts"),
+      import("../../services/search/run-pairs.ts"),
+      import("../../services/search/unchanged-pairs.ts"),
     ]);
     return await withHeldPairs(task.job, task.job.trials, () => runPairs(task, registry, control));
   } finally {

@@ -6,7 +6,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
 import { type Replay, replay } from "../../engine/trace/replay.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
-import { findingStory } from "../report/calls/finding-story.ts";
+import { findingStory } from "../../services/explain/finding-story.ts";
 import type { FindingStory } from "../search/diagnosis.ts";
 import { type Untested, untestedIn } from "../../engine/check/untested.ts";
 import { outputText } from "../../engine/files/output.ts";

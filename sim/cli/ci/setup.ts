@@ -6,7 +6,7 @@ import { z } from "zod";
 import { COMPILER, type Software } from "../../services/backends/installed/software.ts";
 import { installedServerOf, setupStepsOf } from "../../services/machine-file/installed-servers.ts";
 import { readDefinition } from "../../services/machine-file/service-definition.ts";
-import { isServiceFile } from "../../services/machine-file/service-file.ts";
+import { isServiceFile } from "../library/machine-file-loader.ts";
 import { machinesOf } from "../../services/machine-file/service-machines.ts";
 import { servicesOf } from "../../services/machine-file/service-shape.ts";
 import { UsageError } from "../usage-error.ts";

@@ -4,7 +4,7 @@ import { readScenario, readTextFile } from "../../engine/plan/load/load-file.ts"
 import { scenarioFile } from "../../engine/plan/load/load-scenario.ts";
 import { withoutOwn } from "../../engine/plan/load/load-names.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
-import { isServiceFile } from "../../services/machine-file/service-file.ts";
+import { isServiceFile } from "../library/machine-file-loader.ts";
 import { isOfTests } from "../../services/record/existing-file.ts";
 import type { FileJob } from "../commands/campaign-jobs.ts";
 import { type JobFlags, usualSets } from "../commands/prepare-campaign.ts";

@@ -24,7 +24,7 @@ import { isTrialCheck, isTrialScenario } from "../../engine/contract/trials.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
 import type { KeptRun } from "../../engine/regressions/run-kept.ts";
-import { isServiceFile } from "../../services/machine-file/service-file.ts";
+import { isServiceFile } from "../library/machine-file-loader.ts";
 import { repositoryRoot } from "../ci/checkout.ts";
 import { type CliContext, printLines } from "../context.ts";
 import { knownNames } from "../known.ts";

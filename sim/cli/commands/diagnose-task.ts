@@ -1,5 +1,5 @@
 /** In a worker: makes the plan of one finding small, runs it with its sources, and tells its story. */
-import { findingStory } from "../../campaign/report/calls/finding-story.ts";
+import { findingStory } from "../../services/explain/finding-story.ts";
 import type { Diagnosis } from "../../campaign/search/diagnosis.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import { workedIn } from "../../engine/check/untested.ts";

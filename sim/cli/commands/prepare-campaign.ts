@@ -6,7 +6,7 @@ import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenari
 import { mayBeIn } from "../../engine/files/scenario-file.ts";
 import { adaptedScenario } from "../../engine/registry/adapted-scenario.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
-import { isServiceFile } from "../../services/machine-file/service-file.ts";
+import { isServiceFile } from "../library/machine-file-loader.ts";
 import { adaptationRemarks } from "../adaptation-remarks.ts";
 import { type CliContext, printLines } from "../context.ts";
 import { faultRemarks } from "../fault-remarks.ts";

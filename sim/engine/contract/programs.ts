@@ -58,7 +58,7 @@ export interface ProgramLink {
 
 /**
  * The inside of programs that follow the settings of a plan, such as its `timing`, and tell the simulator about
- * their hook points: see `sim/experiments/real/program/link.ts`.
+ * their hook points: see `sim/experiments/real/link.ts`.
  */
 export interface ProgramInside {
   /**

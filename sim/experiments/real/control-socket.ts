@@ -8,7 +8,7 @@ import {
   sendMessage,
   type ToProgram,
   type ToSimulator,
-} from "./program/link.ts";
+} from "./link.ts";
 
 export interface ControlSocket {
   readonly address: string;

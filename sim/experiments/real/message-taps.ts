@@ -5,7 +5,7 @@ import { MachineStopped } from "../../engine/world/machines/hooks.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { StepVerb } from "../../engine/world/moments.ts";
 import type { MessageTap } from "./carry.ts";
-import type { FromInside } from "./program/link.ts";
+import type { FromInside } from "./link.ts";
 
 /**
  * Observes the messages for which a fault or a change waits. Undefined if none waits for one of this machine.

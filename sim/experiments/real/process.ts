@@ -7,7 +7,7 @@ import type { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ProgramStart } from "../../engine/contract/programs.ts";
 import { killGroup, signalGroup } from "./kill-group.ts";
-import { GO_ON } from "./program/link.ts";
+import { GO_ON } from "./link.ts";
 import type { Reaper } from "./reaper.ts";
 
 export interface ProcessWatcher {

@@ -11,7 +11,7 @@ import type { Programs } from "../../engine/contract/programs.ts";
 import type { System } from "../../engine/contract/system.ts";
 import type { SystemNode } from "../../engine/contract/system-node.ts";
 import { type DiskCondition, SimulatedDisk } from "../../engine/world/disks/disk.ts";
-import { createSupervisor } from "../../services/machine-file/supervisor.ts";
+import { createSupervisor } from "../../engine/world/supervisor.ts";
 import { backgroundCause } from "../../engine/kernel/cause.ts";
 import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";

@@ -12,7 +12,7 @@ import { createProxies, type Proxies, type Inside } from "./proxies.ts";
 import { messageTapsOf, follow } from "./message-taps.ts";
 import { flipBit } from "./flip-bit.ts";
 import { openOwnDisk, type OwnDisk } from "./own-disk.ts";
-import type { FromInside } from "./program/link.ts";
+import type { FromInside } from "./link.ts";
 import { createControlSocket, type ControlSocket } from "./control-socket.ts";
 import { freePort } from "./ports.ts";
 import { type RunningProcess, startProcess, untilListening } from "./process.ts";

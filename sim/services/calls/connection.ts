@@ -14,7 +14,7 @@ import {
   type Substituter,
   withBody,
 } from "./decoder.ts";
-import { Input } from "../wire/input.ts";
+import { Input } from "../../engine/wire/input.ts";
 import { type Attribution, canFail, type LiveCall } from "./live-call.ts";
 import { detect } from "./protocols/detect.ts";
 import { prolongPostgres } from "./protocols/real-errors.ts";

@@ -1,7 +1,7 @@
 /** What a decoder of one protocol gets and gives. It knows nothing of time, machines or source lines. */
 import type { CallAccess, CallAnswer, CallMessage, CallProtocol } from "../../engine/contract/call.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
-import type { Input, Reading } from "../wire/input.ts";
+import type { Input, Reading } from "../../engine/wire/input.ts";
 import type { BackendError } from "../../engine/world/moments.ts";
 
 export type Side = "client" | "server";

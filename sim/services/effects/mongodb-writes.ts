@@ -6,7 +6,7 @@ import type { Document } from "bson";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { askMongodb, bson } from "../backends/installed/servers/mongodb.ts";
 import { type ServerAccess, UnavailableError } from "../backends/store-access.ts";
-import { Input, withoutWaiting } from "../wire/input.ts";
+import { Input, withoutWaiting } from "../../engine/wire/input.ts";
 import { HEAD_BYTES, OP_MSG, readMongodb } from "../wire/mongodb.ts";
 
 export const ANY_MEMBER = { $readPreference: { mode: "primaryPreferred" } };

@@ -2,8 +2,8 @@
 import type { Data } from "../../engine/contract/history.ts";
 import type { Connection } from "../backends/installed/connection.ts";
 import { type ServerAccess, UnavailableError } from "../backends/store-access.ts";
-import { readAll } from "../wire/input.ts";
-import { latin1Command, readResp, type RespValue } from "../wire/resp.ts";
+import { readAll } from "../../engine/wire/input.ts";
+import { latin1Command, readResp, type RespValue } from "../../engine/wire/resp.ts";
 import { contentOf, patternOf, type Rows, Snapshot, type Store, undoSteps } from "./store.ts";
 
 /** All texts are bytes, as Latin-1. */

@@ -30,7 +30,7 @@ import { noteFileSecrets } from "./given-secrets.ts";
 import { addedInstanceOf, nameServices } from "./instances.ts";
 import type { OfHost } from "./trial-site.ts";
 import { unreachableIn } from "./unreachable.ts";
-import { createSupervisor, type Supervisor } from "./supervisor.ts";
+import { createSupervisor, type Supervisor } from "../../engine/world/supervisor.ts";
 import type { Intent } from "./tested/tested.ts";
 import { codeWatch } from "./changes/code-watch.ts";
 import type { CodeCounter } from "./code-counter.ts";

@@ -1,5 +1,5 @@
 /** The messages of MongoDB, whose documents are left as bytes. */
-import type { Input, Reading } from "./input.ts";
+import type { Input, Reading } from "../../engine/wire/input.ts";
 
 export const OP_MSG = 2013;
 /** The header, the flags, and the kind of the first section. */

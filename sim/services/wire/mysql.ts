@@ -1,5 +1,5 @@
 /** The packets of MySQL and MariaDB, and their fields. */
-import { Fields, type Input, type Reading } from "./input.ts";
+import { Fields, type Input, type Reading } from "../../engine/wire/input.ts";
 
 export const HEADER_BYTES = 4;
 /** A payload of this size continues in the next packet. */

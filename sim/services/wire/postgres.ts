@@ -1,5 +1,5 @@
 /** PostgreSQL's protocol, version 3: messages with a letter, their length and their content. */
-import { Fields, type Input, readAll, type Reading } from "./input.ts";
+import { Fields, type Input, readAll, type Reading } from "../../engine/wire/input.ts";
 
 export interface Message {
   readonly type: string;

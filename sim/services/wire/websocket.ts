@@ -1,6 +1,6 @@
 /** Reads one side of a WebSocket (RFC 6455), with permessage-deflate (RFC 7692). */
 import { constants, inflateRawSync } from "node:zlib";
-import type { Input, Reading } from "./input.ts";
+import type { Input, Reading } from "../../engine/wire/input.ts";
 
 type Kind = "text" | "binary" | "close" | "ping" | "pong";
 

@@ -2,7 +2,7 @@ import dgram from "node:dgram";
 import dns from "node:dns";
 import { promisify } from "node:util";
 import { afterEach, expect, test } from "vitest";
-import { closeOtherWaysOut } from "../../../sim/experiments/real/program/other-ways-out.ts";
+import { closeOtherWaysOut } from "../../../sim/services/real/other-ways-out.ts";
 
 const owners = [dgram, dns, dns.promises, dns.Resolver.prototype, dns.promises.Resolver.prototype];
 const before = owners.map((owner) => Object.getOwnPropertyDescriptors(owner));

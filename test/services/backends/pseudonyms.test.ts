@@ -5,7 +5,7 @@ import { createPseudonymizer } from "../../../sim/services/backends/privacy/pseu
 import { TextSet } from "../../../sim/services/backends/privacy/text-set.ts";
 import { vocabularyOf } from "../../../sim/services/backends/privacy/words.ts";
 import { opMsg } from "../../../sim/services/wire/mongodb.ts";
-import { latin1Command } from "../../../sim/services/wire/resp.ts";
+import { latin1Command } from "../../../sim/engine/wire/resp.ts";
 
 const PRIVATE = [
   "Zoë O'Harrowgate",

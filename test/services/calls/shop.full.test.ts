@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import { callStory } from "../../../sim/campaign/explain/calls/call-story.ts";
+import { callStory } from "../../../sim/services/explain/call-story.ts";
 import { asServed } from "../../../sim/campaign/explain/explain.ts";
 import { describeCalls } from "../../../sim/campaign/report/calls/described-calls.ts";
-import { findingStory } from "../../../sim/campaign/report/calls/finding-story.ts";
+import { findingStory } from "../../../sim/services/explain/finding-story.ts";
 import { cli } from "../../support/cli.ts";
 import { defined } from "../../support/defined.ts";
 import { createServiceFiles } from "../../support/service-files.ts";

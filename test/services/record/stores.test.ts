@@ -5,7 +5,7 @@ import { createAddressing } from "../../../sim/services/nodejs/net/addressing.ts
 import { watchOf, type Watch } from "../../../sim/services/record/stores/logins.ts";
 import { type Peer, peerOfUrl, storeKey } from "../../../sim/services/record/stores/peer.ts";
 import { storeMachineOf } from "../../../sim/services/record/stores/store-machine.ts";
-import { inputOf } from "../../../sim/services/wire/input.ts";
+import { inputOf } from "../../../sim/engine/wire/input.ts";
 import { defined } from "../../support/defined.ts";
 import { folderOf } from "../../support/folder-of.ts";
 

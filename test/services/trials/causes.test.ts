@@ -1,6 +1,6 @@
 /** The causes that searches give their findings, and how `accept` matches them. */
 import { expect, test } from "vitest";
-import { warningOf } from "../../../sim/campaign/search/run-pairs.ts";
+import { warningOf } from "../../../sim/services/search/run-pairs.ts";
 import { listing, type Routes, search, SETUP } from "./scripted-site.ts";
 
 /** Reads a row, and writes it back with larger values in these columns. */

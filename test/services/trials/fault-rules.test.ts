@@ -1,7 +1,7 @@
 /** Each rule of the judge of partial failures, and what comes near it. No name of a table, a column or a status means anything. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { warningOf } from "../../../sim/campaign/search/run-pairs.ts";
+import { warningOf } from "../../../sim/services/search/run-pairs.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import { AWAY_RULE } from "../../../sim/services/trials/faults/away.ts";
 import { START_RULES } from "../../../sim/services/trials/faults/replicas.ts";

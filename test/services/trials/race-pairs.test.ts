@@ -1,6 +1,6 @@
 /** The trials of one pair and their findings, against a scripted runner. */
 import { expect, test } from "vitest";
-import { warningOf } from "../../../sim/campaign/search/run-pairs.ts";
+import { warningOf } from "../../../sim/services/search/run-pairs.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import type { Effect } from "../../../sim/services/effects/effect.ts";

@@ -1,7 +1,7 @@
 /** Calls and their patterns in words. Each sentence says only what the bytes and their times show. */
 import { basename } from "node:path";
 import type { Call, LostWrite, SourceLine } from "../../../engine/contract/call.ts";
-import { actorOf, idempotencyKeyOf, isRemote, type Pattern } from "../../explain/calls/patterns.ts";
+import { actorOf, idempotencyKeyOf, isRemote, type Pattern } from "../../../services/explain/patterns.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { span } from "../text/units.ts";
 

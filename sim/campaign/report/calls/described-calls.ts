@@ -1,7 +1,7 @@
 /** The story of a violation as plain data in words. The terminal, the page and `--json` all show this. */
 import type { Call, CallMoment, LostWrite, SourceLine } from "../../../engine/contract/call.ts";
-import type { CallStory } from "../../explain/calls/call-story.ts";
-import type { Pattern } from "../../explain/calls/patterns.ts";
+import type { CallStory } from "../../../services/explain/call-story.ts";
+import type { Pattern } from "../../../services/explain/patterns.ts";
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { eventText } from "../run/event-text.ts";

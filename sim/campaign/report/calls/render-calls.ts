@@ -1,6 +1,6 @@
 /** Calls in the terminal. */
 import type { Violation } from "../../../engine/contract/invariant.ts";
-import { type CallStory, callStory } from "../../explain/calls/call-story.ts";
+import { type CallStory, callStory } from "../../../services/explain/call-story.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import type { Page } from "../text/page.ts";

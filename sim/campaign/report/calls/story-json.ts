@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Violation } from "../../../engine/contract/invariant.ts";
-import { callStory } from "../../explain/calls/call-story.ts";
+import { callStory } from "../../../services/explain/call-story.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { failuresFirst } from "../run/certificate.ts";
 import { describeCalls } from "./described-calls.ts";

@@ -15,7 +15,7 @@ import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { runCountOf } from "../../search/trial-tally.ts";
-import { testedLines } from "./tested.ts";
+import { testedLines } from "../../../services/report/tested.ts";
 import { hiddenKindsText, isOutOfTime } from "./verdict.ts";
 import { type Diagnosis, ownStoryOf } from "../../search/diagnosis.ts";
 import { causeWithNotes } from "./cause-text.ts";

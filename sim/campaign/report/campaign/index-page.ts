@@ -16,7 +16,7 @@ import {
   withoutPages,
 } from "./index-tables.ts";
 import { type PageLinks, runLink } from "./run-link.ts";
-import { servicesPage } from "./services-page/page.ts";
+import { servicesPage } from "../../../services/report/page/page.ts";
 
 const STYLE = `
 summary h2{display:inline}

@@ -5,7 +5,7 @@ import type { CampaignDocument, KeptPlan } from "../../search/document/document.
 import { type Case, casesOf, caseText, SKIPPED, storyText } from "./cases.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
-import { testedLines } from "./tested.ts";
+import { testedLines } from "../../../services/report/tested.ts";
 
 /**
  * JUnit XML as Jenkins, GitHub actions and GitLab read it: a suite for each scenario, a case for each subject and

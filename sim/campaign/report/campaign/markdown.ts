@@ -11,12 +11,12 @@ import { COVERAGE_TITLES, coverageOf, kindText, noveltyText } from "./coverage.t
 import { expectationRows, verdictWord } from "./expectations.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
-import { testedLines } from "./tested.ts";
+import { testedLines } from "../../../services/report/tested.ts";
 import { verdictText } from "./verdict.ts";
 import { droppedFaultTexts } from "./dropped-faults.ts";
 import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
-import { FAULT_LEGEND, faultCellText, faultTablesOf } from "./fault-table.ts";
+import { FAULT_LEGEND, faultCellText, faultTablesOf } from "../../../services/report/fault-table.ts";
 
 /** GitHub shows no summary at all that is longer than 1 MiB, with what other commands of the step have written. */
 const BYTES_MAX = 1_000_000;

@@ -11,7 +11,7 @@ import { markdownSummary } from "./markdown.ts";
 import type { OutputFormat } from "./output-formats.ts";
 import { type Checkout, placedFindings } from "./placed-findings.ts";
 import { sarifText } from "./sarif.ts";
-import { listedTested } from "./tested.ts";
+import { listedTested } from "../../../services/report/tested.ts";
 import { tapText } from "./tap.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { lcovText } from "./code-coverage.ts";

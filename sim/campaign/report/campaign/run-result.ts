@@ -8,7 +8,7 @@ import { verifyCommand } from "../text/command-line.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { keptPlanCommand } from "./kept-plans.ts";
 import { listedFindings } from "./outputs.ts";
-import { testedLines } from "./tested.ts";
+import { testedLines } from "../../../services/report/tested.ts";
 import { isFailure, verdictText } from "./verdict.ts";
 import { campaignWarnings } from "./warnings.ts";
 

@@ -4,7 +4,7 @@ import { visible } from "../text/visible.ts";
 import { casesOf, caseText, findingCommand, SKIPPED, storyOf } from "./cases.ts";
 import { groupSeeds } from "./group-text.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
-import { testedLines } from "./tested.ts";
+import { testedLines } from "../../../services/report/tested.ts";
 
 /** The Test Anything Protocol, version 14 (testanything.org): a point for each subject and promise. */
 export function tapText(document: CampaignDocument, comparison: BaselineComparison): string {

@@ -26,7 +26,7 @@ import { renderRecoveries } from "./recovery.ts";
 import { campaignLegend, createCampaignTable } from "./table.ts";
 import { renderWarnings } from "./warnings.ts";
 import { isTrialScenario } from "../../../engine/contract/trials.ts";
-import { renderFaultTables } from "./fault-table.ts";
+import { renderFaultTables } from "../../../services/report/fault-table.ts";
 import { wrap } from "../text/wrap.ts";
 
 export interface TerminalOptions {

@@ -8,7 +8,7 @@ import { requestText, resultText } from "../run/certificate.ts";
 import { eventText } from "../run/event-text.ts";
 import type { Writer } from "../run/trace-lines.ts";
 import { outcomeText } from "../calls/call-text.ts";
-import { hasFailed, isRemote } from "../../explain/calls/patterns.ts";
+import { hasFailed, isRemote } from "../../../services/explain/patterns.ts";
 import { jsonDocument } from "./json-document.ts";
 
 /**

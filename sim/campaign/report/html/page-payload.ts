@@ -27,7 +27,7 @@ import type { Writer } from "../run/trace-lines.ts";
 import { count, span } from "../text/units.ts";
 import { visibleAtMost } from "../text/visible.ts";
 import { outcomeText } from "../calls/call-text.ts";
-import { pagePrograms, pageStory, requestLine, sentRequests } from "./calls/page-calls.ts";
+import { pagePrograms, pageStory, requestLine, sentRequests } from "../../../services/explain/page-calls.ts";
 import { eventColumns } from "./event-columns.ts";
 import { keyHistories } from "./key-histories.ts";
 import { pageAbsences, pageChanges } from "./page-members.ts";

@@ -1,4 +1,4 @@
-import { callsStyle } from "./calls/calls-style.ts";
+import { callsStyle } from "./calls-style.ts";
 import { tableStyle } from "./table-style.ts";
 
 /** Colours are named by their meaning. The diagram uses the same names. */

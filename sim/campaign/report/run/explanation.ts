@@ -1,6 +1,6 @@
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
-import type { CallStory } from "../../explain/calls/call-story.ts";
+import type { CallStory } from "../../../services/explain/call-story.ts";
 import { lineText } from "../calls/call-text.ts";
 import { describeCalls } from "../calls/described-calls.ts";
 import type { ReplicaTable } from "../page/payload.ts";

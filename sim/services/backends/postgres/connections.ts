@@ -1,6 +1,6 @@
 /** What each server that speaks PostgreSQL's protocol does with its connections, whoever answers the questions. */
 import type { Socket } from "node:net";
-import { type Input, withoutWaiting } from "../../wire/input.ts";
+import { type Input, withoutWaiting } from "../../../engine/wire/input.ts";
 import { errorMessage, type Problem, readFirstMessage } from "../../wire/postgres.ts";
 
 export const PORT = 5432;

@@ -5,7 +5,7 @@
 import { createServer, type Socket } from "node:net";
 import { endOnSigterm, PORT, RECOVERY_MS, STARTING, takeStartup } from "./connections.ts";
 import type { Database } from "./database.ts";
-import { Input, withoutWaiting } from "../../wire/input.ts";
+import { Input, withoutWaiting } from "../../../engine/wire/input.ts";
 import {
   errorMessage,
   message,

@@ -1,8 +1,8 @@
 /** Extracts the text from the copy of a database, in each of the four formats that `record` writes. */
 import { isUtf8 } from "node:buffer";
-import { Input } from "../../wire/input.ts";
+import { Input } from "../../../engine/wire/input.ts";
 import { HEAD_BYTES } from "../../wire/mongodb.ts";
-import { readResp } from "../../wire/resp.ts";
+import { readResp } from "../../../engine/wire/resp.ts";
 import type { Copy } from "../copies.ts";
 import { bson } from "../installed/servers/mongodb.ts";
 import { END_OF_STATEMENT } from "../installed/servers/mysql-copy.ts";

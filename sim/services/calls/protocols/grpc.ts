@@ -2,7 +2,7 @@
 import { unescape } from "node:querystring";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
 import type { Request } from "../decoder.ts";
-import { Fields } from "../../wire/input.ts";
+import { Fields } from "../../../engine/wire/input.ts";
 import { asText, bytesText } from "../values.ts";
 import { type HttpMessage, unpacked } from "./http-messages.ts";
 

@@ -1,7 +1,7 @@
 /** HTTP/1.1. Node's own parser is not used here: it runs the program's ticks, which would change the run. */
 import parsers from "http-parser-js";
 import type { Decoder, Exchange, Side } from "../decoder.ts";
-import type { Input, Reading } from "../../wire/input.ts";
+import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { httpAnswer, HttpMessage, httpRequest } from "./http-messages.ts";
 import { readWebSocket } from "./websocket.ts";
 

@@ -1,6 +1,6 @@
 /** HTTP/2 (RFC 9113). Each stream that the client opens is a call. */
 import type { Decoder, Exchange, Side } from "../decoder.ts";
-import type { Input, Reading } from "../../wire/input.ts";
+import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { grpcAnswer, grpcRequest, isGrpc } from "./grpc.ts";
 import { createHeaderDecoder } from "./hpack.ts";
 import { httpAnswer, HttpMessage, httpRequest } from "./http-messages.ts";

@@ -3,7 +3,7 @@ import { inflateSync } from "node:zlib";
 import { deserialize, EJSON } from "bson";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
 import { type Decoder, type Exchange, failure, housekeeping, type Request, success } from "../decoder.ts";
-import { Fields, type Input, type Reading } from "../../wire/input.ts";
+import { Fields, type Input, type Reading } from "../../../engine/wire/input.ts";
 import { ROWS_MAX } from "../values.ts";
 import { failMongodb } from "./real-errors.ts";
 

@@ -1,5 +1,5 @@
 /** Values in MySQL's text and binary encodings. */
-import { Fields } from "../../wire/input.ts";
+import { Fields } from "../../../engine/wire/input.ts";
 import { bytesOf, cellOf, type Column } from "../../wire/mysql.ts";
 import { bytesText } from "../values.ts";
 import { numberOrText, type SqlValue } from "./sql.ts";

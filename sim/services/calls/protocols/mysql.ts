@@ -9,7 +9,7 @@ import {
   type Request,
   success,
 } from "../decoder.ts";
-import { Fields, type Reading } from "../../wire/input.ts";
+import { Fields, type Reading } from "../../../engine/wire/input.ts";
 import {
   bytesOf,
   type Column,

@@ -6,7 +6,7 @@ import { exists, hasFlag } from "@ioredis/commands";
 import { serialize } from "bson";
 import { HEAD_BYTES, OP_MSG, opMsg } from "../../wire/mongodb.ts";
 import { message } from "../../wire/postgres.ts";
-import { respCommand } from "../../wire/resp.ts";
+import { respCommand } from "../../../engine/wire/resp.ts";
 import type { Substituter } from "../decoder.ts";
 
 const POSTGRES_ERRORS = {

@@ -4,8 +4,8 @@ import type { CallAnswer } from "../../../engine/contract/call.ts";
 import { isRandom, isSecret } from "../../../engine/text/secret-names.ts";
 import type { Secrets } from "../../../engine/text/secrets.ts";
 import { type Decoder, type Exchange, type Request, success, withBody } from "../decoder.ts";
-import type { Reading } from "../../wire/input.ts";
-import { readResp, type RespValue as Value } from "../../wire/resp.ts";
+import type { Reading } from "../../../engine/wire/input.ts";
+import { readResp, type RespValue as Value } from "../../../engine/wire/resp.ts";
 import { bytesText, isWord } from "../values.ts";
 import { failRedis } from "./real-errors.ts";
 

@@ -1,6 +1,6 @@
 /** Each message of a WebSocket is a call that needs no answer. */
 import { type Conversation, housekeeping, type Side } from "../decoder.ts";
-import type { Reading } from "../../wire/input.ts";
+import type { Reading } from "../../../engine/wire/input.ts";
 import { readMessages } from "../../wire/websocket.ts";
 import { bytesText } from "../values.ts";
 import { UNPACKED_BYTES_MAX } from "./http-messages.ts";

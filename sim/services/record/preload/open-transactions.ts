@@ -6,7 +6,7 @@
 import fs from "node:fs";
 import type net from "node:net";
 import { POSTGRES_FORMATS } from "../../effects/stored-state.ts";
-import { Input, withoutWaiting } from "../../wire/input.ts";
+import { Input, withoutWaiting } from "../../../engine/wire/input.ts";
 import { errorFieldsOf, type Message, message, readMessage, rowsOf } from "../../wire/postgres.ts";
 import { readNow, type RowReading, type Rows } from "../tests/read-rows.ts";
 

@@ -2,7 +2,7 @@
 import { type IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { threadId } from "node:worker_threads";
-import { Input, type Reading } from "../../wire/input.ts";
+import { Input, type Reading } from "../../../engine/wire/input.ts";
 import { readMessages } from "../../wire/websocket.ts";
 import type { Handshake } from "../events.ts";
 import type { EventLog } from "./event-log.ts";

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import net from "node:net";
 import tls from "node:tls";
-import { Input, type Reading } from "../../wire/input.ts";
+import { Input, type Reading } from "../../../engine/wire/input.ts";
 import type { Peer } from "./peer.ts";
 import { type Algorithm, scramProof } from "./proofs.ts";
 

@@ -1,10 +1,10 @@
 /** Reads who a client is, and which databases it uses, from the bytes of its connection. */
 import { inflateSync } from "node:zlib";
-import type { Input, Reading } from "../../wire/input.ts";
+import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { HEAD_BYTES, OP_MSG, readMongodb } from "../../wire/mongodb.ts";
 import { databaseOfLogin, EOF, ERROR, HEADER_BYTES, OK, readPayload, USER_AT } from "../../wire/mysql.ts";
 import { readFirstMessage, readMessage, startupFieldsOf } from "../../wire/postgres.ts";
-import { readResp } from "../../wire/resp.ts";
+import { readResp } from "../../../engine/wire/resp.ts";
 import type { Candidates } from "./passwords.ts";
 import type { Peer } from "./peer.ts";
 import { mongodbDigest, mysqlChallenge, mysqlToken, postgresMd5, scramProof } from "./proofs.ts";

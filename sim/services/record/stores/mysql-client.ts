@@ -1,7 +1,7 @@
 /** A session on MySQL or MariaDB. */
 import { publicEncrypt } from "node:crypto";
 import { packetsOf, queryOf } from "../../backends/installed/servers/mysql-client.ts";
-import { Fields, type Input, type Reading } from "../../wire/input.ts";
+import { Fields, type Input, type Reading } from "../../../engine/wire/input.ts";
 import { cellOf, countOf, EOF, ERROR, OK, readPayload, USER_AT } from "../../wire/mysql.ts";
 import type { Connection } from "./connection.ts";
 import { mysqlChallenge, mysqlToken, xor } from "./proofs.ts";

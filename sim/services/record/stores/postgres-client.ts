@@ -2,7 +2,7 @@
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
 import { builtModule } from "../../../engine/files/package-files.ts";
-import { Input, type Reading, withoutWaiting } from "../../wire/input.ts";
+import { Input, type Reading, withoutWaiting } from "../../../engine/wire/input.ts";
 import {
   errorFieldsOf,
   type Message,

@@ -1,6 +1,6 @@
 /** Copies Redis as plain commands, since an older server cannot restore the dumps of a newer one. All texts are bytes, as Latin-1. */
-import type { Input, Reading } from "../../wire/input.ts";
-import { latin1Command, readResp, type RespValue } from "../../wire/resp.ts";
+import type { Input, Reading } from "../../../engine/wire/input.ts";
+import { latin1Command, readResp, type RespValue } from "../../../engine/wire/resp.ts";
 import type { Connection } from "./connection.ts";
 import type { Peer } from "./peer.ts";
 import type { Source } from "./source.ts";

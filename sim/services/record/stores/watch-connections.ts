@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import { resolve } from "node:path";
 import type { TLSSocket } from "node:tls";
-import { Input, type Reading } from "../../wire/input.ts";
+import { Input, type Reading } from "../../../engine/wire/input.ts";
 import { type Watch, watchOf } from "./logins.ts";
 import { lookBefore } from "../look-before.ts";
 import { watchCrypto } from "./passwords.ts";

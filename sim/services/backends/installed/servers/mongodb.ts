@@ -1,7 +1,7 @@
 /** The MongoDB of this computer. */
 import { createRequire } from "node:module";
 import type * as Bson from "bson";
-import { readAll } from "../../../wire/input.ts";
+import { readAll } from "../../../../engine/wire/input.ts";
 import { HEAD_BYTES, OP_MSG, opMsg, readMongodb } from "../../../wire/mongodb.ts";
 import { BackendError } from "../../backend-error.ts";
 import { copiesOnDemand, type Copy, idsOf } from "../../copies.ts";

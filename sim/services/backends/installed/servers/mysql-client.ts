@@ -1,5 +1,5 @@
 /** As much of MySQL's protocol as it takes to run statements and to see where a client logs in. */
-import { Fields, readAll } from "../../../wire/input.ts";
+import { Fields, readAll } from "../../../../engine/wire/input.ts";
 import {
   cellOf,
   type Column,

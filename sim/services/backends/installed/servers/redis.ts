@@ -1,7 +1,7 @@
 /** The Redis or Valkey of this computer. */
 import { relative } from "node:path";
-import { inputOf, withoutWaiting } from "../../../wire/input.ts";
-import { readResp, respCommand } from "../../../wire/resp.ts";
+import { inputOf, withoutWaiting } from "../../../../engine/wire/input.ts";
+import { readResp, respCommand } from "../../../../engine/wire/resp.ts";
 import { BackendError } from "../../backend-error.ts";
 import { copiesOnDemand, type Copy, idsOf } from "../../copies.ts";
 import { NEEDS } from "../../needs.ts";

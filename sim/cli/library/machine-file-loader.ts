@@ -1,0 +1,55 @@
+import { readFileSync, statSync } from "node:fs";
+import type { SystemLoader } from "../../engine/registry/registry.ts";
+import { dirname, resolve } from "../../services/nodejs/host/paths.ts";
+
+const SERVICES = /["']cache-sim\/node["']/;
+const OWN_SYSTEM = /["']cache-sim\/system["']/;
+
+/** What a file takes from others of their types only: nothing of it is left when it runs. */
+const TYPES = /\b(?:import|export)\s+type\b[^"';]*["'][^"']*["']/g;
+const BESIDE = /\b(?:import|export)\b[^"';]*["'](\.{1,2}\/[^"']+)["']/g;
+/** How the file of an import may go on where the import leaves that out. */
+const ENDINGS = ["", ".ts", ".js", ".mts", ".mjs", "/index.ts", "/index.js"];
+
+export const machineFileLoader: SystemLoader = {
+  accepts: isServiceFile,
+  async load(file) {
+    // Loaded late, because only these systems need the code that runs programs.
+    const { loadServices } = await import("../../services/machine-file/bind-services.ts");
+    return loadServices(file);
+  },
+  fitPlan: async (...given) => (await import("./fit-plan.ts")).fitPlan(...given),
+};
+
+/** Whether a file says which services there are, or leaves that to files beside it. */
+export function isServiceFile(file: string): boolean {
+  const path = resolve(file);
+  return SERVICES.test(textOf(path) ?? "") || leadsToServices(path, new Set());
+}
+
+function leadsToServices(path: string, seen: Set<string>): boolean {
+  if (seen.has(path)) return false;
+  seen.add(path);
+  const code = (textOf(path) ?? "").replace(TYPES, "");
+  if (SERVICES.test(code)) return true;
+  if (OWN_SYSTEM.test(code)) return false;
+  return [...code.matchAll(BESIDE)].some(([, beside = ""]) => {
+    const found = fileOf(resolve(dirname(path), beside));
+    return found !== undefined && leadsToServices(found, seen);
+  });
+}
+
+/** An import may also name the file that the compiler will write. */
+function fileOf(path: string): string | undefined {
+  const written = path.replace(/\.([cm]?)js$/, ".$1ts");
+  return [written, ...ENDINGS.map((ending) => path + ending)].find(isFile);
+}
+
+/** Undefined for what is no file. */
+function textOf(path: string): string | undefined {
+  return isFile(path) ? readFileSync(path, "utf8") : undefined;
+}
+
+function isFile(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+}

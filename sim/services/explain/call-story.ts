@@ -1,0 +1,318 @@
+/** Chooses the few calls, faults and lines of output that show how a run of programs came to a violation. */
+import type { Call, LostWrite, RecordedCalls, UncaughtError } from "../../engine/contract/call.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
+import { FINAL_ID } from "../workloads/generated-workload.ts";
+import { idlePolls } from "./idle-polls.ts";
+import { findPatterns, hasFailed, type Pattern } from "./patterns.ts";
+import { Relevance } from "./relevance.ts";
+
+/** Plain data. */
+export interface CallStory {
+  /** What `calls` show. Null if they are merely those nearest to the violation. */
+  readonly pattern: Pattern | null;
+  /** Patterns at other lines that fit the violation almost as well. */
+  readonly alternatives: readonly Pattern[];
+  readonly calls: readonly Call[];
+  /** Faults, crashes and output meanwhile. */
+  readonly events: readonly TraceEvent[];
+  /** The unsynced change of a file that fits the violation. There is no pattern then. */
+  readonly loss?: LostWrite;
+  /** The error that the violation is about. */
+  readonly error?: UncaughtError;
+}
+
+export interface RecordedRun extends Omit<RecordedCalls, "hideSecrets"> {
+  readonly events: readonly TraceEvent[];
+}
+
+const CALLS_MAX = 10;
+const EVENTS_MAX = 4;
+const ALTERNATIVES_MAX = 2;
+/** The share of the best score that an alternative needs. */
+const CLOSE = 0.7;
+
+type Data = Readonly<Record<string, unknown>>;
+
+export function callStory(run: RecordedRun, violation: Violation): CallStory {
+  const { calls: all, events, uncaught = [] } = run;
+  const error = uncaught.find(({ text }) => violation.summary.endsWith(`: ${text}`));
+  const mishap = events.find((event) => isReportedIn(event, violation) && event.index >= (error?.event ?? 0));
+  const calls = (
+    violation.steps === undefined ? withoutProbes(all, violation) : callsOfTrial(all, violation)
+  ).filter(
+    (call) =>
+      (!call.isHousekeeping || (hasFailed(call) && call.source !== null)) &&
+      call.sentAt.event < (mishap?.index ?? Infinity),
+  );
+  const relevance = new Relevance(violation, calls, [
+    ...new Set(calls.flatMap(({ from, to }) => [from, to])),
+  ]);
+  const idle = idlePolls(all);
+  const busy = calls.filter((call) => !idle.has(call));
+  const near = mishap === undefined ? nearestTo(violation, busy, relevance) : before(mishap, calls, idle);
+  const isLocated = mishap !== undefined || violation.operations.length > 0;
+  const patterns = findPatterns(calls, idle, ({ request }) => relevance.namesIn(request.summary)).filter(
+    (each) => {
+      if (mishap !== undefined) return each.calls.some((call) => near.includes(call));
+      return relevance.of(each.calls) > 0 || (!isLocated && each.weight > 0.5);
+    },
+  );
+  const [best, ...others] = ranked(patterns, relevance);
+  // A weak pattern must not take the place of the calls that the violation is about.
+  const loss = lossOf(run, violation, mishap, best);
+  const isShown = loss === undefined && best !== undefined && (!isLocated || best.weight > 0.5);
+  const shown = isShown
+    ? [...best.calls.slice(0, CALLS_MAX), ...best.context, ...(mishap === undefined ? [] : near)]
+    : near;
+  const chosen = calls.filter((call) => shown.includes(call));
+  const around = eventsAround(chosen, mishap, events, relevance);
+  return {
+    pattern: isShown ? best : null,
+    alternatives: (isShown ? others.filter(({ weight }) => weight > 0.5) : [best ?? [], others].flat()).slice(
+      0,
+      ALTERNATIVES_MAX,
+    ),
+    calls: chosen,
+    events:
+      loss !== undefined
+        ? withCrash(around, events[loss.lostAt.event], events)
+        : isShown || mishap !== undefined
+          ? around
+          : withCrash(around, crashAfter(chosen, events), events),
+    ...(loss && { loss }),
+    ...(error && { error }),
+  };
+}
+
+/** The final check of a generated workload reads again and again, and writes to see whether the service works. */
+function withoutProbes(calls: readonly Call[], { operations }: Violation): readonly Call[] {
+  if (operations.every(({ id }) => id === FINAL_ID)) return calls;
+  const [asked, probes] = [new Set<string>(), new Set<number | null>()];
+  for (const { id, operation, parent, access, request, answer } of calls) {
+    if (operation !== FINAL_ID) continue;
+    const isProbe =
+      parent === null ? access.writes.length > 0 || asked.has(request.summary) : probes.has(parent);
+    if (isProbe) probes.add(id);
+    else if (parent === null && answer?.isError === false) asked.add(request.summary);
+  }
+  return calls.filter(({ id }) => !probes.has(id));
+}
+
+/** Programs also lose what does not matter, such as the end of a log. So calls that explain the violation come first. */
+function lossOf(
+  { calls, lostWrites = [] }: RecordedRun,
+  { operations, steps }: Violation,
+  mishap: TraceEvent | undefined,
+  best: Pattern | undefined,
+): LostWrite | undefined {
+  const lost = lostWrites.filter(({ source }) => source !== null);
+  if (steps !== undefined || (best !== undefined && best.weight > 0.5)) return undefined;
+  if (mishap !== undefined) {
+    // A torn file keeps its program from working again.
+    const last = lost.findLast(
+      ({ machine, lostAt }) => machine === mishap.machine && lostAt.event < mishap.index,
+    );
+    const hasWorked = calls.some(
+      ({ to, answeredAt }) =>
+        to === mishap.machine &&
+        answeredAt !== null &&
+        answeredAt.event > (last?.lostAt.event ?? 0) &&
+        answeredAt.event < mishap.index,
+    );
+    return hasWorked ? undefined : last;
+  }
+  const ids = new Set<string | null>(operations.map(({ id }) => id).filter((id) => id !== FINAL_ID));
+  const isStoredElsewhere = calls.some(
+    ({ operation, from, protocol, access }) =>
+      (ids.size === 0 || ids.has(operation)) &&
+      from !== CLIENTS &&
+      !protocol.startsWith("http") &&
+      access.writes.length > 0,
+  );
+  if (isStoredElsewhere) return undefined;
+  const untilUs =
+    operations.length === 0 ? Infinity : Math.max(...operations.map(({ returnUs }) => returnUs));
+  const own = lost.findLast(({ operation }) => ids.has(operation));
+  // The torn end of a file also spoils what is appended to it.
+  const firstUs = Math.min(...operations.map(({ callUs }) => callUs));
+  const earlier = lost.filter(({ lostAt }) => lostAt.timeUs <= untilUs);
+  return own ?? earlier.find(({ lostAt }) => lostAt.timeUs >= firstUs) ?? earlier.at(-1);
+}
+
+/** The run of a race has the same requests in many other trials, which are no part of its story. */
+function callsOfTrial(calls: readonly Call[], { operations }: Violation): Call[] {
+  const fromUs = Math.min(...operations.map(({ callUs }) => callUs));
+  const toUs = Math.max(...operations.map(({ returnUs }) => returnUs));
+  return calls.filter(
+    ({ operation, sentAt }) =>
+      operations.some(({ id }) => id === operation) || (sentAt.timeUs >= fromUs && sentAt.timeUs <= toUs),
+  );
+}
+
+/** A write that is lost has no call that shows it: its receiver crashes some time later. */
+function crashAfter(calls: readonly Call[], events: readonly TraceEvent[]): TraceEvent | undefined {
+  const writes = calls.filter(({ access }) => access.writes.length > 0);
+  return events.find(
+    ({ kind, machine, timeUs }) =>
+      kind === "machine.crash" &&
+      writes.some(({ to, answeredAt }) => to === machine && timeUs >= (answeredAt?.timeUs ?? Infinity)),
+  );
+}
+
+/** The fault stands for the crash, if it begins with it. */
+function withCrash(
+  shown: TraceEvent[],
+  crash: TraceEvent | undefined,
+  events: readonly TraceEvent[],
+): TraceEvent[] {
+  if (crash === undefined) return shown;
+  const fault = events.find(({ kind, timeUs }) => kind === "fault.start" && timeUs === crash.timeUs);
+  return [...new Set([...shown, fault ?? crash])].sort((a, b) => a.index - b.index);
+}
+
+/** Whether the violation is about this end of a program, or about this assertion. */
+function isReportedIn({ kind, machine, data }: TraceEvent, { invariant, summary }: Violation): boolean {
+  if (kind !== "journal") return false;
+  const { type, code = 0, status, message } = data as Data;
+  if (type === "assertion") return status === "failed" && `${invariant} ${summary}`.includes(String(message));
+  return (
+    type === "ended" &&
+    code !== 0 &&
+    invariant === "no-unhandled-rejection" &&
+    summary.includes(machine ?? "")
+  );
+}
+
+/** The best pattern at each line, the best first. */
+function ranked(patterns: readonly Pattern[], relevance: Relevance): Pattern[] {
+  const scored = patterns
+    .map((pattern) => ({ pattern, score: pattern.weight * (1 + relevance.of(pattern.calls)) }))
+    .sort((a, b) => b.score - a.score);
+  const byLine = new Map<string, Pattern>();
+  for (const { pattern, score } of scored) {
+    const { source, kind } = pattern.calls.at(-1) as Call;
+    const line = `${source?.file}:${source?.line} ${kind}`;
+    if (score >= CLOSE * (scored[0]?.score ?? 0) && !byLine.has(line)) byLine.set(line, pattern);
+  }
+  return [...byLine.values()];
+}
+
+/** The calls that a machine dealt with last before an event. */
+function before(
+  { machine, index, timeUs }: TraceEvent,
+  calls: readonly Call[],
+  idle: ReadonlySet<Call>,
+): Call[] {
+  const lastOf = ({ from, to, sentAt, receivedAt, endedAt }: Call): number =>
+    (from === machine ? [endedAt, sentAt] : to === machine ? [receivedAt] : []).find(
+      (at) => at !== null && at.event < index,
+    )?.order ?? 0;
+  return calls
+    .filter((call) => lastOf(call) > 0 && (!idle.has(call) || call.endedAt?.timeUs === timeUs))
+    .sort((a, b) => lastOf(b) - lastOf(a))
+    .slice(0, EVENTS_MAX);
+}
+
+function nearestTo({ operations }: Violation, calls: readonly Call[], relevance: Relevance): Call[] {
+  const ids = new Set<string | null>(operations.map(({ id }) => id));
+  const own = calls.filter(
+    ({ operation, request }) => ids.has(operation) || relevance.namesIn(request.summary).length > 0,
+  );
+  const scoreOf = (call: Call): number =>
+    (1 + relevance.of([call])) *
+    (hasFailed(call) ? 2 : 1) *
+    (call.access.writes.length > 0 ? 2 : 1) *
+    (ids.has(call.operation) && call.parent === null ? 8 : 1);
+  // Of calls that say the same, such as attempts to connect, the first is enough.
+  const distinct = new Map(
+    (own.length > 0 ? own : calls)
+      .toReversed()
+      .map((call) => [
+        JSON.stringify([call.from, call.operation, call.request.summary, call.answer?.summary, call.fate]),
+        call,
+      ]),
+  );
+  return [...distinct.values()].sort((a, b) => scoreOf(b) - scoreOf(a)).slice(0, CALLS_MAX);
+}
+
+function isReceiverAt(
+  { to, receivedAt, answeredAt, endedAt }: Call,
+  machine: string | null,
+  timeUs: number,
+): boolean {
+  return (
+    to === machine &&
+    receivedAt !== null &&
+    timeUs >= receivedAt.timeUs &&
+    timeUs <= ((answeredAt ?? endedAt)?.timeUs ?? Infinity)
+  );
+}
+
+function eventsAround(
+  calls: readonly Call[],
+  mishap: TraceEvent | undefined,
+  events: readonly TraceEvent[],
+  relevance: Relevance,
+): TraceEvent[] {
+  const moments = [
+    mishap,
+    ...calls.flatMap(({ sentAt, answeredAt, endedAt }) => [sentAt, answeredAt, endedAt]),
+  ];
+  const timesUs = moments.flatMap((moment) => moment?.timeUs ?? []);
+  const [fromUs, toUs] =
+    timesUs.length === 0 ? [0, Infinity] : [Math.min(...timesUs), mishap?.timeUs ?? Math.max(...timesUs)];
+  const machines = new Set<unknown>([mishap?.machine, ...calls.flatMap(({ from, to }) => [from, to])]);
+  const isThere = (machine: unknown): boolean => calls.length === 0 || machines.has(machine);
+  const during = events.filter(
+    ({ timeUs, machine }) => timeUs >= fromUs && timeUs <= toUs && isThere(machine),
+  );
+
+  const faults = events.filter(({ kind, timeUs, data }) => {
+    if (kind !== "fault.start" || timeUs > toUs) return false;
+    const { endMs, machine, left = [], right = [], shape } = data as Data;
+    const sides = (shape === "majority-ring" ? [] : [left, right]) as readonly (readonly string[])[];
+    if (
+      calls.length > 0 &&
+      sides.some((side) => calls.every(({ from, to }) => side.includes(from) && side.includes(to)))
+    )
+      return false;
+    return Math.max(timeUs, Number(endMs ?? 0) * 1000) >= fromUs && isThere(machine);
+  });
+  // A power loss crashes all machines, also that of the clients.
+  const isOfFault = ({ cause, timeUs }: TraceEvent): boolean =>
+    faults.some(
+      (fault) =>
+        fault.index === cause || (fault.timeUs === timeUs && (fault.data as Data)["kind"] === "power-loss"),
+    );
+  const ends = during.filter(
+    (event) =>
+      (event.kind === "machine.crash" && event.machine !== CLIENTS && !isOfFault(event)) ||
+      (event.kind === "journal" && (event.data as Data)["type"] === "ended"),
+  );
+  // Output matters if it names what the violation names, or if a program prints it as it deals with one of the calls.
+  const output = during.filter(({ kind, data, machine, timeUs, activity }) => {
+    const text = kind === "journal" ? (data as Data)["text"] : undefined;
+    if (typeof text !== "string") return false;
+    const isAbout = ({ from, to, sentAt, receivedAt, answeredAt, endedAt }: Call): boolean =>
+      (from === machine ? [sentAt, endedAt] : to === machine ? [receivedAt, answeredAt] : []).some(
+        (at) => at?.timeUs === timeUs,
+      );
+    return (
+      machine === mishap?.machine ||
+      calls.length === 0 ||
+      calls.some(isAbout) ||
+      calls.some(
+        (call) =>
+          isReceiverAt(call, machine, timeUs) &&
+          (call.operation === null ? text.includes(call.kind) : call.operation === activity),
+      ) ||
+      relevance.namesIn(text).length > 0
+    );
+  });
+  const few = [faults, ends, output].flatMap((list) =>
+    mishap === undefined ? list.slice(0, EVENTS_MAX) : list.slice(-EVENTS_MAX),
+  );
+  return [...new Set([...few, mishap ?? []].flat())].sort((a, b) => a.index - b.index);
+}

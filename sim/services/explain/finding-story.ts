@@ -1,0 +1,55 @@
+/** The story of a violation as the report of a campaign has it: a few lines, the user's line, and why. */
+import type { Call } from "../../engine/contract/call.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import type { Replay } from "../../engine/trace/replay.ts";
+import { callStory } from "./call-story.ts";
+import { hasFailed, isRemote, type Pattern } from "./patterns.ts";
+import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.ts";
+import { plainPage } from "../../campaign/report/text/page.ts";
+import { describeCalls } from "../../campaign/report/calls/described-calls.ts";
+import { stepLines } from "../../campaign/report/calls/render-calls.ts";
+
+/** Only the line of a thrown error is certain. A pattern of calls also occurs in correct runs. */
+export function findingStory(replay: Replay, violation: Violation): FindingStory {
+  const own = ownStoryOf(violation);
+  if (violation.steps !== undefined || violation.source !== undefined) return own;
+  const story = callStory(replay, violation);
+  const { steps, observation } = describeCalls(story);
+  const { pattern, loss, error } = story;
+  const thrownAt = loss === undefined ? (error?.source ?? null) : null;
+  const isExplained = loss !== undefined || (error === undefined && (pattern?.weight ?? 0) > 0.5);
+  const source =
+    thrownAt ??
+    loss?.source ??
+    (isExplained && pattern !== null ? lineOf(pattern, replay.calls) : null) ??
+    nearestLine(story.calls);
+  const kind = isExplained ? observation?.kind : thrownAt === null ? undefined : "throw";
+  return {
+    ...own,
+    source: source && { file: source.file, line: source.line },
+    steps: stepLines(steps, plainPage).map((line) => line.slice(2)),
+    explanation: isExplained ? (observation?.text ?? null) : null,
+    isCertain: thrownAt !== null,
+    ...(kind !== undefined && { kind }),
+  };
+}
+
+/** A race begins with its read. But a helper that reads for several callers is not where the mistake is. */
+function lineOf({ kind, calls }: Pattern, all: readonly Call[]): Call["source"] {
+  const [{ source }, last] = [calls[0] as Call, calls.at(-1) as Call];
+  const callers = all.flatMap(({ stack }) => {
+    const at = stack.findIndex(({ file, line }) => file === source?.file && line === source.line);
+    const caller = at === -1 ? undefined : stack[at + 1];
+    return caller === undefined ? [] : `${caller.file}:${caller.line}`;
+  });
+  return kind === "race" && new Set(callers).size <= 1 ? (source ?? last.source) : (last.source ?? source);
+}
+
+/** A request of the clients has its line in the machine file, which no repair changes. */
+function nearestLine(calls: readonly Call[]): Call["source"] {
+  const known = calls.filter((call) => call.source !== null && (call.from !== CLIENTS || !isRemote(call)));
+  const call =
+    known.findLast(hasFailed) ?? known.findLast(({ access }) => access.writes.length > 0) ?? known.at(-1);
+  return call?.source ?? null;
+}

@@ -1,0 +1,160 @@
+/** Calls and their stories, as the page wants them. */
+import type { Call, CallMessage, RecordedCalls } from "../../engine/contract/call.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { linesWithoutSecrets } from "../calls/source-secrets.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import type { Evidence } from "../../engine/contract/trials.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { type CallStory, callStory } from "./call-story.ts";
+import { idlePolls } from "./idle-polls.ts";
+import { hasFailed } from "./patterns.ts";
+import type { Replay } from "../../engine/trace/replay.ts";
+import { askedText, outcomeText } from "../../campaign/report/calls/call-text.ts";
+import { describeCalls } from "../../campaign/report/calls/described-calls.ts";
+import { LINES_AROUND, type PageCall, type PagePrograms, type PageStory } from "../../campaign/report/page/calls/payload.ts";
+import { describeChanges, pageRows } from "./page-changes.ts";
+import { pageRace } from "./page-race.ts";
+
+/** Null unless the machines ran programs. */
+export function pagePrograms(replay: Replay): PagePrograms | null {
+  if (replay.hideSecrets === undefined) return null;
+  const { machines } = replay.outcome.plan.cluster;
+  const calls: PageCall[] = [];
+  const [polls, changeOf] = [idlePolls(replay.calls), describeChanges(replay.calls)];
+  for (const call of replay.calls)
+    calls.push({
+      ...pageCall(call, machines, calls[call.parent ?? -1]),
+      isIdle: polls.has(call),
+      change: changeOf(call),
+    });
+  return { calls, sources: sourceExcerpts(replay) };
+}
+
+/** By the id of each operation that is one HTTP request. */
+export function sentRequests(calls: readonly Call[]): ReadonlyMap<string, Call> {
+  const sent = calls.filter(
+    ({ from, isHousekeeping, kind }) => from === CLIENTS && !isHousekeeping && kind !== "connect",
+  );
+  return new Map(
+    [...groupBy(sent, ({ operation }) => operation)].flatMap(([id, [call, other]]) =>
+      id !== null && other === undefined && call.protocol.startsWith("http") ? [[id, call]] : [],
+    ),
+  );
+}
+
+/** Such as `POST /coupons/1/redeem {"user":2}`, without the host. */
+export const requestLine = ({ request }: Call): string =>
+  request.summary.replace(/^(\S+ )[^\s/]+(?=\/)/, "$1");
+
+function pageCall(
+  call: Call,
+  machines: readonly string[],
+  parent: PageCall | undefined,
+): Omit<PageCall, "isIdle" | "change"> {
+  const { id, protocol, isHousekeeping, sentAt, receivedAt, answeredAt, endedAt, stack, source } = call;
+  return {
+    id,
+    protocol,
+    isHousekeeping,
+    calledUs: call.calledUs,
+    sentAt,
+    receivedAt,
+    answeredAt,
+    endedAt,
+    stack,
+    source,
+    from: machines.indexOf(call.from),
+    to: machines.indexOf(call.to),
+    text: askedText(call),
+    outcome: outcomeText(call),
+    result: hasFailed(call) ? (call.fate === "answered" ? "error" : "unanswered") : "ok",
+    group: call.operation ?? parent?.group ?? `${call.from}, in the background`,
+    depth: parent === undefined ? 0 : parent.depth + 1,
+    request: messageText(call.request),
+    answer: call.answer && messageText(call.answer),
+  };
+}
+
+function messageText({ summary, headers = {}, body = "" }: CallMessage): string {
+  const head = [summary, ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`)].join("\n");
+  return summary.includes(body) ? head : `${head}\n\n${body}`;
+}
+
+/** For each invariant. A story takes a pass over all calls, and later ones are mostly alike. */
+const STORIES_MAX = 10;
+
+export function pageStory(replay: Replay, violation: Violation, all: readonly Violation[]): PageStory | null {
+  const rank = all.filter(({ invariant }) => invariant === violation.invariant).indexOf(violation);
+  if (replay.hideSecrets === undefined || rank >= STORIES_MAX) return null;
+  const { plan, record } = replay.outcome;
+  const { evidence } = (violation.steps !== undefined && record.pairs?.find((pair) => pair.evidence)) || {};
+  const marks = new Map(evidence?.calls.map(({ order, mark }) => [order, mark]));
+  const ofTrial = replay.calls.filter(({ sentAt }) => marks.has(sentAt.order));
+  const isOfFault = evidence !== undefined && plan.trials?.pairs[0]?.fault !== undefined;
+  const story = isOfFault ? faultStory(replay, violation, ofTrial) : callStory(replay, violation);
+  const { steps, observation, alternatives } = describeCalls(story);
+  const race = isOfFault ? null : pageRace(replay.calls, story, violation);
+  const markOf = (id: number | null): string => marks.get(replay.calls[id ?? -1]?.sentAt.order ?? -1) ?? "";
+  const suspect = ofTrial.find(
+    ({ source }) =>
+      source !== null && source.file === violation.source?.file && source.line === violation.source.line,
+  );
+  const hit = ofTrial.find(({ id }) => markOf(id) !== "" && markOf(id) !== "again");
+  const last = story.calls.findLast(({ source }) => source !== null) ?? story.calls.at(-1);
+  return {
+    steps: steps.map((step) => ({ ...step, mark: markOf(step.call) })),
+    rows:
+      evidence === undefined
+        ? null
+        : pageRows(shownRows(evidence, replay), callsAround(replay.calls, violation, ofTrial)),
+    observation: observation?.text ?? null,
+    alternatives: alternatives.map(({ text, calls }) => ({ text, call: calls.at(-1) ?? 0 })),
+    call:
+      (hit?.source ? hit.id : undefined) ??
+      observation?.calls.at(-1) ??
+      race?.crossing ??
+      suspect?.id ??
+      last?.id ??
+      null,
+    race,
+  };
+}
+
+const shownRows = ({ rows }: Evidence, { hideSecrets }: RecordedCalls): Evidence["rows"] =>
+  hideSecrets?.(rows) ?? [];
+
+/** The chosen calls of a trial, and all that its requests have caused. */
+const callsAround = (calls: readonly Call[], { operations }: Violation, chosen: readonly Call[]): Call[] =>
+  calls.filter((call) => chosen.includes(call) || operations.some(({ id }) => id === call.operation));
+
+/** A trial knows its calls. This adds the requests of the client, and the ends of programs in between. */
+function faultStory({ calls, events }: Replay, violation: Violation, chosen: readonly Call[]): CallStory {
+  const shown = callsAround(calls, violation, chosen).filter(
+    (call) => chosen.includes(call) || (call.from === CLIENTS && call.kind !== "connect"),
+  );
+  const fromUs = Math.min(...shown.map(({ sentAt }) => sentAt.timeUs));
+  const toUs = Math.max(...shown.map(({ sentAt, endedAt }) => (endedAt ?? sentAt).timeUs));
+  const ends = events.filter(
+    ({ kind, timeUs, data }) =>
+      timeUs >= fromUs &&
+      timeUs <= toUs &&
+      (kind === "machine.crash" || (kind === "journal" && (data as { type?: string }).type === "ended")),
+  );
+  return { pattern: null, alternatives: [], calls: shown, events: ends };
+}
+
+/** The user's code around the lines that made calls, without the secrets that are written in it. */
+function sourceExcerpts({ calls, hideSecrets }: RecordedCalls): PagePrograms["sources"] {
+  if (hideSecrets === undefined) return {};
+  const wanted = new Map<string, Set<number>>();
+  for (const { file, line } of calls.flatMap(({ stack }) => stack))
+    wanted.set(file, (wanted.get(file) ?? new Set<number>()).add(line));
+  return Object.fromEntries(
+    [...wanted].map(([file, [...numbers]]) => {
+      const lines = linesWithoutSecrets(file, hideSecrets)
+        .map((text, index) => [index + 1, text] as const)
+        .filter(([line]) => numbers.some((each) => Math.abs(each - line) <= LINES_AROUND));
+      return [file, Object.fromEntries(lines)];
+    }),
+  );
+}

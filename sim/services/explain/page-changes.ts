@@ -1,0 +1,82 @@
+/** What each call has changed. Reading a store in the middle of a run would change the run, so only trials have its rows. */
+import type { Call } from "../../engine/contract/call.ts";
+import type { ChangedRow } from "../../engine/contract/trials.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { shortened } from "../../engine/text/shortened.ts";
+import { writesTo } from "../trials/faults/points.ts";
+import type { PageRow } from "../../campaign/report/page/calls/payload.ts";
+import { counted } from "../../campaign/report/text/units.ts";
+
+const VERBS: Readonly<Record<string, string>> = { insert: "inserted", update: "updated", delete: "deleted" };
+const ROW_COUNT = /^(?:INSERT|UPDATE|DELETE|MERGE|OK,) (\d+)|^(\d+) rows: |"n":(\d+)/;
+const VALUE_LENGTH_MAX = 80;
+
+/** For writes to databases, from the statement and its answer: such as `orders: 1 row inserted, then rolled back`. */
+export function describeChanges(calls: readonly Call[]): (call: Call) => string | null {
+  const transactions = groupBy(calls, ({ transaction }) => transaction);
+  return (call) => {
+    const { access, kind, transaction } = call;
+    const count = rowCountOf(call);
+    if (count === null) return null;
+    const tables = access.writes.join(", ");
+    if (count === 0) return `${tables}: no row changed`;
+    const isUpsert = /\bdo update\b|\bon duplicate key\b/i.test(kind);
+    const verb = isUpsert ? "written" : (VERBS[/^\w*/.exec(kind)?.[0].toLowerCase() ?? ""] ?? "written");
+    const rest =
+      transaction === null ? null : (transactions.get(transaction) ?? []).filter(({ id }) => id >= call.id);
+    return `${tables}: ${counted(count, "row")} ${verb}${rest === null ? "" : endText(rest)}`;
+  };
+}
+
+/** Null if the answer does not tell. */
+function rowCountOf({ protocol, kind, access, answer }: Call): number | null {
+  const isSql = protocol === "postgres" || protocol === "mysql";
+  if (answer === null || answer.isError || access.writes.length === 0 || !(isSql || protocol === "mongodb"))
+    return null;
+  // These count the rows of their last SELECT, and an updated row twice.
+  if (/^with\b|^replace\b|\bon duplicate key\b/i.test(kind)) return null;
+  const digits = ROW_COUNT.exec(isSql ? answer.summary.replace(/\{.*/s, "") : answer.summary)
+    ?.slice(1)
+    .find(Boolean);
+  return digits === undefined ? (isSql && answer.summary.startsWith("{") ? 1 : null) : Number(digits);
+}
+
+/** @param rest the calls of a transaction, from a write on */
+function endText(rest: readonly Call[]): string {
+  const { kind, answer, receivedAt } = rest.at(-1) as Call;
+  if (/^(?:rollback|abort)/i.test(kind) || answer?.status === "ROLLBACK") return ", then rolled back";
+  if (!/\b(?:commit|end)(?: work| transaction)?;?$|^commitTransaction/i.test(kind))
+    return ", never committed";
+  if (answer === null || answer.isError)
+    return receivedAt === null ? ", never committed" : ", but the commit was not confirmed";
+  return rest.some((call) => /^rollback to/i.test(call.kind))
+    ? ", unless a rollback to a savepoint undid it"
+    : "";
+}
+
+/** @param calls those of the trial */
+export function pageRows(rows: readonly ChangedRow[], calls: readonly Call[]): PageRow[] {
+  return rows.map(({ table, keyFields, before, after }) => {
+    const textOf = (row: ChangedRow["after"], name: string): string | null =>
+      row === null || !(name in row) ? null : JSON.stringify(row[name]);
+    const fields = Object.keys({ ...before, ...after })
+      .filter((name) => !keyFields.includes(name) && textOf(before, name) !== textOf(after, name))
+      .map((name) => {
+        const [from = null, to = null] = [before, after]
+          .map((row) => textOf(row, name))
+          .map((text) => text && shortened(text, VALUE_LENGTH_MAX));
+        return { name, before: from, after: to };
+      });
+    return {
+      table,
+      change: before === null ? "inserted" : after === null ? "deleted" : "updated",
+      key: keyFields
+        .map((name) => `${name} ${shortened(textOf(after ?? before, name) ?? "", VALUE_LENGTH_MAX)}`)
+        .join(", "),
+      fields,
+      writers: calls
+        .filter((call) => writesTo(call, table) && call.answer?.isError === false && rowCountOf(call) !== 0)
+        .map(({ id }) => id),
+    };
+  });
+}

@@ -1,0 +1,249 @@
+/**
+ * Finds the two things in calls that most failures of services come from: a write that arrives more than once, and a
+ * write that rests on a read which another write has overtaken. Both also occur in correct runs, so they are
+ * observations and not verdicts.
+ */
+import type { Call } from "../../engine/contract/call.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import { pushTo } from "../../engine/kernel/collections.ts";
+
+export interface Pattern {
+  readonly kind: "repeat" | "race";
+  /** The attempts of a repeat. Of a race: the read, the write in between, and the reader's own write. */
+  readonly calls: readonly Call[];
+  /** Further calls that a reader needs. */
+  readonly context: readonly Call[];
+  /** How suspicious it is whatever the violation says, from 0 to 1. */
+  readonly weight: number;
+}
+
+/** Background work that sends the same more often is polling. */
+const REPEATS_MAX = 5;
+/** A write is taken to rest on so many earlier calls of its actor. */
+const LOOK_BACK = 8;
+
+/** Who makes a call: an operation on a machine, or the background work of a machine. */
+export const actorOf = ({ from, operation }: Call): string =>
+  operation === null ? from : `${from} (${operation})`;
+
+/** One operation may send several requests at once, which then race. */
+const requestOf = (call: Call): string => `${actorOf(call)} ${call.parent}`;
+
+export function idempotencyKeyOf({ request: { headers = {} } }: Call): string | undefined {
+  return Object.entries(headers).find(([name]) => name.includes("idempoten"))?.[1];
+}
+
+export const isRemote = ({ protocol }: Call): boolean =>
+  protocol === "http" || protocol === "http2" || protocol === "grpc";
+
+/**
+ * @param idle the polls among them, which change nothing
+ * @param namesIn the identifiers of the violation that a request mentions
+ */
+export function findPatterns(
+  calls: readonly Call[],
+  idle: ReadonlySet<Call>,
+  namesIn: (call: Call) => readonly string[],
+): Pattern[] {
+  const index = new CallIndex(calls, idle);
+  return [...repeats(index, namesIn), ...index.writes.flatMap((write) => racesOf(write, index))];
+}
+
+function grouped<Key>(calls: readonly Call[], keysOf: (call: Call) => readonly Key[]): Map<Key, Call[]> {
+  const groups = new Map<Key, Call[]>();
+  for (const call of calls) for (const key of keysOf(call)) pushTo(groups, key, call);
+  return groups;
+}
+
+const orderOf = ({ answeredAt, receivedAt }: Call): number => (answeredAt ?? receivedAt)?.order ?? Infinity;
+
+class CallIndex {
+  /** The calls that may have changed something. */
+  readonly writes: readonly Call[];
+  private readonly byId: Map<number | null, Call>;
+  private readonly byActor: Map<string, Call[]>;
+  private readonly byTransaction: Map<number | null, Call[]>;
+  private readonly byTarget: Map<string, Call[]>;
+
+  constructor(calls: readonly Call[], idle: ReadonlySet<Call>) {
+    this.byId = new Map(calls.map((call) => [call.id, call]));
+    this.byActor = grouped(calls, (call) => [requestOf(call)]);
+    this.byTransaction = grouped(calls, ({ transaction }) => (transaction === null ? [] : [transaction]));
+    this.writes = calls.filter(
+      (call) =>
+        call.access.writes.length > 0 &&
+        !idle.has(call) &&
+        mayHaveEffect(call) &&
+        this.commitOf(call) !== undefined,
+    );
+    this.byTarget = grouped(this.writes, ({ to, access }) => access.writes.map((name) => `${to} ${name}`));
+  }
+
+  /** The call with which a write becomes visible: itself, outside of a transaction. */
+  commitOf(call: Call): Call | undefined {
+    const last = this.byTransaction.get(call.transaction)?.at(-1);
+    if (last === undefined) return call;
+    return /\b(?:commit|end$|exec$)/i.test(last.kind) &&
+      last.answer?.status !== "ROLLBACK" &&
+      last.answer?.isError !== true &&
+      last.answer?.status !== "nil" &&
+      last.receivedAt !== null
+      ? last
+      : undefined;
+  }
+
+  /** When a write became visible, as in `CallMoment.order`. */
+  effectOf(write: Call): number {
+    return orderOf(this.commitOf(write) ?? write);
+  }
+
+  writesTo(machine: string, names: readonly string[]): Call[] {
+    return names.flatMap((name) => this.byTarget.get(`${machine} ${name}`) ?? []);
+  }
+
+  /** Whether they were made for two requests, of which the second was sent while its caller waited for the first. */
+  areConcurrent(first: Call, second: Call): boolean {
+    const [a, b] = [this.byId.get(first.parent), this.byId.get(second.parent)];
+    if (a === undefined || b === undefined || a === b) return false;
+    const [earlier, later] = a.id < b.id ? [a, b] : [b, a];
+    return later.sentAt.order < (earlier.endedAt?.order ?? Infinity);
+  }
+
+  /** The actor's calls before and after this one. */
+  around(call: Call): { readonly before: Call[]; readonly after: Call[] } {
+    const own = this.byActor.get(requestOf(call)) ?? [];
+    const at = own.indexOf(call);
+    return {
+      before: own.slice(Math.max(0, at - LOOK_BACK), at),
+      after: own.slice(at + 1, at + 1 + LOOK_BACK),
+    };
+  }
+}
+
+/** A service may fail after it has done its work. A database does not. */
+function mayHaveEffect(call: Call): boolean {
+  const { receivedAt, answer } = call;
+  if (answer === null) return receivedAt !== null;
+  if (answer.isError) return isRemote(call) && !answer.status.startsWith("4");
+  return !/^(?:nil|no rows|(?:INSERT|UPDATE|DELETE) 0|OK, 0 affected)$|^\{"n":0\b/.test(answer.summary);
+}
+
+function repeats(index: CallIndex, namesIn: (call: Call) => readonly string[]): Pattern[] {
+  const groups = grouped(index.writes, (call) => {
+    const { to, operation, kind, request } = call;
+    return [
+      `${to} ${operation} ${request.summary} ${request.body}`,
+      ...namesIn(call).map((name) => `${to} ${kind} ${name}`),
+    ];
+  });
+  return [...groups.values()].flatMap((calls): Pattern[] => {
+    const [first, second] = calls;
+    if (first === undefined || second === undefined) return [];
+    const isRetry =
+      calls.every(({ operation }) => operation === first.operation) && !index.areConcurrent(first, second);
+    // Clients send the same twice on purpose. What the service makes of that is the story.
+    if (first.from === CLIENTS && isRemote(first) && !(isRetry && hasFailed(first))) return [];
+    if (calls.length > REPEATS_MAX && (first.operation === null || !isRetry)) return [];
+    if (first.transaction !== null && first.transaction === second.transaction) return [];
+    const key = idempotencyKeyOf(first);
+    const isIdempotent =
+      /^(?:PUT|DELETE|H?SET|H?DEL|SADD|P?EXPIRE) /i.test(first.kind) ||
+      (key !== undefined && key === idempotencyKeyOf(second));
+    // What went wrong after the first attempt is often why there was a second.
+    const reason = [first, ...index.around(first).after].find(
+      (call) => call.id < second.id && hasFailed(call),
+    );
+    const weight = isIdempotent || !isRetry ? 0.3 : isRemote(first) || reason === first ? 1 : 0.6;
+    const refused = Object.values(index.around(first))
+      .flat()
+      .filter((call) => hasFailed(call) && call.request.summary === first.request.summary);
+    return [
+      { kind: "repeat", calls, context: reason === undefined ? refused : [reason, ...refused], weight },
+    ];
+  });
+}
+
+export const hasFailed = ({ fate, answer }: Call): boolean =>
+  (fate !== "answered" && fate !== "delivered") || answer?.isError === true;
+
+function racesOf(write: Call, index: CallIndex): Pattern[] {
+  const reads = index
+    .around(write)
+    .before.filter(
+      (call) =>
+        call.access.writes.length === 0 &&
+        !hasFailed(call) &&
+        (call.endedAt?.order ?? Infinity) < write.sentAt.order,
+    );
+  const latest = new Map(reads.map((read) => [read.request.summary, read]));
+  return [...latest.values()].flatMap((read) => {
+    const isSameTarget =
+      read.to === write.to && write.access.writes.some((name) => read.access.reads.includes(name));
+    const between = index.writesTo(read.to, read.access.reads).filter((other) => {
+      const at = index.effectOf(other);
+      return (
+        orderOf(read) < at &&
+        at < index.effectOf(write) &&
+        requestOf(other) !== requestOf(write) &&
+        mayOverlap(read, other)
+      );
+    });
+    return between.slice(0, LOOK_BACK).map((other): Pattern => {
+      const { before, after } = index.around(other);
+      const sameRead = before.findLast(({ kind }) => kind === read.kind);
+      const invalidation = isSameTarget
+        ? undefined
+        : after.find((call) => index.writesTo(write.to, write.access.writes).includes(call));
+      const isLostUpdate =
+        isSameTarget && other.kind === write.kind && sameRead?.answer?.summary === read.answer?.summary;
+      const isStaleCopy =
+        invalidation !== undefined &&
+        invalidation.kind !== write.kind &&
+        index.effectOf(invalidation) < index.effectOf(write);
+      // Filling a missing key from another machine loses no update.
+      const isDoubleFill =
+        read.answer?.status === "nil" && reads.some(({ id, to }) => id > read.id && to !== read.to);
+      let weight = isSameTarget ? 0.4 : 0.3;
+      if (isLostUpdate && !isDoubleFill) weight = usesResult(write, read) ? 1 : 0.6;
+      // A stale copy loses no data, and a later write ends it.
+      else if (isStaleCopy)
+        weight = index
+          .writesTo(write.to, write.access.writes)
+          .some((call) => index.effectOf(call) > index.effectOf(write))
+          ? 0.6
+          : 0.8;
+      const context = [sameRead, invalidation, index.commitOf(other), index.commitOf(write)].filter(
+        (call) => call !== undefined,
+      );
+      return {
+        kind: "race",
+        calls: [read, other, write],
+        context,
+        weight,
+      };
+    });
+  });
+}
+
+/** Whether a write sets a field that was read, or has the number next to one that was read. A plain value has no fields. */
+function usesResult({ request }: Call, { answer }: Call): boolean {
+  const fields = [...(answer?.body ?? "").matchAll(/"(\w+)":"?(\d*)/g)];
+  const words = new Set(request.summary.split(/\bwhere\b/i)[0]?.match(/[\w#]+/g));
+  const isCountedOn = (number: string): boolean =>
+    number !== "" && [-1, 1].some((step) => words.has(String(Number(number) + step)));
+  return (
+    fields.length === 0 || fields.some(([, name = "", number = ""]) => words.has(name) || isCountedOn(number))
+  );
+}
+
+/** False if both select by the same column, with different values. */
+function mayOverlap(a: Call, b: Call): boolean {
+  const others = conditionsOf(b);
+  return [...conditionsOf(a)].every(([column, value]) => (others.get(column) ?? value) === value);
+}
+
+function conditionsOf({ request: { body = "" } }: Call): Map<string, string> {
+  const [, filter = ""] = /(?:\bwhere\b|"(?:filter|q|query)":\{)([^}]*)/i.exec(body) ?? [];
+  const pairs = filter.matchAll(/(\w+)["`]? ?[=:] ?('[^']*'|"[^"]*"(?!\.)|\d+)/g);
+  return new Map([...pairs].map(([, column = "", value = ""]) => [column, value]));
+}

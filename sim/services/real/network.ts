@@ -1,0 +1,206 @@
+/**
+ * The network of a program on one machine: names of other machines lead to them, and its name and ports are the
+ * machine's own, whatever other machines listen on. This replaces what of `net`, `dns` and `os` leads out of the process, so
+ * clients and frameworks notice nothing.
+ */
+import { subscribe } from "node:diagnostics_channel";
+import dns from "node:dns";
+import { syncBuiltinESMExports } from "node:module";
+import os from "node:os";
+import net, { type AddressInfo, type Socket } from "node:net";
+import tls, { type SecureContextOptions } from "node:tls";
+import { publicAuthority } from "../nodejs/tls/public-authority.ts";
+import type { SecureContext } from "../nodejs/tls/trust.ts";
+import { isLoopback, systemError } from "./addresses.ts";
+import { joinSimulator, sendMessage, type ToProgram, type ToSimulator } from "../../experiments/real/link.ts";
+import { closeOtherWaysOut } from "./other-ways-out.ts";
+
+export interface ProgramLink {
+  send(message: ToSimulator): void;
+  /** Called with operations that this program is to do. */
+  onPerform: (message: Extract<ToProgram, { kind: "perform" }>) => void;
+  /** Called when random faults end. */
+  onCalm: () => void;
+}
+
+type Options = Readonly<Record<string, unknown>> & {
+  readonly host?: string;
+  readonly port?: number | string;
+};
+type Callback = (...args: unknown[]) => void;
+type Answer = Extract<ToProgram, { kind: "reached" | "found" }>;
+
+const LOOPBACK = "127.0.0.1";
+
+/** @param address where the simulator listens for this machine */
+export async function joinNetwork(address: string): Promise<ProgramLink> {
+  const waiting = new Map<number, (answer: Answer) => void>();
+  /** The real ports of this program, by those that it asked for. */
+  const ports = new Map<number, number>();
+  let lastId = 0;
+  const link: ProgramLink = { send: (message) => sendMessage(socket, message), onPerform() {}, onCalm() {} };
+  const socket = await joinSimulator<ToProgram>(address, (message) => {
+    if (message.kind === "perform") link.onPerform(message);
+    else if (message.kind === "calm") link.onCalm();
+    else if ("id" in message) waiting.get(message.id)?.(message as Answer);
+  });
+
+  function ask(question: Record<string, unknown>): Promise<Answer> {
+    const id = ++lastId;
+    socket.ref();
+    return new Promise((resolve) => {
+      waiting.set(id, (answer) => {
+        waiting.delete(id);
+        if (waiting.size === 0) socket.unref();
+        resolve(answer);
+      });
+      link.send({ ...question, id } as ToSimulator);
+    });
+  }
+
+  replaceConnect(ports, ask);
+  replaceListen(ports, link);
+  replaceLookup(ask);
+  trustServicesOfOthers();
+  // Programs with the same name would take each other for themselves.
+  const { HOSTNAME: name } = process.env;
+  if (name !== undefined) Object.assign(os, { hostname: () => name });
+  syncBuiltinESMExports();
+  return link;
+}
+
+function replaceConnect(
+  ports: ReadonlyMap<number, number>,
+  ask: (question: Record<string, unknown>) => Promise<Answer>,
+): void {
+  const { connect } = net.Socket.prototype as unknown as { connect: (...args: unknown[]) => Socket };
+  // Child processes and worker threads listen on ports that are not known here.
+  let hasChildren = false;
+  for (const channel of ["child_process", "worker_threads"]) subscribe(channel, () => (hasChildren = true));
+  function connectInside(this: Socket, ...args: unknown[]): Socket {
+    const [options, called] = connectionOptions(args);
+    const port = Number(options.port);
+    const host = options.host ?? "localhost";
+    if (isPath(options)) return connect.call(this, options, called);
+    if (isLoopback(host) && !ports.has(port) && !hasChildren) {
+      // The port may be that of the developer's own database.
+      const error = Object.assign(systemError("ECONNREFUSED", "connect", `${host}:${port}`), {
+        address: host,
+        port,
+      });
+      (this as { connecting: boolean }).connecting = true;
+      setImmediate(() => this.destroy(error));
+      return this;
+    }
+    if (isLoopback(host)) {
+      return connect.call(this, { ...options, host: LOOPBACK, port: ports.get(port) ?? port }, called);
+    }
+    if (called !== undefined) this.once("connect", called);
+    // Until it knows where to go, it keeps what is written.
+    (this as { connecting: boolean }).connecting = true;
+    void ask({ kind: "connect", host, port }).then((answer) => {
+      if (this.destroyed || answer.kind !== "reached") return;
+      if (answer.problem === null) {
+        connect.call(this, { ...options, host: LOOPBACK, port: answer.port, lookup: undefined });
+      } else {
+        const error = systemError(
+          answer.problem,
+          answer.problem === "ENOTFOUND" ? "getaddrinfo" : "connect",
+          host,
+        );
+        this.destroy(Object.assign(error, { address: host, port }));
+      }
+    });
+    return this;
+  }
+  Object.assign(net.Socket.prototype, { connect: connectInside });
+}
+
+/** `net.connect` gives its socket the arguments as one list, and programs give them in several forms. */
+function connectionOptions(args: readonly unknown[]): [options: Options, called: Callback | undefined] {
+  const list = Array.isArray(args[0]) ? (args[0] as unknown[]) : args;
+  const [first, second] = list;
+  const called = list.findLast((each) => typeof each === "function") as Callback | undefined;
+  if (typeof first === "object" && first !== null) return [first as Options, called];
+  if (typeof first === "string" && !/^\d+$/.test(first)) return [{ path: first }, called];
+  return [{ port: Number(first ?? 0), ...(typeof second === "string" && { host: second }) }, called];
+}
+
+/** Requests of `node:http` have null there. */
+function isPath({ path }: Options): boolean {
+  return typeof path === "string";
+}
+
+function replaceListen(ports: Map<number, number>, link: ProgramLink): void {
+  // oxlint-disable-next-line typescript/unbound-method -- they are called with their server
+  const { listen, address } = net.Server.prototype;
+  const wanted = new WeakMap<object, number>();
+  function listenInside(this: net.Server, ...args: unknown[]): net.Server {
+    const [options, called] = connectionOptions(args);
+    if (isPath(options)) return listen.call(this, options, called as () => void);
+    this.prependOnceListener("listening", () => {
+      const { port: realPort } = address.call(this) as AddressInfo;
+      const port = Number(options.port ?? 0) || realPort;
+      wanted.set(this, port);
+      ports.set(port, realPort);
+      link.send({ kind: "listen", port, realPort });
+    });
+    return listen.call(this, { ...options, host: LOOPBACK, port: 0 }, called as () => void);
+  }
+  function addressInside(this: net.Server): ReturnType<typeof address> {
+    const own = address.call(this);
+    const port = wanted.get(this);
+    return typeof own === "object" && own !== null && port !== undefined ? { ...own, port } : own;
+  }
+  Object.assign(net.Server.prototype, { listen: listenInside, address: addressInside });
+}
+
+function replaceLookup(ask: (question: Record<string, unknown>) => Promise<Answer>): void {
+  const { lookup } = dns;
+  const { lookup: promised } = dns.promises;
+  async function find(host: string): Promise<readonly string[]> {
+    const answer = await ask({ kind: "lookup", host });
+    if (answer.kind !== "found" || answer.problem !== null) {
+      throw systemError(answer.problem ?? "ENOTFOUND", "getaddrinfo", host);
+    }
+    return answer.addresses;
+  }
+  closeOtherWaysOut(find);
+  const isPlain = (host: unknown): boolean =>
+    typeof host !== "string" || isLoopback(host) || net.isIP(host) !== 0;
+  const isAll = (options: unknown): boolean =>
+    typeof options === "object" && (options as Options | null)?.["all"] === true;
+  const entries = (addresses: readonly string[]) => addresses.map((address) => ({ address, family: 4 }));
+  Object.assign(dns, {
+    lookup(host: string, ...more: unknown[]) {
+      if (isPlain(host)) return (lookup as unknown as Callback)(host, ...more);
+      const called = more.at(-1) as Callback;
+      find(host).then(
+        (addresses) => {
+          if (isAll(more[0])) called(null, entries(addresses));
+          else called(null, addresses[0], 4);
+        },
+        (error: unknown) => called(error),
+      );
+    },
+  });
+  Object.assign(dns.promises, {
+    async lookup(host: string, options?: object) {
+      if (isPlain(host)) return promised(host, options ?? {});
+      const found = entries(await find(host));
+      return isAll(options) ? found : found[0];
+    },
+  });
+}
+
+/** They belong to backends, and are known to whoever trusts all that Node does. */
+function trustServicesOfOthers(): void {
+  const { createSecureContext } = tls;
+  Object.assign(tls, {
+    createSecureContext(options?: SecureContextOptions) {
+      const made = createSecureContext(options);
+      if (!options?.ca) (made as SecureContext).context.addCACert(publicAuthority());
+      return made;
+    },
+  });
+}

@@ -1,0 +1,71 @@
+/**
+ * Runs a program of the user as a process: the file in the first argument, with the rest of them. The
+ * environment says where the simulator listens. The program of the clients also does their operations.
+ */
+import { createRequire } from "node:module";
+import process from "node:process";
+import { packageFile } from "../../engine/files/package-files.ts";
+import { Reporter, SINK_KEY } from "../nodejs/assertions/reporter.ts";
+import { createModules } from "../nodejs/program/modules.ts";
+import type { LoadSettings } from "../nodejs/program/module-access.ts";
+import { stackReplacement } from "../nodejs/program/places.ts";
+import { projectFiles } from "../nodejs/program/resolve/module-files.ts";
+import { isInstalled } from "../nodejs/program/resolve/packages.ts";
+import { createRealScope } from "../nodejs/program/scope.ts";
+import type { ServiceSystem } from "../machine-file/service-system.ts";
+import { joinNetwork } from "./network.ts";
+import { serveBackend } from "./backend.ts";
+import { serveClients } from "./serve-clients.ts";
+
+const GIVEN = ["cache-sim/node", "cache-sim/system"];
+/** A program whose modules take longer works in them, such as a worker with a loop. */
+const STARTING_MS_MAX = 1000;
+
+const [, , file = "", ...args] = process.argv;
+const address = process.env["CACHE_SIM_LINK"] ?? "";
+const isOfClients = process.env["CACHE_SIM_CLIENTS"] === "1";
+/** The name of a backend, if this is one. The file is then that of the system. */
+const backend = process.env["CACHE_SIM_BACKEND"];
+const { settings, env } = JSON.parse(process.env["CACHE_SIM_LOADING"] ?? "{}") as {
+  readonly settings?: LoadSettings;
+  readonly env?: object;
+};
+Object.assign(process.env, env);
+for (const name of ["LINK", "LOADING", "CLIENTS", "SHELF"]) delete process.env[`CACHE_SIM_${name}`];
+process.argv.splice(1, process.argv.length, file, ...args);
+
+const isHarness = isOfClients || backend !== undefined;
+const given = isHarness
+  ? Object.fromEntries(await Promise.all(GIVEN.map(async (name) => [name, await loadGiven(name)] as const)))
+  : {};
+const link = await joinNetwork(address);
+const reporter = new Reporter((note) => link.send({ kind: "note", note, waits: false }));
+Object.defineProperty(globalThis, SINK_KEY, { value: reporter });
+const modules = createModules({
+  scope: createRealScope(),
+  // Here a program writes to the real disk.
+  files: { ...projectFiles, isChanged: (path) => !isInstalled(path) },
+  builtIn: createRequire(file),
+  evaluating() {},
+});
+stackReplacement.install();
+const reportStart = (): void => link.send({ kind: "started" });
+if (!isHarness) setTimeout(reportStart, STARTING_MS_MAX).unref();
+const exported = await modules.runMain(file, { ...settings, given, isHarness });
+if (backend !== undefined) {
+  const { machines } = (exported as { readonly system: ServiceSystem }).system;
+  let isTroubled = true;
+  link.onCalm = () => (isTroubled = false);
+  await serveBackend(machines[backend], file, () => isTroubled);
+}
+if (isOfClients) {
+  serveClients(link, (exported as { readonly system: ServiceSystem }).system);
+  // Clients do not end by having nothing to do.
+  setInterval(() => {}, 1_000_000);
+}
+// What the program does right after its start, such as listening, comes first.
+setImmediate(reportStart);
+
+async function loadGiven(name: string): Promise<object> {
+  return (await import(packageFile(`dist/bundle/${name.replace("cache-sim/", "")}.js`).href)) as object;
+}

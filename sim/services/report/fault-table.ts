@@ -1,0 +1,74 @@
+/** The table of requests against faults: what the search for partial failures has tried, and what has held. */
+import { subjectName } from "../../engine/contract/subject.ts";
+import { type FaultCount, TRIAL_FAULTS, type TrialFault } from "../../engine/contract/trials.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import type { CampaignRow } from "../../campaign/search/ledger.ts";
+import { titledLines } from "../../campaign/report/text/columns.ts";
+import type { Page } from "../../campaign/report/text/page.ts";
+import { counted } from "../../campaign/report/text/units.ts";
+import { visibleAtMost } from "../../campaign/report/text/visible.ts";
+import { wrap } from "../../campaign/report/text/wrap.ts";
+
+export interface FaultTable {
+  readonly subject: string;
+  /** The faults that were tried with any request. */
+  readonly faults: readonly TrialFault[];
+  /** Those with failures come first, then those with warnings. */
+  readonly rows: readonly { readonly request: string; readonly cells: readonly (FaultCount | undefined)[] }[];
+}
+
+export const FAULT_LEGEND = "Faults that held, of those tried; ! marks a failure, ? a warning, - not tried";
+const ROWS_MAX = 12;
+const REQUEST_WIDTH_MAX = 44;
+
+export function faultTablesOf(rows: readonly CampaignRow[]): FaultTable[] {
+  return rows.flatMap(({ policy, tally }) => {
+    const { table = [] } = tally.faults ?? {};
+    const faults = TRIAL_FAULTS.filter((name) => table.some(({ fault }) => fault === name));
+    const rank = (counts: readonly FaultCount[]): number =>
+      counts.some(({ failed }) => failed > 0) ? 0 : counts.some(({ warned }) => warned > 0) ? 1 : 2;
+    const requests = [...groupBy(table, ({ request }) => request)].sort(([, a], [, b]) => rank(a) - rank(b));
+    const own = requests.map(([request, counts]) => ({
+      request,
+      cells: faults.map((name) => counts.find(({ fault }) => fault === name)),
+    }));
+    return own.length === 0 ? [] : { subject: subjectName(policy), faults, rows: own };
+  });
+}
+
+/** Such as `3/4 !`. */
+export function faultCellText(count: Pick<FaultCount, "held" | "warned" | "failed"> | undefined): string {
+  if (count === undefined) return "-";
+  const { held, warned, failed } = count;
+  return `${held}/${held + warned + failed}${failed > 0 ? " !" : warned > 0 ? " ?" : ""}`;
+}
+
+export function renderFaultTables(rows: readonly CampaignRow[], isFull: boolean, page: Page): string[] {
+  const { style, width } = page;
+  const styleOf = (count: FaultCount | undefined) =>
+    count === undefined
+      ? style.faint
+      : count.failed > 0
+        ? style.bad
+        : count.warned > 0
+          ? style.notable
+          : undefined;
+  return faultTablesOf(rows).flatMap(({ subject, faults, rows: all }, _, tables) => {
+    const shown = isFull ? all : all.slice(0, ROWS_MAX);
+    const lines = shown.map(({ request, cells }) => [
+      visibleAtMost(request, REQUEST_WIDTH_MAX),
+      ...cells.map((count) => ({ text: faultCellText(count), set: styleOf(count) })),
+    ]);
+    const rest =
+      all.length > shown.length ? `; --full has ${counted(all.length - shown.length, "more request")}` : "";
+    return [
+      "",
+      ...titledLines(
+        [tables.length > 1 ? visibleAtMost(subject, REQUEST_WIDTH_MAX) : "request", ...faults],
+        lines,
+        page,
+      ),
+      ...wrap(FAULT_LEGEND + rest, width).map(style.faint),
+    ];
+  });
+}

@@ -1,0 +1,69 @@
+/** The requests of a service against races and faults, with those that never worked. */
+import { mergeRoutes, type Route } from "../../engine/contract/tested.ts";
+import type { FaultCount, RaceCount, TrialFault } from "../../engine/contract/trials.ts";
+import type { CampaignRow } from "../../campaign/search/ledger.ts";
+import { trialCountsOf } from "../../campaign/search/trial-tally.ts";
+import { faultTablesOf } from "./fault-table.ts";
+
+export interface RouteRow {
+  readonly request: string;
+  /** Why it never worked. Null if it has. */
+  readonly problem: string | null;
+  /** Why it is in no trial, if the search says so. */
+  readonly skipped: string | null;
+  readonly races: RaceCount | undefined;
+  readonly scaleOut: RaceCount | undefined;
+  /** One for each of the table's faults. */
+  readonly cells: readonly (FaultCount | undefined)[];
+}
+
+export interface RouteTable {
+  readonly hasRaces: boolean;
+  readonly faults: readonly TrialFault[];
+  /** Failures first, then warnings, and what never worked last. */
+  readonly rows: readonly RouteRow[];
+}
+
+/** @param rows those of one variant */
+export function routeTableOf(rows: readonly CampaignRow[]): RouteTable {
+  const tallies = rows.map(({ tally }) => tally);
+  const routes = mergeRoutes(tallies.flatMap((tally) => tally.routes ?? []));
+  const races = tallies.flatMap((tally) => tally.races?.table ?? []);
+  const sequences = tallies.flatMap((tally) => tally.scaleOut?.table ?? []);
+  const skips = tallies.flatMap((tally) => trialCountsOf(tally)?.skipped ?? []);
+  const { faults, rows: ofFaults } = faultTablesOf(rows)[0] ?? { faults: [], rows: [] };
+  const requests = new Set(
+    [...routes, ...races, ...ofFaults, ...sequences, ...skips].map(({ request }) => request),
+  );
+  const listed = [...requests].map((request): RouteRow => {
+    const isOwn = (each: { readonly request: string }): boolean => each.request === request;
+    const [route, skipped] = [routes.find(isOwn), skips.find(isOwn)?.why ?? null];
+    const isTried = races.some(isOwn) || ofFaults.some(isOwn) || sequences.some(isOwn);
+    return {
+      request,
+      problem: isTried || route?.hasWorked === true ? null : problemOf(route, skipped),
+      skipped,
+      races: races.find(isOwn),
+      scaleOut: sequences.find(isOwn),
+      cells: ofFaults.find(isOwn)?.cells ?? faults.map(() => undefined),
+    };
+  });
+  return { hasRaces: races.length > 0, faults, rows: listed.sort((a, b) => rankOf(a) - rankOf(b)) };
+}
+
+function problemOf(route: Route | undefined, skipped: string | null): string {
+  const [usual] = route?.refusals.toSorted((a, b) => b.count - a.count) ?? [];
+  return usual === undefined ? (skipped ?? "no run sent it") : `got ${usual.example}`;
+}
+
+function rankOf({ problem, races, scaleOut, cells }: RouteRow): number {
+  const counts = [races, scaleOut, ...cells].flatMap((each) => each ?? []);
+  const tests = [
+    counts.some(({ failed }) => failed > 0),
+    counts.some(({ warned }) => warned > 0),
+    counts.length > 0,
+    problem === null,
+    true,
+  ];
+  return tests.indexOf(true);
+}

@@ -1,0 +1,205 @@
+/** What a campaign of services has tested, and what not. Every format has it beside its verdict. */
+import { subjectName } from "../../engine/contract/subject.ts";
+import { mergeRoutes, mergeTested } from "../../engine/contract/tested.ts";
+import type { RaceCount } from "../../engine/contract/trials.ts";
+import { groupBy, pushTo } from "../../engine/kernel/collections.ts";
+import { BUG_KINDS } from "../machine-file/tested/bug-kinds.ts";
+import type { ListedTested } from "../../campaign/search/document/document.ts";
+import type { CampaignRow } from "../../campaign/search/ledger.ts";
+import { count, span } from "../../campaign/report/text/units.ts";
+import { type TrialCounts, trialCountsOf } from "../../campaign/search/trial-tally.ts";
+
+const NAMES_MAX = 8;
+/** A kind of bug only where some runs leave that start out. */
+const FIRST_START = "bugs in the first start";
+
+/** For each variant, over all scenarios. Nothing for other systems than services. */
+export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
+  return [...groupBy(rows, ({ policy }) => policy)].flatMap(([subject, own]) => {
+    const tested = own.map(({ tally }) => tally.tested).reduce(mergeTested);
+    if (tested === undefined) return [];
+    const { operations, writes, invariants, firstStarts = [], hiddenKinds = [] } = tested;
+    const bugKinds = new Set([...tested.bugKinds, ...(firstStarts.includes("tried") ? [FIRST_START] : [])]);
+    const worked = new Set(tested.worked);
+    const workedOf = (names: readonly string[]): number => names.filter((name) => worked.has(name)).length;
+    const others = mergeRoutes(own.flatMap(({ tally }) => tally.routes ?? [])).filter(
+      (each) => !each.hasWorked,
+    );
+    const rejectedInSurvey = new Set(
+      own
+        .flatMap(({ tally }) => trialCountsOf(tally)?.skipped ?? [])
+        .flatMap(({ request, why }) => (why.startsWith("never accepted") ? request : [])),
+    );
+    const neverWorked = others.flatMap(({ request, refusals }) =>
+      refusals.length > 0 || rejectedInSurvey.has(request) ? request : [],
+    );
+    const neverSent = others.flatMap(({ request }) => (neverWorked.includes(request) ? [] : request));
+    const kinds = [
+      ...BUG_KINDS.map(({ name }) => name),
+      ...(firstStarts.includes("skipped") ? [FIRST_START] : []),
+    ];
+    return {
+      policy: subject,
+      operationCount: operations.length,
+      workedCount: workedOf(operations),
+      ...(neverWorked.length > 0 && { neverWorked }),
+      ...(neverSent.length > 0 && { neverSent }),
+      writeCount: writes.length,
+      workedWriteCount: workedOf(writes),
+      lookedFor: kinds.filter((name) => bugKinds.has(name)),
+      notLookedFor: [...kinds.filter((name) => !bugKinds.has(name)), ...hiddenKinds],
+      invariants,
+      ...searchedIn(own),
+    };
+  });
+}
+
+type Searched = Pick<ListedTested, "races" | "faults" | "scaleOut" | "searchedWriteCount" | "notSearched">;
+
+/** The headline count of every format. A write counts once for each variant. Null if no search ran, or no write is known. */
+export function searchedWritesOf(
+  rows: readonly CampaignRow[],
+): { searchedWriteCount: number; notSearched: string[] } | null {
+  const writes = [...groupBy(rows, ({ policy }) => policy).values()].flatMap((own) => {
+    const counts = own.flatMap(({ tally }) => trialCountsOf(tally) ?? []);
+    const searched = new Set(counts.flatMap((each) => each.searched ?? []));
+    return [...new Set(counts.flatMap((each) => each.writes ?? []))].map((label) => ({
+      label,
+      isSearched: searched.has(label),
+    }));
+  });
+  const notSearched = writes.flatMap(({ label, isSearched }) => (isSearched ? [] : label));
+  return writes.length === 0 ? null : { searchedWriteCount: writes.length - notSearched.length, notSearched };
+}
+
+function searchedIn(rows: readonly CampaignRow[]): Searched {
+  const [races] = rows.flatMap(({ tally }) => tally.races ?? []);
+  const [faults] = rows.flatMap(({ tally }) => tally.faults ?? []);
+  const [scaleOut] = rows.flatMap(({ tally }) => tally.scaleOut ?? []);
+  return {
+    ...searchedWritesOf(rows),
+    ...(races !== undefined && { races: listedCounts(races) }),
+    ...(faults !== undefined && { faults: listedCounts(faults) }),
+    ...(scaleOut !== undefined && { scaleOut: listedCounts(scaleOut) }),
+  };
+}
+
+function listedCounts<Counts extends TrialCounts>({
+  ordersExpected,
+  ...counts
+}: Counts): Omit<Counts, "ordersExpected"> {
+  return { ...counts, ordersInAll: counts.ordersInAll + Math.max(0, counts.orders - ordersExpected) };
+}
+
+/** Plain text. A line that is not true of all variants names its own. */
+export function testedLines(rows: readonly CampaignRow[]): string[] {
+  const tested = listedTested(rows);
+  // A search that its time budget has cut off has judged pairs, though none of its runs has ended.
+  return tested.length === 0 ? trialLines(rows) : [...linesOf(PARTS, tested), ...unchangedLines(rows)];
+}
+
+/** Only how far the scenarios of trials have come. */
+export const trialLines = (rows: readonly CampaignRow[]): string[] => [
+  ...linesOf(
+    [...HEADLINE_PARTS, ...TRIAL_PARTS],
+    [...groupBy(rows, ({ policy }) => policy)].map(([policy, own]) => ({ policy, ...searchedIn(own) })),
+  ),
+  ...unchangedLines(rows),
+];
+
+function unchangedLines(rows: readonly CampaignRow[]): string[] {
+  return rows.flatMap(({ policy, tally: { races, faults, scaleOut } }) => {
+    const { unchanged, pairsInAll = 0 } = races ?? faults ?? scaleOut ?? {};
+    if (unchanged === undefined) return [];
+    const what = races ? "pairs of requests" : faults ? "places for faults" : "sequences of requests";
+    const subject = rows.every((row) => row.policy === policy) ? "" : ` (${subjectName(policy)})`;
+    return `Not searched again: ${count(unchanged)} of ${count(pairsInAll)} ${what}, which have held with the same code${subject}`;
+  });
+}
+
+type Part<T = ListedTested> = (tested: T) => string | null;
+
+function linesOf<T extends { readonly policy: string }>(
+  parts: readonly Part<NoInfer<T>>[],
+  all: readonly T[],
+): string[] {
+  return parts.flatMap((part) => {
+    const subjects = new Map<string, string[]>();
+    for (const each of all) {
+      const line = part(each);
+      if (line !== null) pushTo(subjects, line, subjectName(each.policy));
+    }
+    return [...subjects].map(([line, names]) =>
+      names.length === all.length ? line : `${line} (${some(names)})`,
+    );
+  });
+}
+
+const HEADLINE_PARTS: readonly Part<Searched>[] = [
+  ({ searchedWriteCount, notSearched = [] }) =>
+    searchedWriteCount === undefined
+      ? null
+      : `Writes searched: ${count(searchedWriteCount)} of ${count(searchedWriteCount + notSearched.length)}`,
+  ({ notSearched = [] }) => (notSearched.length === 0 ? null : `Not searched: ${notSearched.join(", ")}`),
+];
+
+const TRIAL_PARTS: readonly Part<Searched>[] = [
+  ({ races }) =>
+    races === undefined
+      ? null
+      : `Races: tried ${count(races.pairs)} of ${count(races.pairsInAll)} pairs of requests, in ${count(races.orders)} of ${count(races.ordersInAll)} orders`,
+  ({ faults }) =>
+    faults === undefined
+      ? null
+      : `Partial failures: tried ${count(faults.orders)} of ${count(faults.ordersInAll)} faults, at ${count(faults.pairs)} of ${count(faults.pairsInAll)} places`,
+  ({ scaleOut }) =>
+    scaleOut === undefined
+      ? null
+      : `Scale-out: compared ${count(scaleOut.pairs)} of ${count(scaleOut.pairsInAll)} sequences of requests on one instance and on two${scaleOut.watchedMs === undefined ? "" : `, and jobs for ${span(scaleOut.watchedMs)}`}`,
+];
+
+const PARTS: readonly Part[] = [
+  ...HEADLINE_PARTS,
+  ({ operationCount, workedCount, writeCount, workedWriteCount }) =>
+    `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
+    (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),
+  ({ neverWorked }) => (neverWorked === undefined ? null : `Never worked: ${some(neverWorked)}`),
+  ({ neverSent }) => (neverSent === undefined ? null : `Never sent: ${withAllWrites(neverSent)}`),
+  ...TRIAL_PARTS,
+  ({ races }) => untestedPairsLine(races?.table ?? []),
+  ({ scaleOut }) => {
+    const requests = (scaleOut?.table ?? []).flatMap(({ request, untested }) =>
+      untested > 0 ? request : [],
+    );
+    return requests.length === 0 ? null : `Not compared on two instances: sequences with ${some(requests)}`;
+  },
+  ({ races, faults }) => {
+    const { unreached } = races ?? faults ?? {};
+    return unreached === undefined ? null : `Not reached without faults: the writes at ${some(unreached)}`;
+  },
+  ({ lookedFor, invariants }) =>
+    `Looked for: ${[...lookedFor, ...(invariants.length === 0 ? [] : [`violations of ${some(invariants)}`])].join(", ") || "nothing"}`,
+  ({ notLookedFor, invariants }) =>
+    notLookedFor.length === 0
+      ? null
+      : `Not looked for${invariants.length === 0 ? "" : ", unless your invariants do"}: ${notLookedFor.join(", ")}`,
+];
+
+export function untestedPairsLine(table: readonly RaceCount[]): string | null {
+  const requests = table.filter(({ untested }) => untested > 0).map(({ request }) => request);
+  return requests.length === 0
+    ? null
+    : `Not tried: pairs with ${some(requests)} that never overlapped, or whose sequential orders fail or do not repeat their answers`;
+}
+
+/** Only reads are cut off, since any write may be the one that a pull request has added. */
+function withAllWrites(requests: readonly string[]): string {
+  if (requests.length <= NAMES_MAX) return some(requests);
+  const writes = requests.filter((request) => !/^(?:GET|HEAD) /.test(request));
+  return some([...new Set([...writes, ...requests])], Math.max(NAMES_MAX, writes.length));
+}
+
+function some(names: readonly string[], countMax = NAMES_MAX): string {
+  const rest = names.length - countMax;
+  return names.slice(0, countMax).join(", ") + (rest > 0 ? ` and ${count(rest)} more` : "");
+}

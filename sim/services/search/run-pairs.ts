@@ -1,0 +1,235 @@
+/** Searches some pairs of requests in one run, and then runs the small plan of each suspect. */
+import { performance } from "node:perf_hooks";
+import { warningsOf } from "../../engine/contract/built-in-checks.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import {
+  type PairResult,
+  PARTIAL_FAILURES,
+  SCALE_OUT,
+  TRIAL_SCENARIOS,
+} from "../../engine/contract/trials.ts";
+import { sortedNames } from "../../engine/contract/tested.ts";
+import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
+import { without } from "../../engine/kernel/collections.ts";
+import { AbortedError } from "../../engine/kernel/kernel.ts";
+import { PAIRS_PER_RUN } from "../../engine/registry/job.ts";
+import {
+  optionsFor,
+  planOf,
+  type Registry,
+  systemOf,
+  trialSearchOf,
+} from "../../engine/registry/registry.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
+import { run } from "../../engine/run/run.ts";
+import type { RunOptions } from "../../engine/run/run-options.ts";
+import type { Control } from "../../engine/threads/control.ts";
+import { ownStoryOf, type ToldStory } from "../../campaign/search/diagnosis.ts";
+import { type BatchResult, type BatchTask, hasFailed } from "../../campaign/search/batch-task.ts";
+import { expectedViolations } from "../../campaign/search/findings.ts";
+import { emptyTally, type JobTally, mergeTallies, tallyError, tallyFailure, tallyOutcome } from "../../campaign/search/tally.ts";
+import { COUNTS_FIELD, mergeFaultCounts, mergeRaceCounts, writeCountsOf } from "../../campaign/search/trial-tally.ts";
+import { unchangedTally } from "./unchanged-pairs.ts";
+
+const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
+const NOT_REPEATABLE = "No race was tried, since the write is rejected or does not repeat its response";
+const REFUSED_ALONE =
+  "Nothing was compared, since a single instance refuses the requests, or they have no data for jobs";
+
+/** Trials count what they have judged in orders and faults, and not in runs. */
+const tallyTrials: typeof tallyOutcome = (seed, outcome, isFailure) => {
+  const tally = without(tallyOutcome(seed, outcome, isFailure), "judged");
+  const warnings = tally.warnings?.map((each) => ({
+    ...each,
+    ...storyIn(outcome, ({ summary }) => summary === each.example),
+  }));
+  return {
+    ...tally,
+    ...(warnings && { warnings }),
+    ...(outcome.coverage && { code: outcome.coverage.code }),
+  };
+};
+
+/** An operation that succeeded before the search has worked, even if no trial needs it. */
+function withSurveyed(tally: JobTally, { requests }: TrialCatalog): JobTally {
+  const { tested, routes = [] } = tally;
+  if (tested === undefined) return tally;
+  const worked = new Set(requests?.worked);
+  const names = [...tested.operations, ...tested.writes].filter((name) => worked.has(name));
+  return {
+    ...tally,
+    tested: { ...tested, worked: sortedNames([...tested.worked, ...names]) },
+    routes: routes.map((route) =>
+      worked.has(route.request) ? { ...route, hasWorked: true, refusals: [] } : route,
+    ),
+  };
+}
+
+function storyIn(
+  outcome: Outcome | undefined,
+  isMeant: (warning: Violation) => boolean,
+): { story?: ToldStory } {
+  const found = outcome && warningsOf(outcome.record).find(isMeant);
+  return found === undefined ? {} : { story: { ...ownStoryOf(found), summary: found.summary } };
+}
+
+/** @param last what the pair's own plan gave, if it was a new suspect. Null if that plan was stopped */
+export function warningOf(
+  { scenario }: Pick<TrialCatalog, "scenario">,
+  { suspicion }: PairResult,
+  last: PairResult | null,
+): { name: string; warning: string | undefined; cause?: string | undefined } {
+  const { warning: name, unconfirmed } = TRIAL_SCENARIOS[scenario];
+  if (last === null) return { name, warning: NOT_CONFIRMED };
+  if (last.isUnconfirmed === true) return { name: unconfirmed, warning: last.warning };
+  if (suspicion !== undefined && !last.isSuspect && last.hasHealed !== true && last.isAccepted !== true)
+    return { name: unconfirmed, warning: suspicion };
+  return { name, warning: last.warning, cause: last.warningCause };
+}
+
+export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
+  const { job, seeds, slot } = task;
+  const catalog = job.trials as TrialCatalog;
+  const { skipped = [], unreached = [], failure } = catalog;
+  if (failure !== undefined) {
+    const tally = tallyError(seeds.first, "SearchNotStarted", failure);
+    const failedSeeds = hasFailed(task, tally, () => false) ? [seeds.first] : [];
+    return { tally, busyMs: 0, isComplete: true, failedSeeds };
+  }
+  const isExpected = expectedViolations(registry, task.isStrict);
+  const startedMs = performance.now();
+  const failedSeeds: number[] = [];
+  /** Other pairs with the same cause would be the same finding. */
+  const confirmedCauses = new Set<string>();
+  let tally = emptyTally;
+  let wasStopped = false;
+
+  function unlessStopped(error: unknown): undefined {
+    if (!(error instanceof AbortedError)) throw error;
+    wasStopped = true;
+  }
+
+  function runPlan(plan: Plan, afterPair?: RunOptions["afterPair"]): Promise<Outcome> {
+    // The time budget ends a campaign only once something is done.
+    let doneCount = 0;
+    const show = (): void =>
+      control.show(slot, {
+        seed: plan.seed + doneCount,
+        doneCount: tally.seedCount + doneCount++,
+        violatingCount: tally.violatingSeedCount,
+      });
+    show();
+    return run(plan, {
+      ...optionsFor(registry, plan),
+      warns: true,
+      covers: job.reportsCode === true,
+      afterPair: (result) => (show(), afterPair?.(result) ?? true),
+      isAborted: () => control.isStopRequested(),
+    });
+  }
+
+  function add(seed: number, own: JobTally): void {
+    if (hasFailed(task, own, isExpected)) failedSeeds.push(seed);
+    tally = mergeTallies(tally, own);
+    // `--changed` joins blocks, and must report the same suspects as their own searches.
+    if (tally.seedCount % PAIRS_PER_RUN === 0) confirmedCauses.clear();
+  }
+
+  const trialSearch = trialSearchOf(systemOf(registry, { system: job.system as string }));
+  const ordersInAll = catalog.pairs.reduce((sum, { orderCount }) => sum + orderCount, 0);
+  const isNew = ({ isSuspect, cause = "" }: PairResult): boolean => isSuspect && !confirmedCauses.has(cause);
+
+  /** Runs the small plan of a new suspect. */
+  async function tallyOf(seed: number, result: PairResult, search: Outcome | undefined): Promise<JobTally> {
+    const confirmed = isNew(result)
+      ? await runPlan(planOf(registry, job, seed, result.suspectTrial)).catch(unlessStopped)
+      : null;
+    const last = confirmed?.record.pairs?.[0] ?? result;
+    const { races = [], isUntested } = last;
+    // The confirmation skips the trials that came before its suspect.
+    const { orderCount: orders, faults = [] } =
+      (last.isSuspect || last.isAccepted === true) && last.orderCount < result.orderCount ? result : last;
+    if (confirmed && last.isSuspect) confirmedCauses.add(result.cause ?? "");
+    const { name, warning, cause } = warningOf(catalog, result, confirmed === undefined ? null : last);
+    // A search describes the first warning of each cause.
+    const story = storyIn(confirmed ?? search, (each) => each.cause === (cause ?? warning));
+    const counts = {
+      pairs: confirmed === undefined ? 0 : Math.sign(orders),
+      orders,
+      ordersExpected: catalog.pairs[seed - 1]?.orderCount ?? 0,
+      pairsInAll: catalog.pairs.length,
+      ordersInAll,
+      ...writeCountsOf(catalog, confirmed !== undefined && orders > 0 ? seed : null),
+      ...(last.watchedMs !== undefined && { watchedMs: last.watchedMs }),
+      ...(skipped.length > 0 && { skipped }),
+      ...(unreached.length > 0 && { unreached }),
+    };
+    return {
+      ...(confirmed && isUntested !== true
+        ? tallyTrials(seed, confirmed, () => true)
+        : { ...emptyTally, seedCount: 1 }),
+      ...(catalog.scenario === SCALE_OUT &&
+        isUntested === true && {
+          untested: [{ name: "skipped", seedCount: 1, seed, example: warning ?? REFUSED_ALONE }],
+        }),
+      ...(catalog.pairs[seed - 1]?.pair.isSimultaneous === true &&
+        isUntested === true && {
+          untested: [{ name: "skipped", seedCount: 1, seed, example: NOT_REPEATABLE }],
+        }),
+      ...(warning !== undefined && {
+        warnings: [{ name, shape: [cause ?? warning], seedCount: 1, seed, example: warning, ...story }],
+      }),
+      ...(catalog.scenario !== PARTIAL_FAILURES
+        ? {
+            [COUNTS_FIELD[catalog.scenario]]: {
+              ...counts,
+              table: mergeRaceCounts(confirmed === undefined ? [] : races),
+            },
+          }
+        : { faults: { ...counts, table: mergeFaultCounts(confirmed === undefined ? [] : faults) } }),
+    };
+  }
+
+  /** Passes over the pairs that `--changed` skips. */
+  function nextSeed(): number {
+    let seed = seeds.first + tally.seedCount;
+    while (seed <= seeds.last && catalog.pairs[seed - 1]?.isUnchanged === true)
+      add(seed, unchangedTally(catalog, seed++));
+    return seed;
+  }
+
+  const isOver = (): boolean => wasStopped || (task.failsFast === true && failedSeeds.length > 0);
+  try {
+    // A campaign that may end early confirms each new suspect at once, which costs the search a boot.
+    const goesOn = (result: PairResult): boolean => task.mayEndEarly !== true || !isNew(result);
+    for (let first = nextSeed(); first <= seeds.last && !isOver(); first = nextSeed()) {
+      const results: PairResult[] = [];
+      const plan = trialSearch.searchPlan(job.policy, catalog, first, seeds.last);
+      const search = await runPlan(plan, (result) => results.push(result) > 0 && goesOn(result)).catch(
+        unlessStopped,
+      );
+      if (search !== undefined)
+        tally = mergeTallies(tally, {
+          ...withSurveyed(tallyTrials(first, search), catalog),
+          seedCount: 0,
+          untested: undefined,
+          warnings: undefined,
+        });
+      for (const result of results) {
+        const seed = nextSeed();
+        add(seed, await tallyOf(seed, result, search));
+      }
+    }
+  } catch (error) {
+    const seed = seeds.first + tally.seedCount;
+    if (!(error instanceof AbortedError)) add(seed, tallyFailure(seed, error));
+  }
+  control.clear(slot);
+  return {
+    tally,
+    busyMs: performance.now() - startedMs,
+    isComplete: !wasStopped && seeds.first + tally.seedCount > seeds.last,
+    failedSeeds,
+  };
+}

@@ -1,0 +1,57 @@
+/** What the verdict says of the operations that did not work. */
+import { expect, test } from "vitest";
+import { testedLines } from "../../../sim/services/report/tested.ts";
+import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
+import { TESTED_LISTS } from "../../../sim/engine/contract/tested.ts";
+
+const OPERATIONS = ["GET /a", "POST /b", "PUT /c"];
+
+function rowOf(worked: string[], refused: string[], operations = OPERATIONS): CampaignRow {
+  const empty = Object.fromEntries(Object.keys(TESTED_LISTS).map((list) => [list, []]));
+  const routes = operations.map((request) => ({
+    request,
+    hasWorked: worked.includes(request),
+    refusals: refused.includes(request) ? [{ status: "403", count: 1, example: "" }] : [],
+  }));
+  return {
+    policy: "a.sim.ts",
+    tally: { tested: { ...empty, operations, worked }, routes },
+  } as unknown as CampaignRow;
+}
+
+test("operations that never worked are named apart from those that were never sent", () => {
+  const first = rowOf(["GET /a"], ["POST /b"]);
+  expect(testedLines([first]).slice(0, 3)).toEqual([
+    "Operations that worked: 1 of 3; no write was seen",
+    "Never worked: POST /b",
+    "Never sent: PUT /c",
+  ]);
+  expect(testedLines([first, rowOf(["POST /b", "PUT /c"], [])]).slice(0, 2)).toEqual([
+    "Operations that worked: 3 of 3; no write was seen",
+    "Looked for: nothing",
+  ]);
+});
+
+test("every write that was never sent is named, however many there are", () => {
+  const writes = Array.from({ length: 10 }, (_, at) => `POST /${at}`);
+  expect(testedLines([rowOf([], [], ["GET /a", ...writes])])).toContain(
+    `Never sent: ${writes.join(", ")} and 1 more`,
+  );
+});
+
+test("a search that was cut off in its first run says how far it has come", () => {
+  const scaleOut = { pairs: 2, pairsInAll: 3, orders: 2, ordersExpected: 2, ordersInAll: 3 };
+  expect(testedLines([{ policy: "a.sim.ts", tally: { scaleOut } } as unknown as CampaignRow])).toEqual([
+    "Scale-out: compared 2 of 3 sequences of requests on one instance and on two",
+  ]);
+});
+
+test("the headline counts a write once if any search has judged it, and names the other writes", () => {
+  const writes = ["POST /a", "POST /b", "POST /c"];
+  const counts = { pairs: 1, pairsInAll: 1, orders: 1, ordersExpected: 1, ordersInAll: 1, writes };
+  const rows = [
+    { races: { ...counts, searched: ["POST /a"] } },
+    { faults: { ...counts, searched: ["POST /a", "POST /c"] } },
+  ].map((tally) => ({ policy: "a.sim.ts", tally }) as unknown as CampaignRow);
+  expect(testedLines(rows).slice(0, 2)).toEqual(["Writes searched: 2 of 3", "Not searched: POST /b"]);
+});
