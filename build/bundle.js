@@ -42,7 +42,7 @@ const modules = {
   "measured-node": "sim/cache/calibration/node-process.ts",
   echo: "sim/experiments/real/calibrate/echo-process.ts",
   "pg-dump": "sim/services/record/stores/pg-dump-thread.ts",
-  systems: "sim/cache/index.ts",
+  systems: "sim/cli/library/systems.ts",
   bugs: "scenarios/bugs/index.ts",
   fuzz: "sim/cache/fuzzers/index.ts",
   "project-state": "sim/cli/project-state.ts",
@@ -123,6 +123,9 @@ export async function bundle() {
   });
   copyFileSync("node_modules/@electric-sql/pglite-tools/dist/pg_dump.wasm", "dist/bundle/pg_dump.wasm");
   writeFileSync("dist/THIRD-PARTY-NOTICES.txt", noticesOf(output.flatMap((file) => file.moduleIds ?? [])));
+  // Not published. Tests look up which source files a command has loaded.
+  const sources = output.map(({ fileName, moduleIds = [] }) => [fileName, moduleIds]);
+  writeFileSync("dist/bundle-sources.json", JSON.stringify(Object.fromEntries(sources)));
 
   // Programs load this in production, so it shares no chunk with the others.
   await bundleSources({

@@ -11,7 +11,7 @@ import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 import type { Job } from "../engine/registry/job.ts";
 import { type Registry, namesFor, namesOf } from "../engine/registry/registry.ts";
-import { invariants, loaders, systems } from "../cache/index.ts";
+import { invariants, loaders, systems } from "./library/systems.ts";
 import { problemLines, UsageError } from "./usage-error.ts";
 
 /** What the command line works with. */

@@ -21,6 +21,7 @@ import type { PrepareTask } from "./commands/prepare-task.ts";
 import type { PageTask } from "./commands/page-thread.ts";
 import { scenarioOperationCount } from "../engine/plan/arrivals.ts";
 import { limitHeapGrowth } from "./tune-v8.ts";
+import { runTrials } from "./library/systems.ts";
 
 type Task =
   | (BatchTask & { readonly kind: "batch" })
@@ -51,7 +52,7 @@ async function work(task: Task): Promise<unknown> {
     case "batch":
       registry = await withFilesOf(registry, task.job);
       limitHeapGrowth(scenarioOperationCount(task.job.scenario));
-      return runBatch(task, registry, control);
+      return runBatch(task, registry, control, runTrials);
     case "load":
       registry = await withFilesOfPlan(registry, task.plan);
       return null;

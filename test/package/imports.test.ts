@@ -26,15 +26,17 @@ const CACHE = layers("src", "base wire storage replication policies operations n
 /** The six parts of the simulator, each with its folders in order. */
 const ENGINE = layers(
   "sim/engine",
-  "text kernel world contract plan run trace check files threads registry shrink regressions",
+  "text wire kernel world contract plan run trace check files threads registry shrink regressions",
 );
 const SERVICES = layers(
   "sim/services",
-  "nodejs wire backends calls effects workloads trials machine-file init record",
+  "nodejs wire backends calls effects workloads trials explain machine-file search report real init record",
 );
 const CAMPAIGN = layers("sim/campaign", "explain search report testing");
 const EXPERIMENTS = layers("sim/experiments", "real orders compare study report");
-const SIMULATOR = [...ENGINE, ...SERVICES, ...CAMPAIGN, ...EXPERIMENTS];
+/** The cache and services are both built on these parts, and do not import each other. */
+const HARNESS = [...ENGINE, ...CAMPAIGN, ...EXPERIMENTS];
+const SIMULATOR = [...HARNESS, ...SERVICES];
 
 /** Each folder may import from itself and from those that it names. The rules hold for types too. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
@@ -47,8 +49,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ...inOrder(CACHE),
   "src/index.ts": CACHE.slice(0, CACHE.indexOf("src/server")),
   ...inOrder(SIMULATOR),
-  "sim/cache": ["packages", "src", ...SIMULATOR],
-  "scenarios/bugs": ["packages", "src", ...SIMULATOR, "sim/cache"],
+  "sim/cache": ["packages", "src", ...HARNESS],
+  "scenarios/bugs": ["packages", "src", ...HARNESS, "sim/cache"],
   "test/fuzz": ["packages", "src", "sim"],
   "sim/cli/entries/assert.ts": ["sim/engine/contract"],
   "sim/cli/entries": ["packages", ...SIMULATOR, "sim/cache", "sim/cli/library"],

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll } from "vitest";
-import { loaders, systems } from "../../sim/cache/index.ts";
+import { loaders, systems } from "../../sim/cli/library/systems.ts";
 import { invariants } from "../../sim/cache/invariants/index.ts";
 import { subjectPath } from "../../sim/cli/user-subjects.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";

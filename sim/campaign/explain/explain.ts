@@ -6,7 +6,6 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import { CallRecording, createRecording, teeSinks } from "../../engine/trace/recording.ts";
-import { type CallStory, callStory } from "../../services/explain/call-story.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
 import { createStateRecording } from "../../engine/trace/state-recording.ts";
 import { type ChoiceEffect, choiceEffect } from "./choice-effect.ts";
@@ -21,6 +20,7 @@ import { type Fingerprint, fingerprintOf } from "../../engine/shrink/signature.t
 import { type Registry, optionsFor, systemOf } from "../../engine/registry/registry.ts";
 import { isExcusedUnlike } from "../../engine/shrink/attempts.ts";
 import { limitMsAfter } from "../../engine/shrink/trial.ts";
+import type { CallStory, ExplainedCalls } from "./story-of-calls.ts";
 
 /**
  * Why a plan fails: what led to the failure, when it was decided, and which parts of the plan it needs. Plain
@@ -146,7 +146,13 @@ export async function explain(
       return choice === undefined ? part : { ...part, effect: choiceEffect(events, choice) };
     }),
   };
-  const { calls, lostWrites = [], uncaught = [], hideSecrets } = callRecording.result;
+  const {
+    calls,
+    lostWrites = [],
+    uncaught = [],
+    hideSecrets,
+    reporter,
+  }: ExplainedCalls = callRecording.result;
   if (hideSecrets === undefined) return explanation;
   const shown = hideSecrets({
     events,
@@ -157,7 +163,7 @@ export async function explain(
     story: explanation.story,
     jumpEvent: explanation.jumpEvent,
   });
-  if (calls.length === 0)
+  if (calls.length === 0 || reporter === undefined)
     return {
       ...explanation,
       story: shown.story.map((step) => ({ ...step, reached: null })),
@@ -167,7 +173,7 @@ export async function explain(
     ...explanation,
     violation: shown.violation,
     story: shown.story.map((step) => asServed(step, calls)),
-    callStory: callStory(shown, shown.violation),
+    callStory: reporter.storyOf(shown, shown.violation),
     jumpEvent: shown.jumpEvent && asServed(shown.jumpEvent, calls),
   };
 }

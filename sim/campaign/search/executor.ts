@@ -1,7 +1,7 @@
 import { type Control, createControl } from "../../engine/threads/control.ts";
 import { loadRegistry } from "../../engine/registry/registry.ts";
 import { withFilesOf } from "../../engine/registry/with-files.ts";
-import { runBatch } from "./run-batch.ts";
+import { type BatchRunner, runBatch } from "./run-batch.ts";
 import type { BatchResult, BatchTask } from "./batch-task.ts";
 
 /** Where batches run. */
@@ -23,6 +23,7 @@ export interface Executor {
 /** Runs batches in this thread, one at a time. Use it for tests and with a debugger. */
 export async function createLocalExecutor(systemsModule: URL): Promise<Executor> {
   let registry = await loadRegistry(systemsModule);
+  const { runTrials } = (await import(systemsModule.href)) as { runTrials?: BatchRunner };
   const control = createControl(1);
   return {
     slotCount: 1,
@@ -30,7 +31,7 @@ export async function createLocalExecutor(systemsModule: URL): Promise<Executor>
     control,
     async execute(task) {
       registry = await withFilesOf(registry, task.job);
-      return runBatch(task, registry, control);
+      return runBatch(task, registry, control, runTrials);
     },
     close: async () => undefined,
   };

@@ -31,17 +31,22 @@ import { withProgramNovelty } from "./guided/program-novelty.ts";
 import { needsSteps, runsPrograms } from "../../engine/contract/program-steps.ts";
 import { shortenedForRerun, skipsCostlyMonitors } from "../../engine/plan/draw/long-run.ts";
 
+export type BatchRunner = (task: BatchTask, registry: Registry, control: Control) => Promise<BatchResult>;
+
 /** Runs some seeds of a job one after the other. An error that a run throws is a result of its seed. */
-export async function runBatch(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
+export async function runBatch(
+  task: BatchTask,
+  registry: Registry,
+  control: Control,
+  runTrials?: BatchRunner,
+): Promise<BatchResult> {
   // The guards are held for all runs, because each run takes only a few milliseconds.
   const letGo = holdGuards();
   try {
-    if (task.job.trials === undefined) return await runSeeds(task, registry, control);
-    const [{ runPairs }, { withHeldPairs }] = await Promise.all([
-      import("../../services/search/run-pairs.ts"),
-      import("../../services/search/unchanged-pairs.ts"),
-    ]);
-    return await withHeldPairs(task.job, task.job.trials, () => runPairs(task, registry, control));
+    const runner = task.job.trials === undefined ? runSeeds : runTrials;
+    if (runner === undefined)
+      throw new TypeError('a job with trials needs a systems module that exports "runTrials"');
+    return await runner(task, registry, control);
   } finally {
     letGo();
   }

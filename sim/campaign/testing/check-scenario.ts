@@ -6,8 +6,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
 import { type Replay, replay } from "../../engine/trace/replay.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
-import { findingStory } from "../../services/explain/finding-story.ts";
-import type { FindingStory } from "../search/diagnosis.ts";
+import { type FindingStory, ownStoryOf } from "../search/diagnosis.ts";
 import { type Untested, untestedIn } from "../../engine/check/untested.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
@@ -58,6 +57,7 @@ import { existsSync } from "node:fs";
 import { isTrialScenario } from "../../engine/contract/trials.ts";
 import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
 import { trialJobOf } from "../../engine/registry/trial-job.ts";
+import { reporterOf } from "../report/calls/call-reporter.ts";
 
 export interface CheckScenarioOptions {
   /** As for `cache-sim run --policy`. Default: `abd`. */
@@ -236,7 +236,12 @@ function gapFailure({ plan, record }: Outcome, file: string): string | null {
 function storiesOf(replayed: Replay): Map<string, FindingStory> {
   const shown = withoutSecrets(replayed);
   const groups = groupBy(shown.outcome.violations, ({ invariant }) => invariant);
-  return new Map([...groups].map(([name, [first]]) => [name, findingStory(openedOn(shown, name), first)]));
+  return new Map(
+    [...groups].map(([name, [first]]) => [
+      name,
+      reporterOf(shown)?.findingStory(openedOn(shown, name), first) ?? ownStoryOf(first),
+    ]),
+  );
 }
 
 /** Writes the page of a run beside its plan. @returns null if there is none, as when the run is too large */

@@ -1,7 +1,7 @@
 /** `init` and `init service`: writes or extends the machine file of the project in this folder, tries it, and asks for what blocks. */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { cache } from "../../cache/adapter/cache-machine.ts";
+import { cache } from "../library/cache-machine.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
 import { shippedFile } from "../../engine/files/shipped-files.ts";

@@ -18,7 +18,7 @@ import { EXIT, type ExitCode } from "../exit-code.ts";
 import type { MergeFlags } from "../routes/merge.ts";
 import { asUsageError, UsageError } from "../usage-error.ts";
 import { documentIn } from "./document-file.ts";
-import { writeOutputs } from "./write-outputs.ts";
+import { detailsOf, writeOutputs } from "./write-outputs.ts";
 
 const BASE_BUDGET_MS = 60_000;
 
@@ -39,7 +39,8 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   const page = pageFor(stdout, env);
   const { rows, timings, campaign } = document;
   printLines(stdout, renderKeptPlans(document.keptPlans, page));
-  printLines(stdout, renderCampaign({ document, comparison, isFull: flags.full }, page));
+  const details = await detailsOf(document);
+  printLines(stdout, renderCampaign({ document, comparison, isFull: flags.full }, page, details));
   const report = {
     seeds: campaign.seeds,
     isComplete: document.isComplete,
@@ -49,7 +50,7 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   };
   const missing = missingText(document);
   const problems = { ...comparison, keptPlans: document.keptPlans, missing };
-  printLines(stdout, ["", campaignSummary(report, problems, page)]);
+  printLines(stdout, ["", campaignSummary(report, problems, page, details)]);
   if (remarks.length > 0) printLines(context.process.stderr, remarks);
   if (missing !== null) {
     printLines(context.process.stderr, [

@@ -34,7 +34,7 @@ import { UsageError } from "../usage-error.ts";
 import { earlierHunt, type HuntFolder, openHunt, usualPolicies } from "./hunt-folder.ts";
 import { prepareCampaign, type PreparedCampaign } from "./prepare-campaign.ts";
 import { findingPlans, keepCauses } from "./save-findings.ts";
-import { createCheckpoints, writeOutputs } from "./write-outputs.ts";
+import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
 
 /** Between rounds, the hunt shrinks what it has found, and starts new threads, which have leaked no memory yet. */
 const ROUND_MS = 300_000;
@@ -89,7 +89,8 @@ export async function runHunt(
     const report = { document, comparison, pageFolders: [folder] };
     const isWritten = await writeOutputs(context, [...files.outputs, ...(flags.output ?? [])], report);
     const page = pageFor(stdout, context.process.env);
-    const summary = campaignSummary(hunt.report(), { ...comparison, keptPlans: [] }, page);
+    const details = await detailsOf(document);
+    const summary = campaignSummary(hunt.report(), { ...comparison, keptPlans: [] }, page, details);
     printLines(stdout, [
       ...renderWarnings(document, page),
       "",

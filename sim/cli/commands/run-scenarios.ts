@@ -25,7 +25,7 @@ import type { RunFlags } from "../routes/run.ts";
 import { regressionsFor } from "./kept-plans.ts";
 import { addToCorpus, findingPlans, saveFindings } from "./save-findings.ts";
 import type { TimeBudget } from "./time-budget.ts";
-import { createCheckpoints, writeOutputs } from "./write-outputs.ts";
+import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
 
 /** Runs scenarios under subjects with many seeds, and prints what broke. */
 export async function runScenarios(
@@ -138,7 +138,11 @@ export async function runScenarios(
   await executor.close();
   const document = { ...searched, ...(diagnoses.length > 0 && { diagnoses }) };
   const comparison = compareWith(document, baseline);
-  printLines(stdout, renderCampaign({ document, comparison, invariantFiles, isFull: flags.full }, page));
+  const details = await detailsOf(document);
+  printLines(
+    stdout,
+    renderCampaign({ document, comparison, invariantFiles, isFull: flags.full }, page, details),
+  );
   const saved = await saveFindings(context, plans, flags);
   const report = { document, comparison, pageFolders: flags.html ? [flags.reports] : [] };
   const index = { format: "html", file: join(flags.reports, "index.html") } as const;
@@ -149,7 +153,7 @@ export async function runScenarios(
     ...saved,
     ...(hasIndex ? [visible(`The report of the campaign: ${index.file}`)] : []),
     ...oneSeed.map((line) => page.style.notable(line)),
-    campaignSummary(ran.report, { ...comparison, keptPlans: document.keptPlans }, page),
+    campaignSummary(ran.report, { ...comparison, keptPlans: document.keptPlans }, page, details),
   ]);
   const isWritten = await writeOutputs(context, flags.output ?? [], report);
   if (flags.json) {
@@ -160,7 +164,9 @@ export async function runScenarios(
       ...(ran.remarks ?? []),
       ...oneSeed,
     ];
-    given.process.stdout.write(`${JSON.stringify(runResult(document, comparison, notes), null, 2)}\n`);
+    given.process.stdout.write(
+      `${JSON.stringify(runResult(document, comparison, notes, details), null, 2)}\n`,
+    );
   }
   if (outOfTime !== null) printLines(stderr, outOfTime);
   if (ran.exitCode !== null) return ran.exitCode;

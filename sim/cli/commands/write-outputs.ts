@@ -10,6 +10,8 @@ import { checkoutAt } from "../ci/checkout.ts";
 import { type CliContext, printLines } from "../context.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { tryWrite } from "../write-problem.ts";
+import type { ReportDetails } from "../../campaign/report/campaign/report-details.ts";
+import { trialCountsOf } from "../../campaign/search/trial-tally.ts";
 
 export interface OutputsOptions {
   readonly document: CampaignDocument;
@@ -50,11 +52,14 @@ async function textOf(
   { document, comparison, pageFolders }: OutputsOptions,
 ): Promise<string> {
   const { renderOutput } = await import("../../campaign/report/campaign/outputs.ts");
-  const text = renderOutput(format, document, comparison, {
-    linkOf: pageLinks(file, pageFolders),
-    checkout: checkoutAt(process.cwd()),
-  });
-  return withHostPaths(text);
+  const options = { linkOf: pageLinks(file, pageFolders), checkout: checkoutAt(process.cwd()) };
+  return withHostPaths(renderOutput(format, document, comparison, options, await detailsOf(document)));
+}
+
+/** Loads the report sections for services, if the campaign has tested any. */
+export async function detailsOf({ rows }: CampaignDocument): Promise<ReportDetails | undefined> {
+  if (!rows.some(({ tally }) => tally.tested ?? trialCountsOf(tally))) return undefined;
+  return (await import("../../services/report/details.ts")).serviceDetails;
 }
 
 /** Writes the report repeatedly during the campaign, in case a build server kills it or memory runs out. */

@@ -14,7 +14,7 @@ export {
   type ServiceSystem,
   type ServiceVariant,
 } from "../../services/machine-file/service-system.ts";
-export { cache, type CacheSettings } from "../../cache/adapter/cache-machine.ts";
+export { cache, type CacheSettings } from "../library/cache-machine.ts";
 export { objectsOf, s3, type S3Machine } from "../../services/backends/s3/s3-machine.ts";
 export type { S3Settings } from "../../services/backends/s3/s3-server.ts";
 export type { Mail, S3Object } from "../../services/backends/store-access.ts";

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import type { SystemLoader } from "../../engine/registry/registry.ts";
-import { dirname, resolve } from "../../services/nodejs/host/paths.ts";
 
 const SERVICES = /["']cache-sim\/node["']/;
 const OWN_SYSTEM = /["']cache-sim\/system["']/;
@@ -18,7 +18,7 @@ export const machineFileLoader: SystemLoader = {
     const { loadServices } = await import("../../services/machine-file/bind-services.ts");
     return loadServices(file);
   },
-  fitPlan: async (...given) => (await import("./fit-plan.ts")).fitPlan(...given),
+  fitPlan: async (...given) => (await import("../../services/machine-file/fit-plan.ts")).fitPlan(...given),
 };
 
 /** Whether a file says which services there are, or leaves that to files beside it. */

@@ -1,7 +1,7 @@
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type Registry, namesOf } from "../../engine/registry/registry.ts";
 import { type GivenInvariant, withInvariants } from "../../engine/registry/given-invariants.ts";
-import { invariants, loaders, systems } from "../../cache/index.ts";
+import { invariants, loaders, systems } from "./systems.ts";
 import { adaptSystem } from "../../engine/registry/given-system.ts";
 
 /** The default registry of programs: the cache and its invariants. */

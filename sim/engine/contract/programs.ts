@@ -43,7 +43,7 @@ export interface ProgramStart {
 /** @param machine the machine that the client asks */
 export type Perform = (request: OperationRequest, machine: string) => Promise<OperationAnswer>;
 
-/** What a program can tell the simulator, if it runs in `sim/experiments/real/program/`. */
+/** What a program can tell the simulator, through `sim/experiments/real/link.ts`. */
 export interface ProgramLink {
   /** Where the simulator listens for it. */
   readonly address: string;

@@ -2,13 +2,7 @@
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 import type { Proxies, Inside } from "./proxies.ts";
-import {
-  type FromInside,
-  hearMessages,
-  sendMessage,
-  type ToProgram,
-  type ToSimulator,
-} from "./link.ts";
+import { type FromInside, hearMessages, sendMessage, type ToProgram, type ToSimulator } from "./link.ts";
 
 export interface ControlSocket {
   readonly address: string;

@@ -84,7 +84,7 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
           kernel: kernel as RealKernel,
           reaper,
           stepped: (verb, name) => world.moments.note(id, verb, name),
-          ended: (code, signal, hasLeft) => supervisor.ended(id, { code, signal }, hasLeft ? "no" : "always"),
+          ended: (hasLeft) => supervisor.ended(id, !hasLeft),
           isMember: membersAtFirst(plan).includes(id),
         });
         machines.set(id, machine);

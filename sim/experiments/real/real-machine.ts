@@ -32,7 +32,7 @@ export interface RealMachineOptions {
   /** The machine has taken a step of its protocol. */
   readonly stepped: (verb: StepVerb, name: string) => void;
   /** The program has ended by itself. It is not wanted again if it has left its cluster. */
-  readonly ended: (code: number | null, signal: NodeJS.Signals | null, hasLeft: boolean) => void;
+  readonly ended: (hasLeft: boolean) => void;
   /** Whether the machine belongs to the cluster at first. Otherwise its program waits for `join`. */
   readonly isMember: boolean;
 }
@@ -246,7 +246,7 @@ export class RealMachine {
         this.endings++;
         const hasLeft = this.membership === "leaving" && code === 0;
         if (hasLeft) this.membership = "out";
-        this.act(cause, () => this.options.ended(code, signal, hasLeft));
+        this.act(cause, () => this.options.ended(hasLeft));
       },
     });
     if (!isWanted()) {

@@ -1,31 +1,18 @@
 /** Chooses the few calls, faults and lines of output that show how a run of programs came to a violation. */
-import type { Call, LostWrite, RecordedCalls, UncaughtError } from "../../engine/contract/call.ts";
+import type { Call, LostWrite } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import { FINAL_ID } from "../workloads/generated-workload.ts";
 import { idlePolls } from "./idle-polls.ts";
-import { findPatterns, hasFailed, type Pattern } from "./patterns.ts";
+import { findPatterns } from "./patterns.ts";
 import { Relevance } from "./relevance.ts";
-
-/** Plain data. */
-export interface CallStory {
-  /** What `calls` show. Null if they are merely those nearest to the violation. */
-  readonly pattern: Pattern | null;
-  /** Patterns at other lines that fit the violation almost as well. */
-  readonly alternatives: readonly Pattern[];
-  readonly calls: readonly Call[];
-  /** Faults, crashes and output meanwhile. */
-  readonly events: readonly TraceEvent[];
-  /** The unsynced change of a file that fits the violation. There is no pattern then. */
-  readonly loss?: LostWrite;
-  /** The error that the violation is about. */
-  readonly error?: UncaughtError;
-}
-
-export interface RecordedRun extends Omit<RecordedCalls, "hideSecrets"> {
-  readonly events: readonly TraceEvent[];
-}
+import {
+  type CallStory,
+  hasFailed,
+  type Pattern,
+  type RecordedRun,
+} from "../../campaign/explain/story-of-calls.ts";
 
 const CALLS_MAX = 10;
 const EVENTS_MAX = 4;

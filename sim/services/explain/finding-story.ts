@@ -4,11 +4,11 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
 import { callStory } from "./call-story.ts";
-import { hasFailed, isRemote, type Pattern } from "./patterns.ts";
 import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.ts";
 import { plainPage } from "../../campaign/report/text/page.ts";
 import { describeCalls } from "../../campaign/report/calls/described-calls.ts";
 import { stepLines } from "../../campaign/report/calls/render-calls.ts";
+import { hasFailed, isRemote, type Pattern } from "../../campaign/explain/story-of-calls.ts";
 
 /** Only the line of a thrown error is certain. A pattern of calls also occurs in correct runs. */
 export function findingStory(replay: Replay, violation: Violation): FindingStory {

@@ -5,19 +5,26 @@ import { linesWithoutSecrets } from "../calls/source-secrets.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { Evidence } from "../../engine/contract/trials.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
-import { type CallStory, callStory } from "./call-story.ts";
+import { callStory } from "./call-story.ts";
 import { idlePolls } from "./idle-polls.ts";
-import { hasFailed } from "./patterns.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
 import { askedText, outcomeText } from "../../campaign/report/calls/call-text.ts";
 import { describeCalls } from "../../campaign/report/calls/described-calls.ts";
-import { LINES_AROUND, type PageCall, type PagePrograms, type PageStory } from "../../campaign/report/page/calls/payload.ts";
+import {
+  LINES_AROUND,
+  type PageCall,
+  type PagePrograms,
+  type PageStory,
+} from "../../campaign/report/page/calls/payload.ts";
 import { describeChanges, pageRows } from "./page-changes.ts";
 import { pageRace } from "./page-race.ts";
+import { type CallStory, hasFailed } from "../../campaign/explain/story-of-calls.ts";
+import type { PageOperation } from "../../campaign/report/page/payload.ts";
+import { visibleAtMost } from "../../campaign/report/text/visible.ts";
 
-/** Null unless the machines ran programs. */
-export function pagePrograms(replay: Replay): PagePrograms | null {
-  if (replay.hideSecrets === undefined) return null;
+const REQUEST_LENGTH_MAX = 100;
+
+export function pagePrograms(replay: Replay): PagePrograms {
   const { machines } = replay.outcome.plan.cluster;
   const calls: PageCall[] = [];
   const [polls, changeOf] = [idlePolls(replay.calls), describeChanges(replay.calls)];
@@ -30,8 +37,19 @@ export function pagePrograms(replay: Replay): PagePrograms | null {
   return { calls, sources: sourceExcerpts(replay) };
 }
 
+export function withRequests({ calls }: Replay, operations: readonly PageOperation[]): PageOperation[] {
+  const requests = sentRequests(calls);
+  return operations.map((operation) => {
+    const call = requests.get(operation.id);
+    if (call === undefined) return operation;
+    const answer =
+      call.fate === "answered" && operation.result === "ok" ? outcomeText(call) : operation.answer;
+    return { ...operation, request: visibleAtMost(requestLine(call), REQUEST_LENGTH_MAX), answer };
+  });
+}
+
 /** By the id of each operation that is one HTTP request. */
-export function sentRequests(calls: readonly Call[]): ReadonlyMap<string, Call> {
+function sentRequests(calls: readonly Call[]): ReadonlyMap<string, Call> {
   const sent = calls.filter(
     ({ from, isHousekeeping, kind }) => from === CLIENTS && !isHousekeeping && kind !== "connect",
   );
@@ -43,8 +61,7 @@ export function sentRequests(calls: readonly Call[]): ReadonlyMap<string, Call> 
 }
 
 /** Such as `POST /coupons/1/redeem {"user":2}`, without the host. */
-export const requestLine = ({ request }: Call): string =>
-  request.summary.replace(/^(\S+ )[^\s/]+(?=\/)/, "$1");
+const requestLine = ({ request }: Call): string => request.summary.replace(/^(\S+ )[^\s/]+(?=\/)/, "$1");
 
 function pageCall(
   call: Call,
@@ -85,7 +102,7 @@ const STORIES_MAX = 10;
 
 export function pageStory(replay: Replay, violation: Violation, all: readonly Violation[]): PageStory | null {
   const rank = all.filter(({ invariant }) => invariant === violation.invariant).indexOf(violation);
-  if (replay.hideSecrets === undefined || rank >= STORIES_MAX) return null;
+  if (rank >= STORIES_MAX) return null;
   const { plan, record } = replay.outcome;
   const { evidence } = (violation.steps !== undefined && record.pairs?.find((pair) => pair.evidence)) || {};
   const marks = new Map(evidence?.calls.map(({ order, mark }) => [order, mark]));

@@ -1,9 +1,8 @@
 /** Lays two racing transactions side by side. Statements outside a transaction count as one if the same actor makes them. */
 import type { Call } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
-import type { CallStory } from "./call-story.ts";
-import { actorOf } from "./patterns.ts";
 import type { PageRace } from "../../campaign/report/page/calls/payload.ts";
+import { type CallStory, actorOf } from "../../campaign/explain/story-of-calls.ts";
 
 /** A call, and a later one of another actor that conflicts with it. */
 type Crossing = readonly [earlier: Call, later: Call];

@@ -6,35 +6,21 @@
 import type { Call } from "../../engine/contract/call.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { pushTo } from "../../engine/kernel/collections.ts";
-
-export interface Pattern {
-  readonly kind: "repeat" | "race";
-  /** The attempts of a repeat. Of a race: the read, the write in between, and the reader's own write. */
-  readonly calls: readonly Call[];
-  /** Further calls that a reader needs. */
-  readonly context: readonly Call[];
-  /** How suspicious it is whatever the violation says, from 0 to 1. */
-  readonly weight: number;
-}
+import {
+  type Pattern,
+  actorOf,
+  idempotencyKeyOf,
+  isRemote,
+  hasFailed,
+} from "../../campaign/explain/story-of-calls.ts";
 
 /** Background work that sends the same more often is polling. */
 const REPEATS_MAX = 5;
 /** A write is taken to rest on so many earlier calls of its actor. */
 const LOOK_BACK = 8;
 
-/** Who makes a call: an operation on a machine, or the background work of a machine. */
-export const actorOf = ({ from, operation }: Call): string =>
-  operation === null ? from : `${from} (${operation})`;
-
 /** One operation may send several requests at once, which then race. */
 const requestOf = (call: Call): string => `${actorOf(call)} ${call.parent}`;
-
-export function idempotencyKeyOf({ request: { headers = {} } }: Call): string | undefined {
-  return Object.entries(headers).find(([name]) => name.includes("idempoten"))?.[1];
-}
-
-export const isRemote = ({ protocol }: Call): boolean =>
-  protocol === "http" || protocol === "http2" || protocol === "grpc";
 
 /**
  * @param idle the polls among them, which change nothing
@@ -162,9 +148,6 @@ function repeats(index: CallIndex, namesIn: (call: Call) => readonly string[]): 
     ];
   });
 }
-
-export const hasFailed = ({ fate, answer }: Call): boolean =>
-  (fate !== "answered" && fate !== "delivered") || answer?.isError === true;
 
 function racesOf(write: Call, index: CallIndex): Pattern[] {
   const reads = index

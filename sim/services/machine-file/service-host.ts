@@ -188,7 +188,7 @@ export function createServiceHost(
         const thrown = noteEnd(env, ending);
         if (thrown !== undefined) watch?.tap.died(ending.error, thrown);
         endings.ended(env.id, ending, thrown);
-        supervisor?.ended(env.id, ending, restart);
+        supervisor?.ended(env.id, restart === "on-failure" ? ending.code !== 0 : restart !== "no");
       },
     });
     instances.set(env.id, instance);

@@ -8,6 +8,7 @@ import type { Page } from "../../campaign/report/text/page.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visibleAtMost } from "../../campaign/report/text/visible.ts";
 import { wrap } from "../../campaign/report/text/wrap.ts";
+import { cell } from "../../campaign/report/campaign/markdown.ts";
 
 export interface FaultTable {
   readonly subject: string;
@@ -17,7 +18,7 @@ export interface FaultTable {
   readonly rows: readonly { readonly request: string; readonly cells: readonly (FaultCount | undefined)[] }[];
 }
 
-export const FAULT_LEGEND = "Faults that held, of those tried; ! marks a failure, ? a warning, - not tried";
+const FAULT_LEGEND = "Faults that held, of those tried; ! marks a failure, ? a warning, - not tried";
 const ROWS_MAX = 12;
 const REQUEST_WIDTH_MAX = 44;
 
@@ -71,4 +72,17 @@ export function renderFaultTables(rows: readonly CampaignRow[], isFull: boolean,
       ...wrap(FAULT_LEGEND + rest, width).map(style.faint),
     ];
   });
+}
+
+export function markdownFaultTables(all: readonly CampaignRow[], listedMax: number): string[] {
+  return faultTablesOf(all).flatMap(({ subject, faults, rows }) => [
+    `| ${[cell(subject), ...faults].join(" | ")} |`,
+    `| --- |${" --- |".repeat(faults.length)}`,
+    ...rows
+      .slice(0, listedMax)
+      .map(({ request, cells }) => `| ${[cell(request), ...cells.map(faultCellText)].join(" | ")} |`),
+    "",
+    `${FAULT_LEGEND}.`,
+    "",
+  ]);
 }

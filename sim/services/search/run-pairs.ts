@@ -28,9 +28,22 @@ import type { Control } from "../../engine/threads/control.ts";
 import { ownStoryOf, type ToldStory } from "../../campaign/search/diagnosis.ts";
 import { type BatchResult, type BatchTask, hasFailed } from "../../campaign/search/batch-task.ts";
 import { expectedViolations } from "../../campaign/search/findings.ts";
-import { emptyTally, type JobTally, mergeTallies, tallyError, tallyFailure, tallyOutcome } from "../../campaign/search/tally.ts";
-import { COUNTS_FIELD, mergeFaultCounts, mergeRaceCounts, writeCountsOf } from "../../campaign/search/trial-tally.ts";
-import { unchangedTally } from "./unchanged-pairs.ts";
+import {
+  emptyTally,
+  type JobTally,
+  mergeTallies,
+  tallyError,
+  tallyFailure,
+  tallyOutcome,
+} from "../../campaign/search/tally.ts";
+import {
+  COUNTS_FIELD,
+  mergeFaultCounts,
+  mergeRaceCounts,
+  writeCountsOf,
+} from "../../campaign/search/trial-tally.ts";
+import { unchangedTally, withHeldPairs } from "./unchanged-pairs.ts";
+import type { BatchRunner } from "../../campaign/search/run-batch.ts";
 
 const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
 const NOT_REPEATABLE = "No race was tried, since the write is rejected or does not repeat its response";
@@ -88,7 +101,10 @@ export function warningOf(
   return { name, warning: last.warning, cause: last.warningCause };
 }
 
-export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
+export const runPairs: BatchRunner = (task, registry, control) =>
+  withHeldPairs(task.job, task.job.trials as TrialCatalog, () => searchPairs(task, registry, control));
+
+async function searchPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { job, seeds, slot } = task;
   const catalog = job.trials as TrialCatalog;
   const { skipped = [], unreached = [], failure } = catalog;

@@ -7,6 +7,7 @@ import { createControl } from "../../../sim/engine/threads/control.ts";
 import { hasUnknownInput, withOwnInputs } from "../../../sim/services/nodejs/files/inputs.ts";
 import { defined } from "../../support/defined.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
+import { runTrials } from "../../../sim/cli/library/systems.ts";
 
 const files = createServiceFiles();
 
@@ -34,7 +35,7 @@ test("a crash loop is named early, is not kept on disk, and fails only the check
   expect(await trialJobOf(registry, file, "partial-failures", { isBesideOthers: true })).toBe(named);
   const job = (await trialJobOf(registry, file, "races", { isBesideOthers: true })) as Job;
   const task = { job, seeds: pairsOfShard(defined(job.trials)), slot: 0 } as BatchTask;
-  expect(await runBatch(task, registry, createControl(1))).toMatchObject({
+  expect(await runBatch(task, registry, createControl(1), runTrials)).toMatchObject({
     failedSeeds: [1],
     tally: {
       errors: [

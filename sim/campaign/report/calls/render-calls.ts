@@ -1,6 +1,5 @@
 /** Calls in the terminal. */
 import type { Violation } from "../../../engine/contract/invariant.ts";
-import { type CallStory, callStory } from "../../../services/explain/call-story.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import type { Page } from "../text/page.ts";
@@ -9,12 +8,15 @@ import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
 import { lineText } from "./call-text.ts";
 import { type CallStep, describeCalls } from "./described-calls.ts";
+import type { CallStory } from "../../explain/story-of-calls.ts";
+import { reporterOf } from "./call-reporter.ts";
 
 const TEXT_WIDTH_MIN = 40;
 
 /** The story of a violation, after an empty line. Nothing for a run without calls. */
 export function renderStoryOf(replay: Replay, violation: Violation, page: Page): string[] {
-  return replay.calls.length === 0 ? [] : ["", ...renderCallStory(callStory(replay, violation), page)];
+  const story = replay.calls.length > 0 && reporterOf(replay)?.storyOf(replay, violation);
+  return story ? ["", ...renderCallStory(story, page)] : [];
 }
 
 export function renderCallStory(story: CallStory, page: Page): string[] {

@@ -1,11 +1,11 @@
 import { z } from "zod";
 import type { Violation } from "../../../engine/contract/invariant.ts";
-import { callStory } from "../../../services/explain/call-story.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { failuresFirst } from "../run/certificate.ts";
 import { describeCalls } from "./described-calls.ts";
 import { warningsOf } from "../../../engine/contract/built-in-checks.ts";
 import { gapsIn } from "../../../engine/regressions/gaps.ts";
+import { reporterOf } from "./call-reporter.ts";
 
 const text = z.string();
 const source = z.looseObject({ file: text, line: z.int() }).nullable();
@@ -79,6 +79,7 @@ export function storyJson(
 ): string {
   const { outcome, traceHash, calls } = replay;
   const { scenario, policy, seed } = outcome.plan;
+  const reporter = calls.length > 0 && reporterOf(replay);
   const violations = failuresFirst(outcome.violations, whyExpected).map((violation, at) => ({
     invariant: violation.invariant,
     summary: violation.summary,
@@ -86,7 +87,7 @@ export function storyJson(
     isExpected: whyExpected(violation) !== null,
     steps: violation.steps,
     notes: violation.notes,
-    callStory: calls.length > 0 && at < STORIES_MAX ? describeCalls(callStory(replay, violation)) : null,
+    callStory: reporter && at < STORIES_MAX ? describeCalls(reporter.storyOf(replay, violation)) : null,
   }));
   const warnings = warningsOf(outcome.record).map(({ invariant: name, summary, notes }) => ({
     name,

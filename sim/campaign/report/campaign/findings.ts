@@ -15,10 +15,10 @@ import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { runCountOf } from "../../search/trial-tally.ts";
-import { testedLines } from "../../../services/report/tested.ts";
 import { hiddenKindsText, isOutOfTime } from "./verdict.ts";
 import { type Diagnosis, ownStoryOf } from "../../search/diagnosis.ts";
 import { causeWithNotes } from "./cause-text.ts";
+import type { ReportDetails } from "./report-details.ts";
 
 type ReplayCommand = (finding: Finding) => string;
 
@@ -185,6 +185,7 @@ export function campaignSummary(
   report: CampaignReport,
   { news, known, keptPlans, missing = null }: SummarizedProblems,
   page: Page,
+  details?: ReportDetails,
 ): string {
   const { rows, timings } = report;
   const sum = (of: (row: CampaignReport["rows"][number]) => number): number => sumOf(rows, of);
@@ -214,6 +215,6 @@ export function campaignSummary(
         : style.good(`OK: no unexpected violation${old}${hiddenKindsText(rows)}`);
   const verdict = failed.length > 0 ? style.bad(`FAILED: ${failed.join(", ")}${old}`) : passed;
   const partial = why === null ? "" : style.notable(`PARTIAL, ${why}; `);
-  const tested = testedLines(rows).flatMap((line) => wrap(visible(line), page.width));
+  const tested = (details?.testedLines(rows) ?? []).flatMap((line) => wrap(visible(line), page.width));
   return [...tested, `${partial}${verdict}; ${figures}`].join("\n");
 }

@@ -3,7 +3,6 @@ import { type CampaignDocument, documentFindings } from "../../search/document/d
 import { type FindingGroup, groupFindings } from "../../search/finding-groups.ts";
 import { escapeHtml, htmlDocument } from "../html/document.ts";
 import { textHtml } from "../html/table.ts";
-import { trialCountsOf } from "../../search/trial-tally.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import {
@@ -16,7 +15,6 @@ import {
   withoutPages,
 } from "./index-tables.ts";
 import { type PageLinks, runLink } from "./run-link.ts";
-import { servicesPage } from "../../../services/report/page/page.ts";
 
 const STYLE = `
 summary h2{display:inline}
@@ -30,8 +28,6 @@ export function indexPage(
   comparison: BaselineComparison,
   options: PageLinks,
 ): string {
-  if (document.rows.some(({ tally }) => tally.tested ?? trialCountsOf(tally)))
-    return servicesPage(document, comparison, options);
   const { news, known, vanished } = groupCompared(comparison);
   const findings = documentFindings(document);
   const measured = groupFindings(findings.filter(({ isExpected }) => isExpected));

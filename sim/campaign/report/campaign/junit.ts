@@ -5,16 +5,20 @@ import type { CampaignDocument, KeptPlan } from "../../search/document/document.
 import { type Case, casesOf, caseText, SKIPPED, storyText } from "./cases.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
-import { testedLines } from "../../../services/report/tested.ts";
+import type { ReportDetails } from "./report-details.ts";
 
 /**
  * JUnit XML as Jenkins, GitHub actions and GitLab read it: a suite for each scenario, a case for each subject and
  * promise. The elements and attributes are those of the schema of Jenkins' xunit plugin (junit-10.xsd).
  */
-export function junitXml(document: CampaignDocument, comparison: BaselineComparison): string {
+export function junitXml(
+  document: CampaignDocument,
+  comparison: BaselineComparison,
+  details?: ReportDetails,
+): string {
   const cases = casesOf(document, comparison);
 
-  const tested = testedLines(document.rows);
+  const tested = details?.testedLines(document.rows) ?? [];
   const warnings = listedWarnings(document);
   const outputOf = (scenario: string): string[] => {
     const own = warnings

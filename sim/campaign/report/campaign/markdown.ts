@@ -11,12 +11,11 @@ import { COVERAGE_TITLES, coverageOf, kindText, noveltyText } from "./coverage.t
 import { expectationRows, verdictWord } from "./expectations.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
-import { testedLines } from "../../../services/report/tested.ts";
 import { verdictText } from "./verdict.ts";
 import { droppedFaultTexts } from "./dropped-faults.ts";
 import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
-import { FAULT_LEGEND, faultCellText, faultTablesOf } from "../../../services/report/fault-table.ts";
+import type { ReportDetails } from "./report-details.ts";
 
 /** GitHub shows no summary at all that is longer than 1 MiB, with what other commands of the step have written. */
 const BYTES_MAX = 1_000_000;
@@ -26,9 +25,13 @@ const ROWS_MAX = 1000;
 const TEXT_MAX = 10_000;
 
 /** A summary for a pull request: how it ended, what is new, and the table. Of much, so much that GitHub shows it. */
-export function markdownSummary(document: CampaignDocument, comparison: BaselineComparison): string {
+export function markdownSummary(
+  document: CampaignDocument,
+  comparison: BaselineComparison,
+  details?: ReportDetails,
+): string {
   for (let divisor = 1; ; divisor *= 2) {
-    const text = summaryOf(document, comparison, divisor);
+    const text = summaryOf(document, comparison, divisor, details);
     if (Buffer.byteLength(text) <= BYTES_MAX || divisor > ROWS_MAX) return text;
   }
 }
@@ -40,7 +43,12 @@ interface ItemDetails {
 }
 
 /** @param divisor by which the limits are lowered */
-function summaryOf(document: CampaignDocument, comparison: BaselineComparison, divisor: number): string {
+function summaryOf(
+  document: CampaignDocument,
+  comparison: BaselineComparison,
+  divisor: number,
+  details?: ReportDetails,
+): string {
   const listedMax = Math.ceil(LISTED_MAX / divisor);
   const rowsMax = Math.ceil(ROWS_MAX / divisor);
   const textMax = Math.ceil(TEXT_MAX / divisor);
@@ -106,16 +114,7 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, d
     ...[...campaignWarnings(document.rows), ...droppedFaultTexts(document.rows)]
       .slice(0, listedMax)
       .flatMap((text) => [`> ${cell(text)}`, ""]),
-    ...faultTablesOf(document.rows).flatMap(({ subject, faults, rows }) => [
-      `| ${[cell(subject), ...faults].join(" | ")} |`,
-      `| --- |${" --- |".repeat(faults.length)}`,
-      ...rows
-        .slice(0, listedMax)
-        .map(({ request, cells }) => `| ${[cell(request), ...cells.map(faultCellText)].join(" | ")} |`),
-      "",
-      `${FAULT_LEGEND}.`,
-      "",
-    ]),
+    ...(details?.markdownTables(document.rows, listedMax) ?? []),
     `| scenario | ${title} | seeds | virtual time | operations | verdict | broken, but not promised |`,
     "| --- | --- | ---: | ---: | ---: | --- | --- |",
     ...document.rows.slice(0, rowsMax).map((row) => tableRow(row, findings)),
@@ -123,9 +122,7 @@ function summaryOf(document: CampaignDocument, comparison: BaselineComparison, d
     "",
     ...gateTable(document, rowsMax),
     ...coverageTable(document, listedMax),
-    ...testedLines(document.rows)
-      .slice(0, listedMax)
-      .flatMap((line) => [cell(line), ""]),
+    ...(details?.testedLines(document.rows) ?? []).slice(0, listedMax).flatMap((line) => [cell(line), ""]),
   ].join("\n");
 }
 
@@ -197,7 +194,7 @@ function tableRow(row: DocumentRow, findings: readonly Finding[]): string {
 }
 
 /** Text that stays text: names come from files of strangers. */
-function cell(text: string): string {
+export function cell(text: string): string {
   return visible(text).replaceAll(/[\\`*_[\]<>|#~&!]/g, (sign) =>
     sign === "<" ? "&lt;" : sign === ">" ? "&gt;" : sign === "&" ? "&amp;" : `\\${sign}`,
   );

@@ -11,21 +11,22 @@ import { markdownSummary } from "./markdown.ts";
 import type { OutputFormat } from "./output-formats.ts";
 import { type Checkout, placedFindings } from "./placed-findings.ts";
 import { sarifText } from "./sarif.ts";
-import { listedTested } from "../../../services/report/tested.ts";
 import { tapText } from "./tap.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { lcovText } from "./code-coverage.ts";
+import type { ReportDetails } from "./report-details.ts";
 
 export function renderOutput(
   format: OutputFormat,
   document: CampaignDocument,
   comparison: BaselineComparison,
   options: PageLinks & { readonly checkout: Checkout },
+  details?: ReportDetails,
 ): string {
   switch (format) {
     case "json": {
       const warnings = listedWarnings(document);
-      const tested = listedTested(document.rows);
+      const tested = details?.listedTested(document.rows) ?? [];
       return documentText({
         ...document,
         findings: listedFindings(document, comparison),
@@ -34,19 +35,19 @@ export function renderOutput(
       });
     }
     case "junit":
-      return junitXml(document, comparison);
+      return junitXml(document, comparison, details);
     case "markdown":
-      return markdownSummary(document, comparison);
+      return markdownSummary(document, comparison, details);
     case "github":
       return githubAnnotations(placedFindings(document, comparison, options.checkout));
     case "sarif":
       return sarifText(document, comparison, options.checkout);
     case "tap":
-      return tapText(document, comparison);
+      return tapText(document, comparison, details);
     case "lcov":
       return lcovText(document.rows);
     case "html":
-      return indexPage(document, comparison, options);
+      return details?.indexPage(document, comparison, options) ?? indexPage(document, comparison, options);
   }
 }
 

@@ -8,9 +8,9 @@ import { verifyCommand } from "../text/command-line.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { keptPlanCommand } from "./kept-plans.ts";
 import { listedFindings } from "./outputs.ts";
-import { testedLines } from "../../../services/report/tested.ts";
 import { isFailure, verdictText } from "./verdict.ts";
 import { campaignWarnings } from "./warnings.ts";
+import type { ReportDetails } from "./report-details.ts";
 
 const text = z.string();
 const WARNINGS_MAX = 20;
@@ -56,9 +56,10 @@ export function runResult(
   document: CampaignDocument,
   comparison: BaselineComparison,
   notes: readonly string[],
+  details?: ReportDetails,
 ): z.infer<typeof runResultSchema> {
   const { rows, isComplete, keptPlans } = document;
-  const lines = testedLines(rows);
+  const lines = details?.testedLines(rows) ?? [];
   const isGap = (line: string): boolean => line.startsWith("Not ");
   const untested = rows.flatMap(({ scenario, tally }) =>
     untestedReasons(tally)

@@ -4,10 +4,14 @@ import { visible } from "../text/visible.ts";
 import { casesOf, caseText, findingCommand, SKIPPED, storyOf } from "./cases.ts";
 import { groupSeeds } from "./group-text.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
-import { testedLines } from "../../../services/report/tested.ts";
+import type { ReportDetails } from "./report-details.ts";
 
 /** The Test Anything Protocol, version 14 (testanything.org): a point for each subject and promise. */
-export function tapText(document: CampaignDocument, comparison: BaselineComparison): string {
+export function tapText(
+  document: CampaignDocument,
+  comparison: BaselineComparison,
+  details?: ReportDetails,
+): string {
   const cases = casesOf(document, comparison);
   const lines = cases.flatMap((each, index) => {
     const { scenario, policy, name, status, problems, file } = each;
@@ -47,7 +51,7 @@ export function tapText(document: CampaignDocument, comparison: BaselineComparis
     ...lines,
     ...kept,
     ...stopped,
-    ...testedLines(document.rows).map((line) => `# ${visible(line)}`),
+    ...(details?.testedLines(document.rows) ?? []).map((line) => `# ${visible(line)}`),
     "",
   ].join("\n");
 }

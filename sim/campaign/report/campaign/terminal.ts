@@ -26,8 +26,8 @@ import { renderRecoveries } from "./recovery.ts";
 import { campaignLegend, createCampaignTable } from "./table.ts";
 import { renderWarnings } from "./warnings.ts";
 import { isTrialScenario } from "../../../engine/contract/trials.ts";
-import { renderFaultTables } from "../../../services/report/fault-table.ts";
 import { wrap } from "../text/wrap.ts";
+import type { ReportDetails } from "./report-details.ts";
 
 export interface TerminalOptions {
   readonly document: CampaignDocument;
@@ -45,12 +45,13 @@ const SCENARIOS_MAX = 8;
 export function renderCampaign(
   { document, comparison, invariantFiles, isFull }: TerminalOptions,
   page: Page,
+  details?: ReportDetails,
 ): string[] {
   const { rows, campaign, isComplete } = document;
   const findings = documentFindings(document);
   const fileOf = (finding: Finding): string => scenarioFileOf(document, finding);
   const commandOf = (finding: Finding): string => findingCommand(finding, fileOf(finding), invariantFiles);
-  const details = (): string[] => [
+  const fullSections = (): string[] => [
     "",
     ...campaignLegend(!isComplete, page, !isOfServices(rows)),
     ...renderRecoveries(rows, page),
@@ -67,8 +68,8 @@ export function renderCampaign(
     "",
     ...tableOf(document, findings, isFull, page),
     ...progressLines(rows, page),
-    ...(isFull ? details() : []),
-    ...renderFaultTables(rows, isFull, page),
+    ...(isFull ? fullSections() : []),
+    ...(details?.terminalTables(rows, isFull, page) ?? []),
     ...renderAimedSteps(rows, isFull, page),
     ...renderWarnings(document, page),
     ...renderExpectations(rows, campaign.shard === null, page),

@@ -8,8 +8,8 @@ import { requestText, resultText } from "../run/certificate.ts";
 import { eventText } from "../run/event-text.ts";
 import type { Writer } from "../run/trace-lines.ts";
 import { outcomeText } from "../calls/call-text.ts";
-import { hasFailed, isRemote } from "../../../services/explain/patterns.ts";
 import { jsonDocument } from "./json-document.ts";
+import { hasFailed, isRemote } from "../../explain/story-of-calls.ts";
 
 /**
  * An OTLP trace export request in its JSON encoding (OpenTelemetry protocol 1.x): ids in hexadecimal, times as

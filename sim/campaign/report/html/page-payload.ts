@@ -25,13 +25,11 @@ import { faultTimes } from "../run/fault-times.ts";
 import { changesText, faultLabel, faultText } from "../run/plan-summary.ts";
 import type { Writer } from "../run/trace-lines.ts";
 import { count, span } from "../text/units.ts";
-import { visibleAtMost } from "../text/visible.ts";
-import { outcomeText } from "../calls/call-text.ts";
-import { pagePrograms, pageStory, requestLine, sentRequests } from "../../../services/explain/page-calls.ts";
 import { eventColumns } from "./event-columns.ts";
 import { keyHistories } from "./key-histories.ts";
 import { pageAbsences, pageChanges } from "./page-members.ts";
 import { statePatches } from "./state-patches.ts";
+import { reporterOf } from "../calls/call-reporter.ts";
 
 export interface PageOptions {
   /** The command that replays the run. */
@@ -49,7 +47,6 @@ export interface PageOptions {
 const VIOLATIONS_MAX = 100;
 /** Following the data of a violation takes a pass over all states. */
 const FOLLOWED_MAX = 5;
-const REQUEST_LENGTH_MAX = 100;
 
 /** Everything that the page of a run shows. */
 export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
@@ -60,12 +57,14 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   const shown = failuresFirst(violations, options.whyExpected).slice(0, VIOLATIONS_MAX);
   const clients = clientNames(record);
   const placeOf = new Map(record.history.map(({ id }, place) => [id, place]));
-  const places = (operations: readonly Operation[]): number[] =>
-    operations.map(({ id }) => placeOf.get(id)).filter((place) => place !== undefined);
-  const programs = pagePrograms(replay);
-  const requests = sentRequests(replay.calls);
+  const places = (chosen: readonly Operation[]): number[] =>
+    chosen.map(({ id }) => placeOf.get(id)).filter((place) => place !== undefined);
+  const reporter = reporterOf(replay);
+  const programs = reporter?.pagePrograms(replay) ?? null;
   // Every operation has a key, even if the system has no use for it.
   const hasKeys = programs === null || record.isKeyed !== false;
+  const history = hasKeys ? record.history : record.history.map((each) => ({ ...each, key: "" }));
+  const operations = pageOperations(history, clients, events);
   return {
     format: PAGE_FORMAT,
     version: PAGE_VERSION,
@@ -81,17 +80,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     healUs: record.plan.phases.healMs * 1000,
     endUs: record.endUs,
     faults: record.plan.faults.map((fault) => pageFault(fault, machines, events)),
-    operations: pageOperations(
-      hasKeys ? record.history : record.history.map((each) => ({ ...each, key: "" })),
-      clients,
-      events,
-    ).map((operation) => {
-      const call = requests.get(operation.id);
-      if (call === undefined) return operation;
-      const answer =
-        call.fate === "answered" && operation.result === "ok" ? outcomeText(call) : operation.answer;
-      return { ...operation, request: visibleAtMost(requestLine(call), REQUEST_LENGTH_MAX), answer };
-    }),
+    operations: reporter?.withRequests(replay, operations) ?? operations,
     changes,
     absences: pageAbsences(plan, changes, record.endUs),
     events: eventColumns(hasKeys ? events : events.map(withoutKey), machines),
@@ -104,7 +93,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
       operations: places(violation.operations),
       event: violationEvent(replay, violation),
       expected: options.whyExpected(violation),
-      story: pageStory(replay, violation, shown),
+      story: reporter?.pageStory(replay, violation, shown) ?? null,
       decisive: place < FOLLOWED_MAX ? [...dataFlow(events, states, violation).decisive] : [],
     })),
     violationCount: violations.length,

@@ -1,6 +1,5 @@
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
-import type { CallStory } from "../../../services/explain/call-story.ts";
 import { lineText } from "../calls/call-text.ts";
 import { describeCalls } from "../calls/described-calls.ts";
 import type { ReplicaTable } from "../page/payload.ts";
@@ -8,6 +7,7 @@ import { replicaTable } from "./replica-table.ts";
 import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { describeStory } from "./render-story.ts";
+import type { CallStory } from "../../explain/story-of-calls.ts";
 
 /** Why a run fails, in words, for whoever shows it. Plain data. */
 export interface Explanation {

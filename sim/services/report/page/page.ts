@@ -9,7 +9,13 @@ import { textHtml } from "../../../campaign/report/html/table.ts";
 import { count } from "../../../campaign/report/text/units.ts";
 import { listedWarnings } from "../../../campaign/report/campaign/check-warnings.ts";
 import { codeCoverageLines, codeSummaryOf } from "../../../campaign/report/campaign/code-coverage.ts";
-import { gatesSection, keptPlansSection, rowsTable, verdictHtml, withoutPages } from "../../../campaign/report/campaign/index-tables.ts";
+import {
+  gatesSection,
+  keptPlansSection,
+  rowsTable,
+  verdictHtml,
+  withoutPages,
+} from "../../../campaign/report/campaign/index-tables.ts";
 import { propertiesOf } from "../properties.ts";
 import { routeTableOf } from "../route-table.ts";
 import type { PageLinks } from "../../../campaign/report/campaign/run-link.ts";

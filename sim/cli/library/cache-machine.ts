@@ -1,7 +1,6 @@
 /** The cache's own server as a machine beside a user's services, for every Redis client. */
-import { policyNamed, policyNames } from "../../../src/policies/index.ts";
 import type { NamedMachine } from "../../services/machine-file/service-system.ts";
-import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
+import { requirePolicy } from "../../cache/adapter/require-policy.ts";
 
 export interface CacheSettings {
   /** The number of nodes in the cluster. Clients may use any of them. Default: 1. */
@@ -19,11 +18,7 @@ export function cache(settings: CacheSettings = {}): NamedMachine {
   const { count = 1, password, policy, journal = false, ...others } = settings;
   const [stranger] = Object.keys(others);
   if (stranger !== undefined) throw new RangeError(`cache() has no setting "${stranger}"`);
-  if (policy !== undefined && policyNamed(policy) === undefined) {
-    throw new RangeError(
-      `no policy is called "${policy}": expected ${oneOf("policies", policyNames)}${didYouMean(policy, policyNames)}`,
-    );
-  }
+  if (policy !== undefined) requirePolicy(policy);
   return {
     port: 6379,
     named: (service) => ({

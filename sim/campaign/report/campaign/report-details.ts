@@ -1,0 +1,17 @@
+import type { BaselineComparison } from "../../search/document/baseline.ts";
+import type { CampaignDocument, ListedTested } from "../../search/document/document.ts";
+import type { CampaignRow } from "../../search/ledger.ts";
+import type { Page } from "../text/page.ts";
+import type { PageLinks } from "./run-link.ts";
+
+/** The sections that a system under test adds to the reports of its campaigns. */
+export interface ReportDetails {
+  /** Says what was tested and what was not. Every format shows these lines beside its verdict. */
+  testedLines(rows: readonly CampaignRow[]): string[];
+  /** The same as data, for the JSON report. */
+  listedTested(rows: readonly CampaignRow[]): ListedTested[];
+  terminalTables(rows: readonly CampaignRow[], isFull: boolean, page: Page): string[];
+  markdownTables(rows: readonly CampaignRow[], listedMax: number): string[];
+  /** Replaces the default HTML page. */
+  indexPage(document: CampaignDocument, comparison: BaselineComparison, links: PageLinks): string;
+}

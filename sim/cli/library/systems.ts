@@ -1,0 +1,11 @@
+/** The systems under test that commands and their workers know. Service testing is loaded on first use. */
+import type { BatchRunner } from "../../campaign/search/run-batch.ts";
+import type { SystemLoader } from "../../engine/registry/registry.ts";
+import { machineFileLoader } from "./machine-file-loader.ts";
+
+export { invariants, systems } from "../../cache/index.ts";
+
+export const loaders: readonly SystemLoader[] = [machineFileLoader];
+
+export const runTrials: BatchRunner = async (...batch) =>
+  (await import("../../services/search/run-pairs.ts")).runPairs(...batch);

@@ -1,0 +1,12 @@
+import type { ReportDetails } from "../../campaign/report/campaign/report-details.ts";
+import { markdownFaultTables, renderFaultTables } from "./fault-table.ts";
+import { servicesPage } from "./page/page.ts";
+import { listedTested, testedLines } from "./tested.ts";
+
+export const serviceDetails: ReportDetails = {
+  testedLines,
+  listedTested,
+  terminalTables: renderFaultTables,
+  markdownTables: markdownFaultTables,
+  indexPage: servicesPage,
+};
