@@ -4,17 +4,15 @@ import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
-import { invariantSkeleton } from "./invariant-skeleton.ts";
-import { policySkeleton } from "./policy-skeleton.ts";
+import { exampleSkeleton } from "./example-skeleton.ts";
 import { studySkeleton } from "./study-skeleton.ts";
-import { systemSkeleton } from "./system-skeleton.ts";
 
 /** What `init` can write, and the words before and after the file in the command that tries it. */
 const SKELETONS = {
-  policy: { textOf: policySkeleton, before: "run calm --policy ./", after: "" },
-  system: { textOf: systemSkeleton, before: "run calm --system ./", after: "" },
-  invariant: { textOf: invariantSkeleton, before: "run partition-heal --invariant ./", after: "" },
-  study: { textOf: studySkeleton, before: "explore ", after: " --seeds 2 --out reports" },
+  policy: { before: "run calm --policy ./", after: "" },
+  system: { before: "run calm --system ./", after: "" },
+  invariant: { before: "run partition-heal --invariant ./", after: "" },
+  study: { before: "explore ", after: " --seeds 2 --out reports" },
 };
 
 export type SkeletonKind = keyof typeof SKELETONS;
@@ -23,14 +21,15 @@ const NAME = /^[a-z][a-z0-9-]{0,63}$/;
 
 /** The command that writes a file to start from. It never replaces an existing one. */
 export function initSkeleton(kind: SkeletonKind) {
-  const { textOf, before, after } = SKELETONS[kind];
+  const { before, after } = SKELETONS[kind];
   return toAction(async (context, _flags: object, name: string): Promise<ExitCode> => {
     if (!NAME.test(name)) {
       const expected = `expected small letters, digits and '-', beginning with a letter, such as my-${kind}`;
       throw new UsageError(`NAME "${name}": ${expected}`);
     }
     const file = `${name}.${kind === "study" ? "yaml" : "ts"}`;
-    writeNew(context, file, textOf(name), "choose another name, or move the file");
+    const text = kind === "study" ? studySkeleton(name) : exampleSkeleton(kind, name);
+    writeNew(context, file, text, "choose another name, or move the file");
     printLines(context.process.stdout, [
       `${file} is ${kind === "invariant" ? "an" : "a"} ${kind} that works: read it, change it, and run`,
       `  npx cache-sim ${before}${file}${after}`,

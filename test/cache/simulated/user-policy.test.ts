@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
-import { policySkeleton } from "../../../sim/cli/commands/policy-skeleton.ts";
+import { exampleSkeleton } from "../../../sim/cli/commands/example-skeleton.ts";
 import { subjectPath } from "../../../sim/cli/user-subjects.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
@@ -16,7 +16,7 @@ const root = fileURLToPath(new URL("../../..", import.meta.url));
 mkdirSync(join(root, "reports"), { recursive: true });
 const folder = mkdtempSync(join(root, "reports", "policies-"));
 const registry = { systems, invariants };
-const SOUND = policySkeleton("mine");
+const SOUND = exampleSkeleton("policy", "mine");
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Writes a policy file and gives its path as a command would name it. */
@@ -30,8 +30,9 @@ const load = (file: string) => withSubjectFiles(registry, [file]);
 describe("the policy that init writes", () => {
   const file = fileOf("mine.ts", SOUND);
 
-  test("is the one among the examples, which the compiler has checked against the package's types", () => {
-    expect(policySkeleton("my-policy")).toBe(readFileSync(join(root, "examples", "my-policy.ts"), "utf8"));
+  test("has the user's name in its commands", () => {
+    expect(exampleSkeleton("policy", "mine")).toContain("--policy ./mine.ts");
+    expect(exampleSkeleton("policy", "mine")).not.toContain("my-policy");
   });
 
   test("is clean when nothing goes wrong, and is named by its file", async () => {

@@ -5,7 +5,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { type Figure, estimate, type Measure } from "../../../sim/engine/check/measures/measure.ts";
 import { measureByName } from "../../../sim/engine/check/measures/index.ts";
-import { systemSkeleton } from "../../../sim/cli/commands/system-skeleton.ts";
+import { exampleSkeleton } from "../../../sim/cli/commands/example-skeleton.ts";
 import { subjectPath } from "../../../sim/cli/user-subjects.ts";
 import { readScenario } from "../../../sim/engine/plan/load/load-file.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
@@ -25,7 +25,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const registry = { systems, invariants };
 const known = namesOf(registry);
-const SOUND = systemSkeleton("mine");
+const SOUND = exampleSkeleton("system", "mine");
 const calm = loadedScenario("calm");
 
 /** Writes a system file and gives its path as a command would name it. */
@@ -71,8 +71,9 @@ describe("a system that says when a machine has recovered", () => {
 describe("the system that init writes", () => {
   const file = fileOf("mine.ts", SOUND);
 
-  test("is the one among the examples, which the compiler has checked against the package's types", () => {
-    expect(systemSkeleton("my-system")).toBe(readFileSync(join(root, "examples", "my-system.ts"), "utf8"));
+  test("has the user's name in its commands", () => {
+    expect(exampleSkeleton("system", "mine")).toContain("--system ./mine.ts");
+    expect(exampleSkeleton("system", "mine")).not.toContain("my-system");
   });
 
   test("is right when nothing goes wrong, and forgets when a machine does", async () => {

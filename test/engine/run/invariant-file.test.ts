@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
-import { invariantSkeleton } from "../../../sim/cli/commands/invariant-skeleton.ts";
+import { exampleSkeleton } from "../../../sim/cli/commands/example-skeleton.ts";
 import { invariantPath } from "../../../sim/cli/user-subjects.ts";
 import { invariantOf } from "../../../sim/engine/contract/invariant-file.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
@@ -34,12 +34,12 @@ function fileOf(name: string, text: string): string {
 const job = { scenario: loadedScenario("partition-heal"), policy: "abd" };
 
 describe("the invariant that init writes", () => {
-  const file = fileOf("mine.ts", invariantSkeleton("mine"));
+  const file = fileOf("mine.ts", exampleSkeleton("invariant", "mine"));
   const ownJob = { ...job, invariantFiles: [file] };
 
-  test("is the one among the examples, which the compiler has checked against the package's types", () => {
-    const example = readFileSync(join(root, "examples", "my-invariant.ts"), "utf8");
-    expect(invariantSkeleton("my-invariant")).toBe(example);
+  test("has the user's name in its commands", () => {
+    expect(exampleSkeleton("invariant", "mine")).toContain("--invariant ./mine.ts");
+    expect(exampleSkeleton("invariant", "mine")).not.toContain("my-invariant");
   });
 
   test("is checked beside the others, and proves what it finds under the name of its file", async () => {
