@@ -36,6 +36,7 @@ import { compareMaybeVersions, formatVersion, type Version } from "../base/versi
 import type { ReadReply, ReadRequest, ReplyMessage, StoreReply, StoreRequest } from "../base/messages.ts";
 import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
+import { MAJORITY_BUDGET, REGISTER_PROMISES } from "./guarantees.ts";
 import { QUORUM_REACH } from "./reach.ts";
 import { buryByFill, tombstoneForMiss } from "./bury.ts";
 import { fullError, noRoomError, requireFit } from "./capacity.ts";
@@ -46,39 +47,9 @@ export const abd: Policy = {
   summary:
     "multi-writer atomic register: versions from a majority, then a store at a majority; no leader; " +
     "linearizable while a majority of the key's replicas is up",
-  promises: [
-    "linearizable",
-    "regular",
-    "read-your-writes",
-    "monotonic-reads",
-    "monotonic-writes",
-    "writes-follow-reads",
-    "no-thin-air",
-    "no-resurrection",
-    "no-expired-hit",
-    "acknowledged-writes-survive",
-    "replicas-converge",
-    "replication-factor",
-    "single-flight",
-    "loads-are-stored",
-    "operations-end",
-    "audit-complete",
-    "statistics-add-up",
-    "bounds",
-    "no-leftovers",
-  ],
+  promises: REGISTER_PROMISES,
   parameters: [HEDGE],
-  faultBudget: {
-    summary:
-      "any minority of a key's replicas down, cut off or catching up at a time, for any time; any loss, duplication, and " +
-      "delay below an eighth of the tombstone grace period (7.5 min); with a write-ahead log, any " +
-      "number of crashes at once, if the disks keep what they synced: a replica whose disk is lost or damaged is one " +
-      "of the minority until it has caught up",
-    lossMax: 0.15,
-    // Any quorum serves at once.
-    recoveryMs: () => 0,
-    ownersLost: (replication) => Math.ceil(replication / 2) - 1,
-  },
+  faultBudget: MAJORITY_BUDGET,
   // Whoever writes first asks for the newest version, or already knows it from its read.
   roundTrips: { get: 1, set: 2, delete: 2, touch: 2, fill: 1 },
   reach: [...QUORUM_REACH, "answers-differ", "read-again", "skip-counters", "write-back"],

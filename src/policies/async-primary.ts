@@ -45,6 +45,7 @@ import { replyTo } from "../replication/policy-bodies.ts";
 import type { Found, Policy, PolicyNode, PolicyPromise } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { buryByFill } from "./bury.ts";
+import { NODE_PROMISES } from "./guarantees.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 import { keyText } from "../base/key-names.ts";
 import { isValue } from "../storage/store/stored-value.ts";
@@ -58,17 +59,7 @@ export const asyncPrimary: Policy = {
   summary:
     "the first live replica of a key orders its writes, acknowledges at once and replicates in the background; " +
     "linearizable until a failover, which may lose the last acknowledged writes; compare-and-set",
-  promises: [
-    "no-expired-hit",
-    "replicas-converge",
-    "single-flight",
-    "loads-are-stored",
-    "operations-end",
-    "audit-complete",
-    "statistics-add-up",
-    "bounds",
-    "no-leftovers",
-  ],
+  promises: ["no-expired-hit", "replicas-converge", ...NODE_PROMISES],
   promisesUntil: {
     "failed-over": WHILE_HANDED_OVER,
     "took-over-part": WHILE_HANDED_OVER,

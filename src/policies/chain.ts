@@ -14,6 +14,7 @@ import { createProbes } from "./chain/probes.ts";
 import { createReplica } from "./chain/replica.ts";
 import { createRequests } from "./chain/requests.ts";
 import type { Policy } from "./policy.ts";
+import { REGISTER_PROMISES } from "./guarantees.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 
 export const chain: Policy = {
@@ -21,27 +22,7 @@ export const chain: Policy = {
   summary:
     "chain replication: writes pass through all replicas, and one answers a read; linearizable; writes wait until a " +
     "failed replica is back or removed",
-  promises: [
-    "linearizable",
-    "regular",
-    "read-your-writes",
-    "monotonic-reads",
-    "monotonic-writes",
-    "writes-follow-reads",
-    "no-thin-air",
-    "no-resurrection",
-    "no-expired-hit",
-    "acknowledged-writes-survive",
-    "replicas-converge",
-    "replication-factor",
-    "single-flight",
-    "loads-are-stored",
-    "operations-end",
-    "audit-complete",
-    "statistics-add-up",
-    "bounds",
-    "no-leftovers",
-  ],
+  promises: REGISTER_PROMISES,
   parameters: [
     {
       name: "craq",

@@ -17,8 +17,9 @@ import { createClient } from "./multi-paxos/client.ts";
 import { ELECTION_TIMEOUT } from "./multi-paxos/group.ts";
 import { STALLED_AFTER } from "./multi-paxos/stalls.ts";
 import { Groups } from "./multi-paxos/groups.ts";
+import { REGISTER_PROMISES } from "./guarantees.ts";
 import { REPLICAS_REACH, type Reach } from "./reach.ts";
-import { createChanges, foundIn, REGISTER_PROMISES } from "./register/changes.ts";
+import { createChanges, foundIn } from "./register/changes.ts";
 
 const READS = ["index", "lease"];
 /** These belong to `QuorumCall`. */

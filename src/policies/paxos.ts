@@ -22,12 +22,13 @@ import { createBallots } from "./paxos/ballots.ts";
 import { ballotOf } from "../base/record-changes.ts";
 import { readAnswer } from "./paxos/messages.ts";
 import { PAXOS_PARTS, type PaxosParts } from "./paxos/parts.ts";
-import { createChanges, foundIn, REGISTER_PROMISES } from "./register/changes.ts";
+import { createChanges, foundIn } from "./register/changes.ts";
 import { createPuts } from "./register/puts.ts";
 import { createRegister } from "./paxos/register.ts";
 import { createSharedReads } from "./paxos/shared-reads.ts";
 import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
+import { MAJORITY_BUDGET, REGISTER_PROMISES } from "./guarantees.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 import { requireFit } from "./capacity.ts";
 
@@ -37,17 +38,7 @@ export const paxos: Policy = {
     "one register per key, whose replicas agree on each change by Paxos; no leader; linearizable, " +
     "compare-and-set included, while a majority of the key's replicas is up",
   promises: REGISTER_PROMISES,
-  faultBudget: {
-    summary:
-      "any minority of a key's replicas down, cut off or catching up at a time, for any time; any loss, duplication, and " +
-      "delay below an eighth of the tombstone grace period (7.5 min); with a write-ahead log, any " +
-      "number of crashes at once, if the disks keep what they synced: a replica whose disk is lost or damaged is one " +
-      "of the minority until it has caught up",
-    lossMax: 0.15,
-    // Any quorum serves at once.
-    recoveryMs: () => 0,
-    ownersLost: (replication) => Math.ceil(replication / 2) - 1,
-  },
+  faultBudget: MAJORITY_BUDGET,
   // The first ballot of a change may be too low. The answers say so, then the second one is prepared and accepted.
   roundTrips: { get: 1, set: 3, delete: 3, touch: 3, fill: 3, compareAndSet: 3, again: 1, help: 4 },
   reach: [

@@ -28,6 +28,7 @@ import { HEDGE } from "../replication/quorum/hedging.ts";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
 import type { Policy, PolicyPromise } from "./policy.ts";
 import { createQuorum } from "./quorum-node.ts";
+import { NODE_PROMISES } from "./guarantees.ts";
 import { QUORUM_REACH } from "./reach.ts";
 
 /** What holds whatever R and W are. */
@@ -35,13 +36,7 @@ const ALWAYS: readonly PolicyPromise[] = [
   "no-thin-air",
   "no-expired-hit",
   "replicas-converge",
-  "single-flight",
-  "loads-are-stored",
-  "operations-end",
-  "audit-complete",
-  "statistics-add-up",
-  "bounds",
-  "no-leftovers",
+  ...NODE_PROMISES,
 ];
 
 export const quorum: Policy = {

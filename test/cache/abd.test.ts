@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
 import {
-  type CacheError,
   createPlacement,
   DEFAULT_TIMING,
   IndeterminateError,
@@ -11,18 +10,6 @@ import { type Cluster, createCluster } from "./cluster.ts";
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());
-
-/** The error that the promise rejects with. */
-async function failure(promise: Promise<unknown>): Promise<CacheError> {
-  return cluster.await(
-    promise.then(
-      () => {
-        throw new Error("it did not fail");
-      },
-      (error: CacheError) => error,
-    ),
-  );
-}
 
 function replicasOf(key: string, replication = 3): readonly string[] {
   return createPlacement({ nodes: cluster.names, replication }).ownersOf(key);
@@ -180,7 +167,7 @@ describe("abd under partitions", () => {
 
     const found = await cluster.await(cluster.node("n3").lookup("k"));
     expect(found.status).toBe("unavailable");
-    const error = await failure(cluster.node("n3").get("k"));
+    const error = await cluster.failure(cluster.node("n3").get("k"));
     expect(error).toBeInstanceOf(UnavailableError);
     expect((error as UnavailableError).answers).toEqual({
       replicas: replicasOf("k").map((node) => ({ node, said: node === "n3" ? { version: "1.n1@1" } : null })),
@@ -194,7 +181,7 @@ describe("abd under partitions", () => {
   test("a write that was never sent out certainly did not happen", async () => {
     cluster = createCluster(3);
     cluster.network.cut(["n3"], ["n1", "n2"]);
-    const error = await failure(cluster.node("n3").set("k", "v"));
+    const error = await cluster.failure(cluster.node("n3").set("k", "v"));
     expect(error).toBeInstanceOf(UnavailableError);
     cluster.network.heal();
     await cluster.pass(10_000);
@@ -208,7 +195,7 @@ describe("abd under partitions", () => {
     // The versions are back after 20 ms; then the stores are on their way.
     await cluster.pass(20);
     cluster.network.cut(["n1"], ["n2", "n3"]);
-    const error = await failure(set);
+    const error = await cluster.failure(set);
     expect(error).toBeInstanceOf(IndeterminateError);
     cluster.network.heal();
     // It may come to light now or later; but once seen it stays.
@@ -223,7 +210,7 @@ describe("abd under partitions", () => {
 
   test("a get that finds a value on a minority puts it on a majority before it returns", async () => {
     cluster = createCluster(3, { latencyMs: 10, timing: { repairMs: 3_600_000 } });
-    const set = failure(cluster.node("n1").set("k", "v", 60_000, { deadlineMs: 200 }));
+    const set = cluster.failure(cluster.node("n1").set("k", "v", 60_000, { deadlineMs: 200 }));
     await cluster.pass(20);
     cluster.network.cut(["n1"], ["n2", "n3"]);
     await set;
@@ -269,7 +256,7 @@ describe("abd when stores are full", () => {
     cluster = createCluster(3, { limits: { recordsMax: 2 } });
     await cluster.node("n1").set("a", 1);
     await cluster.node("n1").set("b", 1);
-    const error = await failure(cluster.node("n2").set("c", 1));
+    const error = await cluster.failure(cluster.node("n2").set("c", 1));
     expect(error).toBeInstanceOf(StoreFullError);
     await cluster.node("n2").set("a", 2);
     for (const name of cluster.names) {

@@ -1,6 +1,6 @@
 /** A test cluster whose time a test moves by hand. */
 import { type ControlledClock, createControlledClock } from "@phyxius/clock";
-import type { Cache } from "../../src/index.ts";
+import type { Cache, CacheError } from "../../src/index.ts";
 import { shifted } from "../../sim/cache/fuzzers/harness/skew.ts";
 import {
   createTestCluster,
@@ -24,6 +24,8 @@ export interface ManualCluster extends Omit<TestCluster, "crash" | "stop"> {
   readonly pass: (durationMs: number) => Promise<void>;
   /** Waits for the promise while time passes; at most a minute. */
   readonly await: <T>(promise: Promise<T>) => Promise<T>;
+  /** Like `await`, for a promise that must reject. Resolves with its error. */
+  failure(promise: Promise<unknown>): Promise<CacheError>;
   readonly stop: () => Promise<void>;
 }
 
@@ -72,6 +74,10 @@ export function createManualCluster(count: number, options: ManualOptions): Manu
         if (await Promise.race([settled, pass(STEP_MS).then(() => false)])) return promise;
       }
       throw new Error("not settled after a minute");
+    },
+    failure(promise) {
+      const unexpected = () => Promise.reject(new Error("it did not fail"));
+      return this.await(promise.then(unexpected, (error: CacheError) => error));
     },
     stop: async () => void (await cluster.stop()),
   };

@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
 import {
-  type CacheError,
   type CacheOptions,
   createPlacement,
   IndeterminateError,
@@ -18,17 +17,6 @@ afterEach(() => cluster.stop());
 
 function start(count: number, options: Partial<Parameters<typeof createCluster>[1]> = {}): void {
   cluster = createCluster(count, { policy: quorum, ...options });
-}
-
-async function failure(promise: Promise<unknown>): Promise<CacheError> {
-  return cluster.await(
-    promise.then(
-      () => {
-        throw new Error("it did not fail");
-      },
-      (error: CacheError) => error,
-    ),
-  );
 }
 
 /** What each node holds of a key: its value, "deleted" or "nothing". */
@@ -93,7 +81,7 @@ describe("quorum and clocks", () => {
 
   test("a stamp from too far ahead is refused, answered and counted, and the node goes on", async () => {
     start(3, { wallErrorsMs: { n1: 10_000 } });
-    const error = await failure(cluster.node("n1").set("k", "v"));
+    const error = await cluster.failure(cluster.node("n1").set("k", "v"));
     expect(error).toBeInstanceOf(IndeterminateError);
     expect(error.message).toContain("refused a stamp that is ahead of their clocks");
     expect(cluster.node("n2").getStats().stampsAhead).toBe(1);
@@ -164,7 +152,7 @@ describe("quorum repairs", () => {
     expect(heldOf("k")).toEqual({ n1: "v", n2: "v", n3: "nothing" });
     cluster.network.cut(["n2"], ["n1"]);
     // Two hints and one replica are no two replicas.
-    expect(await failure(cluster.node("n1").set("k", "w"))).toBeInstanceOf(IndeterminateError);
+    expect(await cluster.failure(cluster.node("n1").set("k", "w"))).toBeInstanceOf(IndeterminateError);
     cluster.network.heal();
     await cluster.pass(3000);
     expect(heldOf("k")).toEqual({ n1: "w", n2: "w", n3: "w" });
@@ -174,7 +162,7 @@ describe("quorum repairs", () => {
     start(3, still);
     await cluster.node("n1").set("k", "v");
     cluster.network.cut(["n3"], ["n1", "n2"]);
-    expect(await failure(cluster.node("n3").get("k"))).toBeInstanceOf(UnavailableError);
+    expect(await cluster.failure(cluster.node("n3").get("k"))).toBeInstanceOf(UnavailableError);
     await cluster.stop();
     start(3, { ...still, policyOptions: { read: 1, write: 3 } });
     await cluster.node("n1").set("k", "v");

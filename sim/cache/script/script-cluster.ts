@@ -9,6 +9,7 @@ import {
 } from "../../../src/index.ts";
 import type { PolicyNode } from "../../../src/policies/policy.ts";
 import type { System } from "../../engine/contract/system.ts";
+import { leaderAmong } from "../../engine/contract/system-node.ts";
 import { createCacheSystem } from "../cache.ts";
 
 /** The options of `createCache` that a script can choose. The simulator provides the others. */
@@ -80,10 +81,9 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
     leader(key) {
       if ([...policyNodes.values()].every(({ termLed }) => termLed === undefined))
         throw new Error(`sim.leader: the policy ${policy.name} has no leaders`);
-      const [latest] = [...up]
-        .map((name) => ({ name, term: policyNodes.get(name)?.termLed?.(key) ?? -1 }))
-        .sort((a, b) => b.term - a.term);
-      if (latest !== undefined && latest.term >= 0) return latest.name;
+      const running = Array.from(up, (name) => [name, policyNodes.get(name) ?? {}] as const);
+      const leader = leaderAmong(running, key);
+      if (leader !== undefined) return leader;
       throw new Error(
         `sim.leader: no running node leads "${key}" now. Leaders are chosen on demand, so read or write the key first`,
       );

@@ -81,3 +81,12 @@ export interface SystemNode {
   /** Makes a background process fail, as an error in its own code would. The system must cope with it. */
   kill?(process: string): void;
 }
+
+/** The machine with the latest claim to lead the key, if any has one. */
+export function leaderAmong(
+  nodes: Iterable<readonly [string, Pick<SystemNode, "termLed">]>,
+  key: string,
+): string | undefined {
+  const claims = Array.from(nodes, ([machine, node]) => ({ machine, term: node.termLed?.(key) ?? -1 }));
+  return claims.filter(({ term }) => term >= 0).sort((a, b) => b.term - a.term)[0]?.machine;
+}

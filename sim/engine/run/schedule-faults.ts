@@ -4,6 +4,7 @@ import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import { withLeader } from "../world/faults/leader-faults.ts";
 import { stepOf, type When } from "../world/faults/when.ts";
 import type { FaultGate } from "./fault-gate.ts";
+import { leaderAmong } from "../contract/system-node.ts";
 import type { Simulation } from "./simulation.ts";
 
 /** What begins in the middle of an event comes before everything else that is due at that moment. */
@@ -31,13 +32,8 @@ function currentLeader(
   { kernel, nodes }: Simulation,
   { key, placeholder }: NonNullable<Fault["leader"]>,
 ): string {
-  const ranked = kernel.inspect(() =>
-    Array.from(nodes, ([machine, node]) => ({
-      machine,
-      term: node.termLed?.(key) ?? (machine === placeholder ? -1 : -2),
-    })),
-  );
-  return ranked.sort((a, b) => b.term - a.term)[0]?.machine ?? placeholder;
+  const [fallback = placeholder] = nodes.has(placeholder) ? [] : nodes.keys();
+  return kernel.inspect(() => leaderAmong(nodes, key)) ?? fallback;
 }
 
 function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): void {

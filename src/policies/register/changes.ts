@@ -6,29 +6,7 @@ import { compareVersions, formatVersion, type Version } from "../../base/version
 import type { Operation, PendingOperation } from "../../replication/operation.ts";
 import { isStale, isValue } from "../../storage/store/stored-value.ts";
 import type { TtlClock } from "../../storage/ttl/ttl-clock.ts";
-import type { ChangeValue, Found, PolicyPromise, PolicySwap } from "../policy.ts";
-
-export const REGISTER_PROMISES: readonly PolicyPromise[] = [
-  "linearizable",
-  "regular",
-  "read-your-writes",
-  "monotonic-reads",
-  "monotonic-writes",
-  "writes-follow-reads",
-  "no-thin-air",
-  "no-resurrection",
-  "no-expired-hit",
-  "acknowledged-writes-survive",
-  "replicas-converge",
-  "replication-factor",
-  "single-flight",
-  "loads-are-stored",
-  "operations-end",
-  "audit-complete",
-  "statistics-add-up",
-  "bounds",
-  "no-leftovers",
-];
+import type { ChangeValue, Found, PolicySwap } from "../policy.ts";
 
 type Content = Pick<CacheRecord, "value" | "expireAtMs">;
 

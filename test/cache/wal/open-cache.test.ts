@@ -2,7 +2,6 @@ import { createControlledClock } from "@phyxius/clock";
 import { afterEach, describe, expect, test } from "vitest";
 import { createLogFormat } from "../../../src/storage/wal/log-format.ts";
 import {
-  type CacheError,
   createCache,
   createInMemoryNetwork,
   createPlacement,
@@ -20,17 +19,6 @@ import { createDurableCluster, type DurableCluster } from "./durable-cluster.ts"
 
 let cluster: DurableCluster;
 afterEach(() => cluster?.stop());
-
-async function failure(promise: Promise<unknown>): Promise<CacheError> {
-  return cluster.await(
-    promise.then(
-      () => {
-        throw new Error("it did not fail");
-      },
-      (error: CacheError) => error,
-    ),
-  );
-}
 
 function isCaughtUp(name: string): boolean {
   return cluster.node(name).getStateSnapshot().catchUp.isDone;
@@ -282,10 +270,10 @@ describe("a journal that cannot be vouched for", () => {
     for (const name of cluster.names) cluster.crash(name);
     const before = cluster.disk("n1").bytes;
     cluster.replaceDisk("n2", cluster.disk("n1"));
-    expect((await failure(cluster.open("n2"))).message).toBe(
+    expect((await cluster.failure(cluster.open("n2"))).message).toBe(
       "option disk: expected a disk of its own for n2, got that of n1",
     );
-    expect((await failure(cluster.open("n1", { incarnation: 1 }))).message).toBe(
+    expect((await cluster.failure(cluster.open("n1", { incarnation: 1 }))).message).toBe(
       "option incarnation: expected more than 1, the life that the journal is of, or none, got 1",
     );
     expect(cluster.disk("n1").bytes).toEqual(before);
@@ -306,7 +294,7 @@ describe("a disk that is full", () => {
     expect(await cluster.await(cluster.node("n2").get("k"))).toBe("new");
 
     cluster.disk("n3").problem = "disk-full";
-    const error = await failure(cluster.node("n1").set("other", 1));
+    const error = await cluster.failure(cluster.node("n1").set("other", 1));
     expect(error).toBeInstanceOf(IndeterminateError);
     expect(await cluster.await(cluster.node("n3").get("k"))).toBe("new");
 
@@ -338,7 +326,7 @@ describe("a disk that is full", () => {
     cluster.crash("n2");
     cluster.disk("n2").problem = "disk-full";
     const before = cluster.disk("n2").bytes;
-    expect(((await failure(cluster.open("n2"))) as unknown as DiskError).code).toBe("disk-full");
+    expect(((await cluster.failure(cluster.open("n2"))) as unknown as DiskError).code).toBe("disk-full");
     expect(cluster.disk("n2").bytes).toEqual(before);
     cluster.disk("n2").problem = null;
     await cluster.open("n2");
@@ -368,7 +356,7 @@ describe("a sync that fails", () => {
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("k", "old"));
     for (const name of ["n2", "n3"]) cluster.disk(name).failuresLeft = 1000;
-    const error = await failure(cluster.node("n1").set("k", "new", undefined, { deadlineMs: 300 }));
+    const error = await cluster.failure(cluster.node("n1").set("k", "new", undefined, { deadlineMs: 300 }));
     expect(error).toBeInstanceOf(IndeterminateError);
     for (const name of ["n2", "n3"]) {
       expect(cluster.node(name).getStateSnapshot().records.get("k")?.value).toBe('"old"');

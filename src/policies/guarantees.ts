@@ -1,0 +1,43 @@
+/** The guarantees and fault budgets that several policies share. */
+import type { Policy, PolicyPromise } from "./policy.ts";
+
+/** Guarantees that do not depend on the consistency model. */
+export const NODE_PROMISES: readonly PolicyPromise[] = [
+  "single-flight",
+  "loads-are-stored",
+  "operations-end",
+  "audit-complete",
+  "statistics-add-up",
+  "bounds",
+  "no-leftovers",
+];
+
+/** The guarantees of a linearizable policy. */
+export const REGISTER_PROMISES: readonly PolicyPromise[] = [
+  "linearizable",
+  "regular",
+  "read-your-writes",
+  "monotonic-reads",
+  "monotonic-writes",
+  "writes-follow-reads",
+  "no-thin-air",
+  "no-resurrection",
+  "no-expired-hit",
+  "acknowledged-writes-survive",
+  "replicas-converge",
+  "replication-factor",
+  ...NODE_PROMISES,
+];
+
+/** For a leaderless policy that needs any majority of a key's replicas. */
+export const MAJORITY_BUDGET: Policy["faultBudget"] = {
+  summary:
+    "any minority of a key's replicas down, cut off or catching up at a time, for any time; any loss, duplication, and " +
+    "delay below an eighth of the tombstone grace period (7.5 min); with a write-ahead log, any " +
+    "number of crashes at once, if the disks keep what they synced: a replica whose disk is lost or damaged is one " +
+    "of the minority until it has caught up",
+  lossMax: 0.15,
+  // Any quorum serves at once.
+  recoveryMs: () => 0,
+  ownersLost: (replication) => Math.ceil(replication / 2) - 1,
+};
