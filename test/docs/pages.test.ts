@@ -141,8 +141,13 @@ describe("ARCHITECTURE.md", () => {
     expect(files.filter((file) => !existsSync(join(root, file)))).toEqual([]);
   });
 
-  test.each(["src", "sim"])("shows every folder of %s", (parent) => {
-    const map = /^```\n(packages\/[\s\S]*?)^```$/m.exec(text)?.[1] ?? "";
+  const parts = ["engine", "campaign", "experiments", "cache", "services", "cli"].map(
+    (part) => `sim/${part}`,
+  );
+
+  test.each(["src", ...parts])("links to a README that shows every folder of %s", (parent) => {
+    expect(text).toContain(`(${parent}/README.md)`);
+    const map = readFileSync(join(root, parent, "README.md"), "utf8");
     const shown = new Set([...map.matchAll(/([a-z-]+)\//g)].map(([, folder]) => folder));
     const folders = readdirSync(join(root, parent), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
