@@ -23,7 +23,7 @@ export async function countSearchedWrites(stderr: NodeJS.WriteStream, file: stri
         ? `took over ${SURVEY_MS_MAX / 1000} s`
         : `failed (${String(error).split("\n")[0]})`;
     printLines(stderr, [
-      `searchedWrites was not updated, since counting ${why}. Set it to the count that run prints as "Writes searched".`,
+      `Counting the writes to search ${why}. To guard that count, add searchedWrites: N beside workingWrites in the machine file; run prints N as "Writes searched".`,
     ]);
     return 0;
   }
