@@ -36,3 +36,34 @@ test.each([1, 50])("each number is linked to the resource that it needs, or to n
   expect(sent("note")).toEqual(new Set([1]));
   expect(sent("wo").size).toBeGreaterThan(1);
 });
+
+test("a number that equals the user's id is linked to the booking that it names", async () => {
+  fileOf(
+    "bookings.cjs",
+    `const [app, holds, bookings] = [require("express")(), [], []];
+    app.post("/login", (q, r) => r.json({ id: 1 }));
+    app.post("/holds", (q, r) => r.json({ code: "h" + holds.push(true) }));
+    app.post("/confirm/h:n", ({ params: { n } }, r) =>
+      holds[n - 1] ? ((holds[n - 1] = false), r.json({ id: bookings.push(n) })) : r.sendStatus(409));
+    app.post("/users/:id/cancel", (q, r) => (bookings[q.params.id - 1] ? r.json({ cancelled: q.params.id }) : r.sendStatus(404)));
+    app.listen(80);`,
+  );
+  fileOf(
+    "bookings.yaml",
+    `signIn:
+  - { name: login, request: POST /login }
+requests:
+  - { name: hold, request: POST /holds }
+  - { name: confirm, request: "POST /confirm/{{hold.body.code}}" }
+  - { name: cancel, request: "POST /users/{{login.body.id}}/cancel" }`,
+  );
+  const file = fileOf(
+    "bookings.sim.mjs",
+    `import { defineSystem, program, recorded } from "cache-sim/node";
+    export const system = defineSystem({ machines: { api: program("./bookings.cjs") }, operations: recorded("./bookings.yaml") });`,
+  );
+  const { plan, options } = await drawn(file, "calm");
+  const { history } = (await run(plan, options)).record;
+  const cancelled = history.flatMap(({ output }) => Object(output).body?.cancelled ?? []);
+  expect(new Set(cancelled).size).toBeGreaterThan(1);
+});

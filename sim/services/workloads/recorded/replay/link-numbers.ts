@@ -63,7 +63,7 @@ export function createNumberLinker(
         const sent = acceptedOf(template);
         if (sent === undefined) continue;
         const created = createdBefore(template);
-        templates.set(name, await linked(template, (slot) => equalIds(slot, sent, created)));
+        templates.set(name, await linked(template, (slot) => equalIds(slot, sent, created, templates)));
       }
     },
     withLinks: (template) => linked(template, (slot) => (isConstant(slot) ? createdBefore(template) : [])),
@@ -80,10 +80,17 @@ const isConstant = ({ content, place }: Slot): boolean =>
   "value" in content && SMALL_NUMBER.test(String(content.value)) && !AMOUNT.test(place.name);
 
 /** None where the names leave no doubt. */
-function equalIds(slot: Slot, sent: Played, created: readonly Offer[]): Offer[] {
+function equalIds(
+  slot: Slot,
+  sent: Played,
+  created: readonly Offer[],
+  templates: ReadonlyMap<string, Template>,
+): Offer[] {
   const { content, place } = slot;
   const equal = created.filter(({ value }) => String(value) === String(valueOf(slot, sent)));
   if (content.kind !== "link") return isConstant(slot) ? equal : [];
+  // In `/users/2/cancel-booking`, the 2 may name a booking and only happen to be the id of a user.
+  if (templates.get(content.step)?.step.isSignIn === true) return equal;
   const own = equal.find(({ step }) => step.name === content.step);
   const isClear = own === undefined || equal.length === 1 || sharesKind(place, sent.template.step, own);
   return isClear ? [] : [...new Set([own, ...equal])];
@@ -122,5 +129,14 @@ async function needs(
     return refusal === undefined;
   }
   if (Number.isNaN(next) || (await isAccepted())) return false;
-  return Number(idOf(await player.play(creation, known, caller))?.value) === next && isAccepted();
+  let second = await player.play(creation, known, caller);
+  if (second.refusal !== undefined) {
+    // The first creation has used up what it links to, as a booking does with its reservation.
+    const fresh: Known = new Map();
+    for (const source of sourcesOf(creation, service))
+      fresh.set(source.step.name, await player.playAnew(source, caller, fresh));
+    if (fresh.size === 0 || (await isAccepted())) return false;
+    second = await player.play(creation, fresh, caller);
+  }
+  return Number(idOf(second)?.value) === next && isAccepted();
 }
