@@ -41,9 +41,11 @@ describe("a race and a partial failure", () => {
     expect(findings.map(({ verify: command }) => command)).toEqual(
       findings.map(({ id }) => `npx cache-sim verify ${id}`),
     );
-    [plans.race = "", plans.twice = ""] = findings.map(({ id }) =>
-      textOf(`reports/findings/${id}.plan.json`),
-    );
+    expect(findings).toHaveLength(2);
+    for (const { id } of findings) {
+      const plan = textOf(`reports/findings/${id}.plan.json`);
+      plans[/"scenario": ?"races"/.test(plan) ? "race" : "twice"] = plan;
+    }
   });
 
   test.runIf(isFull)("still fail without a change", async () => {
