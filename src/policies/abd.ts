@@ -36,7 +36,7 @@ import { compareMaybeVersions, formatVersion, type Version } from "../base/versi
 import type { ReadReply, ReadRequest, ReplyMessage, StoreReply, StoreRequest } from "../base/messages.ts";
 import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
-import { MAJORITY_BUDGET, REGISTER_PROMISES } from "./guarantees.ts";
+import { MAJORITY_BUDGET, REGISTER_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { QUORUM_REACH } from "./reach.ts";
 import { buryByFill, tombstoneForMiss } from "./bury.ts";
 import { fullError, noRoomError, requireFit } from "./capacity.ts";
@@ -54,12 +54,7 @@ export const abd: Policy = {
   roundTrips: { get: 1, set: 2, delete: 2, touch: 2, fill: 1 },
   reach: [...QUORUM_REACH, "answers-differ", "read-again", "skip-counters", "write-back"],
   background: ["expiry", "health", "statistics", "repair"],
-  durability: ["memory", "journal"],
-  ttlModes: ["absolute", "relative"],
-  honoursDeadlines: true,
-  hasFixedOwners: true,
-  endsWithOperations: true,
-  supportsFlush: true,
+  ...STANDARD_FEATURES,
   acknowledgedBy: majorityOf,
   create: createAbd,
 };

@@ -45,7 +45,7 @@ import { replyTo } from "../replication/policy-bodies.ts";
 import type { Found, Policy, PolicyNode, PolicyPromise } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { buryByFill } from "./bury.ts";
-import { NODE_PROMISES } from "./guarantees.ts";
+import { NODE_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 import { keyText } from "../base/key-names.ts";
 import { isValue } from "../storage/store/stored-value.ts";
@@ -96,12 +96,7 @@ export const asyncPrimary: Policy = {
     "policy-reply",
   ],
   background: ["expiry", "health", "statistics", "repair"],
-  durability: ["memory", "journal"],
-  ttlModes: ["absolute", "relative"],
-  honoursDeadlines: true,
-  hasFixedOwners: true,
-  endsWithOperations: true,
-  supportsFlush: true,
+  ...STANDARD_FEATURES,
   // Who leads it. Up to as many entries again are of keys that are gone.
   heapBytesPerKey: 512,
   // The primary alone, and whoever that is, it is one of the replicas: all of them back a near copy.

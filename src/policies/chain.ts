@@ -14,7 +14,7 @@ import { createProbes } from "./chain/probes.ts";
 import { createReplica } from "./chain/replica.ts";
 import { createRequests } from "./chain/requests.ts";
 import type { Policy } from "./policy.ts";
-import { REGISTER_PROMISES } from "./guarantees.ts";
+import { REGISTER_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 
 export const chain: Policy = {
@@ -45,12 +45,7 @@ export const chain: Policy = {
   },
   reach: [...REPLICAS_REACH, "policy", "policy-reply", "no-vote", "deleted-read", "read-again"],
   background: ["expiry", "health", "statistics", "repair"],
-  durability: ["memory", "journal"],
-  ttlModes: ["absolute", "relative"],
-  honoursDeadlines: true,
-  hasFixedOwners: true,
-  endsWithOperations: true,
-  supportsFlush: true,
+  ...STANDARD_FEATURES,
   heapBytesPerKey: 160,
   // All replicas store a write. But near copies and listings have no lease, so they must not rely on a single one.
   acknowledgedBy: majorityOf,

@@ -1,4 +1,4 @@
-/** The guarantees and fault budgets that several policies share. */
+/** The guarantees, fault budgets and features that several policies share. */
 import type { Policy, PolicyPromise } from "./policy.ts";
 
 /** Guarantees that do not depend on the consistency model. */
@@ -41,3 +41,12 @@ export const MAJORITY_BUDGET: Policy["faultBudget"] = {
   recoveryMs: () => 0,
   ownersLost: (replication) => Math.ceil(replication / 2) - 1,
 };
+
+export const STANDARD_FEATURES = {
+  durability: ["memory", "journal"],
+  ttlModes: ["absolute", "relative"],
+  honoursDeadlines: true,
+  hasFixedOwners: true,
+  endsWithOperations: true,
+  supportsFlush: true,
+} satisfies Partial<Policy>;

@@ -17,7 +17,7 @@ import { createClient } from "./multi-paxos/client.ts";
 import { ELECTION_TIMEOUT } from "./multi-paxos/group.ts";
 import { STALLED_AFTER } from "./multi-paxos/stalls.ts";
 import { Groups } from "./multi-paxos/groups.ts";
-import { REGISTER_PROMISES } from "./guarantees.ts";
+import { REGISTER_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { REPLICAS_REACH, type Reach } from "./reach.ts";
 import { createChanges, foundIn } from "./register/changes.ts";
 
@@ -86,12 +86,7 @@ export const multiPaxos: Policy = {
     "policy-reply",
   ],
   background: ["expiry", "health", "statistics", "repair"],
-  durability: ["memory", "journal"],
-  ttlModes: ["absolute", "relative"],
-  honoursDeadlines: true,
-  hasFixedOwners: true,
-  endsWithOperations: true,
-  supportsFlush: true,
+  ...STANDARD_FEATURES,
   acknowledgedBy: majorityOf,
   create: createMultiPaxos,
 };

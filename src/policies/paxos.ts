@@ -28,7 +28,7 @@ import { createRegister } from "./paxos/register.ts";
 import { createSharedReads } from "./paxos/shared-reads.ts";
 import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
-import { MAJORITY_BUDGET, REGISTER_PROMISES } from "./guarantees.ts";
+import { MAJORITY_BUDGET, REGISTER_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 import { requireFit } from "./capacity.ts";
 
@@ -55,12 +55,7 @@ export const paxos: Policy = {
     "policy-reply",
   ],
   background: ["expiry", "health", "statistics", "repair"],
-  durability: ["memory", "journal"],
-  ttlModes: ["absolute", "relative"],
-  honoursDeadlines: true,
-  hasFixedOwners: true,
-  endsWithOperations: true,
-  supportsFlush: true,
+  ...STANDARD_FEATURES,
   acknowledgedBy: majorityOf,
   create: (kit) => createPaxos(kit, PAXOS_PARTS),
 };

@@ -28,7 +28,7 @@ import { HEDGE } from "../replication/quorum/hedging.ts";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
 import type { Policy, PolicyPromise } from "./policy.ts";
 import { createQuorum } from "./quorum-node.ts";
-import { NODE_PROMISES } from "./guarantees.ts";
+import { NODE_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { QUORUM_REACH } from "./reach.ts";
 
 /** What holds whatever R and W are. */
@@ -112,12 +112,7 @@ export const quorum: Policy = {
     "hint-taken",
   ],
   background: ["expiry", "health", "statistics", "repair", "hints"],
-  durability: ["memory", "journal"],
-  ttlModes: ["absolute", "relative"],
-  honoursDeadlines: true,
-  hasFixedOwners: true,
-  endsWithOperations: true,
-  supportsFlush: true,
+  ...STANDARD_FEATURES,
   acknowledgedBy: (replication, { write = majorityOf(replication) }) => write,
   create: createQuorum,
 };

@@ -1,17 +1,7 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
 import { createAtom } from "@phyxius/atom";
 import { createControlledClock } from "@phyxius/clock";
-
-setFlagsFromString("--expose-gc");
-const collectGarbage = runInNewContext("gc") as () => void;
-setFlagsFromString("--no-expose-gc");
-
-function heapAfterCollection(): number {
-  collectGarbage();
-  return process.memoryUsage().heapUsed;
-}
+import { heapAfterCollection } from "../../clock/test/heap.ts";
 
 it.each([1, 100])("a million swaps with a history of %d keep memory flat", (historySize) => {
   const clock = createControlledClock();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { it } from "vitest";
 import { createAtom, type Change } from "@phyxius/atom";
 import { createControlledClock } from "@phyxius/clock";
-import { expectExportsInReadme, expectSnippetsInReadme } from "../../clock/test/readme-snippets.ts";
+import { testReadme } from "../../clock/test/readme-snippets.ts";
 
 it("the README shows code that works", () => {
   // README
@@ -30,10 +30,4 @@ it("the README shows code that works", () => {
   // end
 });
 
-it("the README is in step with this file", () => {
-  expectSnippetsInReadme(import.meta.url);
-});
-
-it("the README names all exports", () => {
-  expectExportsInReadme(import.meta.url);
-});
+testReadme(import.meta.url);

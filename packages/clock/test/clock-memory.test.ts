@@ -1,17 +1,7 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
 import { createControlledClock, ms } from "@phyxius/clock";
 import { startTimer } from "@phyxius/clock/one-shot-timer";
-
-setFlagsFromString("--expose-gc");
-const collectGarbage = runInNewContext("gc") as () => void;
-setFlagsFromString("--no-expose-gc");
-
-function heapAfterCollection(): number {
-  collectGarbage();
-  return process.memoryUsage().heapUsed;
-}
+import { heapAfterCollection } from "./heap.ts";
 
 it("timers that were cancelled or have rung leave nothing behind, among a thousand that wait", () => {
   const clock = createControlledClock();

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { expect } from "vitest";
+import { expect, it } from "vitest";
 
 const SNIPPET = /^( *)\/\/ README\n([\s\S]*?)\n *\/\/ end$/gm;
 
@@ -7,7 +7,7 @@ const SNIPPET = /^( *)\/\/ README\n([\s\S]*?)\n *\/\/ end$/gm;
  * Documentation that runs: what stands between `// README` and `// end` in a test must stand in the README of
  * its package too, word for word but for the indentation. So a README cannot show code that does not work.
  */
-export function expectSnippetsInReadme(testFileUrl: string): void {
+function expectSnippetsInReadme(testFileUrl: string): void {
   const test = readFileSync(new URL(testFileUrl), "utf8");
   const readme = readFileSync(new URL("../README.md", testFileUrl), "utf8");
   const snippets = [...test.matchAll(SNIPPET)].map(([, indentation = "", text = ""]) =>
@@ -21,7 +21,7 @@ export function expectSnippetsInReadme(testFileUrl: string): void {
  * The section "Exports" of a README names what the package exports, all of it and nothing else: the names in its
  * `index.ts` and its other entry points.
  */
-export function expectExportsInReadme(testFileUrl: string): void {
+function expectExportsInReadme(testFileUrl: string): void {
   const read = (path: string) => readFileSync(new URL(path, testFileUrl), "utf8");
   const lists = [...read("../src/index.ts").matchAll(/export (?:type )?\{([^}]*)\}/g)].map(
     ([, list = ""]) => list,
@@ -35,4 +35,9 @@ export function expectExportsInReadme(testFileUrl: string): void {
   const exported = [...names, ...entryPoints].filter((each) => each !== "");
   expect(new Set(listed)).toEqual(new Set(exported));
   expect(listed).toHaveLength(exported.length);
+}
+
+export function testReadme(testUrl: string): void {
+  it("the README is in step with this file", () => expectSnippetsInReadme(testUrl));
+  it("the README names all exports", () => expectExportsInReadme(testUrl));
 }

@@ -1,17 +1,7 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
 import { createControlledClock } from "@phyxius/clock";
 import { Journal } from "@phyxius/journal";
-
-setFlagsFromString("--expose-gc");
-const collectGarbage = runInNewContext("gc") as () => void;
-setFlagsFromString("--no-expose-gc");
-
-function heapAfterCollection(): number {
-  collectGarbage();
-  return process.memoryUsage().heapUsed;
-}
+import { heapAfterCollection } from "../../clock/test/heap.ts";
 
 it("ten million appends to a journal of a thousand keep memory flat", () => {
   const journal = new Journal({

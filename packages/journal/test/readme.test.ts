@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { it } from "vitest";
 import { createControlledClock } from "@phyxius/clock";
 import { Journal } from "@phyxius/journal";
-import { expectExportsInReadme, expectSnippetsInReadme } from "../../clock/test/readme-snippets.ts";
+import { testReadme } from "../../clock/test/readme-snippets.ts";
 
 it("the README shows code that works", () => {
   // README
@@ -47,10 +47,4 @@ it("the README shows code that works", () => {
   assert.equal(JSON.parse(JSON.stringify(visits)).entries[0].data[0][1], 3);
 });
 
-it("the README is in step with this file", () => {
-  expectSnippetsInReadme(import.meta.url);
-});
-
-it("the README names all exports", () => {
-  expectExportsInReadme(import.meta.url);
-});
+testReadme(import.meta.url);

@@ -1,18 +1,8 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
 import { createControlledClock } from "@phyxius/clock";
 import { createRootSupervisor } from "../src/index.ts";
 import { type CounterMessage, counter, getCount } from "./harness.ts";
-
-setFlagsFromString("--expose-gc");
-const collectGarbage = runInNewContext("gc") as () => void;
-setFlagsFromString("--no-expose-gc");
-
-function heapAfterCollection(): number {
-  collectGarbage();
-  return process.memoryUsage().heapUsed;
-}
+import { heapAfterCollection } from "../../clock/test/heap.ts";
 
 it("messages, questions, timers, children and lives leave nothing behind", async () => {
   const clock = createControlledClock();

@@ -1,108 +1,10 @@
 import { ms } from "@phyxius/clock";
 import { afterEach, expect, test, vi } from "vitest";
-import {
-  checkHalfClearing,
-  checkListedTags,
-  checkTagAfterRead,
-} from "../../../sim/cache/fuzzers/loading/ended-generations.ts";
-import {
-  checkLongLoads,
-  checkPauses,
-  checkWaitingWrites,
-} from "../../../sim/cache/fuzzers/ttl/exact-times.ts";
-import {
-  checkLateAnswers,
-  checkSlowExport,
-  checkTwinClearings,
-} from "../../../sim/cache/fuzzers/loading/late-generations.ts";
-import { checkFollowedRestart } from "../../../sim/cache/fuzzers/near/followed-restarts.ts";
-import {
-  checkDroppedCopies,
-  checkMissedInvalidation,
-  checkSplitReplicas,
-} from "../../../sim/cache/fuzzers/near/backed-copies.ts";
-import {
-  checkAwaitedVote,
-  checkRareWrite,
-  checkSilentOfFive,
-} from "../../../sim/cache/fuzzers/membership/empty-voters.ts";
-import { checkForgottenKeys } from "../../../sim/cache/fuzzers/membership/forgotten-keys.ts";
-import { checkBusyBarriers } from "../../../sim/cache/fuzzers/repair/barriers-under-load.ts";
-import { checkRefusedRecords, checkSlowRounds } from "../../../sim/cache/fuzzers/repair/reclaimed-space.ts";
-import {
-  checkLoneMember,
-  checkOvertakenChange,
-  checkOvertakenRead,
-} from "../../../sim/cache/fuzzers/membership/overtaken-members.ts";
-import {
-  checkCosts,
-  checkHedgedReads,
-  checkLastKeys,
-} from "../../../sim/cache/fuzzers/replication/round-trips.ts";
-import {
-  checkLostConfirmation,
-  checkRenewedMeanwhile,
-} from "../../../sim/cache/fuzzers/replication/lost-replies.ts";
-import { checkUnluckyJournal } from "../../../sim/cache/fuzzers/wal/file-faults.ts";
-import { checkSharedTrips, checkTurns } from "../../../sim/cache/fuzzers/paxos/waiting-calls.ts";
-import {
-  checkDeletedLeftovers,
-  checkReplacedTags,
-  checkRetaggedCounts,
-  checkTakenLeftovers,
-} from "../../../sim/cache/fuzzers/loading/overtaken-tags.ts";
-import { checkCutOffPages, checkMovedPages, checkTwinKeys } from "../../../sim/cache/fuzzers/api/listings.ts";
-import { checkSteppedClocks } from "../../../sim/cache/fuzzers/ttl/stepped-clocks.ts";
-import { checkFailingPrimaries } from "../../../sim/cache/fuzzers/primary/failing-primaries.ts";
-import { checkFollowedOutages } from "../../../sim/cache/fuzzers/near/followed-outages.ts";
-import { checkLineCosts, checkLoadLines } from "../../../sim/cache/fuzzers/loading/load-queues.ts";
-import {
-  checkBlindLoads,
-  checkLoadEnds,
-  checkOneCallForMany,
-} from "../../../sim/cache/fuzzers/loading/load-faults.ts";
-import { checkRetryWaits } from "../../../sim/cache/fuzzers/api/retry-backoff.ts";
-import { checkKeptPromises } from "../../../sim/cache/fuzzers/paxos/durable-promises.ts";
-import { checkForgottenChange } from "../../../sim/cache/fuzzers/paxos/forgotten-changes.ts";
-import { checkUnreadableValue } from "../../../sim/cache/fuzzers/api/unreadable-values.ts";
-import { checkLateHits, checkUsualDeadlines } from "../../../sim/cache/fuzzers/api/slow-replies.ts";
-import { checkGoneReplicas } from "../../../sim/cache/fuzzers/loading/down-replicas.ts";
-import { checkDriftingEnds } from "../../../sim/cache/fuzzers/ttl/clock-drift.ts";
-import { checkMissedWrites } from "../../../sim/cache/fuzzers/replication/missed-writes.ts";
-import { checkSilentMembers } from "../../../sim/cache/fuzzers/membership/silent-members.ts";
-import { checkIdleNodes } from "../../../sim/cache/fuzzers/repair/idle-timers.ts";
-import { checkMovingKeys } from "../../../sim/cache/fuzzers/membership/moving-keys.ts";
-import { checkSilentReplicas } from "../../../sim/cache/fuzzers/api/silent-replicas.ts";
-import { checkRivalLoads } from "../../../sim/cache/fuzzers/loading/concurrent-loads.ts";
-import { checkLeftReaders } from "../../../sim/cache/fuzzers/membership/removed-readers.ts";
-import { checkFarClocks } from "../../../sim/cache/fuzzers/ttl/clock-offsets.ts";
-import { checkManyKeys } from "../../../sim/cache/fuzzers/api/many-keys.ts";
-import { checkMixedEnds } from "../../../sim/cache/fuzzers/ttl/mixed-expiries.ts";
-import { checkFollowedRivals } from "../../../sim/cache/fuzzers/near/followed-races.ts";
-import { checkLostConductor } from "../../../sim/cache/fuzzers/membership/coordinator-failure.ts";
-import { checkReturningReplicas } from "../../../sim/cache/fuzzers/membership/returning-replicas.ts";
-import { checkSleptCopies } from "../../../sim/cache/fuzzers/near/suspend.ts";
-import { checkRivalClears } from "../../../sim/cache/fuzzers/loading/concurrent-clears.ts";
-import { checkLongKeys } from "../../../sim/cache/fuzzers/api/long-keys.ts";
-import { checkUnknownTags } from "../../../sim/cache/fuzzers/loading/unknown-tags.ts";
-import { checkCountedRepairs } from "../../../sim/cache/fuzzers/repair/in-flight-repairs.ts";
+import { NAMED_FUZZERS } from "../../../sim/cache/fuzzers/named-fuzzers.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
-import { checkUnheardDecision } from "../../../sim/cache/fuzzers/membership/unheard-decisions.ts";
-import { checkWaysOfValues } from "../../../sim/cache/fuzzers/api/value-types.ts";
-import {
-  checkCutOffWriters,
-  checkWritesBeyondRoom,
-} from "../../../sim/cache/fuzzers/api/concurrent-writes.ts";
-import {
-  checkFollowedForgetting,
-  checkForgottenBesideSilent,
-} from "../../../sim/cache/fuzzers/repair/tombstone-grace.ts";
-import { checkPageSizes } from "../../../sim/cache/fuzzers/api/page-sizes.ts";
-import { checkKeptVotes } from "../../../sim/cache/fuzzers/paxos/durable-votes.ts";
-import { checkLateGiver } from "../../../sim/cache/fuzzers/membership/mutual-catch-up.ts";
 import type { Cache } from "../../../src/index.ts";
 import * as product from "../../../src/index.ts";
-import type { Fuzzer } from "../../../sim/cache/fuzzers/harness/fuzzer.ts";
+import type { FuzzerName } from "../../../sim/cache/workload/fuzzer-names.ts";
 import { firstProblem } from "../runner/first-problem.ts";
 
 /** What a cache has in the place of its own methods. */
@@ -130,25 +32,25 @@ const waitsForNobody: Lie = (cache) => ({
 });
 const keepsDeleted: Lie = () => ({ delete: async () => {} });
 
-const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
-  [checkFollowedRestart, () => ({ followChanges: async () => () => {} }), "a follower heard nothing"],
+const LIES: readonly (readonly [name: FuzzerName, lie: Lie, problem: string])[] = [
+  ["followed-restart", () => ({ followChanges: async () => () => {} }), "a follower heard nothing"],
   [
-    checkLateAnswers,
+    "late-answers",
     (cache) => ({ namespace: (name) => ({ ...cache.namespace(name), get: async <T>() => "old" as T }) }),
     "later read old",
   ],
   [
-    checkSlowExport,
+    "slow-export",
     (cache) => ({ remainingMs: async (key) => ((await cache.remainingMs(key)) ?? 0) + 1 }),
     "after an export and an import",
   ],
   [
-    checkWaitingWrites,
+    "waiting-writes",
     (cache) => ({ set: (key, value, ttlMs = 0, options) => cache.set(key, value, 2 * ttlMs, options) }),
     "ms left",
   ],
   [
-    checkLongLoads,
+    "long-loads",
     (cache) => ({
       async getOrLoad(key, loader, options) {
         const value = await cache.getOrLoad(key, loader, options);
@@ -159,25 +61,25 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
     "a loader gave",
   ],
   [
-    checkPauses,
+    "pauses",
     (cache) => ({
       lookupOrLoad: (key, loader, options) => cache.lookupOrLoad(key, loader, { ...options, pauseMs: 0 }),
     }),
     "pause",
   ],
-  [checkTagAfterRead, () => ({ deleteTag: async () => {} }), "the next load gave"],
+  ["tag-after-read", () => ({ deleteTag: async () => {} }), "the next load gave"],
   [
-    checkHalfClearing,
+    "half-clearing",
     (cache) => ({ namespace: (name) => ({ ...cache.namespace(name), get: async <T>() => "old" as T }) }),
     "it read old",
   ],
-  [checkListedTags, listsNothing, "listed or counted"],
-  [checkDroppedCopies, () => ({ peek: () => undefined }), "was wrong about"],
-  [checkSplitReplicas, () => ({ peek: () => undefined }), "kept no near copy"],
-  [checkAwaitedVote, () => ({ get: () => new Promise(() => {}) }), "did not answer the call"],
-  [checkRareWrite, findsAlways("old"), "a restart undid a write"],
+  ["listed-tags", listsNothing, "listed or counted"],
+  ["dropped-copies", () => ({ peek: () => undefined }), "was wrong about"],
+  ["split-owners", () => ({ peek: () => undefined }), "kept no near copy"],
+  ["awaited-vote", () => ({ get: () => new Promise(() => {}) }), "did not answer the call"],
+  ["rare-write", findsAlways("old"), "a restart undid a write"],
   [
-    checkSilentOfFive,
+    "silent-of-five",
     (cache) => ({
       getStateSnapshot() {
         const state = cache.getStateSnapshot();
@@ -186,71 +88,67 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
     }),
     "did not wait for them",
   ],
-  [checkForgottenKeys, findsAlways(1), "too few remembered it"],
-  [checkBusyBarriers, keepsDeleted, "took room"],
-  [checkRefusedRecords, keepsDeleted, "took room"],
-  [checkSlowRounds, keepsDeleted, "took room"],
-  [checkOvertakenRead, findsAlways("new"), "a read returned what only"],
+  ["forgotten-keys", findsAlways(1), "too few remembered it"],
+  ["busy-barriers", keepsDeleted, "took room"],
+  ["refused-records", keepsDeleted, "took room"],
+  ["slow-rounds", keepsDeleted, "took room"],
+  ["overtaken-read", findsAlways("new"), "a read returned what only"],
   [
-    checkOvertakenChange,
+    "overtaken-change",
     (cache) => ({
       changeMembers: (change) =>
         cache.changeMembers(change).then((members) => (change.drain ? members : new Promise(() => {}))),
     }),
     "waited for those",
   ],
-  [checkCosts, readsTwice, "round trips"],
-  [checkHedgedReads, readsTwice, "asked after"],
+  ["costs", readsTwice, "round trips"],
+  ["hedged-reads", readsTwice, "asked after"],
   [
-    checkLastKeys,
+    "last-keys",
     (cache) => ({ set: (key, value) => cache.get(key).then(() => cache.set(key, value)) }),
     "round trips",
   ],
+  ["shared-trips", (cache) => ({ delete: async (key) => void (await cache.increment(key)) }), "round trips"],
+  ["turns", (cache) => ({ set: (key) => cache.set(key, 1000) }), "ended with null"],
+  ["lost-confirmation", findsAlways(200), "and left 200"],
+  ["renewed-meanwhile", findsAlways(undefined), "always had a value"],
+  ["unlucky-journal", () => ({ set: async () => {} }), "lost its confirmed value"],
+  ["replaced-tags", findsAlways(undefined), "a read gave"],
+  ["retagged-counts", findsAlways(undefined), "counted from nothing"],
+  ["taken-leftovers", findsAlways(undefined), "two nodes expected no value"],
   [
-    checkSharedTrips,
-    (cache) => ({ delete: async (key) => void (await cache.increment(key)) }),
-    "round trips",
-  ],
-  [checkTurns, (cache) => ({ set: (key) => cache.set(key, 1000) }), "ended with null"],
-  [checkLostConfirmation, findsAlways(200), "and left 200"],
-  [checkRenewedMeanwhile, findsAlways(undefined), "always had a value"],
-  [checkUnluckyJournal, () => ({ set: async () => {} }), "lost its confirmed value"],
-  [checkReplacedTags, findsAlways(undefined), "a read gave"],
-  [checkRetaggedCounts, findsAlways(undefined), "counted from nothing"],
-  [checkTakenLeftovers, findsAlways(undefined), "two nodes expected no value"],
-  [
-    checkDeletedLeftovers,
+    "deleted-leftovers",
     () => ({ compareAndSet: async () => ({ isSet: false, version: null, value: undefined }) }),
     "did not write",
   ],
-  [checkTwinKeys, listsNothing, "no page had it"],
-  [checkMovedPages, listsNothing, "no page had it"],
-  [checkCutOffPages, listsNothing, "no page had it"],
-  [checkSteppedClocks, () => ({ remainingMs: async () => 1 }), "steps back of the wall clock"],
-  [checkFailingPrimaries, () => ({ set: async () => {} }), "after a takeover a read gave"],
-  [checkFollowedOutages, () => ({ followChanges: async () => () => {} }), "did not hear that every key"],
-  [checkLoadLines, waitsForNobody, "nodes waited for each other's loads"],
-  [checkLineCosts, waitsForNobody, "refreshed a stale"],
-  [checkLoadEnds, findsAlways("old"), "a read found old"],
-  [checkBlindLoads, findsAlways("old"), "stored what it loaded"],
-  [checkOneCallForMany, () => ({ setMany: async () => new Map() }), "the cache lacked"],
+  ["twin-keys", listsNothing, "no page had it"],
+  ["moved-pages", listsNothing, "no page had it"],
+  ["cut-off-pages", listsNothing, "no page had it"],
+  ["stepped-clocks", () => ({ remainingMs: async () => 1 }), "steps back of the wall clock"],
+  ["failing-primaries", () => ({ set: async () => {} }), "after a takeover a read gave"],
+  ["followed-outages", () => ({ followChanges: async () => () => {} }), "did not hear that every key"],
+  ["load-lines", waitsForNobody, "nodes waited for each other's loads"],
+  ["line-costs", waitsForNobody, "refreshed a stale"],
+  ["load-ends", findsAlways("old"), "a read found old"],
+  ["blind-loads", findsAlways("old"), "stored what it loaded"],
+  ["one-call-for-many", () => ({ setMany: async () => new Map() }), "the cache lacked"],
   [
-    checkRetryWaits,
+    "retry-waits",
     (cache) => ({ set: (key, value, ttlMs) => cache.set(key, value, ttlMs, { deadlineMs: 100 }) }),
     "repeated a request after waits",
   ],
-  [checkKeptPromises, () => ({ increment: async () => 1 }), "and they got 1 and 1"],
-  [checkForgottenChange, () => ({ increment: async () => 101 }), "a node built on the value"],
-  [checkUnreadableValue, findsAlways(undefined), "get of an unreadable value ended with null"],
-  [checkTwinClearings, findsAlways(1), "an import brought a value"],
-  [checkLoneMember, findsAlways(undefined), "before that was complete"],
+  ["kept-promises", () => ({ increment: async () => 1 }), "and they got 1 and 1"],
+  ["forgotten-change", () => ({ increment: async () => 101 }), "a node built on the value"],
+  ["unreadable-value", findsAlways(undefined), "get of an unreadable value ended with null"],
+  ["twin-clearings", findsAlways(1), "an import brought a value"],
+  ["lone-member", findsAlways(undefined), "before that was complete"],
   [
-    checkLateHits,
+    "late-hits",
     (cache) => ({ remainingMs: async (key) => ((await cache.remainingMs(key)) ?? 0) + 50 }),
     "and remainingMs said",
   ],
   [
-    checkLateHits,
+    "late-hits",
     (cache) => ({
       get: (key) =>
         cache
@@ -261,12 +159,12 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
     "after its end",
   ],
   [
-    checkUsualDeadlines,
+    "usual-deadlines",
     (cache) => ({ deleteTag: (tag) => cache.deleteTag(tag, { deadlineMs: 100 }) }),
     "and took 100 ms",
   ],
   [
-    checkGoneReplicas,
+    "gone-owners",
     (cache) => ({
       lookupOrLoad: (key, loader, options) =>
         cache
@@ -276,39 +174,39 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
     }),
     "and a load took",
   ],
-  [checkDriftingEnds, () => ({ remainingMs: async () => 500_000 }), "on a clock that may be slow"],
-  [checkMissedWrites, findsAlways("old"), 'a read found "old"'],
-  [checkSilentMembers, findsAlways(undefined), "a new node did not find a value"],
-  [checkMovingKeys, findsAlways(1), "members changed"],
-  [checkSilentReplicas, () => ({ lookup: async () => ({ status: "miss" }) }), 'and a lookup with "miss"'],
-  [checkRivalLoads, () => ({ get: async <T>() => "from a" as T }), "and then it was from a"],
-  [checkLeftReaders, () => ({ get: async () => undefined }), "a change of members lost a value"],
-  [checkFarClocks, () => ({ remainingMs: async () => 1 }), "a new value had 1 ms left"],
-  [checkManyKeys, () => ({ countKeys: async () => 63 }), "the node counted 63"],
-  [checkMixedEnds, () => ({ get: async <T>() => 1 as T }), "lived longer"],
-  [checkFollowedRivals, () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
-  [checkLostConductor, findsAlways(undefined), "lost a value"],
-  [checkReturningReplicas, findsAlways("old"), "came back"],
-  [checkSleptCopies, findsAlways(1), "was served after it"],
+  ["drifting-ends", () => ({ remainingMs: async () => 500_000 }), "on a clock that may be slow"],
+  ["missed-writes", findsAlways("old"), 'a read found "old"'],
+  ["silent-members", findsAlways(undefined), "a new node did not find a value"],
+  ["moving-keys", findsAlways(1), "members changed"],
+  ["silent-owners", () => ({ lookup: async () => ({ status: "miss" }) }), 'and a lookup with "miss"'],
+  ["rival-loads", () => ({ get: async <T>() => "from a" as T }), "and then it was from a"],
+  ["left-readers", () => ({ get: async () => undefined }), "a change of members lost a value"],
+  ["far-clocks", () => ({ remainingMs: async () => 1 }), "a new value had 1 ms left"],
+  ["many-keys", () => ({ countKeys: async () => 63 }), "the node counted 63"],
+  ["mixed-ends", () => ({ get: async <T>() => 1 as T }), "lived longer"],
+  ["followed-rivals", () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
+  ["lost-conductor", findsAlways(undefined), "lost a value"],
+  ["returning-owners", findsAlways("old"), "came back"],
+  ["slept-copies", findsAlways(1), "was served after it"],
   [
-    checkRivalClears,
+    "rival-clears",
     (cache) => ({ namespace: (name) => ({ ...cache.namespace(name), set: async () => {} }) }),
     "the other read",
   ],
-  [checkLongKeys, () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
-  [checkUnknownTags, () => ({ get: async () => "old" as never }), "outlived the deletion"],
+  ["long-keys", () => ({ followChanges: async () => () => {} }), "a follower did not hear"],
+  ["unknown-tags", () => ({ get: async () => "old" as never }), "outlived the deletion"],
   [
-    checkUnheardDecision,
+    "unheard-decision",
     (cache) => ({ members: () => ({ ...cache.members(), members: [] }) }),
     "had voted to add",
   ],
   [
-    checkWaysOfValues,
+    "ways-of-values",
     (cache) => ({ get: async (key) => (await cache.get<never>(key)) || undefined }),
     "get found nothing",
   ],
   [
-    checkCutOffWriters,
+    "cut-off-writers",
     (cache) => ({
       set: (key, value) => (
         void cache.set(key, value).catch(() => {}),
@@ -317,14 +215,14 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
     }),
     "and its value was read",
   ],
-  [checkWritesBeyondRoom, () => ({ set: async () => {} }), "and then had no value"],
+  ["writes-beyond-room", () => ({ set: async () => {} }), "and then had no value"],
   [
-    checkForgottenBesideSilent,
+    "forgotten-beside-silent",
     (cache) => ({ delete: (key) => cache.set(key, 1, 60_000) }),
     "which it does not own",
   ],
   [
-    checkFollowedForgetting,
+    "followed-forgetting",
     (cache) => {
       let notify: ((change: null) => void) | undefined;
       return {
@@ -337,14 +235,14 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
     },
     "and a follower heard null",
   ],
-  [checkPageSizes, (cache) => ({ listKeys: () => cache.listKeys() }), "gave a page of 40 keys"],
+  ["page-sizes", (cache) => ({ listKeys: () => cache.listKeys() }), "gave a page of 40 keys"],
   [
-    checkKeptVotes,
+    "kept-votes",
     (cache) => ({ get: (key) => cache.set(key, "last").then(() => cache.get(key)) }),
     "wrote a decided value again",
   ],
   [
-    checkMissedInvalidation,
+    "missed-invalidation",
     (cache) => ({
       peek: <T>(key: string) =>
         ({ ...cache.peek(key), value: "old", staleMsMax: 1 }) as ReturnType<typeof cache.peek<T>>,
@@ -352,7 +250,7 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
     "served a replaced value",
   ],
   [
-    checkLateGiver,
+    "late-giver",
     (cache) => ({
       getStateSnapshot() {
         const state = cache.getStateSnapshot();
@@ -363,27 +261,27 @@ const LIES: readonly (readonly [check: Fuzzer, lie: Lie, problem: string])[] = [
   ],
 ];
 
-test("checkIdleNodes notices a cache that waits in the foreground", async () => {
+test("idle-nodes notices a cache that waits in the foreground", async () => {
   vi.spyOn(product, "openCache").mockImplementation((setup) => {
     void setup?.clock?.sleep(ms(10_000));
     return openCache(setup);
   });
-  expect(await firstProblem(checkIdleNodes, DRAWS)).toContain("a timer kept the process alive");
+  expect(await firstProblem(NAMED_FUZZERS["idle-nodes"], DRAWS)).toContain("a timer kept the process alive");
 });
 
-test("checkCountedRepairs notices a cache that reports nothing under way", async () => {
+test("counted-repairs notices a cache that reports nothing under way", async () => {
   vi.spyOn(product, "openCache").mockImplementation((setup) => {
     const usual = setup?.policy as Policy;
     const create: Policy["create"] = (kit) =>
       usual.create({ ...kit, underWay: { ...kit.underWay, oldestMs: () => Infinity } });
     return openCache({ ...setup, policy: { ...usual, create } });
   });
-  expect(await firstProblem(checkCountedRepairs, DRAWS)).toContain("told of nothing under way");
+  expect(await firstProblem(NAMED_FUZZERS["counted-repairs"], DRAWS)).toContain("told of nothing under way");
 });
 
-for (const [check, lie, problem] of LIES) {
-  test(`${check.name} notices a cache that lies`, async () => {
+for (const [name, lie, problem] of LIES) {
+  test(`${name} notices a cache that lies`, async () => {
     lieWith(lie);
-    expect(await firstProblem(check, DRAWS)).toContain(problem);
+    expect(await firstProblem(NAMED_FUZZERS[name], DRAWS)).toContain(problem);
   });
 }
