@@ -1,13 +1,6 @@
 /** What the scenarios of trials have tried. */
-import {
-  type FaultCount,
-  type RaceCount,
-  PARTIAL_FAILURES,
-  RACES,
-  SCALE_OUT,
-  TRIAL_FAULTS,
-} from "../../engine/contract/trials.ts";
-import type { SkippedRequest, TrialCatalog } from "../../engine/contract/trial-catalog.ts";
+import { type FaultCount, type RaceCount, TRIAL_FAULTS } from "../../engine/contract/trials.ts";
+import type { SkippedRequest } from "../../engine/contract/trial-catalog.ts";
 import { sortedNames } from "../../engine/contract/tested.ts";
 import { compareTexts, groupBy, sumOf } from "../../engine/kernel/collections.ts";
 
@@ -31,16 +24,6 @@ export interface TrialCounts {
   readonly searched?: readonly string[] | undefined;
 }
 
-/** @param judgedSeed the pair that has a verdict, if any */
-export function writeCountsOf(
-  { requests, pairs }: TrialCatalog,
-  judgedSeed: number | null,
-): Pick<TrialCounts, "writes" | "searched"> {
-  if (requests === undefined) return {};
-  const routes = judgedSeed === null ? [] : (pairs[judgedSeed - 1]?.routes ?? []);
-  return { writes: requests.writes, searched: requests.writes.filter((label) => routes.includes(label)) };
-}
-
 export interface RaceCounts extends TrialCounts {
   /** Sorted by request. Earlier reports do not have it. */
   readonly table?: readonly RaceCount[] | undefined;
@@ -58,13 +41,6 @@ interface Counted {
   readonly faults?: TrialCounts | undefined;
   readonly scaleOut?: TrialCounts | undefined;
 }
-
-/** Where a tally has the counts of each scenario. */
-export const COUNTS_FIELD = {
-  [RACES]: "races",
-  [PARTIAL_FAILURES]: "faults",
-  [SCALE_OUT]: "scaleOut",
-} as const;
 
 /** Undefined for a scenario with a file. */
 export const trialCountsOf = ({ races, faults, scaleOut }: Counted): TrialCounts | undefined =>

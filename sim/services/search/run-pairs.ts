@@ -36,14 +36,8 @@ import {
   tallyFailure,
   tallyOutcome,
 } from "../../campaign/search/tally.ts";
-import {
-  COUNTS_FIELD,
-  mergeFaultCounts,
-  mergeRaceCounts,
-  writeCountsOf,
-} from "../../campaign/search/trial-tally.ts";
-import { unchangedTally, withHeldPairs } from "./unchanged-pairs.ts";
-import type { BatchRunner } from "../../campaign/search/run-batch.ts";
+import { mergeFaultCounts, mergeRaceCounts } from "../../campaign/search/trial-tally.ts";
+import { COUNTS_FIELD, unchangedTally, writeCountsOf } from "./pair-counts.ts";
 
 const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
 const NOT_REPEATABLE = "No race was tried, since the write is rejected or does not repeat its response";
@@ -101,8 +95,20 @@ export function warningOf(
   return { name, warning: last.warning, cause: last.warningCause };
 }
 
-export const runPairs: BatchRunner = (task, registry, control) =>
-  withHeldPairs(task.job, task.job.trials as TrialCatalog, () => searchPairs(task, registry, control));
+const heldPairs = () => import("../machine-file/changes/held-pairs.ts");
+
+/** `--changed` remembers the pairs that hold. Any other search forgets those that fail, so that `--changed` cannot skip them. */
+export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
+  const { policy } = task.job;
+  const catalog = task.job.trials as TrialCatalog;
+  const search = (): Promise<BatchResult> => searchPairs(task, registry, control);
+  if (catalog.code !== undefined) return (await heldPairs()).keepingHeldPairs(policy, catalog, search);
+  const result = await search();
+  const { violations, warnings = [] } = result.tally;
+  const seeds = [...violations, ...warnings].map(({ seed }) => seed);
+  if (seeds.length > 0) (await heldPairs()).forgetPairs(policy, catalog, seeds);
+  return result;
+}
 
 async function searchPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { job, seeds, slot } = task;
