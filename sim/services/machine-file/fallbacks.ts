@@ -62,7 +62,8 @@ function fallbackFor(file: string, machine: Machine): Fallback | undefined {
   return undefined;
 }
 
-function pgliteFor(file: string, { server: _, config, ...postgres }: PostgresSettings): Fallback | undefined {
+function pgliteFor(file: string, settings: PostgresSettings): Fallback | undefined {
+  const { server: _server, config, ...postgres } = settings;
   const hasRealSetup = [postgres.setup ?? []].flat().some(({ real }) => real === true);
   if (hasRealSetup || findPackage(NEEDS.pglite.packages[0], file) === null) return undefined;
   return {

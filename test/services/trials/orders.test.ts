@@ -230,7 +230,7 @@ describe("pairs", () => {
       atLimit: () => Promise.resolve(limit),
       variant(of: Surveyed, change: Partial<RequestChoice>, before = of.before) {
         const name = Object.entries(change)
-          .map((entry) => entry.join("="))
+          .map(([field, value]) => `${field}=${typeof value === "string" ? value : JSON.stringify(value)}`)
           .join();
         const request = name === "" ? of.request : requestOf(of.request.f, `${of.request.f}(${name})`);
         return Promise.resolve(name === "" || accepts.includes(name) ? { ...of, request, before } : null);

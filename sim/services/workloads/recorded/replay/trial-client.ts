@@ -9,8 +9,8 @@ import { isFailure, namesNewAccount, newUserState, type Service, unexpectedIn, U
 
 /** `$recorded` lists the slots that keep their recorded values. Those are private, so a plan has only their keys. */
 function withRecordedValues({ slots }: Template, input: Input): Input {
-  const keys = [input["$recorded"] ?? []].flat();
-  const kept = slots.filter(({ key }) => keys.includes(key));
+  const keys = new Set([input["$recorded"] ?? []].flat());
+  const kept = slots.filter(({ key }) => keys.has(key));
   return { ...input, ...Object.fromEntries(kept.map(({ key, recorded = null }) => [key, recorded])) };
 }
 
