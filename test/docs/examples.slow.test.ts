@@ -33,9 +33,10 @@ const pages = [
 ].filter((page) => stepsOf(page).length > 0);
 
 /** The commands of these pages cost most, so only a full run pastes them. */
-const COSTLY = new Set(
-  ["ci", "debugging", "policy-kit", "running", "studies"].map((name) => `docs/simulator/${name}.md`),
-);
+const COSTLY = new Set([
+  "docs/cache-tutorial.md",
+  ...["ci", "debugging", "policy-kit", "running", "studies"].map((name) => `docs/simulator/${name}.md`),
+]);
 
 /** The reader's release in production; any will do. Other commands run as they stand, so keep examples cheap. */
 const OLD_RELEASE = [
