@@ -1,4 +1,5 @@
 /** How much a store may hold: by its limits, and by the heap. Everything here is O(1). */
+import { LOG_KEY } from "../../base/key-names.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { bytesOf, type Content, heapBytesOf, isLarger } from "../../base/records/record-bytes.ts";
 import type { RecordMap } from "../../base/records/record-map.ts";
@@ -80,9 +81,9 @@ export class Room {
     return 4 * entry.bytes <= bytesMax && entry.keys < this.recordsMax ? "enough" : "small";
   }
 
-  /** Whether the limits and their reserve allow for it. Where values are evicted, only deletions may use the reserve. */
+  /** Whether the limits and their reserve allow for it. Where values are evicted, only deletions and the entry of a transaction may use the reserve. */
   takes(records: RecordMap, record: CacheRecord, held: CacheRecord | undefined): boolean {
-    const mayUseReserve = !this.evicts || record.value === null;
+    const mayUseReserve = !this.evicts || record.value === null || record.key === LOG_KEY;
     if (held === undefined && records.size >= this.keysMax * (mayUseReserve ? 1 + RESERVE : 1)) return false;
     if (!this.heapTakes(records, record, held)) return false;
     return this.evicts || records.bytes < this.bytesMax * (1 + RESERVE) || !isLarger(record, held);
