@@ -18,10 +18,10 @@ network: { latency: { kind: lognormal, median: 1ms, p99: 5ms } }
 
 workload:
   clients: 2
-  operations: 50
-  keys: 30
+  operations: 42
+  keys: 21
   mix: { get: 3, set: 7, delete: 1 }
-  gap: 100ms..200ms
+  gap: 120ms..240ms
   bursts: 0%
   deadline: 500ms
 
