@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { chmodSync, existsSync } from "node:fs";
 import { hostname } from "node:os";
-import { dirname, join } from "node:path";
+import { dirname, join } from "../nodejs/host/paths.ts";
 import process from "node:process";
 import { serve as serveHttp } from "../backends/http/http-server.ts";
 import { snapshotOf } from "../backends/installed/data-folder.ts";
