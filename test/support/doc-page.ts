@@ -23,8 +23,8 @@ export type Step =
 const BLOCK = /^( *)```(\w*)\n([\s\S]*?)^\1```$/gm;
 const COMMAND = /^(?:\$ )?((?:npx )?cache-sim .*|npx phyxius-cache\b.*|redis-cli .*|npm .*|node --test)$/;
 const FILE_NAME = /^(?:\/\/|#) ([\w.-]+\.(?:ts|mjs|yaml))$/;
-/** Pictures, and settings of other programs. */
-const NOT_OUTPUT = new Set(["mermaid", "jsonc"]);
+/** Blocks that are not run: pictures, settings of other programs, code fragments, and the log of an interactive session. */
+const NOT_OUTPUT = new Set(["mermaid", "jsonc", "javascript", "log"]);
 
 export function stepsOf(page: string): Step[] {
   const text = readFileSync(join(root, page), "utf8").replaceAll("\r\n", "\n");

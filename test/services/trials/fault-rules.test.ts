@@ -751,17 +751,17 @@ test.each(CASES)("%s: %s", (_, rule, story) => {
   expect(verdict && [verdict.rule, verdict.isFailure]).toEqual(rule && [rule, rule in FAILURES]);
 });
 
-test("each rule has a case, and a row in the manual", () => {
+test("each rule has a case, and a section in the manual", () => {
   const rules = Object.keys({ ...FAILURES, ...WARNINGS });
   expect(rules.filter((name) => !CASES.some(([, rule]) => rule === name))).toEqual([]);
   const manual = readFileSync(
-    new URL("../../../docs/simulator/partial-failures.md", import.meta.url),
+    new URL("../../../docs/reference/partial-failures.md", import.meta.url),
     "utf8",
   );
   const listed = (verdict: string) =>
-    [...manual.matchAll(new RegExp(`^\\| \`([\\w-]+)\` +\\| ${verdict} `, "gm"))].map(([, name]) => name);
-  expect(listed("failure")).toEqual([...Object.keys(FAILURES), ...START_RULES, AWAY_RULE]);
-  expect(listed("warning")).toEqual(Object.keys(WARNINGS));
+    [...manual.matchAll(new RegExp(`^### \`([\\w-]+)\`\\s+\\*\\*${verdict}`, "gm"))].map(([, name]) => name);
+  expect(listed("Failure")).toEqual([...Object.keys(FAILURES), ...START_RULES, AWAY_RULE]);
+  expect(listed("Warning")).toEqual(Object.keys(WARNINGS));
 });
 
 test("a failure is only a warning if a stand-in lacks a route", () => {

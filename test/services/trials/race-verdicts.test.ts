@@ -440,9 +440,9 @@ test.each([
 });
 
 test("the manual lists the rules in their order, with their verdicts", () => {
-  const manual = readFileSync(new URL("../../../docs/simulator/races.md", import.meta.url), "utf8");
-  const listed = [...manual.matchAll(/^\| `([\w-]+)` +\|.*\| (failure|warning) \|/gm)];
-  expect(listed.map(([, name, level]) => [name, level])).toEqual(
+  const manual = readFileSync(new URL("../../../docs/reference/races.md", import.meta.url), "utf8");
+  const listed = [...manual.matchAll(/^### `([\w-]+)`\s+\*\*(Failure|Warning)\./gm)];
+  expect(listed.map(([, name, level]) => [name, level?.toLowerCase()])).toEqual(
     Object.entries(RULES).map(([name, { level }]) => [name, level]),
   );
 });
