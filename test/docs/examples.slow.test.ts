@@ -35,7 +35,9 @@ const pages = [
 /** The commands of these pages cost most, so only a full run pastes them. */
 const COSTLY = new Set([
   "docs/cache-tutorial.md",
-  ...["ci", "debugging", "policy-kit", "running", "studies"].map((name) => `docs/simulator/${name}.md`),
+  ...["ci", "debugging", "init", "policy-kit", "races", "recorded", "running", "studies"].map(
+    (name) => `docs/simulator/${name}.md`,
+  ),
 ]);
 
 /** The reader's release in production; any will do. Other commands run as they stand, so keep examples cheap. */
