@@ -1,4 +1,4 @@
-/** The rules of the judge of races, in the order in which they are asked. docs/simulator/races.md lists them. */
+/** The race detection rules, in the order in which they are tried. docs/reference/races.md lists them. */
 import type { Damage } from "../../../engine/contract/trials.ts";
 import { type TrialResponse, answersOf, hasFailed, hasHung, onlyReads, type Order } from "../observation.ts";
 import { patternOf } from "../orders.ts";
