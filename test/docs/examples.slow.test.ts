@@ -120,7 +120,7 @@ async function paste(command: string, cwd: string, columns: number): Promise<End
 function expectShown(lines: readonly string[], { stdout }: Ended): void {
   const printed = new Set(stdout.split("\n").map(comparable));
   const wrong = lines.filter((line) => line.trim() !== "..." && !printed.has(comparable(line)));
-  expect(wrong, "the page shows lines that the command does not print").toEqual([]);
+  expect.soft(wrong, `the page shows lines that are not in this output:\n${stdout}`).toEqual([]);
 }
 
 /** The programs of a page are one, in its order. Where it says what a line gives, that is checked. */
