@@ -40,16 +40,16 @@ test("the first search takes all pairs, and a harmless edit only those of its ha
   expect(await search()).toMatchObject({
     code: 0,
     unchanged: 0,
-    searched: ["claims", "mails", "seats", "stock"],
+    searched: ["claims", "likes", "mails", "seats", "shares", "stock", "views", "votes"],
   });
 
   edit("server.mjs", '(await read("stock")) + 1', '1 + (await read("stock"))');
   const again = await search();
-  expect(again).toMatchObject({ code: 0, unchanged: 3, searched: ["stock"] });
+  expect(again).toMatchObject({ code: 0, unchanged: 7, searched: ["stock"] });
   expect(again.stderr).toContain(
-    "--changed searches 1 of 4, since a function in server.mjs has changed; the earlier survey still holds",
+    "--changed searches 1 of 8, since a function in server.mjs has changed; the earlier survey still holds",
   );
-  expect(again.stdout).toContain("Not searched again: 3 of 4 pairs of requests");
+  expect(again.stdout).toContain("Not searched again: 7 of 8 pairs of requests");
   expect(again.stdout).toContain("no unexpected violation; 1 run,");
 });
 
@@ -61,7 +61,7 @@ test("a middleware, a branch that only an overlap reaches, and a worker's job, a
 });
 
 test.runIf(isFull)("a failure stays while nothing changes", async () => {
-  expect(await search()).toMatchObject({ code: 1, unchanged: 1, failed: ["mails", "seats", "stock"] });
+  expect(await search()).toMatchObject({ code: 1, unchanged: 5, failed: ["mails", "seats", "stock"] });
 });
 
 test.runIf(isFull)("a handler and a shared helper that were in no pair", async () => {
