@@ -61,7 +61,7 @@ export function epochsBetween(from: Configuration, to: Configuration): number {
   return to.epoch + (to.previous === null ? 0 : 1) - from.epoch - (from.previous === null ? 0 : 1);
 }
 
-/** A lower bound on the number of those changes. */
+/** A lower bound on the number of membership changes and flushes between two configurations. */
 export function changesBetween(from: Configuration, to: Configuration): number {
   const epochs = epochsBetween(from, to);
   return Math.floor(epochs / FLUSH_EPOCHS) + Math.floor((epochs % FLUSH_EPOCHS) / 2);

@@ -43,7 +43,7 @@ export interface Template {
   readonly variesKeys?: boolean;
   /** Writes that must come before it, though it has no link to them, as filling a cart before the checkout. */
   readonly needs?: readonly string[];
-  /** It works only once, so ordinary runs send it with the sign-in. */
+  /** The request works only once, so ordinary runs send it with the sign-in. */
   readonly isSetup?: boolean;
   /** It has never worked without faults. */
   readonly isRefused?: boolean;
