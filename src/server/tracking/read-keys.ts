@@ -24,6 +24,8 @@ export interface ReadKeys<Reader> {
   drop(reader: Reader, database: number, key: string): boolean;
   /** The same for all that the reader has read. */
   dropAll(reader: Reader): boolean;
+  /** The most recently tracked keys of the reader. */
+  lastRead(reader: Reader, countMax: number): readonly string[];
   /** Beyond so many keys, readers are notified of those that were read first; 0 for no limit. */
   limit(keysMax: number): void;
   readonly size: number;
@@ -171,6 +173,7 @@ export function createReadKeys<Reader>(
       }
       return own.length > 0;
     },
+    lastRead: (reader, countMax) => [...(names.get(reader) ?? [])].slice(-countMax).map(keyOf),
     limit(given) {
       keysMax = given;
       trim();

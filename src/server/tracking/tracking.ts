@@ -35,6 +35,8 @@ const CHANNEL = "__redis__:invalidate";
 const FLUSHED = "flushed";
 /** Many keys go into one invalidation. */
 const TOGETHER_MS = 5;
+/** The most keys that are invalidated by name before a notice that everything has changed. */
+const RECENT_KEYS_MAX = 1024;
 
 /** Texts that begin with the same bytes begin with the same characters of this. */
 export function beginningOf(text: Text): string {
@@ -94,7 +96,13 @@ export function createTracking(
     // Emptying all databases changes everything many times.
     void clock.sleep(ms(TOGETHER_MS)).then(() => {
       if ([...listeners].every((client) => flushed.has(client))) changed = [];
-      for (const [client, wasCertain] of flushed) invalidateAll(client, wasCertain);
+      for (const [client, wasCertain] of flushed) {
+        // On this notice, node-redis does not discard a reply that it is still processing, and would then keep that value
+        // for ever. It does discard the reply if the key is named first.
+        const recent = keys.lastRead(client, RECENT_KEYS_MAX);
+        if (recent.length > 0) invalidate(client, recent.map(clientKeyOf));
+        invalidateAll(client, wasCertain);
+      }
       flushed.clear();
     });
   }

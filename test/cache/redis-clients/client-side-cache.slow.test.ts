@@ -1,6 +1,6 @@
 import { BasicClientSideCache, createClient } from "redis";
 import { BasicClientSideCache as BasicClientSideCache5, createClient as createClient5 } from "redis5";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type ServedCluster, serveCluster } from "../../support/served-cluster.ts";
 import { sampled } from "../../support/depth.ts";
 
@@ -29,6 +29,11 @@ describe.each(sampled([3, 1], 2))("the client-side cache of redis, with %i nodes
     const errors: Error[] = [];
     for (const each of [client, other]) each.on("error", (error: Error) => void errors.push(error));
     await Promise.all([client.connect(), other.connect()]);
+    // Clients that outlive a failure keep reconnecting, which disturbs simulated programs in later tests.
+    onTestFinished(() => {
+      client.destroy();
+      other.destroy();
+    });
 
     await client.set("k", "1");
     expect(await client.get("k")).toBe("1");
@@ -51,7 +56,5 @@ describe.each(sampled([3, 1], 2))("the client-side cache of redis, with %i nodes
     await expect.poll(() => client.get("k"), SOON).toBe("5");
     await expect.poll(() => client.get("k"), SOON).toBeNull();
     expect(errors).toEqual([]);
-    client.destroy();
-    other.destroy();
   });
 });

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { connectRaw, type RawClient } from "../../support/raw-client.ts";
 import { type ComparedServer, comparedServers } from "../../support/compared-servers.ts";
 import { serveCluster } from "../../support/served-cluster.ts";
@@ -198,4 +198,17 @@ test("a redirection is broken as soon as its target has quit", async () => {
   clients.c.socket.destroy();
   await cluster.stop();
   expect(next).toContain("tracking-redir-broken");
+});
+
+test("a flush notice follows an invalidation of the keys that the client has just read", async () => {
+  const cluster = await serveCluster(1);
+  onTestFinished(() => cluster.stop());
+  const [port = 0] = cluster.ports;
+  const { a: reader, b: flusher } = (await connect({ a: port, b: port, c: port })).clients;
+  await reader.ask("HELLO", "3");
+  await reader.ask("CLIENT", "TRACKING", "ON");
+  await reader.ask("GET", "absent");
+  await flusher.ask("FLUSHALL");
+  expect(await reader.next()).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$6\r\nabsent\r\n");
+  expect(await reader.next()).toBe(">2\r\n$10\r\ninvalidate\r\n_\r\n");
 });
