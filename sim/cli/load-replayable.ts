@@ -18,8 +18,8 @@ import { loadedOrThrow, unknownName, UsageError } from "./usage-error.ts";
 import { isInvariantFile } from "../engine/contract/invariant-file.ts";
 import { invariantPath, registryFor, registryOfPlan, subjectPath } from "./user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases, withMovedReleases } from "./user-releases.ts";
-import { trialJobOf } from "../engine/registry/trial-job.ts";
-import { TRIAL_SCENARIOS, type TrialScenario } from "../engine/contract/trials.ts";
+import { trialJobOf } from "../campaign/trials/trial-job.ts";
+import { TRIAL_SCENARIOS, type TrialScenario } from "../campaign/trials/trials.ts";
 
 export interface SeedFlags {
   /** The user's system file, and which of its variants: `policy` may name it as well. */

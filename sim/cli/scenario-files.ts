@@ -3,7 +3,7 @@ import { basename, join, resolve } from "node:path";
 import { didYouMean } from "../engine/text/suggest.ts";
 import { shippedFile, shippedFolder } from "../engine/files/shipped-files.ts";
 import { UsageError } from "./usage-error.ts";
-import { isTrialScenario, type TrialScenario } from "../engine/contract/trials.ts";
+import { isTrialScenario, type TrialScenario } from "../campaign/trials/trials.ts";
 
 const EXTENSION = /\.ya?ml$/i;
 

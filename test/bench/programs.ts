@@ -8,7 +8,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
-import { isTrialScenario } from "../../sim/engine/contract/trials.ts";
+import { isTrialScenario } from "../../sim/campaign/trials/trials.ts";
 import { readDefinition } from "../../sim/services/machine-file/service-definition.ts";
 import { servicesOf } from "../../sim/services/machine-file/service-shape.ts";
 import { treeCpuMs } from "./process-cpu.ts";

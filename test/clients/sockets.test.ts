@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { io } from "socket.io-client";
 import { expect, test } from "vitest";
 import { WebSocket } from "ws";
-import { RACES } from "../../sim/engine/contract/trials.ts";
+import { RACES } from "../../sim/campaign/trials/trials.ts";
 import { trialPlan, trialSubjectOf } from "../../sim/services/trials/trial-plan.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import { bindServices } from "../../sim/services/machine-file/bind-services.ts";

@@ -1,8 +1,8 @@
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { subjectIdentity } from "../../engine/contract/subject-text.ts";
 import type { Finding } from "./findings.ts";
-import { isCoveredBy, splitCause } from "../../engine/contract/trial-cause.ts";
-import { isTrialCheck } from "../../engine/contract/trials.ts";
+import { isCoveredBy, splitCause } from "../trials/trial-cause.ts";
+import { isTrialCheck } from "../trials/trials.ts";
 
 /**
  * Groups findings that probably have the same cause. One defect shows in many ways: in each scenario, with

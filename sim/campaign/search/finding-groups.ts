@@ -7,8 +7,8 @@ import type { Finding } from "./findings.ts";
 import { marksOf } from "./same-bug.ts";
 import { severityOf } from "./severity.ts";
 import { comparableShape, formerShapeOf } from "../../engine/shrink/signature.ts";
-import { splitCause } from "../../engine/contract/trial-cause.ts";
-import { isTrialScenario } from "../../engine/contract/trials.ts";
+import { splitCause } from "../trials/trial-cause.ts";
+import { isTrialScenario } from "../trials/trials.ts";
 
 /** All findings with the same cause, in whatever scenarios and ways it shows. */
 export interface FindingGroup {

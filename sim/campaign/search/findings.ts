@@ -1,4 +1,4 @@
-import { TRIAL_SCENARIOS } from "../../engine/contract/trials.ts";
+import { TRIAL_SCENARIOS } from "../trials/trials.ts";
 import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import { isBroken } from "../../engine/check/untested.ts";
 import { isInvariantObject } from "../../engine/contract/invariant-file.ts";

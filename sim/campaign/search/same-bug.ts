@@ -1,5 +1,5 @@
 /** One bug of a service may break several invariants, in trials and in random scenarios. */
-import { isTrialScenario, NO_DUPLICATE_EFFECTS, NO_RACES } from "../../engine/contract/trials.ts";
+import { isTrialScenario, NO_DUPLICATE_EFFECTS, NO_RACES } from "../trials/trials.ts";
 import type { Finding } from "./findings.ts";
 
 const PLACE = / at \S+:\d+:\d+$/;

@@ -1,6 +1,6 @@
 /** Ranks the findings of services by the harm that was seen. How often one shows says little about how often it would in production. */
 import { isolationLevels } from "../../engine/check/transactions/isolation-levels.ts";
-import type { Damage, Impact } from "../../engine/contract/trials.ts";
+import type { Damage, Impact } from "../trials/trials.ts";
 import type { Finding } from "./findings.ts";
 
 type Kind = Damage | Impact | "own invariant" | "failed run";

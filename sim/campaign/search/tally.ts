@@ -20,7 +20,7 @@ import { fingerprintOf, namelessText } from "../../engine/shrink/signature.ts";
 import type { Mismatch } from "../../engine/trace/determinism.ts";
 import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
 import { mergeRoutes, mergeTested, type Route, type Tested } from "../../engine/contract/tested.ts";
-import { warningsOf } from "../../engine/contract/built-in-checks.ts";
+import { warningsOf } from "../trials/built-in-checks.ts";
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
 import type { ToldStory } from "./diagnosis.ts";
 import { type FaultCounts, mergeFaults, mergeRaces, type RaceCounts } from "./trial-tally.ts";

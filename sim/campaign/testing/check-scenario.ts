@@ -1,6 +1,6 @@
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { warningsOf } from "../../engine/contract/built-in-checks.ts";
+import { warningsOf } from "../trials/built-in-checks.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
@@ -54,9 +54,9 @@ import { addInvariants, withInvariantNames, withoutInvariantObjects } from "./ad
 import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
 import { existsSync } from "node:fs";
-import { isTrialScenario } from "../../engine/contract/trials.ts";
-import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
-import { trialJobOf } from "../../engine/registry/trial-job.ts";
+import { isTrialScenario } from "../trials/trials.ts";
+import type { TrialCatalog } from "../trials/trial-catalog.ts";
+import { trialJobOf } from "../trials/trial-job.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
 
 export interface CheckScenarioOptions {

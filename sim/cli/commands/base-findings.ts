@@ -20,7 +20,7 @@ import { type Finding, untestedFindings } from "../../campaign/search/findings.t
 import { runKeptPlans } from "../../campaign/search/kept-runs.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
-import { isTrialCheck, isTrialScenario } from "../../engine/contract/trials.ts";
+import { isTrialCheck, isTrialScenario } from "../../campaign/trials/trials.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
 import type { KeptRun } from "../../engine/regressions/run-kept.ts";

@@ -1,6 +1,6 @@
 /** Surveys the requests of a machine file that `init` or `record` has written, for its setting `searchedWrites`. */
 import { performance } from "node:perf_hooks";
-import { SCALE_OUT } from "../../engine/contract/trials.ts";
+import { SCALE_OUT } from "../../campaign/trials/trials.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { bindServices } from "../../services/machine-file/bind-services.ts";
 import { printLines } from "../context.ts";

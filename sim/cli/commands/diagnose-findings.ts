@@ -11,7 +11,7 @@ import { SERVER_NONDETERMINISM } from "../../campaign/search/tally.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { plainStory } from "../../campaign/report/run/shrink-report.ts";
 import type { PlanRegression } from "../../engine/contract/plan.ts";
-import { isTrialScenario } from "../../engine/contract/trials.ts";
+import { isTrialScenario } from "../../campaign/trials/trials.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { findSubject } from "../../engine/registry/registry.ts";
 import { type CliContext, printLines } from "../context.ts";

@@ -3,7 +3,7 @@ import { findingStory } from "../../services/explain/finding-story.ts";
 import type { Diagnosis } from "../../campaign/search/diagnosis.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import { workedIn } from "../../engine/check/untested.ts";
-import { warningsOf } from "../../engine/contract/built-in-checks.ts";
+import { warningsOf } from "../../campaign/trials/built-in-checks.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";

@@ -1,7 +1,7 @@
 /** The overview is often a user's first command, so it loads the simulator only if there are scenarios of the user's to validate. */
 import { POLICY_NAMES } from "../../cache/policy-names.ts";
 import { firstSentence, renderOverview } from "../../campaign/report/listing.ts";
-import { TRIAL_SCENARIOS } from "../../engine/contract/trials.ts";
+import { TRIAL_SCENARIOS } from "../../campaign/trials/trials.ts";
 import { isShippedScenario, tagsOfShippedScenario } from "../../engine/files/shipped-files.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";

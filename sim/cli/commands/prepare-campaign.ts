@@ -23,8 +23,8 @@ import { selectPolicyJobs } from "./policy-jobs.ts";
 import { skippingUnchanged } from "./skip-unchanged.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
-import { SCALE_OUT, TRIAL_SCENARIOS, type TrialScenario } from "../../engine/contract/trials.ts";
-import { trialJobOf } from "../../engine/registry/trial-job.ts";
+import { SCALE_OUT, TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
+import { trialJobOf } from "../../campaign/trials/trial-job.ts";
 
 /** Selects what runs. */
 export interface JobFlags {

@@ -3,7 +3,7 @@
  * so never loads the programs.
  */
 import { SubjectFileError } from "../../engine/contract/subject-file.ts";
-import type { TrialScenario } from "../../engine/contract/trials.ts";
+import type { TrialScenario } from "../../campaign/trials/trials.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import { systemSubjectsOf, withSubjectFiles } from "../../engine/registry/with-files.ts";

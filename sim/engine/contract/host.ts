@@ -8,7 +8,7 @@ import type { BuiltWorld } from "../world/world.ts";
 import type { BackendContents, ProgramEnding, Unreachable } from "./invariant.ts";
 import type { Call } from "./call.ts";
 import type { SystemNode } from "./system-node.ts";
-import type { PairResult } from "./trials.ts";
+import type { PairResult } from "../../campaign/trials/trials.ts";
 import type { OperationAnswer } from "./workload.ts";
 
 /** What a run of programs finds out besides its verdict. Each takes time, and none changes the run. */

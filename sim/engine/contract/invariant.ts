@@ -9,7 +9,7 @@ import type { Plan } from "./plan.ts";
 import type { ProgramReports } from "./program-reports.ts";
 import type { Hit, StepKind } from "./program-steps.ts";
 import type { Blocked, Route, Tested } from "./tested.ts";
-import type { Damage, Impact, PairResult, SuspectTrial } from "./trials.ts";
+import type { Damage, Impact, PairResult, SuspectTrial } from "../../campaign/trials/trials.ts";
 import type { OriginRecord } from "./application.ts";
 
 /** A key as one machine stored it when the run ended. */

@@ -8,7 +8,7 @@ import { networkSchema } from "../world/network/network-settings.ts";
 import { releaseName } from "../world/machines/release.ts";
 import type { Data } from "./history.ts";
 import { releaseSchema } from "./release.ts";
-import { trialsSchema } from "./trials.ts";
+import { trialsSchema } from "../../campaign/trials/trials.ts";
 import { applicationSchema } from "./application.ts";
 import { originSchema } from "../world/origin/origin-settings.ts";
 import { KEYS_MAX, trafficSchema } from "./traffic.ts";

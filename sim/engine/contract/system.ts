@@ -9,7 +9,7 @@ import type { BootOptions, Exchange } from "./memory.ts";
 import type { Plan } from "./plan.ts";
 import type { Programs } from "./programs.ts";
 import type { Workload } from "./workload.ts";
-import type { TrialSearch } from "./trial-catalog.ts";
+import type { TrialSearch } from "../../campaign/trials/trial-catalog.ts";
 import type { MessageWork } from "../world/machines/cpu-costs.ts";
 import type { SystemNode } from "./system-node.ts";
 import type { RunCoverage } from "./code-coverage.ts";

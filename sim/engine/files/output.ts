@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { type Plan, PLAN_FORMAT } from "../contract/plan.ts";
 import { planText } from "../plan/plan-text.ts";
-import { withReferences } from "../plan/secret-references.ts";
+import { withReferences } from "../../services/machine-file/secret-references.ts";
 import { knownSecrets, mapLeaves } from "../text/secrets.ts";
 import { withHostPaths } from "./container.ts";
 import { createCommandEscaper, RUNNER_VARIABLES } from "./log-commands.ts";

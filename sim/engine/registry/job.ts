@@ -1,6 +1,6 @@
 import type { DroppedFault } from "../plan/draw/draw-plan-faults.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
-import type { TrialCatalog } from "../contract/trial-catalog.ts";
+import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
 
 /** A row of a campaign: a scenario under a subject. It runs with every seed of the campaign. */
 export interface Job {

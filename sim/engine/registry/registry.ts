@@ -22,8 +22,8 @@ import type { Job } from "./job.ts";
 import { isOfPolicyFile, scenarioForPolicy } from "./policy-scenarios.ts";
 import { placedScenario } from "./placed-scenario.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
-import { checkedIn, type SuspectTrial } from "../contract/trials.ts";
-import type { TrialSearch } from "../contract/trial-catalog.ts";
+import { checkedIn, type SuspectTrial } from "../../campaign/trials/trials.ts";
+import type { TrialSearch } from "../../campaign/trials/trial-catalog.ts";
 
 /**
  * The systems and invariants that commands and campaigns know. Each worker thread loads them from a module,

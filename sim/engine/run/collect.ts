@@ -11,7 +11,7 @@ import type { Behaviour } from "./behaviour/behaviour.ts";
 import type { RunStatistics } from "./outcome.ts";
 import type { QuorumPhase } from "./quorum-phase.ts";
 import { lookAtMachines } from "./rest.ts";
-import type { PairResult } from "../contract/trials.ts";
+import type { PairResult } from "../../campaign/trials/trials.ts";
 import type { Simulation } from "./simulation.ts";
 import { withFormerNames } from "../contract/former-plan.ts";
 

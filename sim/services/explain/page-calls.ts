@@ -3,7 +3,7 @@ import type { Call, CallMessage, RecordedCalls } from "../../engine/contract/cal
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { linesWithoutSecrets } from "../calls/source-secrets.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
-import type { Evidence } from "../../engine/contract/trials.ts";
+import type { Evidence } from "../../campaign/trials/trials.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { callStory } from "./call-story.ts";
 import { idlePolls } from "./idle-polls.ts";

@@ -1,6 +1,6 @@
 /** What each call has changed. Reading a store in the middle of a run would change the run, so only trials have its rows. */
 import type { Call } from "../../engine/contract/call.ts";
-import type { ChangedRow } from "../../engine/contract/trials.ts";
+import type { ChangedRow } from "../../campaign/trials/trials.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import { writesTo } from "../trials/faults/points.ts";

@@ -1,5 +1,5 @@
 /** Writes values as the code of a machine file. Every text of the project goes through `quoted` or `comment`. */
-import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "../../engine/contract/trials.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "../../campaign/trials/trials.ts";
 
 const WIDTH = 110;
 

@@ -1,6 +1,6 @@
 /** Makes a `System` of a deployment and its operations. */
 import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts";
-import { failingChecks } from "../../engine/contract/built-in-checks.ts";
+import { failingChecks } from "../../campaign/trials/built-in-checks.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { hasQuorums } from "../../engine/contract/system.ts";
@@ -19,7 +19,7 @@ import type { Machine, ServiceSystem } from "./service-system.ts";
 import type { Intent } from "./tested/tested.ts";
 import { fitPlan, type ProgramSystem } from "./fit-plan.ts";
 import { checkRun } from "./check-run.ts";
-import { withReferencesResolved } from "../../engine/plan/secret-references.ts";
+import { withReferencesResolved } from "./secret-references.ts";
 
 export type Assemble = typeof assemble;
 

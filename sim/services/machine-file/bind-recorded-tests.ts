@@ -1,7 +1,7 @@
 /** Binds services whose requests are those of a recorded test suite. Each needs its own stored state, so only trials can send them. */
 import { z } from "zod";
 import type { Data } from "../../engine/contract/history.ts";
-import { RACES } from "../../engine/contract/trials.ts";
+import { RACES } from "../../campaign/trials/trials.ts";
 import { trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { run } from "../../engine/run/run.ts";

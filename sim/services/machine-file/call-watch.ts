@@ -3,7 +3,7 @@ import { Observer } from "../calls/checks/observer.ts";
 import { runChecks } from "../calls/checks/run-checks.ts";
 import { finishCalls } from "../calls/live-call.ts";
 import { type CallTap, recordCalls, type Traffic } from "../calls/record-calls.ts";
-import type { CallCheckName } from "../../engine/contract/built-in-checks.ts";
+import type { CallCheckName } from "../../campaign/trials/built-in-checks.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import type { RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";

@@ -1,5 +1,5 @@
 /** A machine file as it is loaded before its runs: machines, programs, backends and settings. */
-import type { CheckLevels } from "../../engine/contract/built-in-checks.ts";
+import type { CheckLevels } from "../../campaign/trials/built-in-checks.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { System } from "../../engine/contract/system.ts";

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { parse } from "yaml";
 import { readEnvFile, readUserText } from "../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
-import { namedSecrets } from "../../engine/plan/secret-references.ts";
+import { namedSecrets } from "./secret-references.ts";
 import { isRandom, isSecret, isSetting } from "../../engine/text/secret-names.ts";
 import { findSecrets } from "../../engine/text/secret-patterns.ts";
 import { givenSecrets, mapLeaves } from "../../engine/text/secrets.ts";

@@ -6,8 +6,8 @@ import {
   SCALE_OUT,
   TRIAL_SCENARIOS,
   type TrialCheck,
-} from "../../engine/contract/trials.ts";
-import type { SurveyOptions, TrialCatalog, TrialSearch } from "../../engine/contract/trial-catalog.ts";
+} from "../../campaign/trials/trials.ts";
+import type { SurveyOptions, TrialCatalog, TrialSearch } from "../../campaign/trials/trial-catalog.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { pairPlan, searchPlan, trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { NamedMachine, ServiceSystem } from "./service-system.ts";
-import { CHECK_NAMES } from "../../engine/contract/built-in-checks.ts";
+import { CHECK_NAMES } from "../../campaign/trials/built-in-checks.ts";
 import { didYouMean, suggest } from "../../engine/text/suggest.ts";
 import { progressShape } from "../../engine/registry/custom/own-system-shape.ts";
 import { EXPECTED_START, wallStartOf } from "../nodejs/time/wall-start.ts";

@@ -1,6 +1,6 @@
 /** The table of requests against faults: what the search for partial failures has tried, and what has held. */
 import { subjectName } from "../../engine/contract/subject.ts";
-import { type FaultCount, TRIAL_FAULTS, type TrialFault } from "../../engine/contract/trials.ts";
+import { type FaultCount, TRIAL_FAULTS, type TrialFault } from "../../campaign/trials/trials.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { titledLines } from "../../campaign/report/text/columns.ts";

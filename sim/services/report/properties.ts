@@ -1,7 +1,7 @@
 /** Which properties of a service have held, and how often each was put to the test. */
-import { CHECK_NAMES } from "../../engine/contract/built-in-checks.ts";
+import { CHECK_NAMES } from "../../campaign/trials/built-in-checks.ts";
 import { mergeTested } from "../../engine/contract/tested.ts";
-import { trialChecksOf } from "../../engine/contract/trials.ts";
+import { trialChecksOf } from "../../campaign/trials/trials.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import { AUDIT, BUG_KINDS } from "../machine-file/tested/bug-kinds.ts";
 import type { FindingGroup } from "../../campaign/search/finding-groups.ts";

@@ -1,6 +1,6 @@
 /** The requests of a service against races and faults, with those that never worked. */
 import { mergeRoutes, type Route } from "../../engine/contract/tested.ts";
-import type { FaultCount, RaceCount, TrialFault } from "../../engine/contract/trials.ts";
+import type { FaultCount, RaceCount, TrialFault } from "../../campaign/trials/trials.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { trialCountsOf } from "../../campaign/search/trial-tally.ts";
 import { faultTablesOf } from "./fault-table.ts";

@@ -1,7 +1,7 @@
 /** What a campaign of services has tested, and what not. Every format has it beside its verdict. */
 import { subjectName } from "../../engine/contract/subject.ts";
 import { mergeRoutes, mergeTested } from "../../engine/contract/tested.ts";
-import type { RaceCount } from "../../engine/contract/trials.ts";
+import type { RaceCount } from "../../campaign/trials/trials.ts";
 import { groupBy, pushTo } from "../../engine/kernel/collections.ts";
 import { BUG_KINDS } from "../machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../campaign/search/document/document.ts";

@@ -1,6 +1,6 @@
 /** Searches some pairs of requests in one run, and then runs the small plan of each suspect. */
 import { performance } from "node:perf_hooks";
-import { warningsOf } from "../../engine/contract/built-in-checks.ts";
+import { warningsOf } from "../../campaign/trials/built-in-checks.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import {
@@ -8,9 +8,9 @@ import {
   PARTIAL_FAILURES,
   SCALE_OUT,
   TRIAL_SCENARIOS,
-} from "../../engine/contract/trials.ts";
+} from "../../campaign/trials/trials.ts";
 import { sortedNames } from "../../engine/contract/tested.ts";
-import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
+import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { PAIRS_PER_RUN } from "../../engine/registry/job.ts";

@@ -1,5 +1,5 @@
 /** Starts a system, finds the requests that it accepts, and lists what each scenario of trials is to try. */
-import { isCauseText } from "../../engine/contract/trial-cause.ts";
+import { isCauseText } from "../../campaign/trials/trial-cause.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import {
   ownNameOf,
@@ -7,8 +7,8 @@ import {
   RACES,
   SCALE_OUT,
   type TrialScenario,
-} from "../../engine/contract/trials.ts";
-import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
+} from "../../campaign/trials/trials.ts";
+import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
 import { listPlaces } from "./faults/places.ts";

@@ -1,6 +1,6 @@
 /** Decides from a survey what trials do not compare, and words that for the user. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { TrialPair } from "../../engine/contract/trials.ts";
+import type { TrialPair } from "../../campaign/trials/trials.ts";
 import type { Effect } from "../effects/effect.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../calls/live-call.ts";

@@ -1,7 +1,7 @@
 /** A trial as a catalog lists it. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { CatalogPair } from "../../engine/contract/trial-catalog.ts";
-import type { TrialPair } from "../../engine/contract/trials.ts";
+import type { CatalogPair } from "../../campaign/trials/trial-catalog.ts";
+import type { TrialPair } from "../../campaign/trials/trials.ts";
 import { isReplayed, type TrialRequest } from "../workloads/request-source.ts";
 import type { Candidate } from "./surveyed.ts";
 

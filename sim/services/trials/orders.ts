@@ -1,6 +1,6 @@
 /** Chooses where one request is held while the other runs: at a call that conflicts with the other, if a later call does too. */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
-import type { HoldPoint, Overlap, TrialPair } from "../../engine/contract/trials.ts";
+import type { HoldPoint, Overlap, TrialPair } from "../../campaign/trials/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { type TrialResponse, holdKindOf, type Observation, type Wait } from "./observation.ts";
 

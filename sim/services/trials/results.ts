@@ -1,14 +1,14 @@
 /** How the trial of a pair ends, and the words that the findings of all searches share. */
 import type { SourceLine } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
-import { isCauseText, isCoveredBy } from "../../engine/contract/trial-cause.ts";
+import { isCauseText, isCoveredBy } from "../../campaign/trials/trial-cause.ts";
 import type {
   Evidence,
   FaultCount,
   PairResult,
   TrialFault,
   TrialPair,
-} from "../../engine/contract/trials.ts";
+} from "../../campaign/trials/trials.ts";
 
 /** With the ids of its operations. */
 export type TrialFinding = Omit<Violation, "operations" | "key"> & {

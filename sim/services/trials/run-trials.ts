@@ -11,7 +11,7 @@ import {
   TRIAL_SCENARIOS,
   type TrialPair,
   type Trials,
-} from "../../engine/contract/trials.ts";
+} from "../../campaign/trials/trials.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { excerptAt } from "../calls/source-secrets.ts";
 import { type TrialFinding, type TriedPair, withoutAccepted } from "./results.ts";

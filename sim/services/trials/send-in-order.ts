@@ -1,6 +1,6 @@
 /** Sends the requests of a trial in its order: one after the other, in a burst, or with one held at a call. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { HoldPoint } from "../../engine/contract/trials.ts";
+import type { HoldPoint } from "../../campaign/trials/trials.ts";
 import { holdKindOf, inSequence, type Order } from "./observation.ts";
 import type { Open, Requester } from "./requester.ts";
 import type { Site } from "./site.ts";

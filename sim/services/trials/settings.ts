@@ -1,12 +1,12 @@
 /** What a machine file says about trials. */
-import type { CheckLevels } from "../../engine/contract/built-in-checks.ts";
+import type { CheckLevels } from "../../campaign/trials/built-in-checks.ts";
 import {
   ownNameOf,
   PARTIAL_FAILURES,
   RACES,
   SCALE_OUT,
   type TrialPair,
-} from "../../engine/contract/trials.ts";
+} from "../../campaign/trials/trials.ts";
 import type { Effect } from "../effects/effect.ts";
 
 export interface RaceSettings {

@@ -9,8 +9,8 @@ import {
   TRIAL_SCENARIOS,
   checkedIn,
   type Trials,
-} from "../../engine/contract/trials.ts";
-import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
+} from "../../campaign/trials/trials.ts";
+import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
 
 /** A request without an answer after this time hangs. */
 const DEADLINE_MS = 30_000;

@@ -1,6 +1,6 @@
 /** Keeps a system in a known state, sends it requests in a given order, and puts it back afterwards. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { Trials } from "../../engine/contract/trials.ts";
+import type { Trials } from "../../campaign/trials/trials.ts";
 import type { Effect, SystemEffects } from "../effects/effect.ts";
 import { STARTS_MAX, STARTUP_MS } from "../workloads/listening.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";

@@ -1,6 +1,6 @@
 /** Verifies the finding of a trial: its plan, then all pairs and all places for faults that its operations have now. */
 import { counted } from "../../engine/check/wording.ts";
-import { warningsOf } from "../../engine/contract/built-in-checks.ts";
+import { warningsOf } from "../../campaign/trials/built-in-checks.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import {
   isTrialCheck,
@@ -13,8 +13,8 @@ import {
   TRIAL_SCENARIOS,
   type TrialPair,
   type TrialScenario,
-} from "../../engine/contract/trials.ts";
-import type { TrialCatalog } from "../../engine/contract/trial-catalog.ts";
+} from "../../campaign/trials/trials.ts";
+import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
 import { pairPlan, searchPlan, trialPlan, trialSubjectOf } from "./trial-plan.ts";
 import { PAIRS_PER_RUN } from "../../engine/registry/job.ts";
 import { systemOf } from "../../engine/registry/registry.ts";

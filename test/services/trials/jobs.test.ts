@@ -1,6 +1,6 @@
 /** Scheduled jobs as actors, on scripted services. */
 import { describe, expect, test } from "vitest";
-import type { TrialScenario } from "../../../sim/engine/contract/trials.ts";
+import type { TrialScenario } from "../../../sim/campaign/trials/trials.ts";
 import { periodMsOf } from "../../../sim/services/trials/jobs/schedule.ts";
 import type { TrialSettings } from "../../../sim/services/trials/settings.ts";
 import { BOOT, catalogOf, type Handling, listing, type Routes, SETUP, tryAll } from "./scripted-site.ts";

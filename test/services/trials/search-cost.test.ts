@@ -1,7 +1,7 @@
 /** What a search leaves out, and that it finds the same without it. */
 import { describe, expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
-import type { TrialScenario } from "../../../sim/engine/contract/trials.ts";
+import type { TrialScenario } from "../../../sim/campaign/trials/trials.ts";
 import { exposureOf } from "../../../sim/services/trials/races/likelihood.ts";
 import { defined } from "../../support/defined.ts";
 import { call } from "./race-data.ts";

@@ -1,6 +1,6 @@
 /** SARIF 2.1.0 (OASIS), with the properties that GitHub's "SARIF support for code scanning" requires, and within its limits. */
 import { posix } from "node:path";
-import { checkSummary } from "../../../engine/contract/built-in-checks.ts";
+import { checkSummary } from "../../trials/built-in-checks.ts";
 import { packageVersion } from "../../../engine/files/package-files.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";

@@ -1,5 +1,5 @@
 import { clocksBeyondSkew } from "../../../engine/plan/clock-band.ts";
-import { scenarioOfTrials, TRIAL_SCENARIOS } from "../../../engine/contract/trials.ts";
+import { scenarioOfTrials, TRIAL_SCENARIOS } from "../../trials/trials.ts";
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { changeOf, nameOf, membersAtFirst } from "../../../engine/contract/members.ts";
 import { CALLS, isQuiet, type Plan } from "../../../engine/contract/plan.ts";

@@ -1,5 +1,5 @@
 import { untestedIn } from "../../../engine/check/untested.ts";
-import { warningsOf } from "../../../engine/contract/built-in-checks.ts";
+import { warningsOf } from "../../trials/built-in-checks.ts";
 import type { HandSetChoices } from "../../../engine/kernel/choices.ts";
 import { countEach } from "../../../engine/kernel/collections.ts";
 import type { DiskStatistics } from "../../../engine/world/disks/disk.ts";

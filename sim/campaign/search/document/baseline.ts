@@ -1,6 +1,6 @@
-import { checkSummary } from "../../../engine/contract/built-in-checks.ts";
+import { checkSummary } from "../../trials/built-in-checks.ts";
 import { subjectIdentity } from "../../../engine/contract/subject-text.ts";
-import { isTrialCheck } from "../../../engine/contract/trials.ts";
+import { isTrialCheck } from "../../trials/trials.ts";
 import { OWED_BY_ALL, trialCauseOf } from "../finding-causes.ts";
 import {
   damageIdentities,

@@ -3,7 +3,7 @@ import { parseBound } from "../../../engine/check/measures/bounds.ts";
 import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
 import { FINDING_KINDS } from "../findings.ts";
 import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
-import { suspectSchema, DAMAGES, IMPACTS, TRIAL_FAULTS } from "../../../engine/contract/trials.ts";
+import { suspectSchema, DAMAGES, IMPACTS, TRIAL_FAULTS } from "../../trials/trials.ts";
 import { codeSchema, toldStorySchema, diagnosisSchema } from "../diagnosis.ts";
 
 /** The schema of a campaign's report. It is published as docs/schemas/campaign.schema.json. */

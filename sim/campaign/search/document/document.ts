@@ -9,7 +9,7 @@ import type { System } from "../../../engine/contract/system.ts";
 import { reachableIn } from "../reachable.ts";
 import type { CampaignReport, CampaignRow, StoppedBy } from "../ledger.ts";
 import { identify, type JobIdentity } from "./identity.ts";
-import { checkedIn } from "../../../engine/contract/trials.ts";
+import { checkedIn } from "../../trials/trials.ts";
 import type { FaultCounts, RaceCounts } from "../trial-tally.ts";
 import { type Diagnosis, diagnosisOf } from "../diagnosis.ts";
 

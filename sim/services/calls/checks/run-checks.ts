@@ -1,5 +1,5 @@
 /** Carries out the built-in checks after a run. */
-import type { CallCheckName } from "../../../engine/contract/built-in-checks.ts";
+import type { CallCheckName } from "../../../campaign/trials/built-in-checks.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import type { CheckedRun, CheckFinding } from "./checked-run.ts";
 import { duplicateEffects } from "./duplicate-effects.ts";

@@ -1,6 +1,6 @@
 /** The kinds of bugs that the simulator can look for in services. Verdicts list those that a campaign did look for, and the others. */
 import { isolationLevels } from "../../../engine/check/transactions/isolation-levels.ts";
-import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "../../../engine/contract/trials.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "../../../campaign/trials/trials.ts";
 
 /** What may have happened in a run. A check that needs it has nothing to judge otherwise. */
 export type Circumstance =

@@ -13,7 +13,7 @@ import { blockedIn, type Requests } from "./blocked.ts";
 import { AUDIT, bugKindsOf } from "./bug-kinds.ts";
 import { type Attempt, countAttempts } from "./count-attempts.ts";
 import { type ClientRequest, clientRequestOf, hasSignedUp, isAccepted } from "./requests.ts";
-import { isTrialCheck, trialChecksOf } from "../../../engine/contract/trials.ts";
+import { isTrialCheck, trialChecksOf } from "../../../campaign/trials/trials.ts";
 import { LOG_IN } from "../../workloads/request-source.ts";
 import type { Inventory } from "./writes.ts";
 import { HANDSHAKE } from "../../workloads/sockets/methods.ts";

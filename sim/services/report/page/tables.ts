@@ -1,6 +1,6 @@
 /** What a campaign of services has tested, as tables. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import type { FaultCount, RaceCount, TrialFault } from "../../../engine/contract/trials.ts";
+import type { FaultCount, RaceCount, TrialFault } from "../../../campaign/trials/trials.ts";
 import { type HtmlCell, htmlTable, textHtml } from "../../../campaign/report/html/table.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import type { CodeSummary } from "../../../campaign/report/campaign/code-coverage.ts";

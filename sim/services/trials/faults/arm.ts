@@ -1,5 +1,5 @@
 /** Finds the call of a point again in a trial, and hits it with a fault. */
-import type { CallPoint } from "../../../engine/contract/trials.ts";
+import type { CallPoint } from "../../../campaign/trials/trials.ts";
 import type { CallListener } from "../../calls/connection.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import type { Site } from "../site.ts";

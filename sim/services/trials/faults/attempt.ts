@@ -1,5 +1,5 @@
 /** What is known of a request that has met a fault. The rules read nothing else. */
-import type { TrialPair } from "../../../engine/contract/trials.ts";
+import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import { OTHER_ROUTE_HEADER } from "../../backends/store-access.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { type TrialResponse, answersOf, type Observation } from "../observation.ts";

@@ -1,6 +1,6 @@
 /** A store is away while the programs start, and comes back. They may exit or wait, but not stay up and broken. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import { ALL_OR_NONE, ownNameOf, type TrialPair } from "../../../engine/contract/trials.ts";
+import { ALL_OR_NONE, ownNameOf, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { type ListedPair, listedPair } from "../listed-pair.ts";
 import { faultCount, reported, settingText, trialFinding, type TriedPair, UNTESTED } from "../results.ts";

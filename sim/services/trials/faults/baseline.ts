@@ -1,6 +1,6 @@
 /** What a request does without a fault, and what its service does without. Trials are compared with it. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { TrialPair } from "../../../engine/contract/trials.ts";
+import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import {
   type TrialResponse,

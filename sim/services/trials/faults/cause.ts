@@ -1,5 +1,5 @@
 /** Identifies a partial failure by its rule, the class of its fault, and the tables and columns that it damages. */
-import { causeText } from "../../../engine/contract/trial-cause.ts";
+import { causeText } from "../../../campaign/trials/trial-cause.ts";
 import { namelessText } from "../../../engine/shrink/signature.ts";
 import type { RowChange } from "../outcome.ts";
 import { breaksSomething, endsProcess, type Fault, FAULTS } from "./points.ts";

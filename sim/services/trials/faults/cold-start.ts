@@ -1,5 +1,5 @@
 /** A lazy initializer runs in the first request after a start. If one of its calls fails, a later request must try again. */
-import { ALL_OR_NONE, ownNameOf, type TrialPair } from "../../../engine/contract/trials.ts";
+import { ALL_OR_NONE, ownNameOf, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { canFail, finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { type ListedPair, listedPair } from "../listed-pair.ts";

@@ -1,6 +1,6 @@
 /** Says what a partial failure is in the user's terms: the request, the call with its line, the rows that were left, and the usual repairs. */
 import type { Call } from "../../../engine/contract/call.ts";
-import type { Damage } from "../../../engine/contract/trials.ts";
+import type { Damage } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { settingText, type TrialFinding, trialFinding } from "../results.ts";
 import type { TrialContext, Wording } from "../trial-context.ts";

@@ -1,5 +1,5 @@
 /** Says how harmful a partial failure was seen to be. Reports rank findings by it. */
-import type { Impact } from "../../../engine/contract/trials.ts";
+import type { Impact } from "../../../campaign/trials/trials.ts";
 import { differByAmount } from "../amounts.ts";
 import type { Left } from "./effect-diff.ts";
 import type { Verdict } from "./verdict.ts";

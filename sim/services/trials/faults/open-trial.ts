@@ -1,7 +1,7 @@
 /** A trial whose next step depends on what it has seen: it sends, waits and looks in any order, and is undone at its end. */
 import type { Data } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { CallPoint } from "../../../engine/contract/trials.ts";
+import type { CallPoint } from "../../../campaign/trials/trials.ts";
 import { isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { type Effect, netOf } from "../../effects/effect.ts";
 import { referencesIn } from "../../workloads/request-source.ts";

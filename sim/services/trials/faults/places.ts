@@ -1,7 +1,7 @@
 /** Lists the places for faults: each call of each request that changes something, each request that may come twice, and the start. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import type { TrialPair } from "../../../engine/contract/trials.ts";
+import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import { watchHeader } from "../../nodejs/http/header-reads.ts";
 import { runningInstance } from "../../nodejs/program-instance.ts";
 import { noteOf } from "../../workloads/generated-workload.ts";

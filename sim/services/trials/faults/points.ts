@@ -1,5 +1,5 @@
 /** The calls of a request at which faults are tried, and which faults suit each. */
-import type { CallPoint, TrialFault } from "../../../engine/contract/trials.ts";
+import type { CallPoint, TrialFault } from "../../../campaign/trials/trials.ts";
 import type { FaultEffect } from "../../../engine/world/faults/aimed.ts";
 import { isBlocking } from "../../calls/checks/checked-run.ts";
 import { canFail, isEdge, type LiveCall } from "../../calls/live-call.ts";

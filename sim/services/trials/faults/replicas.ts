@@ -1,6 +1,6 @@
 /** Judges the start of a service with several replicas. They begin at the same instant: at first on the empty database, then on the filled one. */
 import type { ProgramEnding } from "../../../engine/contract/invariant.ts";
-import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialPair } from "../../../engine/contract/trials.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { settingText, type TrialFinding, trialFinding, type TriedPair } from "../results.ts";
 import type { TrialContext } from "../trial-context.ts";

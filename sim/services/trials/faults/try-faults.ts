@@ -1,5 +1,5 @@
 /** Tries the faults of one place. Trials nominate a suspect, and a run from a new start confirms it, after the longest wait. */
-import type { FaultCount, TrialCheck, TrialFault, TrialPair } from "../../../engine/contract/trials.ts";
+import type { FaultCount, TrialCheck, TrialFault, TrialPair } from "../../../campaign/trials/trials.ts";
 import { faultCount, type TriedPair, type TryPair, unconfirmedText, UNTESTED } from "../results.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { hasHung, isTurnedAway, type Observation } from "../observation.ts";

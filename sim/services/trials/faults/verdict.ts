@@ -1,5 +1,5 @@
 /** Judges a request that has met a fault. It fails only on what a client can observe or a retry cannot repair, and warns of the rest. */
-import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialCheck } from "../../../engine/contract/trials.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialCheck } from "../../../campaign/trials/trials.ts";
 import { type Attempt, missingRouteIn, type Stage } from "./attempt.ts";
 import { FAILURES, type Kind, type RuleName, WARNINGS } from "./rules.ts";
 import { isSet } from "./stuck-values.ts";

@@ -1,6 +1,6 @@
 /** Brings about the runs of a scheduled job. Its timer cannot be put back, so each trial has a start of its own. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { CallPoint, TrialJob } from "../../../engine/contract/trials.ts";
+import type { CallPoint, TrialJob } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { inTrial, type OpenTrial } from "../faults/open-trial.ts";
 import { nameOf } from "../faults/points.ts";

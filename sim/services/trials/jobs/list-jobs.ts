@@ -1,6 +1,6 @@
 /** Finds states in which a scheduled job has something to do, and lists its trials: kills, and overlaps with requests. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { CallPoint, TrialJob, TrialPair } from "../../../engine/contract/trials.ts";
+import type { CallPoint, TrialJob, TrialPair } from "../../../campaign/trials/trials.ts";
 import { isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { noteOf } from "../../workloads/generated-workload.ts";
 import { followWork } from "../faults/follow-work.ts";

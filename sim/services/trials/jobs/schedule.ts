@@ -1,5 +1,5 @@
 /** Finds the jobs that programs run by themselves. A job is known by its first call, so any scheduler will do. */
-import type { TrialJob } from "../../../engine/contract/trials.ts";
+import type { TrialJob } from "../../../campaign/trials/trials.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { nameOf } from "../faults/points.ts";

@@ -1,5 +1,5 @@
 /** Kills a scheduled job after one of its durable calls. Its later runs must leave what they leave without the kill. */
-import type { CallPoint, TrialJob, TrialPair } from "../../../engine/contract/trials.ts";
+import type { CallPoint, TrialJob, TrialPair } from "../../../campaign/trials/trials.ts";
 import { arm, type ArmedFault } from "../faults/arm.ts";
 import type { Attempt } from "../faults/attempt.ts";
 import { diffOf, type EffectDiff } from "../faults/effect-diff.ts";

@@ -1,6 +1,6 @@
 /** Overlaps a scheduled job with a request. It must end as it does with the request just before the job, or just after it. */
-import { causeText } from "../../../engine/contract/trial-cause.ts";
-import { type CallPoint, NO_RACES, type TrialJob, type TrialPair } from "../../../engine/contract/trials.ts";
+import { causeText } from "../../../campaign/trials/trial-cause.ts";
+import { type CallPoint, NO_RACES, type TrialJob, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { asSent } from "../aliases.ts";
 import { evidenceOf } from "../evidence.ts";

@@ -1,6 +1,6 @@
 /** Identifies a race by its rule and the columns that it damages. Only a race without such damage is identified by its routes. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import { causeText } from "../../../engine/contract/trial-cause.ts";
+import { causeText } from "../../../campaign/trials/trial-cause.ts";
 import { patternOf } from "../../effects/store.ts";
 import { answersOf } from "../observation.ts";
 import { lastNameOf } from "../outcome.ts";

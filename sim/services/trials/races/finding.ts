@@ -1,7 +1,7 @@
 /** Says what a race is in the user's terms: the requests, their calls with their source lines, the damage, and the usual repairs. */
 import type { SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import { NO_RACES } from "../../../engine/contract/trials.ts";
+import { NO_RACES } from "../../../campaign/trials/trials.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finishCalls, waitingLines } from "../../calls/live-call.ts";
 import { patternOf } from "../../effects/store.ts";

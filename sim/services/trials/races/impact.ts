@@ -1,5 +1,5 @@
 /** Says how harmful a race was seen to be. Reports rank findings by it. */
-import type { Impact } from "../../../engine/contract/trials.ts";
+import type { Impact } from "../../../campaign/trials/trials.ts";
 import { differByAmount } from "../amounts.ts";
 import { placesOrder } from "../faults/provider-calls.ts";
 import { type Difference, differencesOf } from "./differences.ts";

@@ -1,6 +1,6 @@
 /** Runs the orders of one pair. A sequential order runs once for all pairs that need it. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { TrialPair } from "../../../engine/contract/trials.ts";
+import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import {
   answersOf,

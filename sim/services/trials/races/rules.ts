@@ -1,5 +1,5 @@
 /** The race detection rules, in the order in which they are tried. docs/reference/races.md lists them. */
-import type { Damage } from "../../../engine/contract/trials.ts";
+import type { Damage } from "../../../campaign/trials/trials.ts";
 import { type TrialResponse, answersOf, hasFailed, hasHung, onlyReads, type Order } from "../observation.ts";
 import { patternOf } from "../orders.ts";
 import { MISSING, type Outcome, textOf } from "../outcome.ts";

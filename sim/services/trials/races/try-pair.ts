@@ -1,5 +1,5 @@
 /** Tries all orders of one pair. Trials nominate a suspect, and a run from a new start confirms it. */
-import type { Overlap, TrialPair } from "../../../engine/contract/trials.ts";
+import type { Overlap, TrialPair } from "../../../campaign/trials/trials.ts";
 import { type TrialFinding, type TriedPair, unconfirmedText } from "../results.ts";
 import type { TrialContext } from "../trial-context.ts";
 import type { Observation } from "../observation.ts";

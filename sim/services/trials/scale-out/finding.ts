@@ -1,7 +1,7 @@
 /** Words a difference: which instance knew what, for how long, and where it keeps that. */
 import { counted, listed } from "../../../engine/check/wording.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import { type Damage, SCALES_OUT } from "../../../engine/contract/trials.ts";
+import { type Damage, SCALES_OUT } from "../../../campaign/trials/trials.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { MISSING } from "../outcome.ts";

@@ -1,5 +1,5 @@
 /** How the trial of a sequence ends. */
-import { SCALES_OUT } from "../../../engine/contract/trials.ts";
+import { SCALES_OUT } from "../../../campaign/trials/trials.ts";
 import { reported, type TrialFinding, type TriedPair, UNTESTED } from "../results.ts";
 
 export const HELD: TriedPair = { orderCount: 1, suspect: null };

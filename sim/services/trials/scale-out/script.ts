@@ -1,6 +1,6 @@
 /** Sends the sequence of one pair. Only writes alternate: each read goes to both instances, before the pair's request and after it. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { Sequence, TrialPair } from "../../../engine/contract/trials.ts";
+import type { Sequence, TrialPair } from "../../../campaign/trials/trials.ts";
 import type { Effect } from "../../effects/effect.ts";
 import { plainName } from "../../workloads/openapi/json.ts";
 import { LATEST } from "../faults/open-trial.ts";

@@ -1,5 +1,5 @@
 /** The scenario `scale-out`: a service with one instance is the specification of the same with two. Only its plans load this. */
-import type { TrialPair, Trials } from "../../../engine/contract/trials.ts";
+import type { TrialPair, Trials } from "../../../campaign/trials/trials.ts";
 import type { TriedPair, TryPair } from "../results.ts";
 import type { ScaleOutSettings } from "../settings.ts";
 import type { TrialContext } from "../trial-context.ts";

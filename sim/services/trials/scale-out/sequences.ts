@@ -1,6 +1,6 @@
 /** Lists the sequences of requests that `scale-out` compares. It sends nothing, so the survey takes no longer for it. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { Sequence } from "../../../engine/contract/trials.ts";
+import type { Sequence } from "../../../campaign/trials/trials.ts";
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { isReplayed, type RequestSource, USUAL_CHOICE } from "../../workloads/request-source.ts";
 import { aimedAtLatest } from "../faults/open-trial.ts";

@@ -1,5 +1,5 @@
 /** What a survey of a system finds, before any trial. */
-import type { Plan, PlanOperation } from "./plan.ts";
+import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import type { SuspectTrial, TrialPair, Trials, TrialScenario } from "./trials.ts";
 
 /** All that a campaign needs from a system to search a scenario of trials. */

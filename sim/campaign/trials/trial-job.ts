@@ -1,10 +1,10 @@
 /** Scenarios of trials have no file: their plans come from the requests that a system accepts. */
-import { TRIAL_SCENARIOS, type TrialScenario } from "../contract/trials.ts";
-import type { FailedSurvey, TrialCatalog } from "../contract/trial-catalog.ts";
-import { valueOf } from "../plan/load/load-problem.ts";
-import { loadScenario } from "../plan/load/load-scenario.ts";
-import type { Job } from "./job.ts";
-import { findSubject, namesOf, type Registry } from "./registry.ts";
+import { TRIAL_SCENARIOS, type TrialScenario } from "./trials.ts";
+import type { FailedSurvey, TrialCatalog } from "./trial-catalog.ts";
+import { valueOf } from "../../engine/plan/load/load-problem.ts";
+import { loadScenario } from "../../engine/plan/load/load-scenario.ts";
+import type { Job } from "../../engine/registry/job.ts";
+import { findSubject, namesOf, type Registry } from "../../engine/registry/registry.ts";
 
 export interface SearchOptions {
   /** Takes the place of the survey. */

@@ -5,7 +5,7 @@
  * specification of two.
  */
 import { z } from "zod";
-import type { Data } from "./history.ts";
+import type { Data } from "../../engine/contract/history.ts";
 
 export const RACES = "races";
 export const NO_RACES = "no-races";

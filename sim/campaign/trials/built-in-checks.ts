@@ -1,5 +1,5 @@
 /** The checks that all programs get. They warn, unless a system makes them invariants. `sim/services/calls/checks` carries them out. */
-import type { Invariant, RunRecord, Violation } from "./invariant.ts";
+import type { Invariant, RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "./trials.ts";
 
 const SUMMARIES = {

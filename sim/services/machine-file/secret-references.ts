@@ -2,8 +2,8 @@
  * A plan must stay exact, so it cannot lose a secret as reports do. Its file names the secret instead, as in
  * `[hidden api.ADMIN_TOKEN]`, and a run puts the value back.
  */
-import type { Plan } from "../contract/plan.ts";
-import { mapLeaves } from "../text/secrets.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { mapLeaves } from "../../engine/text/secrets.ts";
 
 const REFERENCE = /\[hidden ([^\]]+)\]/g;
 
