@@ -7,7 +7,7 @@ import { dirname, join, posix, relative, sep } from "node:path";
 const OUT = "dist/types";
 
 /** Everything in quotes that a declaration file imports, exports or names by `import("...")`. */
-const SPECIFIER = /(\b(?:from|import)\s*\(?\s*)"([^"]+)"/g;
+const SPECIFIER = /(\b(?:from|import|declare module)\s*\(?\s*)"([^"]+)"/g;
 
 /** Has the compiler write declarations without checking types, and collects the public ones. */
 export function writeDeclarations() {
@@ -29,7 +29,9 @@ function collectTypes() {
   const waiting = Object.values(exports).flatMap(({ types = [] }) => types);
   const copied = new Set(waiting);
   for (const target of copied) {
-    const text = readFileSync(compiledFile(target), "utf8").replace(/^\/\/# sourceMappingURL=.*\n?/m, "");
+    let text = readFileSync(compiledFile(target), "utf8").replace(/^\/\/# sourceMappingURL=.*\n?/m, "");
+    // Every entry point must see the declarations that fill in `OpaqueTypes`.
+    if (target.endsWith("/contract/opaque.d.ts")) text += 'import "../../cli/library/system-hooks.ts";\n';
     const rewritten = text.replace(SPECIFIER, (whole, before, specifier) => {
       const wanted = targetOf(specifier, target);
       if (wanted === undefined) return whole;

@@ -6,7 +6,8 @@
  * This is stride scheduling (Waldspurger and Weihl, 1995): each job has a clock that runs slower the greater its weight
  * is, and the job whose clock is furthest behind comes next.
  */
-import { countSeeds, type Job, type SeedRange, seedsPerSearch } from "../../engine/registry/job.ts";
+import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
+import { seedsPerSearch } from "../trials/trial-catalog.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
 import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
 import type { Batch } from "./batches.ts";

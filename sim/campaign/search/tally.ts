@@ -1,6 +1,6 @@
 import type { Expectation } from "../../engine/check/measures/expectations.ts";
 import { untestedIn } from "../../engine/check/untested.ts";
-import type { Violation } from "../../engine/contract/invariant.ts";
+import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { isQuiet } from "../../engine/contract/plan.ts";
 import {
@@ -20,7 +20,6 @@ import { fingerprintOf, namelessText } from "../../engine/shrink/signature.ts";
 import type { Mismatch } from "../../engine/trace/determinism.ts";
 import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
 import { mergeRoutes, mergeTested, type Route, type Tested } from "../../engine/contract/tested.ts";
-import { warningsOf } from "../trials/built-in-checks.ts";
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
 import type { ToldStory } from "./diagnosis.ts";
 import { type FaultCounts, mergeFaults, mergeRaces, type RaceCounts } from "./trial-tally.ts";

@@ -1,6 +1,6 @@
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { warningsOf } from "../trials/built-in-checks.ts";
+import { warningsOf } from "../../engine/contract/invariant.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
@@ -33,7 +33,7 @@ import {
   withSubjectFiles,
   withReleases,
 } from "../../engine/registry/with-files.ts";
-import { type Job, PAIRS_PER_RUN, type SeedRange } from "../../engine/registry/job.ts";
+import type { Job, SeedRange } from "../../engine/registry/job.ts";
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { htmlPage } from "../report/html/index.ts";
 import { renderWarning } from "../report/run/certificate.ts";
@@ -55,7 +55,7 @@ import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
 import { existsSync } from "node:fs";
 import { isTrialScenario } from "../trials/trials.ts";
-import type { TrialCatalog } from "../trials/trial-catalog.ts";
+import { type TrialCatalog, PAIRS_PER_RUN } from "../trials/trial-catalog.ts";
 import { trialJobOf } from "../trials/trial-job.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
 

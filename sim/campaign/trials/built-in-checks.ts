@@ -1,6 +1,6 @@
 /** The checks that all programs get. They warn, unless a system makes them invariants. `sim/services/calls/checks` carries them out. */
-import type { Invariant, RunRecord, Violation } from "../../engine/contract/invariant.ts";
-import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "./trials.ts";
+import type { Invariant } from "../../engine/contract/invariant.ts";
+import { ALL_OR_NONE, checkedIn, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "./trials.ts";
 
 const SUMMARIES = {
   [NO_DUPLICATE_EFFECTS]: "No retry, redelivery or job that runs again takes effect twice.",
@@ -30,15 +30,13 @@ export const CALL_CHECK_NAMES = CHECK_NAMES.filter(
 export type CheckLevels = Readonly<Partial<Record<CheckName, "warn" | "fail" | "off">>>;
 
 export function failingChecks(levels: CheckLevels): Invariant[] {
-  return CHECK_NAMES.filter((name) => levels[name] === "fail").map((name) => ({
+  const failing = CHECK_NAMES.filter((name) => levels[name] === "fail");
+  return failing.map((name) => ({
     name,
     summary: SUMMARIES[name],
     isUnconditional: true,
+    needsTrials: !checkedIn(null, failing).includes(name),
     looksInside: true,
     check: ({ checkFindings = [] }) => checkFindings.filter(({ invariant }) => invariant === name),
   }));
-}
-
-export function warningsOf({ checkFindings = [], plan }: RunRecord): Violation[] {
-  return checkFindings.filter(({ invariant }) => !plan.invariants.includes(invariant));
 }

@@ -1,6 +1,19 @@
 /** What a survey of a system finds, before any trial. */
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
-import type { SuspectTrial, TrialPair, Trials, TrialScenario } from "./trials.ts";
+import { type SeedRange, seedsOfShard, type Shard } from "../../engine/registry/job.ts";
+import type { Damage, Impact, PairResult, SuspectTrial, TrialPair, Trials, TrialScenario } from "./trials.ts";
+
+declare module "../../engine/contract/opaque.ts" {
+  interface OpaqueTypes {
+    plan: Trials;
+    search: TrialSearch;
+    catalog: TrialCatalog;
+    suspect: SuspectTrial;
+    result: PairResult;
+    damage: Damage;
+    impact: Impact;
+  }
+}
 
 /** All that a campaign needs from a system to search a scenario of trials. */
 export interface TrialSearch {
@@ -22,17 +35,7 @@ export interface TrialSearch {
 }
 
 /** All pairs that are worth trying in a system. Plain data. The pair at index 0 has seed 1. */
-export interface TrialCatalog extends Pick<
-  Trials,
-  | "readyMs"
-  | "setup"
-  | "ignoredTables"
-  | "bookkeeping"
-  | "refusals"
-  | "storedReads"
-  | "keepsSetup"
-  | "recording"
-> {
+export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly scenario: TrialScenario;
   /** Only if trials begin after the first start: when that one is over. */
   readonly firstReadyMs?: number;
@@ -99,4 +102,25 @@ export interface CatalogPair {
   readonly routes?: readonly string[];
   /** It has held with the same code, so searches skip it. */
   readonly isUnchanged?: boolean;
+}
+
+/** One run searches so many pairs of requests. The blocks are fixed, so results do not depend on workers or shards. */
+export const PAIRS_PER_RUN = 16;
+
+/** How many seeds a batch has: whole blocks, in which about one block of pairs is left to search. */
+export function seedsPerSearch({ pairs }: TrialCatalog): number {
+  const searched = pairs.filter(({ isUnchanged }) => isUnchanged !== true).length;
+  return PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));
+}
+
+/** The numbers of the pairs that a shard tries. Null if it gets none. */
+export function pairsOfShard(trials: TrialCatalog, shard: Shard = { index: 1, count: 1 }): SeedRange | null {
+  if (trials.failure !== undefined) return { first: 1, last: 1 };
+  const blocks = seedsOfShard({ first: 0, last: Math.ceil(trials.pairs.length / PAIRS_PER_RUN) - 1 }, shard);
+  return (
+    blocks && {
+      first: blocks.first * PAIRS_PER_RUN + 1,
+      last: Math.min(trials.pairs.length, (blocks.last + 1) * PAIRS_PER_RUN),
+    }
+  );
 }

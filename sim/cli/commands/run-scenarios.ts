@@ -7,7 +7,8 @@ import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure, isOutOfTime } from "../../campaign/report/campaign/verdict.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { expectedViolations, rowFindings } from "../../campaign/search/findings.ts";
-import { type SeedRange, pairsOfShard, seedsOfShard } from "../../engine/registry/job.ts";
+import { type SeedRange, seedsOfShard } from "../../engine/registry/job.ts";
+import { pairsOfShard } from "../../campaign/trials/trial-catalog.ts";
 import { compareWith, knownIn } from "../../campaign/search/document/baseline.ts";
 import {
   type CampaignDocument,

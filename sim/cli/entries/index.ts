@@ -62,7 +62,8 @@ export type { NamedInvariant, OwnInvariant, OwnViolation } from "../../engine/co
 export { createRecordingReader, type RecordingReader } from "../../engine/files/recordings.ts";
 export { RecordingError } from "../../engine/plan/recorded/recording.ts";
 export type { Outcome, RunStatistics } from "../../engine/run/outcome.ts";
-export { type AnyPlan as Plan, anyPlanSchema as planSchema } from "../../engine/contract/former-plan.ts";
+export { anyPlanSchema as planSchema } from "../library/plan-schema.ts";
+export type { AnyPlan as Plan } from "../../engine/contract/former-plan.ts";
 export type { RunOptions, StateOf } from "../../engine/run/run-options.ts";
 export type { Scenario, ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
 export type {

@@ -88,8 +88,8 @@ export function fileGiven(file: unknown): string {
  */
 function namesGiven(known: Partial<KnownNames> | undefined): KnownNames {
   if (known === undefined || known === null) return knownNames;
-  const { systems, policies, invariants } = knownNames;
-  const names = { systems, policies, invariants, ...known };
+  const { systems, policies, invariants, planSchema } = knownNames;
+  const names = { systems, policies, invariants, planSchema, ...known };
   for (const what of ["systems", "policies", "invariants"] as const) {
     if (!Array.isArray(names[what])) {
       throw new RangeError(`known.${what}: expected a list of names, got ${shown(names[what])}`);

@@ -1,6 +1,8 @@
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import type { SystemLoader } from "../../engine/registry/registry.ts";
+import { fullPlanSchema } from "./plan-schema.ts";
+import { adaptHooks } from "./system-hooks.ts";
 
 const SERVICES = /["']cache-sim\/node["']/;
 const OWN_SYSTEM = /["']cache-sim\/system["']/;
@@ -18,7 +20,8 @@ export const machineFileLoader: SystemLoader = {
     const { loadServices } = await import("../../services/machine-file/bind-services.ts");
     return loadServices(file);
   },
-  fitPlan: async (...given) => (await import("../../services/machine-file/fit-plan.ts")).fitPlan(...given),
+  planSchema: fullPlanSchema,
+  adapt: adaptHooks,
 };
 
 /** Whether a file says which services there are, or leaves that to files beside it. */

@@ -3,6 +3,7 @@ import { type Registry, namesOf } from "../../engine/registry/registry.ts";
 import { type GivenInvariant, withInvariants } from "../../engine/registry/given-invariants.ts";
 import { invariants, loaders, systems } from "./systems.ts";
 import { adaptSystem } from "../../engine/registry/given-system.ts";
+import type { HookedSystem } from "./system-hooks.ts";
 
 /** The default registry of programs: the cache and its invariants. */
 export const registry: Registry = { systems, invariants, loaders };
@@ -10,7 +11,10 @@ export const registry: Registry = { systems, invariants, loaders };
 export const knownNames = namesOf(registry);
 
 /** Your own systems and invariants. Each list replaces that of the cache. */
-export interface Harness extends Partial<Omit<Registry, "invariants" | "alwaysChecked">> {
+export interface Harness extends Partial<
+  Omit<Registry, "systems" | "invariants" | "alwaysChecked" | "exposePlan">
+> {
+  readonly systems?: readonly HookedSystem[];
   readonly invariants?: readonly Exclude<GivenInvariant, string>[];
 }
 
@@ -27,7 +31,12 @@ export function registryGiven(given: Harness | undefined): Registry {
     const normalized = (systems ?? registry.systems).map((system) =>
       registry.systems.includes(system) ? system : adaptSystem(system, registry),
     );
-    const base = { loaders, ...given, systems: normalized, invariants: [] };
+    const adapted = given.loaders?.map((loader) => ({
+      planSchema: knownNames.planSchema,
+      accepts: (file: string) => loader.accepts(file),
+      load: async (file: string) => adaptSystem(await loader.load(file), registry),
+    }));
+    const base = { ...given, loaders: adapted ?? loaders, systems: normalized, invariants: [] };
     return withInvariants(base, invariants ?? registry.invariants, registry.invariants);
   }
   throw new RangeError(`harness: expected { systems, invariants }, each a list, got ${shown(given)}`);

@@ -19,7 +19,10 @@ import { registry } from "./registry.ts";
 export interface RunChoice
   extends
     RunSubject,
-    Omit<RunOptions, keyof RunSubject | "stopsUs" | "warns" | "covers" | "calls" | "afterPair"> {
+    Omit<
+      RunOptions,
+      keyof RunSubject | "stopsUs" | "warns" | "covers" | "calls" | "afterPair" | "exposePlan"
+    > {
   /** The former name of `fingerprinter`. */
   readonly witness?: RunOptions["fingerprinter"];
 }
@@ -81,6 +84,6 @@ async function argumentsOf(
   options: RunChoice | undefined,
 ): Promise<Parameters<typeof runPlanTwice>> {
   const { witness, ...choice } = optionsGiven(what, options, OPTIONS);
-  const { plan, system, invariants } = await readyPlan(given, choice, registry);
-  return [plan, { fingerprinter: witness, ...choice, system, invariants }];
+  const { plan, system, invariants, exposePlan } = await readyPlan(given, choice, registry);
+  return [plan, { fingerprinter: witness, ...choice, system, invariants, exposePlan }];
 }

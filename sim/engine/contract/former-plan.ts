@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { isSubjectFile } from "./subject-file.ts";
-import { type Plan, PLAN_VERSION, type PlanOperation, planOperationSchema, planSchema } from "./plan.ts";
+import { type Plan, PLAN_VERSION, type PlanOperation, planOperationSchema } from "./plan.ts";
 
 const FIELDS = ["value", "ttlMs", "loadMs", "waitForOthersMs"] as const;
 
@@ -21,16 +21,11 @@ const formerOperationSchema = planOperationSchema.extend({
   f: planOperationSchema.shape.f.optional(),
 });
 
-export const formerPlanSchema = planSchema.extend({
+/** The fields in which the schema of version 1 differs from the present one. */
+export const formerShape = {
   version: z.literal(1),
   operations: z.array(formerOperationSchema).max(1_000_000),
-});
-
-/** The schema of plans of any version. It converts them to the present one. */
-export const anyPlanSchema = z.preprocess((given) => {
-  const former = formerPlanSchema.safeParse(given);
-  return former.success ? presentPlan(former.data) : given;
-}, planSchema);
+};
 
 /** A plan of any version, as programs read and write it. */
 export type AnyPlan = Omit<Plan, "version" | "operations"> & {

@@ -8,7 +8,7 @@ import type { BuiltWorld } from "../world/world.ts";
 import type { BackendContents, ProgramEnding, Unreachable } from "./invariant.ts";
 import type { Call } from "./call.ts";
 import type { SystemNode } from "./system-node.ts";
-import type { PairResult } from "../../campaign/trials/trials.ts";
+import type { Opaque } from "./opaque.ts";
 import type { OperationAnswer } from "./workload.ts";
 
 /** What a run of programs finds out besides its verdict. Each takes time, and none changes the run. */
@@ -18,7 +18,7 @@ export interface Extras {
   /** Whether to count what runs of the user's code. */
   readonly covers?: boolean | undefined;
   /** Called after each pair of a plan's trials. @returns false to end them there */
-  readonly afterPair?: ((result: PairResult) => boolean) | undefined;
+  readonly afterPair?: ((result: Opaque<"result">) => boolean) | undefined;
 }
 
 /** An operation that has been sent. */

@@ -9,7 +9,7 @@ import type { Plan } from "./plan.ts";
 import type { ProgramReports } from "./program-reports.ts";
 import type { Hit, StepKind } from "./program-steps.ts";
 import type { Blocked, Route, Tested } from "./tested.ts";
-import type { Damage, Impact, PairResult, SuspectTrial } from "../../campaign/trials/trials.ts";
+import type { Opaque } from "./opaque.ts";
 import type { OriginRecord } from "./application.ts";
 
 /** A key as one machine stored it when the run ended. */
@@ -194,7 +194,7 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly routes?: readonly Route[] | undefined;
   readonly blocked?: Blocked;
   /** For a plan with trials: what came of each pair. */
-  readonly pairs?: readonly PairResult[];
+  readonly pairs?: readonly Opaque<"result", { isUntested?: boolean; goneCall?: string }>[];
   /** Where aimed faults have hit. Left out if none has. */
   readonly hits?: readonly Hit[];
   /** The steps of programs until all faults end. Only if the plan has an aimed fault. */
@@ -257,13 +257,13 @@ export interface Violation {
   /** Of a trial: the lines around `source`, without secrets. */
   readonly code?: CodeExcerpt | undefined;
   /** Of a trial: what it has done to the service or its users. */
-  readonly damage?: Damage | undefined;
+  readonly damage?: Opaque<"damage", string> | undefined;
   /** Of a trial: an observation that decides its severity in place of `damage`. */
-  readonly impact?: Impact | undefined;
+  readonly impact?: Opaque<"impact", string> | undefined;
   /** Of a trial: the rule of its judge that it breaks, as the manual names it. */
   readonly rule?: string | undefined;
   /** Of a trial: what its plan has beyond that of its seed. */
-  readonly suspect?: SuspectTrial | undefined;
+  readonly suspect?: Opaque<"suspect", object> | undefined;
   /** The error that nobody has caught, or the last words of the program that has ended. */
   readonly error?: string | undefined;
   /** In a report of services: its run has another violation before it, so its command must name it. */
@@ -298,6 +298,8 @@ export interface Invariant {
   readonly isAtRest?: boolean;
   /** The invariant that has taken its place. Plans may still name it, and no new plan does by default. */
   readonly replacedBy?: string;
+  /** True if plans that are drawn from a scenario leave it out. */
+  readonly needsTrials?: boolean;
   /** True if it needs what only the simulator knows of machines, such as what they store. */
   readonly looksInside?: boolean;
   /** True if a busy computer can break it in a run with processes. */
@@ -311,4 +313,8 @@ export interface Invariant {
 /** The names of the invariants that a new plan has by default. */
 export function usualNames(invariants: readonly Pick<Invariant, "name" | "replacedBy">[]): string[] {
   return invariants.flatMap(({ name, replacedBy }) => (replacedBy === undefined ? name : []));
+}
+
+export function warningsOf({ checkFindings = [], plan }: RunRecord): Violation[] {
+  return checkFindings.filter(({ invariant }) => !plan.invariants.includes(invariant));
 }

@@ -8,7 +8,7 @@ import { networkSchema } from "../world/network/network-settings.ts";
 import { releaseName } from "../world/machines/release.ts";
 import type { Data } from "./history.ts";
 import { releaseSchema } from "./release.ts";
-import { trialsSchema } from "../../campaign/trials/trials.ts";
+import type { Opaque } from "./opaque.ts";
 import { applicationSchema } from "./application.ts";
 import { originSchema } from "../world/origin/origin-settings.ts";
 import { KEYS_MAX, trafficSchema } from "./traffic.ts";
@@ -196,8 +196,8 @@ export const planSchema = z.strictObject({
   traffic: trafficSchema.optional(),
   /** Consistency is checked only on these keys, out of `of`. Default: on all. */
   keySample: z.strictObject({ keys: z.array(text).min(1).max(KEYS_MAX), of: z.int().min(1) }).optional(),
-  /** With this, operations have no times: each pair of them is tried in all of its orders. */
-  trials: trialsSchema.optional(),
+  /** With this, operations have no times, and the system drives the run. `SystemLoader.planSchema` validates it. */
+  trials: z.any().optional() as z.ZodOptional<z.ZodType<Opaque<"plan">, Opaque<"plan">>>,
   faults: z.array(faultSchema).max(100_000),
   /**
    * The most machines that may be missing acknowledged data at one time. A fault with `when` ignores its trigger if

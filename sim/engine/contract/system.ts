@@ -9,7 +9,7 @@ import type { BootOptions, Exchange } from "./memory.ts";
 import type { Plan } from "./plan.ts";
 import type { Programs } from "./programs.ts";
 import type { Workload } from "./workload.ts";
-import type { TrialSearch } from "../../campaign/trials/trial-catalog.ts";
+import type { Opaque } from "./opaque.ts";
 import type { MessageWork } from "../world/machines/cpu-costs.ts";
 import type { SystemNode } from "./system-node.ts";
 import type { RunCoverage } from "./code-coverage.ts";
@@ -157,7 +157,7 @@ interface Hosting {
     host?: Host,
   ) => { record: RunRecord; violations: readonly Violation[]; coverage?: RunCoverage };
   /** Searches whose plans come from the requests that the system accepts, and not from a scenario file. */
-  readonly trials?: TrialSearch;
+  readonly trials?: Opaque<"search", { pairPlan(...pair: unknown[]): Plan }>;
   /** Called after two runs of one plan have differed. Names the cause if it lies outside of the code under test, as in a real server. */
   outsideDivergence?(): string | null;
 }

@@ -2,13 +2,15 @@
 import { isUtf8 } from "node:buffer";
 import { type Plan, PLAN_FORMAT } from "../contract/plan.ts";
 import { planText } from "../plan/plan-text.ts";
-import { withReferences } from "../../services/machine-file/secret-references.ts";
 import { knownSecrets, mapLeaves } from "../text/secrets.ts";
 import { withHostPaths } from "./container.ts";
 import { createCommandEscaper, RUNNER_VARIABLES } from "./log-commands.ts";
 
 /** The content policy of a page has the hashes of its script and style. Its payload was hidden before it was packed. */
 const FIXED_HTML = /(<style>.*?<\/style>|<script(?: type="text\/plain" id="payload")?>.*?<\/script>)/s;
+
+/** By system name: replaces the secrets in a plan by references, which `System.revealSecrets` resolves. */
+export const planRedactors = new Map<string, (plan: Plan) => Plan>();
 
 /** The text without secrets. JSON and markup stay valid, and plans replay as before. */
 export function outputText(text: string): string {
@@ -85,7 +87,7 @@ function jsonText(data: object, text: string): string {
 
 /** The names of fields are our own here, and say nothing about secrets. */
 function shownData(data: unknown): unknown {
-  if (isPlan(data)) return withReferences(data);
+  if (isPlan(data)) return planRedactors.get(data.system)?.(data) ?? data;
   if (Array.isArray(data)) return data.map(shownData);
   if (typeof data !== "object" || data === null) return mapLeaves(data, (text) => knownSecrets.hide(text));
   return Object.fromEntries(

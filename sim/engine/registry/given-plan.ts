@@ -3,7 +3,7 @@ import { findingsOf, keysAt } from "../plan/load/load-issues.ts";
 import type { KnownNames } from "../plan/load/load-names.ts";
 import { checkPlan } from "../plan/load/load-plan-check.ts";
 import { type ContentProblem, type Loaded, pathText, shown, valueOf } from "../plan/load/load-problem.ts";
-import { type AnyPlan, presentPlan, withFormerNames } from "../contract/former-plan.ts";
+import { type AnyPlan, presentPlan } from "../contract/former-plan.ts";
 import { type Plan, planSchema } from "../contract/plan.ts";
 import { isSubjectFile } from "../contract/subject-file.ts";
 import { subjectBaseName } from "../contract/subject-text.ts";
@@ -18,7 +18,7 @@ import { findSubject, namesOf } from "./registry.ts";
  *
  * @throws RangeError with a line for each problem
  */
-export function planGiven(given: AnyPlan | Loaded<AnyPlan>): Plan {
+export function planGiven(given: AnyPlan | Loaded<AnyPlan>, schema = planSchema): Plan {
   const plan = asPresent(isLoaded(given) ? valueOf(given) : given);
   if (typeof plan !== "object" || plan === null) {
     const expected = "expected a plan, as drawPlan(scenario) and readPlan(file) give it";
@@ -27,8 +27,8 @@ export function planGiven(given: AnyPlan | Loaded<AnyPlan>): Plan {
   if ("story" in plan) {
     throw new RangeError("expected a plan, got a scenario: drawPlan(scenario) makes a plan of it");
   }
-  refuse(shapeFindings(plan));
-  return withFormerNames(plan);
+  refuse(shapeFindings(plan, schema));
+  return plan;
 }
 
 /**
@@ -64,15 +64,15 @@ export function isLoaded<T extends object>(given: T | Loaded<T>): given is Loade
  * Finds parts that a run needs and that are missing or have the wrong type. It does not check ranges of
  * numbers.
  */
-function shapeFindings(plan: Plan): ContentProblem[] {
-  const issues = (planSchema.safeParse(plan).error?.issues ?? []).flatMap((issue): z.core.$ZodIssue[] => {
+function shapeFindings(plan: Plan, schema: typeof planSchema): ContentProblem[] {
+  const issues = (schema.safeParse(plan).error?.issues ?? []).flatMap((issue): z.core.$ZodIssue[] => {
     if (NOT_RUN.has(String(issue.path[0]))) return [];
     if (issue.code !== "unrecognized_keys") return SHAPES.has(issue.code) ? [issue] : [];
-    const known = keysAt(planSchema, plan, issue.path as (string | number)[]);
+    const known = keysAt(schema, plan, issue.path as (string | number)[]);
     const keys = issue.keys.filter((key) => suggest(key, known) !== undefined);
     return keys.length > 0 ? [{ ...issue, keys }] : [];
   });
-  return findingsOf(planSchema, plan, issues);
+  return findingsOf(schema, plan, issues);
 }
 
 const SHAPES: ReadonlySet<string> = new Set(["invalid_type", "invalid_value", "invalid_union"]);

@@ -1,4 +1,5 @@
 import { shown } from "../plan/load/load-problem.ts";
+import type { Opaque } from "../contract/opaque.ts";
 import type { System } from "../contract/system.ts";
 import type { Workload } from "../contract/workload.ts";
 import type { OwnOperation } from "./custom/own-system.ts";
@@ -10,27 +11,14 @@ import type { Registry } from "./registry.ts";
  * A system as a program passes it. Without a workload, its clients do the same as those of the registry's
  * first system.
  */
-export type GivenSystem = Omit<System, "workload"> &
-  FormerMembers & {
-    readonly workload?: Workload | OperationList | undefined;
-  };
-
-/** Members that every system once had, and that now belong to systems of programs. */
-type FormerMembers = Partial<
-  Record<
-    (typeof FITTED)[number] | "firstStartError" | "findPairs" | "searchShortfall" | "onlyTrials",
-    unknown
-  >
-> & {
-  readonly startupMs?: ((subject: string, isAborted?: () => boolean) => Promise<number>) | undefined;
+export type GivenSystem = Omit<Opaque<"givenSystem", System>, "workload"> & {
+  readonly workload?: Workload | OperationList | undefined;
 };
-const FITTED = ["startupMs", "firstStart", "withoutRecordedTime", "withOneAddress"] as const;
 
 /** Converts a user's system object to the form that the engine runs. */
-export function adaptSystem(given: System, { invariants, loaders }: Registry): System {
-  const system = withNormalizedInvariants(given, invariants);
-  if (!FITTED.some((member) => member in given)) return system;
-  return { fitPlan: loaders?.find(({ fitPlan }) => fitPlan)?.fitPlan, ...system };
+export function adaptSystem(given: System, { invariants, loaders = [] }: Registry): System {
+  const normalized = withNormalizedInvariants(given, invariants);
+  return loaders.reduce((system, { adapt }) => adapt?.(system) ?? system, normalized);
 }
 
 /** A workload that only lists the operations. */

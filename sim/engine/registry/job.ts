@@ -1,6 +1,6 @@
 import type { DroppedFault } from "../plan/draw/draw-plan-faults.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
-import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
+import type { Opaque } from "../contract/opaque.ts";
 
 /** A row of a campaign: a scenario under a subject. It runs with every seed of the campaign. */
 export interface Job {
@@ -15,7 +15,7 @@ export interface Job {
   /** Whether its tally counts what runs of the user's code. */
   readonly reportsCode?: boolean | undefined;
   /** For a scenario of trials: the pairs of requests, whose numbers are its seeds. */
-  readonly trials?: TrialCatalog | undefined;
+  readonly trials?: Opaque<"catalog", object> | undefined;
   /** Its own seeds. Default: those of the campaign, or of its shard. */
   readonly seeds?: SeedRange | undefined;
   /** Called for each fault that is left out when a plan is drawn. A job with it cannot be sent to a worker. */
@@ -35,27 +35,6 @@ export const SEEDS_MAX = 10_000_000;
 
 export function countSeeds({ first, last }: SeedRange): number {
   return last - first + 1;
-}
-
-/** One run searches so many pairs of requests. The blocks are fixed, so results do not depend on workers or shards. */
-export const PAIRS_PER_RUN = 16;
-
-/** How many seeds a batch has: whole blocks, in which about one block of pairs is left to search. */
-export function seedsPerSearch({ pairs }: TrialCatalog): number {
-  const searched = pairs.filter(({ isUnchanged }) => isUnchanged !== true).length;
-  return PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));
-}
-
-/** The numbers of the pairs that a shard tries. Null if it gets none. */
-export function pairsOfShard(trials: TrialCatalog, shard: Shard = { index: 1, count: 1 }): SeedRange | null {
-  if (trials.failure !== undefined) return { first: 1, last: 1 };
-  const blocks = seedsOfShard({ first: 0, last: Math.ceil(trials.pairs.length / PAIRS_PER_RUN) - 1 }, shard);
-  return (
-    blocks && {
-      first: blocks.first * PAIRS_PER_RUN + 1,
-      last: Math.min(trials.pairs.length, (blocks.last + 1) * PAIRS_PER_RUN),
-    }
-  );
 }
 
 /** Every 50th seed runs twice. */

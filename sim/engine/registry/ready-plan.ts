@@ -1,16 +1,15 @@
 import { isInvariantFile } from "../contract/invariant-file.ts";
-import type { Invariant } from "../contract/invariant.ts";
 import type { Loaded } from "../plan/load/load-problem.ts";
-import type { AnyPlan } from "../contract/former-plan.ts";
+import { type AnyPlan, withFormerNames } from "../contract/former-plan.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isSubjectFile, systemFileOf } from "../contract/subject-file.ts";
 import { subjectBaseName } from "../contract/subject-text.ts";
-import type { System } from "../contract/system.ts";
+import type { RunOptions } from "../run/run-options.ts";
 import { takeTurn } from "../run/turn.ts";
 import { adaptSystem, type GivenSystem, systemGiven } from "./given-system.ts";
 import { type GivenInvariant, requireInvariantList, resolveInvariant } from "./given-invariants.ts";
 import { planGiven, requireKnownNames } from "./given-plan.ts";
-import { type Registry, invariantsOf, systemOf, withAlwaysChecked } from "./registry.ts";
+import { type Registry, invariantsOf, namesOf, systemOf, withAlwaysChecked } from "./registry.ts";
 import { withInvariantFiles, withSubjectFiles, withReleases } from "./with-files.ts";
 import { withLoaded } from "./loaded-releases.ts";
 
@@ -21,10 +20,8 @@ export interface RunSubject {
 }
 
 /** A plan that can run, with everything that it needs. */
-export interface Ready {
+export interface Ready extends Pick<RunOptions, "system" | "invariants" | "exposePlan"> {
   readonly plan: Plan;
-  readonly system: System;
-  readonly invariants: readonly Invariant[];
   /** Includes all files that the plan names. */
   readonly registry: Registry;
 }
@@ -38,7 +35,7 @@ export async function readyPlan(
   { system, invariants }: RunSubject,
   among: Registry,
 ): Promise<Ready> {
-  const plan = planGiven(given);
+  const plan = withFormerNames(planGiven(given, namesOf(among).planSchema));
   const wanted = invariants ?? plan.invariants;
   requireInvariantList(wanted);
   const files = wanted.filter((each): each is string => typeof each === "string" && isInvariantFile(each));
@@ -62,7 +59,7 @@ export async function readyPlan(
       : among;
   const present = isOwn
     ? adaptSystem(systemGiven(system, among.systems), among)
-    : systemOf(registry, { system: nameOf(system) ?? plan.system });
+    : systemOf(registry, { system: (typeof system === "object" ? system.name : system) ?? plan.system });
   requireKnownNames(plan, present);
   const found = withLoaded(present, registry.releases, plan);
   const known = invariantsOf(registry, found);
@@ -72,11 +69,8 @@ export async function readyPlan(
   return {
     plan,
     system: found,
-    registry,
+    exposePlan: withFormerNames,
+    registry: { ...registry, exposePlan: withFormerNames },
     invariants: withAlwaysChecked(registry, plan, listed),
   };
-}
-
-function nameOf(system: GivenSystem | string | undefined): string | undefined {
-  return typeof system === "object" ? system.name : system;
 }

@@ -14,7 +14,7 @@ import {
 } from "../contract/subject-text.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { didYouMean, oneOf } from "../text/suggest.ts";
-import { type FitPlan, type SubjectGuarantees, stepNamesOf, type System } from "../contract/system.ts";
+import { type SubjectGuarantees, stepNamesOf, type System } from "../contract/system.ts";
 import { ANY_STEP } from "../world/faults/when.ts";
 import { STEP_VERBS } from "../world/moments.ts";
 import { adaptedScenario } from "./adapted-scenario.ts";
@@ -22,14 +22,13 @@ import type { Job } from "./job.ts";
 import { isOfPolicyFile, scenarioForPolicy } from "./policy-scenarios.ts";
 import { placedScenario } from "./placed-scenario.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
-import { checkedIn, type SuspectTrial } from "../../campaign/trials/trials.ts";
-import type { TrialSearch } from "../../campaign/trials/trial-catalog.ts";
+import type { Opaque } from "../contract/opaque.ts";
 
 /**
  * The systems and invariants that commands and campaigns know. Each worker thread loads them from a module,
  * because functions cannot be sent to it.
  */
-export interface Registry {
+export interface Registry extends Pick<RunOptions, "exposePlan"> {
   readonly systems: readonly System[];
   readonly invariants: readonly Invariant[];
   /** The user's invariant objects among `invariants`. Every run except a trial checks them, whatever its plan lists. */
@@ -45,8 +44,9 @@ export interface SystemLoader {
   accepts(file: string): boolean;
   /** It may run plans, so nobody may call it during a turn. */
   load(file: string): Promise<System>;
-  /** The `fitPlan` of its systems, which `adaptSystem` lends to a user's system that starts slowly. */
-  readonly fitPlan?: FitPlan;
+  readonly planSchema?: KnownNames["planSchema"];
+  /** Gives a user's system object the capabilities of the loader's own systems, where its hooks need them. */
+  readonly adapt?: (system: System) => System;
 }
 
 /** Loads a module that exports `systems`, and optionally `loaders`, and `invariants` for systems that have none. */
@@ -95,7 +95,7 @@ export function planOf(
   registry: Registry,
   { scenario, policy, trials, invariantFiles = [], onDropped }: Job,
   seed: number,
-  suspect?: SuspectTrial,
+  suspect?: Opaque<"suspect">,
 ): Plan {
   const found = findSubject(registry.systems, policy);
   if (found === undefined) {
@@ -115,13 +115,13 @@ export function planOf(
     policy,
     onDropped,
     system: isPolicyFile ? withOwnKinds(found, scenario) : withNamedSteps(found.system, scenario, registry),
-    invariants: checkedIn(null, usualNames(invariantsOf(registry, found.system))).filter(
-      (name) => !isInvariantFile(name),
-    ),
+    invariants: usualNames(invariantsOf(registry, found.system).filter(isDrawn)),
   });
   const added = [...invariantFiles, ...usualNames(registry.alwaysChecked ?? [])];
   return { ...plan, invariants: [...new Set([...plan.invariants, ...added])] };
 }
+
+const isDrawn = ({ name, needsTrials }: Invariant): boolean => needsTrials !== true && !isInvariantFile(name);
 
 /** A policy that declares no message kinds has those that the scenario names. */
 function withOwnKinds({ system, guarantees }: FoundSubject, { faults, changes }: Job["scenario"]): System {
@@ -151,7 +151,7 @@ export function systemOf({ systems }: Registry, { system: wanted }: Pick<Plan, "
   );
 }
 
-export function trialSearchOf({ name, trials }: System): TrialSearch {
+export function trialSearchOf({ name, trials }: System): NonNullable<System["trials"]> {
   if (trials === undefined) throw new RangeError(`${name}: only simulated Node.js services have trials`);
   return trials;
 }
@@ -161,6 +161,7 @@ export function optionsFor(registry: Registry, plan: Plan): RunOptions {
   const system = systemOf(registry, plan);
   const invariants = invariantsOf(registry, system);
   return {
+    exposePlan: registry.exposePlan,
     system: withLoaded(system, registry.releases, plan),
     invariants: withAlwaysChecked(
       registry,
@@ -218,12 +219,13 @@ export function namesFor(registry: Registry, subject: string): KnownNames {
 }
 
 /** The names that files may use. */
-export function namesOf({ systems, invariants }: Registry): KnownNames {
+export function namesOf({ systems, invariants, loaders }: Registry): KnownNames {
   const guarantees = systems.flatMap((system) => system.policies);
   const subjects = presentSubjects(guarantees).map(({ name }) => name);
   return {
     systems: systems.map(({ name }) => name),
     policies: subjects,
+    planSchema: loaders?.find(({ planSchema }) => planSchema)?.planSchema,
     cards: guarantees,
     invariants: invariants.map(({ name }) => name),
     crashpoints: systems.flatMap(({ hooks }) => Object.keys(hooks?.crashpoints ?? {})),

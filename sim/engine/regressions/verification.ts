@@ -1,6 +1,5 @@
 /** Says whether a change has repaired a finding. A repair changes the calls that the saved plan aimed at, so its plan alone cannot. */
-import { warningsOf } from "../../campaign/trials/built-in-checks.ts";
-import type { Violation } from "../contract/invariant.ts";
+import { type Violation, warningsOf } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import { optionsFor, type Registry } from "../registry/registry.ts";
 import type { Outcome } from "../run/outcome.ts";

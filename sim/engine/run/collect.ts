@@ -11,9 +11,7 @@ import type { Behaviour } from "./behaviour/behaviour.ts";
 import type { RunStatistics } from "./outcome.ts";
 import type { QuorumPhase } from "./quorum-phase.ts";
 import { lookAtMachines } from "./rest.ts";
-import type { PairResult } from "../../campaign/trials/trials.ts";
 import type { Simulation } from "./simulation.ts";
-import { withFormerNames } from "../contract/former-plan.ts";
 
 /** What the phases of a run have shown. */
 export interface Phases {
@@ -26,7 +24,7 @@ export interface Phases {
   /** When the phases really ended, if the plan has `progress`. */
   readonly times?: Plan["phases"];
   readonly quorum?: QuorumPhase | undefined;
-  readonly pairs?: readonly PairResult[];
+  readonly pairs?: NonNullable<RunRecord["pairs"]>;
   /** From a driver that makes its own calls and faults: the plan with those added, and the history of the calls. */
   readonly performed?: Pick<RunRecord, "plan" | "history">;
 }
@@ -43,7 +41,7 @@ export function closeAccounts({ plan, kernel, world, nodes, observed }: Simulati
 }
 
 /** The plan with what its run has added: later times, further operations, and the fault that was kept. */
-function extendedPlan({ plan, clients }: Simulation, { times, quorum }: Phases): Plan {
+function extendedPlan({ plan, clients, exposePlan }: Simulation, { times, quorum }: Phases): Plan {
   if (times === undefined) return plan;
   const added = clients.added();
   const machineOf = new Map(added.map(({ operation, machine }) => [operation.client, machine]));
@@ -63,8 +61,7 @@ function extendedPlan({ plan, clients }: Simulation, { times, quorum }: Phases):
     faults: quorum?.kept ? [...plan.faults, quorum.kept] : plan.faults,
     phases: times,
   };
-  // Programs that gave the plan read its operations by their former names too.
-  return "kind" in (plan.operations[0] ?? {}) ? withFormerNames(extended) : extended;
+  return exposePlan?.(extended) ?? extended;
 }
 
 function withLeadersNamed(plan: Plan, { observed: { atLeader } }: Simulation): Plan {

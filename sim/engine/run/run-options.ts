@@ -3,12 +3,15 @@ import type { TraceSink } from "../kernel/trace-sink.ts";
 import type { CallSink } from "../contract/call.ts";
 import type { Extras } from "../contract/host.ts";
 import type { Invariant } from "../contract/invariant.ts";
+import type { Plan } from "../contract/plan.ts";
 import type { System } from "../contract/system.ts";
 import type { Snapshot } from "../contract/system-node.ts";
 import type { Fingerprinter } from "./run-fingerprint.ts";
 
 export interface RunOptions extends Extras {
   readonly system: System;
+  /** Converts the plan of the record to the form that the caller reads, if the run has extended it. */
+  readonly exposePlan?: ((plan: Plan) => Plan) | undefined;
   /** The invariants to check, usually those that the plan names. */
   readonly invariants: readonly Invariant[];
   /** Receives every event. Without it the run is faster and has the same outcome. */

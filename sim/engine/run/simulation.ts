@@ -229,6 +229,7 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
     plan,
     system,
     host,
+    exposePlan: options.exposePlan,
     guarantees,
     kernel,
     tripwire,

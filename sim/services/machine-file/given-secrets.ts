@@ -3,7 +3,8 @@ import { statSync } from "node:fs";
 import { parse } from "yaml";
 import { readEnvFile, readUserText } from "../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
-import { namedSecrets } from "./secret-references.ts";
+import { planRedactors } from "../../engine/files/output.ts";
+import { namedSecrets, withReferences } from "./secret-references.ts";
 import { isRandom, isSecret, isSetting } from "../../engine/text/secret-names.ts";
 import { findSecrets } from "../../engine/text/secret-patterns.ts";
 import { givenSecrets, mapLeaves } from "../../engine/text/secrets.ts";
@@ -97,6 +98,7 @@ export function noteSystemSecrets(
     unique.set(free, value);
   }
   namedSecrets.set(file, unique);
+  planRedactors.set(file, withReferences);
 }
 
 /** From now on, output has pseudonyms in place of the rows of the system's copied databases. */

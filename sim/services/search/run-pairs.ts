@@ -1,7 +1,6 @@
 /** Searches some pairs of requests in one run, and then runs the small plan of each suspect. */
 import { performance } from "node:perf_hooks";
-import { warningsOf } from "../../campaign/trials/built-in-checks.ts";
-import type { Violation } from "../../engine/contract/invariant.ts";
+import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import {
   type PairResult,
@@ -10,10 +9,9 @@ import {
   TRIAL_SCENARIOS,
 } from "../../campaign/trials/trials.ts";
 import { sortedNames } from "../../engine/contract/tested.ts";
-import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
+import { type TrialCatalog, PAIRS_PER_RUN } from "../../campaign/trials/trial-catalog.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
-import { PAIRS_PER_RUN } from "../../engine/registry/job.ts";
 import {
   optionsFor,
   planOf,

@@ -98,18 +98,7 @@ export function trialPlan(
     refusals,
     keepsSetup,
     recording,
-  }: Pick<
-    TrialCatalog,
-    | "scenario"
-    | "operations"
-    | "readyMs"
-    | "firstReadyMs"
-    | "ignoredTables"
-    | "bookkeeping"
-    | "refusals"
-    | "keepsSetup"
-    | "recording"
-  >,
+  }: Omit<TrialCatalog, "setup" | "pairs" | "notes">,
   seed: number,
   trials: Pick<Trials, "setup" | "pairs" | "storedReads" | "isSearch">,
 ): Plan {

@@ -1,6 +1,6 @@
 /** Verifies the finding of a trial: its plan, then all pairs and all places for faults that its operations have now. */
 import { counted } from "../../engine/check/wording.ts";
-import { warningsOf } from "../../campaign/trials/built-in-checks.ts";
+import { warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import {
   isTrialCheck,
@@ -14,9 +14,8 @@ import {
   type TrialPair,
   type TrialScenario,
 } from "../../campaign/trials/trials.ts";
-import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
+import { type TrialCatalog, PAIRS_PER_RUN } from "../../campaign/trials/trial-catalog.ts";
 import { pairPlan, searchPlan, trialPlan, trialSubjectOf } from "./trial-plan.ts";
-import { PAIRS_PER_RUN } from "../../engine/registry/job.ts";
 import { systemOf } from "../../engine/registry/registry.ts";
 import { gapsIn } from "../../engine/regressions/gaps.ts";
 import type { Conclusion, VerificationRuns } from "../../engine/regressions/verification.ts";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { readDocument } from "../../../sim/campaign/search/document/load-document.ts";
-import { warningsOf } from "../../../sim/campaign/trials/built-in-checks.ts";
+import { warningsOf } from "../../../sim/engine/contract/invariant.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { runBatch } from "../../../sim/campaign/search/run-batch.ts";
 import type { BatchTask } from "../../../sim/campaign/search/batch-task.ts";
-import { type Job, pairsOfShard } from "../../../sim/engine/registry/job.ts";
+import type { Job } from "../../../sim/engine/registry/job.ts";
+import { pairsOfShard } from "../../../sim/campaign/trials/trial-catalog.ts";
 import { trialJobOf } from "../../../sim/campaign/trials/trial-job.ts";
 import { createControl } from "../../../sim/engine/threads/control.ts";
 import { hasUnknownInput, withOwnInputs } from "../../../sim/services/nodejs/files/inputs.ts";

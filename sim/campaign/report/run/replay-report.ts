@@ -1,10 +1,9 @@
 import { untestedIn } from "../../../engine/check/untested.ts";
-import { warningsOf } from "../../trials/built-in-checks.ts";
 import type { HandSetChoices } from "../../../engine/kernel/choices.ts";
 import { countEach } from "../../../engine/kernel/collections.ts";
 import type { DiskStatistics } from "../../../engine/world/disks/disk.ts";
 import type { RunStatistics } from "../../../engine/run/outcome.ts";
-import type { Violation } from "../../../engine/contract/invariant.ts";
+import { type Violation, warningsOf } from "../../../engine/contract/invariant.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { dataFlow } from "../../explain/data-flow.ts";

@@ -1,3 +1,4 @@
+import type { planSchema } from "../../contract/plan.ts";
 import { isInvariantFile } from "../../contract/invariant-file.ts";
 import { isSubjectFile } from "../../contract/subject-file.ts";
 import { isSameSubject, subjectBaseName, subjectProblem } from "../../contract/subject-text.ts";
@@ -14,6 +15,8 @@ import { type ContentProblem, type Path, shown } from "./load-problem.ts";
  * knows neither systems nor invariants.
  */
 export interface KnownNames {
+  /** The plan schema that also validates the fields which are opaque to the engine. */
+  readonly planSchema?: typeof planSchema | undefined;
   readonly systems: readonly string[];
   readonly policies: readonly string[];
   /** The subjects with parameters. */

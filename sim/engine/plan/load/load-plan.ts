@@ -1,4 +1,4 @@
-import { formerPath, formerPlanSchema, isFormerName, presentPlan } from "../../contract/former-plan.ts";
+import { formerPath, formerShape, isFormerName, presentPlan } from "../../contract/former-plan.ts";
 import { type Plan, PLAN_FORMAT, PLAN_VERSION, planSchema } from "../../contract/plan.ts";
 import { findingsOf, valueAt } from "./load-issues.ts";
 import type { KnownNames } from "./load-names.ts";
@@ -25,7 +25,7 @@ export function loadPlan(text: string, file: string, known: KnownNames): Loaded<
 
   const foreign = checkFormat(source.value);
   if (foreign !== null) return failed(problemsOf(file, source, [foreign]));
-  const parsed = parsePlan(source.value);
+  const parsed = parsePlan(source.value, known.planSchema);
   if ("findings" in parsed) return failed(problemsOf(file, source, parsed.findings));
   const { plan, pathOf } = parsed;
   const findings = checkPlan(plan, known);
@@ -39,16 +39,16 @@ type Parsed =
   | { readonly findings: readonly ContentProblem[] };
 
 /** Converts a plan of any version to the present one. */
-function parsePlan(value: unknown): Parsed {
-  if (valueAt(value, ["version"]) === 1) {
-    const former = formerPlanSchema.safeParse(value);
-    if (!former.success) return { findings: findingsOf(formerPlanSchema, value, former.error.issues) };
-    const plan = presentPlan(former.data);
-    return { plan, pathOf: (path) => formerPath(path, plan) };
+function parsePlan(value: unknown, present = planSchema): Parsed {
+  const isFormer = valueAt(value, ["version"]) === 1;
+  const schema = isFormer ? present.extend(formerShape) : present;
+  const { data, error } = schema.safeParse(value);
+  if (error) {
+    const findings = findingsOf(schema, value, error.issues);
+    return { findings: isFormer ? findings : findings.map(withAdvice) };
   }
-  const parsed = planSchema.safeParse(value);
-  if (parsed.success) return { plan: parsed.data, pathOf: (path) => path };
-  return { findings: findingsOf(planSchema, value, parsed.error.issues).map(withAdvice) };
+  const plan = data.version === 1 ? presentPlan(data) : data;
+  return { plan, pathOf: (path) => (isFormer ? formerPath(path, plan) : path) };
 }
 
 /** Adds advice if lines were copied from a plan of version 1. */

@@ -1,0 +1,69 @@
+/** Connects the hooks of a hand-written system and its host to service testing, which is loaded on first use. */
+import type { TrialSearch } from "../../campaign/trials/trial-catalog.ts";
+import type { FitPlan, System } from "../../engine/contract/system.ts";
+import { takeTurn } from "../../engine/run/turn.ts";
+import type { CheckingHost } from "../../services/machine-file/check-run.ts";
+import type { ProgramSystem } from "../../services/machine-file/fit-plan.ts";
+import type { trialDriver } from "../../services/trials/trial-driver.ts";
+import type * as TrialPlans from "../../services/trials/trial-plan.ts";
+
+type HookedHost = CheckingHost & { readonly runTrials?: Parameters<typeof trialDriver>[0] };
+
+export interface HookedSystem
+  extends ProgramSystem, Partial<Pick<TrialSearch, "findPairs" | "searchShortfall">> {
+  readonly onlyTrials?: string;
+  host?(...run: Parameters<NonNullable<System["host"]>>): HookedHost;
+}
+
+declare module "../../engine/contract/opaque.ts" {
+  interface OpaqueTypes {
+    givenSystem: HookedSystem;
+  }
+}
+
+const RUN_HOOKS = ["host", "startupMs", "firstStart", "withoutRecordedTime", "withOneAddress"];
+const SEARCH_HOOKS = ["findPairs", "searchShortfall", "onlyTrials"];
+
+export function adaptHooks(given: HookedSystem): System {
+  const system = RUN_HOOKS.some((hook) => hook in given) ? { ...given, fitPlan: fitHooks(given) } : given;
+  return SEARCH_HOOKS.some((hook) => hook in given) ? { ...system, trials: searchOf(given) } : system;
+}
+
+function fitHooks(given: System): FitPlan {
+  return async (...unfitted) => {
+    const [{ fitPlan }, { checkRun }, { trialDriver }] = await takeTurn(() =>
+      Promise.all([
+        import("../../services/machine-file/fit-plan.ts"),
+        import("../../services/machine-file/check-run.ts"),
+        import("../../services/trials/trial-driver.ts"),
+      ]),
+    );
+    const { plan, system } = await (given.fitPlan ?? fitPlan)(...unfitted);
+    const createHost = system.host?.bind(system);
+    if (createHost === undefined) return { plan, system };
+    const host: typeof createHost = (...run) => {
+      const own: HookedHost = createHost(...run);
+      if (own.runTrials === undefined) return own;
+      return Object.assign(own, { driver: plan.trials && trialDriver(own.runTrials.bind(own)) });
+    };
+    return { plan, system: { checkRun, ...system, host } };
+  };
+}
+
+function searchOf(system: HookedSystem): TrialSearch {
+  // Plans need a catalog, so `findPairs` has always loaded this before.
+  let plans: typeof TrialPlans;
+  return {
+    onlyBecause: system.onlyTrials ?? system.trials?.onlyBecause,
+    async findPairs(...survey) {
+      plans = await takeTurn(() => import("../../services/trials/trial-plan.ts"));
+      return (
+        (system.findPairs ? system : system.trials)?.findPairs?.(...survey) ?? "the system has no requests"
+      );
+    },
+    searchShortfall: async (...survey) =>
+      (system.searchShortfall ? system : system.trials)?.searchShortfall?.(...survey),
+    searchPlan: (subject, ...rest) => plans.searchPlan(plans.trialSubjectOf(system, subject), ...rest),
+    pairPlan: (subject, ...rest) => plans.pairPlan(plans.trialSubjectOf(system, subject), ...rest),
+  };
+}

@@ -1,0 +1,8 @@
+/**
+ * Trials are searches that a system plans and drives by itself. The engine only carries their data in plans, jobs and results.
+ * `sim/campaign/trials/trial-catalog.ts` adds their types to this interface, so that higher parts and users need no casts.
+ */
+export interface OpaqueTypes extends Record<never, never> {}
+
+/** The declared type of such data. `Known` is the part that the engine may read. */
+export type Opaque<Name, Known = unknown> = Name extends keyof OpaqueTypes ? OpaqueTypes[Name] : Known;

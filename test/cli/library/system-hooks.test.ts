@@ -1,0 +1,67 @@
+import { expect, test, vi } from "vitest";
+import {
+  cacheSystem,
+  drawPlan,
+  loadPlan,
+  planSchema,
+  run,
+  type System,
+} from "../../../sim/cli/entries/index.ts";
+import { registryGiven } from "../../../sim/cli/library/registry.ts";
+import { createQuiescence } from "../../../sim/engine/kernel/quiescence.ts";
+import { knownSecrets, Secrets } from "../../../sim/engine/text/secrets.ts";
+
+const trials = { readyMs: 0, setup: [], ignoredTables: [], pairs: [] };
+const plan = { ...drawPlan("calm", { invariants: [] }), operations: [], trials };
+
+test("a hand-written host runs its trials and checks, and its secrets are hidden", async ({
+  onTestFinished,
+}) => {
+  // Keeps the secret from changing the output of other tests in this thread.
+  const add = vi.spyOn(knownSecrets, "add").mockImplementation((value) => value);
+  onTestFinished(() => add.mockRestore());
+  const password = "k7Qz9xLm2Vt8";
+  const system: System = {
+    ...cacheSystem,
+    host: () => ({
+      tripwire: { engage() {}, release() {}, leaks: [] },
+      quiescence: createQuiescence(),
+      clientMachine: null,
+      begin() {},
+      boot: () => ({ perform: vi.fn<() => never>(), replicas: () => [] }),
+      terminate: () => false,
+      crashed() {},
+      through: () => null,
+      end() {},
+      runTrials: async () => [{ orderCount: 3, isSuspect: true }],
+      secrets: () => new Secrets({ password }),
+      check: () => [{ invariant: "own", key: null, summary: `saw ${password}`, operations: [], notes: [] }],
+      tested: () => ({ routes: [] }),
+      coverage: () => ({ code: [], calls: [] }),
+      databases: () => [],
+    }),
+  };
+  const check = vi.fn<() => never[]>(() => []);
+  const { record, coverage } = await run(plan, { system, invariants: [{ name: "own", check }] });
+  expect(record.checkFindings?.[0]?.summary).toMatch(/^saw \[hidden/);
+  expect(record).toMatchObject({ pairs: [{ orderCount: 3 }], routes: [] });
+  expect(coverage).toEqual({ code: [], calls: [] });
+  expect(check).toHaveBeenCalledWith(expect.objectContaining({ databases: [] }));
+});
+
+test("the search hooks of a hand-written system become its trial search", async () => {
+  const catalog = { ...trials, scenario: "races" as const, operations: [], notes: [] };
+  const hooks = { findPairs: async () => catalog, searchShortfall: async () => "few", onlyTrials: "why" };
+  const machines = { services: ["api"], clients: "clients" };
+  const search = registryGiven({ systems: [{ ...cacheSystem, ...hooks, machines }] }).systems[0]?.trials;
+  expect(await search?.findPairs("abd", "races")).toBe(catalog);
+  expect([search?.onlyBecause, await search?.searchShortfall("abd")]).toEqual(["why", "few"]);
+  expect(search?.searchPlan("abd", catalog, 1, 1).cluster.machines).toEqual(["api", "clients"]);
+});
+
+test("the entry points validate the trials of a plan", async () => {
+  const wrong = { ...plan, trials: { ...trials, readyMs: "soon" as never } };
+  expect(planSchema.safeParse(wrong).error?.issues).toMatchObject([{ path: ["trials", "readyMs"] }]);
+  expect(JSON.stringify(loadPlan(JSON.stringify(wrong), "plan", {}))).toContain("trials.readyMs");
+  await expect(run(wrong)).rejects.toThrow("plan trials.readyMs");
+});
