@@ -114,8 +114,6 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/services/nodejs/files/inputs.ts watchers": "as above",
   "sim/services/nodejs/files/cached-result.ts usedEntries": "as above",
   "sim/services/nodejs/files/cached-result.ts trustedEntries": "as above",
-  "sim/engine/files/output.ts planRedactors": "by the system, and written when that is loaded",
-  "sim/services/machine-file/secret-references.ts namedSecrets": "as above",
   "sim/services/nodejs/work/memo.ts memo": "results of pure functions, by the digest of their input",
   "sim/services/nodejs/work/real-work.ts last": "only makes results come in order",
   "sim/services/nodejs/work/real-work.ts pending": "back at zero when all of it is done",

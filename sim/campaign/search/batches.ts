@@ -1,5 +1,5 @@
-import type { Job, SeedRange } from "../../engine/registry/job.ts";
-import { countSeeds, seedsPerSearch } from "../../engine/registry/job.ts";
+import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
+import { seedsPerSearch } from "../trials/trial-catalog.ts";
 
 /** Some seeds of one job, which a worker runs in one go. */
 export interface Batch {

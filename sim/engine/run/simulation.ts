@@ -66,7 +66,7 @@ interface PlanKernel {
   readonly planChooser: OverridingChooser;
 }
 
-export interface Simulation extends PlanKernel {
+export interface Simulation extends PlanKernel, Pick<RunOptions, "exposePlan"> {
   readonly plan: Plan;
   readonly system: System;
   readonly host: Host | undefined;
