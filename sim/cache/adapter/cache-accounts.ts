@@ -318,9 +318,9 @@ const RESERVE = 1.5;
 const LAST_BYTES = 20;
 
 function boundWhereFull(what: keyof typeof NAMES, max: number, holderCount: number): number {
-  const most = max * RESERVE * holderCount;
-  if (what === "bytes") return most + LAST_BYTES;
-  return what === "records" ? most : max;
+  if (what === "bytes") return max * RESERVE * holderCount + LAST_BYTES;
+  // A node accepts a record while any of its reserve is left, so half of an odd limit is rounded up.
+  return what === "records" ? Math.ceil(max * RESERVE) * holderCount : max;
 }
 
 const NAMES = {
