@@ -5,6 +5,7 @@
 import { isBarrier, readOver } from "../../../src/replication/repair/barrier.ts";
 import type { RequestMessage } from "../../../src/base/messages.ts";
 import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
+import { mayBeSealed } from "./fence-watch.ts";
 
 /** Notes the latest request of each peer's barriers. The first ones ask what is under way, and the last says what is over. */
 export function noteBarrier(
@@ -19,7 +20,19 @@ export function noteBarrier(
   const last = barriers.get(link);
   if (last?.incarnation === incarnation && last.request > request) return;
   if (last !== undefined && last.incarnation > incarnation) return;
-  barriers.set(link, { incarnation, request, epoch: standingOf(self)?.epoch, isReported: body !== null });
+  barriers.set(link, { incarnation, request, isReported: body !== null });
+}
+
+/** Notes the epoch of any request. Call it only if nodes evict, because no others may fence. */
+export function noteContact(
+  { contactEpochs }: ClusterView,
+  self: SeenNode,
+  peer: string,
+  { incarnation }: RequestMessage,
+  epoch: number,
+): void {
+  const link = `${peer} ${incarnation} ${self.id}`;
+  contactEpochs.set(link, Math.max(epoch, contactEpochs.get(link) ?? 0));
 }
 
 /** The node that runs a barrier is a replica too: it must not accept what it asks others to ignore. Returns what is wrong, if anything. */
@@ -41,12 +54,14 @@ export function exemptsItself({ nodes }: ClusterView, peer: string, heard: Reque
 }
 
 /** The node has passed a barrier. Returns what is wrong, if anything. */
-export function passedTooEarly({ barriers }: ClusterView, self: SeenNode): string | null {
+export function passedTooEarly({ barriers, contactEpochs }: ClusterView, self: SeenNode): string | null {
   const own = standingOf(self);
   const unreported = own?.others.find((id) => {
     const last = barriers.get(`${self.id} ${id}`);
-    // A barrier ends with its epoch. In a later one, that node may be fenced.
-    return last?.incarnation === own.incarnation && !last.isReported && last.epoch === own.epoch;
+    if (last?.incarnation !== own.incarnation || last.isReported) return false;
+    // A fenced node receives only pings, and those carry the epoch in which the fence was raised.
+    const contactEpoch = contactEpochs.get(`${self.id} ${own.incarnation} ${id}`);
+    return contactEpoch === undefined || !mayBeSealed(contactEpoch, own);
   });
   return unreported === undefined
     ? null

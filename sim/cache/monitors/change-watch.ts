@@ -13,6 +13,8 @@ import { reporterOf } from "./watching.ts";
 const cachesOf = sharedInRun(() => new Map<string, Cache>());
 /** The epochs in which no change was under way. */
 const stableEpochsOf = sharedInRun(() => new Set([1]));
+/** The machines that have been down, or have missed a ping. */
+const absenteesOf = sharedInRun(() => new Set<string>());
 
 /** Of one incarnation of a machine. If something is wrong, the run breaks `no-contradiction`. */
 export interface ChangeWatch {
@@ -33,13 +35,18 @@ export interface ChangeWatch {
 export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators: boolean): ChangeWatch {
   const caches = cachesOf(plan, machine);
   const stableEpochs = stableEpochsOf(plan, machine);
+  const absentees = absenteesOf(plan, machine);
   const changes = (plan.changes ?? []).map(changeOf);
   const report = reporterOf(machine);
 
   return {
     add: (cache) => void caches.set(machine.id, cache),
-    end: () => void caches.delete(machine.id),
+    end() {
+      caches.delete(machine.id);
+      absentees.add(machine.id);
+    },
     note(event) {
+      if (event.type === "cache.health_check.failure") absentees.add(event.nodeId);
       if (event.type !== "cache.membership.changed") return;
       const { members, previous, epoch } = event;
       if (previous === null) return void stableEpochs.add(epoch);
@@ -48,7 +55,8 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       if (come.length + gone.length === 0) {
         const isFlush = plan.protocol === "flushes" && stableEpochs.has(epoch + 1 - FLUSH_EPOCHS);
         // Nodes that evict make such changes to fence an absent one.
-        if (!isFlush && !evicts(plan)) report(`the members have agreed in epoch ${epoch} to change nothing`);
+        const mayBeFence = evicts(plan) && absentees.size > 0;
+        if (!isFlush && !mayBeFence) report(`the members have agreed in epoch ${epoch} to change nothing`);
         return;
       }
       if (!isByOperators) return;

@@ -50,13 +50,10 @@ export interface ClusterView {
   /** By sender and receiver: the latest request of a barrier that has arrived, in any incarnation of the receiver. */
   readonly barriers: Map<
     string,
-    {
-      readonly incarnation: number;
-      readonly request: number;
-      readonly epoch?: number | undefined;
-      readonly isReported: boolean;
-    }
+    { readonly incarnation: number; readonly request: number; readonly isReported: boolean }
   >;
+  /** By sender, its incarnation and receiver: the highest epoch of any request that has arrived. Empty unless nodes evict. */
+  readonly contactEpochs: Map<string, number>;
   /** By token, holder and key: a lock as its replicas keep it, and when the first of them did. Some were only proposed. */
   readonly locks: Map<string, { readonly text: string; readonly atUs: number }>;
   /** Each text of a lock that any replica has held, with its holder and key. */
@@ -76,6 +73,7 @@ export const createView = (): ClusterView => ({
   revised: new Map(),
   firstHeld: new Map(),
   barriers: new Map(),
+  contactEpochs: new Map(),
   locks: new Map(),
   heldLocks: new Set(),
 });

@@ -10,6 +10,7 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { newestRecord } from "../../../src/replication/quorum/newest-answer.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../../src/base/messages.ts";
+import { watchFence } from "./fence-watch.ts";
 import { overheard } from "./overheard.ts";
 import { type Report, wrapped } from "./watching.ts";
 
@@ -43,6 +44,7 @@ export function watchReplicas(
   report: Report,
 ): Pick<PolicyKit, "gather" | "handOver" | "hints" | "rpc"> {
   const { self, placement, hints, clock, timing } = kit;
+  const fence = watchFence(kit);
   const questions = new Map<number, Question>();
   /** By replica and key, the newest record that it was given, or that is kept for it. */
   const given = new Map<string, CacheRecord>();
@@ -92,7 +94,7 @@ export function watchReplicas(
       if (
         replica === self ||
         answers.has(replica) ||
-        kit.fence?.excludes(replica) === true ||
+        fence.excuses(replica) ||
         !replicas.includes(replica) ||
         has(kept, replica, record)
       )
@@ -108,6 +110,7 @@ export function watchReplicas(
     for (const [place, reply] of call.replies.entries()) {
       if (reply !== null) answers.set(call.targets[place] as string, reply);
     }
+    for (const replica of answers.keys()) fence.responded(replica, call.epoch);
     const untilMs = clock.now().monoMs + timing.graceMs * IN_FLIGHT.lateAnswers;
     const question = { call, answers, untilMs };
     const { request } = call.request;
@@ -137,6 +140,7 @@ export function watchReplicas(
     rpc: overheard(kit.rpc, {
       sent() {},
       answered(from, reply) {
+        fence.responded(from);
         const question = questions.get(reply.request);
         // A node answers itself late when it has just caught up. It does not listen for that.
         if (question === undefined || from === self || question.answers.has(from)) return;

@@ -2,6 +2,7 @@ import { formatVersion } from "../../../src/base/version.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { readAnswer, readFollowing } from "../../../src/policies/primary/messages.ts";
 import type { DataRequest, Message, ReplyMessage } from "../../../src/base/messages.ts";
+import { watchFence } from "./fence-watch.ts";
 import type { Report } from "./watching.ts";
 
 /** A write on its way to the other replicas. */
@@ -24,9 +25,11 @@ export interface StreamWatch {
 
 /** All other replicas are sent what is acknowledged, until they have confirmed it. */
 export function watchStream(
-  { self, membership, fence }: Pick<PolicyKit, "self" | "membership" | "fence">,
+  kit: Pick<PolicyKit, "self" | "membership" | "fence">,
   report: Report,
 ): StreamWatch {
+  const { self, membership } = kit;
+  const fence = watchFence(kit);
   const writes = new Map<number, Write>();
   /** By key and version. */
   const sent = new Map<string, Write>();
@@ -47,6 +50,7 @@ export function watchStream(
       sent.set(`${version} ${key}`, write);
     },
     answered(from, reply) {
+      fence.responded(from);
       const write = writes.get(reply.request);
       const following = reply.type === "policy-reply" ? readFollowing(reply) : null;
       if (write === undefined || following === null || following.outcome === "refuses") return;
@@ -75,7 +79,7 @@ export function watchStream(
       acknowledged.add(write);
       const replicas = membership
         .ownersOf(key)
-        .filter((replica) => replica !== self && fence?.excludes(replica) !== true);
+        .filter((replica) => replica !== self && !fence.excuses(replica));
       const left = replicas.filter((replica) => sent.get(write)?.sentTo.has(replica) !== true);
       if (left.length === 0) return;
       report(`${self} acknowledged ${answer.version} of "${key}", and did not send it to ${left.join(", ")}`);

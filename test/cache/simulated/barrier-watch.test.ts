@@ -1,15 +1,20 @@
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { exemptsItself, noteBarrier, passedTooEarly } from "../../../sim/cache/monitors/barrier-watch.ts";
+import {
+  exemptsItself,
+  noteBarrier,
+  noteContact,
+  passedTooEarly,
+} from "../../../sim/cache/monitors/barrier-watch.ts";
 import { createView, type SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
 import type { Json } from "../../../src/base/messages.ts";
 
 const INCARNATION = 2;
 const OVER = [["a", INCARNATION, 1]];
 
-function node(id: string): SeenNode {
-  const counters = { incarnation: INCARNATION, epoch: 1, forgotten: 0, promisedUpTo: 0 };
-  const standing = () => ({ ...counters, isChanging: false, hasCaughtUp: true, others: ["b"] });
+function node(id: string, epoch = 1): SeenNode {
+  const counters = { incarnation: INCARNATION, epoch, forgotten: 0, promisedUpTo: 0 };
+  const standing = () => ({ ...counters, isChanging: epoch % 2 === 0, hasCaughtUp: true, others: ["b"] });
   return { id, insights: [{ standing }], clock: createSystemClock(), backing: null, isUp: true };
 }
 
@@ -59,5 +64,30 @@ test.each([
   const request = { kind: "barrier", key: "", record: null, incarnation: INCARNATION, request: 2, body };
   expect(exemptsItself(view, "a", { type: "policy", ...request })).toBe(
     isExempt ? "a tells others that request 7 of b is over, and would still take it itself" : null,
+  );
+});
+
+// A membership change takes two epochs.
+test.each([
+  { name: "has missed three changes", contacts: [1], epoch: 7, isAllowed: true },
+  { name: "has missed two changes", contacts: [1], epoch: 5, isAllowed: false },
+  { name: "was told of the first of three changes", contacts: [3, 1], epoch: 7, isAllowed: false },
+  { name: "misses a change that is incomplete", contacts: [1], epoch: 8, isAllowed: false },
+  { name: "is in a cluster without eviction", contacts: [], epoch: 7, isAllowed: false },
+])("a barrier may leave out a node that $name: $isAllowed", ({ contacts, epoch, isAllowed }) => {
+  const view = createView();
+  const request = {
+    type: "policy",
+    kind: "barrier",
+    key: "",
+    record: null,
+    incarnation: INCARNATION,
+    request: 1,
+    body: null,
+  } as const;
+  noteBarrier(view, node("b"), "a", request);
+  for (const contact of contacts) noteContact(view, node("b"), "a", request, contact);
+  expect(passedTooEarly(view, node("a", epoch))).toBe(
+    isAllowed ? null : "a forgets records early, and has not told b which requests are over",
   );
 });

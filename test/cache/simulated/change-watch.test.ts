@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
-import type { Cache } from "../../../src/index.ts";
+import { createChangeWatch } from "../../../sim/cache/monitors/change-watch.ts";
+import type { MachineEnv } from "../../../sim/engine/world/machines/machine-env.ts";
+import type { Cache, CacheEvent } from "../../../src/index.ts";
 import { cachePlan } from "../../support/cache-plan.ts";
 import { outcomeOf } from "../../support/api-runs.ts";
 
@@ -32,4 +34,23 @@ test("a change that is reported before the drained machine knows is noticed", as
     return { ...cache.members(), epoch: 3 };
   });
   expect(problems).toContain("reported as made, and n4 had not heard of it");
+});
+
+/** The watch of n1 after a change from n1, n2 and n3 to these members. */
+function afterChange(plan: Partial<Plan>, members: readonly string[], silent: string | null) {
+  const notes: unknown[] = [];
+  const machine = { id: "n1", incarnation: 1, trueUs: () => 0, journal: (note: unknown) => notes.push(note) };
+  const watch = createChangeWatch(machine as unknown as MachineEnv, cachePlan(plan), false);
+  if (silent !== null) watch.note({ type: "cache.health_check.failure", nodeId: silent } as CacheEvent);
+  const previous: readonly string[] = ["n1", "n2", "n3"];
+  watch.note({ type: "cache.membership.changed", epoch: 2, members, previous } as CacheEvent);
+  return { watch, notes };
+}
+
+test("a change to the same members is reported unless nodes evict and one has been absent", () => {
+  const [evicting, same] = [{ thresholds: { stubsMax: 4 } }, ["n1", "n2", "n3"]];
+  const reported = [{ contradiction: "the members have agreed in epoch 2 to change nothing" }];
+  expect(afterChange(evicting, same, "n3").notes).toEqual([]);
+  expect(afterChange(evicting, same, null).notes).toMatchObject(reported);
+  expect(afterChange({}, same, "n3").notes).toMatchObject(reported);
 });
