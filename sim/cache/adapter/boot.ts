@@ -169,7 +169,7 @@ function contentsOf(
   };
   return {
     // Not every policy can change its members.
-    members: (cache) => (policy.hasFixedOwners ? knownMembers(cache) : null),
+    members: (cache) => (policy.hasFixedOwners ? knownMembers(cache, changes) : null),
     replicas: (cache) => replicasOf(plan, cache.getStateSnapshot(), nowMs(), ends, fingerprintOf, values),
     changes,
     gauges,

@@ -22,12 +22,15 @@ export function membersOf(plan: Plan, ids: readonly string[]): Member[] {
 }
 
 /** A change on which the node has voted has begun, though nobody may know yet whether it was decided. */
-export function knownMembers(cache: Cache): KnownMembers {
+export function knownMembers(cache: Cache, watch: Pick<ChangeWatch, "standbysBeside">): KnownMembers {
   const { configuration, votes } = cache.getStateSnapshot().membership;
   const { epoch, members, previous } = configuration;
+  const ids = members.map(({ id }) => id);
+  const standbys = watch.standbysBeside(ids);
   return {
     epoch,
-    members: members.map(({ id }) => id),
+    members: ids,
+    ...(standbys.length > 0 && { standbys }),
     isChanging: previous !== null || votes.accepted !== null,
   };
 }

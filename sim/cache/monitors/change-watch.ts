@@ -1,4 +1,5 @@
 /** Compares changes of members with what operators asked for. */
+import { isAtomicAcrossKeys } from "../adapter/atomic-policies.ts";
 import { evicts } from "../adapter/cache-settings.ts";
 import type { Cache, CacheEvent, Configuration } from "../../../src/index.ts";
 import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
@@ -15,6 +16,8 @@ const cachesOf = sharedInRun(() => new Map<string, Cache>());
 const stableEpochsOf = sharedInRun(() => new Set([1]));
 /** The machines that have been down, or have missed a ping. */
 const absenteesOf = sharedInRun(() => new Set<string>());
+/** The members that a joining machine has replaced while they were absent. */
+const replacedOf = sharedInRun(() => new Set<string>());
 
 /** Of one incarnation of a machine. If something is wrong, the run breaks `no-contradiction`. */
 export interface ChangeWatch {
@@ -24,6 +27,8 @@ export interface ChangeWatch {
   readonly end: () => void;
   /** Notified of each event of the cache. */
   readonly note: (event: CacheEvent) => void;
+  /** The replaced machines that may stand by beside these members, because one more member would split transactions. */
+  readonly standbysBeside: (members: readonly string[]) => readonly string[];
   /**
    * Drained machines must know that they may be stopped. To be called before a change, and what it returns as soon as the
    * change is reported as made.
@@ -38,6 +43,13 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
   const absentees = absenteesOf(plan, machine);
   const changes = (plan.changes ?? []).map(changeOf);
   const report = reporterOf(machine);
+  const replaced = replacedOf(plan, machine);
+  const isAtomicWith = (members: readonly string[]): boolean =>
+    members.length <= plan.cluster.replication && isAtomicAcrossKeys(plan.policy);
+  // A fault can break the links of a machine before it misses a ping.
+  const mayHaveBeenAbsent = (id: string): boolean =>
+    absentees.has(id) ||
+    plan.faults.some(({ kind, startMs }) => kind !== "crash" && startMs * 1000 <= machine.trueUs());
 
   return {
     add: (cache) => void caches.set(machine.id, cache),
@@ -59,7 +71,11 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
         if (!isFlush && !mayBeFence) report(`the members have agreed in epoch ${epoch} to change nothing`);
         return;
       }
-      if (!isByOperators) return;
+      if (!isByOperators) {
+        if (come.length === gone.length && isAtomicWith(members))
+          for (const id of gone.filter(mayHaveBeenAbsent)) replaced.add(id);
+        return;
+      }
       const isWanted = changes.some(({ add, drain, remove }) => {
         const goers = new Set([...drain, ...remove]);
         return come.every((id) => add.includes(id)) && gone.every((id) => goers.has(id));
@@ -68,6 +84,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       const what = [...come.map((id) => `add ${id}`), ...gone.map((id) => `remove ${id}`)].join(", ");
       report(`the members have agreed in epoch ${epoch} to ${what}, and no operator has asked for that`);
     },
+    standbysBeside: (members) => [...replaced].filter((id) => !members.includes(id) && isAtomicWith(members)),
     expect(drained) {
       const before = new Map(caches);
       return ({ epoch }) => {

@@ -22,7 +22,14 @@ type Move = Extract<CacheEvent, { readonly type: "cache.membership.changed" }>;
 export function removedTooEarly(
   { nodes, endedUs }: ClusterView,
   { members, previous }: Move,
-  { changes = [], faults, policy, cluster }: Pick<Plan, "changes" | "faults" | "policy" | "cluster">,
+  {
+    changes = [],
+    faults,
+    policy,
+    cluster,
+    phases,
+    progress,
+  }: Pick<Plan, "changes" | "faults" | "policy" | "cluster" | "phases" | "progress">,
   nowUs: number,
   removeAfterMs: number,
 ): string | null {
@@ -34,6 +41,12 @@ export function removedTooEarly(
   const leaving = new Set(changes.map(changeOf).flatMap(({ drain, remove }) => [...drain, ...remove]));
   const isReplacement =
     isAtomicAcrossKeys(policy) && [previous, members].every(({ length }) => length === cluster.replication);
+  // The quorum phase repeats a fault of the plan. A node that stands by then replaces the member that is cut off.
+  const mayBeCutOff =
+    progress?.keepMs !== undefined &&
+    nowUs > phases.healMs * US &&
+    faults.some(({ kind }) => kind !== "crash");
+  if (isReplacement && mayBeCutOff) return null;
   const removed = previous.find((name) => {
     if (members.includes(name) || leaving.has(name)) return false;
     // It may have restarted while the change was being decided.

@@ -19,6 +19,8 @@ export interface KnownMembers {
   readonly members: readonly string[];
   /** Whether a change has begun, as far as this machine knows, and is not complete. */
   readonly isChanging: boolean;
+  /** Former members that were replaced while they were absent. By design, they do not join again until a member is lost. */
+  readonly standbys?: readonly string[];
 }
 
 /** A change as a plan or a scenario contains it. */
@@ -89,11 +91,18 @@ export function latestMembers(
   );
 }
 
+/** The plan with a last change that removes the machines that stand by. */
+export function withoutStandbys(plan: Plan, latest: KnownMembers | null): Plan {
+  if (latest?.standbys === undefined) return plan;
+  return { ...plan, changes: [...(plan.changes ?? []), { atMs: 0, remove: [...latest.standbys] }] };
+}
+
 /** The plan with changes that lead to these members. Where operators have given up, only the machines know what was made. */
 export function withMembers(plan: Plan, latest: KnownMembers | null): Plan {
   const isCertain = !(plan.changes ?? []).some(({ givesUpMs }) => givesUpMs !== undefined);
   // A machine that is started or ended needs no answer, so nothing is given up.
-  if (isCertain || movesMachines(plan) || latest === null) return plan;
+  if (movesMachines(plan)) return withoutStandbys(plan, latest);
+  if (isCertain || latest === null) return plan;
   const first = membersAtFirst(plan);
   const add = latest.members.filter((machine) => !first.includes(machine));
   const remove = first.filter((machine) => !latest.members.includes(machine));

@@ -1,4 +1,4 @@
-import type { MembersChange } from "../contract/members.ts";
+import { latestMembers, type MembersChange } from "../contract/members.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { SystemNode } from "../contract/system-node.ts";
 import type { BuiltWorld } from "../world/world.ts";
@@ -40,16 +40,29 @@ export function createMover(
     return isLeaving;
   }
 
+  /** Whether the machine was replaced, and no place is free for it. It then never gets ready, and has nothing to hand over. */
+  function standsBy(machine: string): boolean {
+    const latest = latestMembers(
+      world.machines.map((id) => ({ members: nodeOf(id)?.members?.() ?? undefined })),
+    );
+    return (
+      latest?.standbys?.includes(machine) === true &&
+      !latest.isChanging &&
+      latest.members.every((id) => world.isInUse(id))
+    );
+  }
+
   function drain(machine: string): void {
     const node = nodeOf(machine);
     if (node === undefined || !world.isInUse(machine)) return;
     if (node.leave === undefined) world.dismiss(machine, false);
-    else leave(machine, () => world.dismiss(machine, false));
+    else if (!leave(machine, () => world.dismiss(machine, false)) && standsBy(machine))
+      world.dismiss(machine, false);
   }
 
   function isReady(machine: string): boolean {
     const node = nodeOf(machine);
-    return node !== undefined && node.hasRecovered?.() !== false;
+    return node !== undefined && (node.hasRecovered?.() !== false || standsBy(machine));
   }
 
   return {

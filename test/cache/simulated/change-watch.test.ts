@@ -54,3 +54,14 @@ test("a change to the same members is reported unless nodes evict and one has be
   expect(afterChange(evicting, same, null).notes).toMatchObject(reported);
   expect(afterChange({}, same, "n3").notes).toMatchObject(reported);
 });
+
+test("a member may stand by only if it was replaced while absent, and joining would split transactions", () => {
+  const swapped = ["n1", "n2", "s1"];
+  const standbys = (policy: string, silent: string, members = swapped, last = members) =>
+    afterChange({ policy }, members, silent).watch.standbysBeside(last);
+  expect(standbys("multi-paxos", "n3")).toEqual(["n3"]);
+  expect(standbys("multi-paxos", "n2")).toEqual([]);
+  expect(standbys("abd", "n3")).toEqual([]);
+  expect(standbys("multi-paxos", "n3", ["n1", "n2"])).toEqual([]);
+  expect(standbys("multi-paxos", "n3", swapped, [...swapped, "s2"])).toEqual([]);
+});

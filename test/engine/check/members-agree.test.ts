@@ -61,3 +61,16 @@ test("a change that is repeated must be made, and one that is given up as a whol
   // A later change decides about s2, whatever became of this one.
   expect(check([once, { atMs: 2, drain: ["s2"] }], half, half, half)).toEqual([]);
 });
+
+test("a replaced member may stand by, but that excuses no other machine", () => {
+  const swapped = known(3, "n1 n2 s1");
+  const withStandby = { ...swapped, standbys: ["n3"] };
+  const add = { atMs: 1, add: ["s1"] };
+  const start = "the members are n1, n2 and s1 when the run ends, and should be";
+  expect(check([add], withStandby, withStandby)).toEqual([]);
+  expect(check([add], swapped, swapped)).toEqual([`${start} n1, n2, n3 and s1`]);
+  expect(check([add, { atMs: 2, add: ["s2"] }], withStandby, withStandby)).toEqual([
+    `${start} n1, n2, s1 and s2`,
+  ]);
+  expect(check([add, { atMs: 2, remove: ["n2"] }], withStandby, withStandby)).toHaveLength(1);
+});

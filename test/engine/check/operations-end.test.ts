@@ -104,6 +104,14 @@ describe("once the system must have settled", () => {
     ]);
   });
 
+  test("a machine that stands by may reject requests, but must respond", () => {
+    const members = { epoch: 3, members: ["n1", "n2", "s1"], isChanging: false, standbys: ["n3"] };
+    const machines = [{ machine: "n1", incarnation: 1, isUp: true, bootedAtUs: 0, replicas: [], members }];
+    expect(check(["c1 get - 5000..5001! on=n3"], { machines })).toEqual([]);
+    expect(check(["c1 get - 5000..5001! on=n2"], { machines })).toHaveLength(1);
+    expect(check(["c1 get - 5000.. on=n3"], { machines })).toHaveLength(1);
+  });
+
   test("an error that only repeats the result is left out", () => {
     const [violation] = check(["c2 set b 5000..5001? error=indeterminate"]);
     expect(violation?.summary).toContain("1 operation indeterminate after");

@@ -1,5 +1,11 @@
 import type { MachineEnd } from "../../contract/invariant.ts";
-import { changeOf, type KnownMembers, latestMembers, membersAtLast } from "../../contract/members.ts";
+import {
+  changeOf,
+  type KnownMembers,
+  latestMembers,
+  membersAtLast,
+  withoutStandbys,
+} from "../../contract/members.ts";
 import type { Plan } from "../../contract/plan.ts";
 import { listed } from "../wording.ts";
 import { defineInvariant } from "../counterexample.ts";
@@ -7,7 +13,7 @@ import { defineInvariant } from "../counterexample.ts";
 /**
  * When the run ends, the members of the cluster agree about who they are, and no change is under way: a change that has begun is
  * completed, or nobody remembers it. And they are those that the operators wanted. A change that was given up is made or not,
- * as a whole.
+ * as a whole. A replaced member that stands by is not expected back.
  *
  * Machines that left long ago may not have heard of it. One violation a machine.
  */
@@ -25,8 +31,9 @@ export const membersAgree = defineInvariant({
       const problem = latest.members.includes(machine.machine) ? problemOf(machine, latest) : null;
       return problem === null ? [] : [{ summary: `${machine.machine} ${problem} when the run ends` }];
     });
-    if (wrong.length > 0 || mayResult(plan, latest.members)) return wrong;
-    const wanted = listed(membersAtLast(plan));
+    const expected = withoutStandbys(plan, latest);
+    if (wrong.length > 0 || mayResult(expected, latest.members)) return wrong;
+    const wanted = listed(membersAtLast(expected));
     return [
       { summary: `the members are ${listed(latest.members)} when the run ends, and should be ${wanted}` },
     ];

@@ -1,6 +1,7 @@
 import { CLIENT_PATIENCE_MS } from "../../run/calls.ts";
 import { isPlanned, type Operation, REFUSABLE_KINDS, REFUSED } from "../../contract/history.ts";
 import type { Invariant, RunRecord } from "../../contract/invariant.ts";
+import { latestMembers } from "../../contract/members.ts";
 import { isGivenUp } from "../answered.ts";
 import { compareByTime } from "../certificate.ts";
 import { countBelow } from "../register/sorted-search.ts";
@@ -104,6 +105,9 @@ function shortfallOf(operation: Operation, run: RunRecord): string | null {
   // Asked for what the policy cannot do, it has said so.
   const isRefused = error === REFUSED && REFUSABLE_KINDS.has(kind);
   if (result === "ok" || isRefused || !isDemanded(operation, run)) return null;
+  // A machine that stands by is not ready, and rejects requests.
+  if (result === "fail" && latestMembers(run.machines)?.standbys?.includes(operation.machine) === true)
+    return null;
   const since = isPlanned(operation) ? "after the system had to be settled" : "in a healed quorum";
   const reason = error === null || error === result ? "" : ` (${error})`;
   return `${result === "fail" ? "failed" : "indeterminate"}${reason} ${since}`;
