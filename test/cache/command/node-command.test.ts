@@ -162,6 +162,23 @@ test("a node that does not reach enough others is not ready", async () => {
   expect(await ended).toBe(0);
 });
 
+test("a node is not ready while it is not a member", async () => {
+  const cache = createCache({ policy: "paxos" });
+  let members = cache.members().members.map((member) => ({ ...member, id: "another" }));
+  const standby = { ...cache, members: () => ({ ...cache.members(), members }) };
+  const { process, heard } = createProcess();
+  const ready = heard('"ready"');
+  const ended = runNode(SETTINGS, process, async () => ({ cache: standby, leave: () => cache.stop() }));
+  const url = `http://127.0.0.1:${(await ready).http}/readyz`;
+  const response = await fetch(url);
+  expect(response.status).toBe(503);
+  expect(await response.text()).toBe("the node is no longer a member of the cluster\n");
+  members = [...cache.members().members];
+  expect((await fetch(url)).status).toBe(200);
+  process.emit("SIGTERM", "SIGTERM");
+  expect(await ended).toBe(0);
+});
+
 test("a node whose disk is full says so, and stays ready", async () => {
   const disk = new FakeDisk();
   const timing = { statisticsMs: 20 };
