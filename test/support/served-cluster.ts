@@ -19,13 +19,13 @@ export interface ServedCluster {
 export async function serveCluster(
   count: number,
   options: Omit<ServerOptions, "cache" | "sockets" | "port"> &
-    Pick<CacheSetup, "limits" | "hooks" | "timing" | "policy"> = {},
+    Pick<CacheSetup, "limits" | "hooks" | "timing" | "policy" | "eviction"> = {},
 ): Promise<ServedCluster> {
-  const { limits, hooks, timing, policy = "paxos", ...serverOptions } = options;
+  const { limits, hooks, timing, eviction, policy = "paxos", ...serverOptions } = options;
   const nodes = Array.from({ length: count }, (_, index) => `n${index + 1}`);
   const network = createInMemoryNetwork({ nodes });
   const caches = nodes.map((node) =>
-    createCache({ transport: network.join(node), policy, limits, hooks, timing }),
+    createCache({ transport: network.join(node), policy, limits, hooks, timing, eviction }),
   );
   const sockets = createNodeSockets();
   const servers = await Promise.all(

@@ -24,7 +24,7 @@ export interface Growth {
   readonly bytes: number;
 }
 
-/** `full`: not for its records. `small`: for them, but not for the entry besides. */
+/** `full`: there is no capacity now, so the transaction is rejected. `small`: the limits never allow such an entry, so it is split. */
 export type EntryRoom = "enough" | "full" | "small";
 
 /** By this share of its limits a full node may exceed them, for deletions and for what has begun elsewhere. */

@@ -366,7 +366,8 @@ export function createStore(
     roomForEntry(growth, entry) {
       const records = withRoom();
       const found = room.forEntry(records, growth, entry);
-      return found === "enough" && !room.takes(records, ANY_ENTRY, undefined) ? "small" : found;
+      // The reserve frees up again, so a lack of it is no reason to split a transaction.
+      return found === "enough" && !room.takes(records, ANY_ENTRY, undefined) ? "full" : found;
     },
     hasRoomFor(record) {
       if (!room.fits(record)) return false;

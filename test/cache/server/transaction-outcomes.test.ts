@@ -46,6 +46,25 @@ describe("a transaction that lacks memory returns one error and has no effects",
   });
 });
 
+test.each(["refuse", "lru"] as const)(
+  "with %s, a transaction is rejected as a whole after deletions have used up the reserve",
+  async (eviction) => {
+    // No tombstone is collected during the test.
+    const timing = { expiryMs: 600_000 };
+    const limits = eviction === "lru" ? { recordsMax: 4, stubsMax: 2 } : { recordsMax: 6 };
+    const cluster = await serveCluster(1, { policy: "multi-paxos", eviction, limits, timing });
+    onTestFinished(() => cluster.stop());
+    const client = await connectRaw(cluster.ports[0] as number);
+    await ask(client, "SET a 1; SET b 1");
+    // Six records and a reserve of three.
+    for (let key = 0; key < 7; key++) await cluster.caches[0]?.delete(`absent${key}`);
+    expect(await ask(client, "MULTI; INCR a; DECR b; EXEC")).toMatch(/^-EXECABORT .* OOM/);
+    expect(await ask(client, "MGET a b")).toBe("*2 $1 1 $1 1");
+    expect(await ask(client, "INFO")).toContain("cache_transactions_declined:0");
+    expect(await ask(client, "DEL a")).toBe(":1");
+  },
+);
+
 test("a half-done transaction publishes nothing, and is not reported as discarded", async () => {
   const client = await connectRaw(await start({ limits }));
   expect(await ask(client, `${FILL}; MULTI; PUBLISH news lost; SET a 2; SET x 2; EXEC`)).toMatch(
