@@ -17,6 +17,7 @@ interface FencingParts extends Pick<OperationHost, "operations" | "questions"> {
 }
 
 const TOPIC = "cache.fence";
+const STATUS_TOPIC = "cache.fence.status";
 /** A fenced node has to copy everything again, so it is spared until stubs take this share of their capacity. */
 const STUB_SHARE = 2 / 3;
 /** After this time, the change watchdog completes the change. */
@@ -38,21 +39,26 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
     // The others may have forgotten the records that replaced these hints.
     if (membership.mayBeFencedIn(next)) hints.keepFor(() => false);
   });
+  // Nodes must agree only on who is present. The proposer may be the only one that remembers an absent non-member.
   questions.onAsk(TOPIC, (proposed): Json => {
     const group = presentGroup();
     if (group === null || JSON.stringify(group) !== JSON.stringify(proposed)) return "declined";
     fence.raise(group);
     return fence.seal() === null ? "raised" : "sealed";
   });
+  questions.onAsk(STATUS_TOPIC, (group): Json => {
+    if (JSON.stringify(group) !== JSON.stringify(fence.group())) return "lifted";
+    return isAnyAbsent() ? "needed" : "kept";
+  });
 
   const responds = (node: string): boolean =>
     !incarnations.isDown(node) && state.deref().nodes.get(node)?.isSuspected !== true;
   const awaitedNodes = (): readonly string[] => barrierNodesOf(kit);
+  const isAnyAbsent = (): boolean => !awaitedNodes().every(responds);
 
-  /** The nodes that respond, if others do not, and if they can write and change members by themselves. */
+  /** The nodes that respond, if they can write and change members by themselves. */
   function presentGroup(): readonly string[] | null {
     if (!catchUp.isDone() || clock.now().monoMs < notBeforeMs) return null;
-    if (awaitedNodes().every(responds)) return null;
     const group = [self, ...awaitedNodes().filter(responds)].sort();
     const members = membership.configuration.members.map(({ id }) => id);
     const absent = members.filter((id) => !group.includes(id));
@@ -64,7 +70,7 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
   }
 
   async function seal(): Promise<void> {
-    for (let group = presentGroup(); group !== null; group = presentGroup()) {
+    for (let group = presentGroup(); group !== null && isAnyAbsent(); group = presentGroup()) {
       const { epoch, members } = membership.configuration;
       const proposed = group;
       const responses = await Promise.all(group.map((node) => questions.askAside(node, TOPIC, proposed)));
@@ -78,17 +84,43 @@ export function createFencing(kit: BackgroundKit, parts: FencingParts): () => vo
     }
   }
 
-  return () => {
-    // The fenced node may have been removed. Barriers would then wait for a fence that restarted nodes have no reason to raise.
-    if (awaitedNodes().every(responds)) fence.lift();
-    if (isRunning || store.stubShare() < STUB_SHARE) return;
+  /**
+   * This node misses nobody, so it keeps its fence only for a node that does. Otherwise its barriers could wait for a fence that
+   * restarted nodes have no reason to raise.
+   */
+  async function liftUnlessNeeded(group: readonly string[]): Promise<void> {
+    const wasSealed = fence.seal() !== null;
+    let isNeeded = false;
+    try {
+      const statuses = await Promise.all(group.map((node) => questions.askAside(node, STATUS_TOPIC, group)));
+      isNeeded = statuses.includes("needed") && !(wasSealed && statuses.includes("lifted"));
+    } finally {
+      if (!isNeeded && fence.group() === group) fence.lift();
+    }
+  }
+
+  function isDue(): boolean {
+    if (store.stubShare() >= STUB_SHARE) return true;
+    // A non-member has nothing to copy again, so there is no reason to spare it.
+    return fence.hasWaitingBarrier && membership.others.every(responds);
+  }
+
+  function run(task: Promise<void>): void {
     isRunning = true;
-    void seal()
+    void task
       .catch((error: unknown) => {
         // A node is silent, runs an earlier release, or stops. The next round tries again.
         if (![CacheError, EffectTimeoutError, EffectInterruptedError].some((kind) => error instanceof kind))
           throw error;
       })
       .finally(() => (isRunning = false));
+  }
+
+  return () => {
+    const group = fence.group();
+    if (isRunning) return;
+    if (isAnyAbsent()) {
+      if (isDue()) run(seal());
+    } else if (group !== null) run(liftUnlessNeeded(group));
   };
 }

@@ -99,7 +99,7 @@ export interface PolicyKit {
   readonly hints: Hints;
   readonly underWay: InFlight;
   /** Only with eviction. Work in `underWay` must not wait for a node that the fence excludes, or stubs cannot be forgotten. */
-  readonly fence?: Pick<Fence, "excludes" | "seal" | "onLift"> | undefined;
+  readonly fence?: Pick<Fence, "excludes" | "seal" | "onLift" | "hasWaitingBarrier"> | undefined;
   /** Writes to the audit log. Never throws. */
   readonly emit: (event: CacheEvent) => void;
   /** Counts a record that was refused because its timestamp was too far ahead. */

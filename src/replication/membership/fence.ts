@@ -14,6 +14,8 @@ import type { Membership } from "./membership.ts";
 const CHANGES_TO_SEAL = 3;
 
 export class Fence {
+  /** Whether a barrier of this node is in progress. `Barrier` sets it. */
+  hasWaitingBarrier = false;
   private readonly membership: Pick<Membership, "configuration">;
   private raised: { readonly group: readonly string[]; readonly since: Configuration } | null = null;
   private readonly liftCallbacks: (() => void)[] = [];
@@ -27,6 +29,11 @@ export class Fence {
     if (JSON.stringify(group) === JSON.stringify(this.raised?.group)) return;
     this.lift();
     this.raised = { group, since: this.membership.configuration };
+  }
+
+  /** The nodes inside the fence, or null if it is not raised. All others are outside, even those that this node has never met. */
+  group(): readonly string[] | null {
+    return this.raised?.group ?? null;
   }
 
   lift(): void {

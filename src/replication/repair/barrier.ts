@@ -79,6 +79,7 @@ export class Barrier implements PendingCall {
     this.kit = kit;
     this.seal = kit.fence?.seal() ?? null;
     this.beganMs = kit.clock.now().monoMs;
+    if (kit.fence !== undefined) kit.fence.hasWaitingBarrier = true;
   }
 
   /** Asks all who are not through, if it is time to do so. */
@@ -126,6 +127,7 @@ export class Barrier implements PendingCall {
   }
 
   end(): void {
+    if (this.kit.fence !== undefined) this.kit.fence.hasWaitingBarrier = false;
     for (const request of this.asked.keys()) this.forget(request);
   }
 
