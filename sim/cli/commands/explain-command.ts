@@ -1,5 +1,5 @@
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
-import { describeCalls } from "../../campaign/report/calls/described-calls.ts";
+import { describeCalls } from "../../services/explain/described-calls.ts";
 import { knownSecrets } from "../../engine/text/secrets.ts";
 import { replayLine } from "../../campaign/report/text/command-line.ts";
 import { explainProgressText, renderExplanation } from "../../campaign/report/run/explain-report.ts";

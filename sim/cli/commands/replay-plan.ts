@@ -4,7 +4,7 @@ import { renderTwice } from "../../campaign/report/run/divergence.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import type { Chooser } from "../../engine/kernel/choices.ts";
 import type { KernelStep } from "../../engine/kernel/trace-sink.ts";
-import { renderCalls } from "../../campaign/report/calls/render-calls.ts";
+import { renderCalls } from "../../services/explain/render-calls.ts";
 import { storyJson } from "../../campaign/report/calls/story-json.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
 import { replayLine } from "../../campaign/report/text/command-line.ts";

@@ -6,8 +6,8 @@ import type { Replay } from "../../engine/trace/replay.ts";
 import { callStory } from "./call-story.ts";
 import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.ts";
 import { plainPage } from "../../campaign/report/text/page.ts";
-import { describeCalls } from "../../campaign/report/calls/described-calls.ts";
-import { stepLines } from "../../campaign/report/calls/render-calls.ts";
+import { describeCalls } from "./described-calls.ts";
+import { stepLines } from "./render-calls.ts";
 import { hasFailed, isRemote, type Pattern } from "../../campaign/explain/story-of-calls.ts";
 
 /** Only the line of a thrown error is certain. A pattern of calls also occurs in correct runs. */

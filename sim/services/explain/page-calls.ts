@@ -8,8 +8,8 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { callStory } from "./call-story.ts";
 import { idlePolls } from "./idle-polls.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
-import { askedText, outcomeText } from "../../campaign/report/calls/call-text.ts";
-import { describeCalls } from "../../campaign/report/calls/described-calls.ts";
+import { askedText, outcomeText } from "./call-text.ts";
+import { describeCalls } from "./described-calls.ts";
 import {
   LINES_AROUND,
   type PageCall,

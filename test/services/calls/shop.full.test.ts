@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { callStory } from "../../../sim/services/explain/call-story.ts";
 import { asServed } from "../../../sim/campaign/explain/explain.ts";
-import { describeCalls } from "../../../sim/campaign/report/calls/described-calls.ts";
+import { describeCalls } from "../../../sim/services/explain/described-calls.ts";
 import { findingStory } from "../../../sim/services/explain/finding-story.ts";
 import { cli } from "../../support/cli.ts";
 import { defined } from "../../support/defined.ts";

@@ -2,7 +2,8 @@ import { z } from "zod";
 import { type Violation, warningsOf } from "../../../engine/contract/invariant.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { failuresFirst } from "../run/certificate.ts";
-import { describeCalls } from "./described-calls.ts";
+import { describeCalls } from "../../../services/explain/described-calls.ts";
+import { warningsOf } from "../../../engine/contract/built-in-checks.ts";
 import { gapsIn } from "../../../engine/regressions/gaps.ts";
 import { reporterOf } from "./call-reporter.ts";
 

@@ -7,7 +7,7 @@ import type { Replay } from "../../../engine/trace/replay.ts";
 import { requestText, resultText } from "../run/certificate.ts";
 import { eventText } from "../run/event-text.ts";
 import type { Writer } from "../run/trace-lines.ts";
-import { outcomeText } from "../calls/call-text.ts";
+import { outcomeText } from "../../../services/explain/call-text.ts";
 import { jsonDocument } from "./json-document.ts";
 import { hasFailed, isRemote } from "../../explain/story-of-calls.ts";
 

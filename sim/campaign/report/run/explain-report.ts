@@ -1,7 +1,7 @@
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureOdds } from "../../explain/no-return.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
-import { renderCallStory } from "../calls/render-calls.ts";
+import { renderCallStory } from "../../../services/explain/render-calls.ts";
 import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
 import type { Page } from "../text/page.ts";

@@ -1,7 +1,7 @@
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
-import { lineText } from "../calls/call-text.ts";
-import { describeCalls } from "../calls/described-calls.ts";
+import { lineText } from "../../../services/explain/call-text.ts";
+import { describeCalls } from "../../../services/explain/described-calls.ts";
 import type { ReplicaTable } from "../page/payload.ts";
 import { replicaTable } from "./replica-table.ts";
 import { partText } from "./part-text.ts";

@@ -1,15 +1,15 @@
 /** Calls in the terminal. */
-import type { Violation } from "../../../engine/contract/invariant.ts";
-import { instant } from "../../../engine/text/time-text.ts";
-import type { Replay } from "../../../engine/trace/replay.ts";
-import type { Page } from "../text/page.ts";
-import { counted } from "../text/units.ts";
-import { visible } from "../text/visible.ts";
-import { wrap } from "../text/wrap.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import { instant } from "../../engine/text/time-text.ts";
+import type { Replay } from "../../engine/trace/replay.ts";
+import type { Page } from "../../campaign/report/text/page.ts";
+import { counted } from "../../campaign/report/text/units.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
+import { wrap } from "../../campaign/report/text/wrap.ts";
 import { lineText } from "./call-text.ts";
 import { type CallStep, describeCalls } from "./described-calls.ts";
-import type { CallStory } from "../../explain/story-of-calls.ts";
-import { reporterOf } from "./call-reporter.ts";
+import type { CallStory } from "../../campaign/explain/story-of-calls.ts";
+import { reporterOf } from "../../campaign/report/calls/call-reporter.ts";
 
 const TEXT_WIDTH_MIN = 40;
 

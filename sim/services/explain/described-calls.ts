@@ -1,11 +1,11 @@
 /** The story of a violation as plain data in words. The terminal, the page and `--json` all show this. */
-import type { Call, CallMoment, LostWrite, SourceLine } from "../../../engine/contract/call.ts";
-import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
-import { shortened } from "../../../engine/text/shortened.ts";
-import { eventText } from "../run/event-text.ts";
-import { span } from "../text/units.ts";
+import type { Call, CallMoment, LostWrite, SourceLine } from "../../engine/contract/call.ts";
+import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
+import { shortened } from "../../engine/text/shortened.ts";
+import { eventText } from "../../campaign/report/run/event-text.ts";
+import { span } from "../../campaign/report/text/units.ts";
 import { askedText, changeText, lossText, outcomeText, patternText } from "./call-text.ts";
-import type { CallStory, Pattern } from "../../explain/story-of-calls.ts";
+import type { CallStory, Pattern } from "../../campaign/explain/story-of-calls.ts";
 
 export interface CallStep {
   readonly timeUs: number;

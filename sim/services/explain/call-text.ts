@@ -1,9 +1,9 @@
 /** Calls and their patterns in words. Each sentence says only what the bytes and their times show. */
 import { basename } from "node:path";
-import type { Call, LostWrite, SourceLine } from "../../../engine/contract/call.ts";
-import { shortened } from "../../../engine/text/shortened.ts";
-import { span } from "../text/units.ts";
-import { actorOf, idempotencyKeyOf, isRemote, type Pattern } from "../../explain/story-of-calls.ts";
+import type { Call, LostWrite, SourceLine } from "../../engine/contract/call.ts";
+import { shortened } from "../../engine/text/shortened.ts";
+import { span } from "../../campaign/report/text/units.ts";
+import { actorOf, idempotencyKeyOf, isRemote, type Pattern } from "../../campaign/explain/story-of-calls.ts";
 
 const ANSWER_LENGTH_MAX = 80;
 const SLOW_US = 250_000;
