@@ -5,7 +5,7 @@ import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
-import { CallRecording, createRecording, teeSinks } from "../../engine/trace/recording.ts";
+import { CallRecording, createRecording, reporterFor, teeSinks } from "../../engine/trace/recording.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
 import { createStateRecording } from "../../engine/trace/state-recording.ts";
 import { type ChoiceEffect, choiceEffect } from "./choice-effect.ts";
@@ -20,7 +20,7 @@ import { type Fingerprint, fingerprintOf } from "../../engine/shrink/signature.t
 import { type Registry, optionsFor, systemOf } from "../../engine/registry/registry.ts";
 import { isExcusedUnlike } from "../../engine/shrink/attempts.ts";
 import { limitMsAfter } from "../../engine/shrink/trial.ts";
-import type { CallStory, ExplainedCalls } from "./story-of-calls.ts";
+import type { CallAnalysis, CallStory } from "./story-of-calls.ts";
 
 /**
  * Why a plan fails: what led to the failure, when it was decided, and which parts of the plan it needs. Plain
@@ -146,13 +146,7 @@ export async function explain(
       return choice === undefined ? part : { ...part, effect: choiceEffect(events, choice) };
     }),
   };
-  const {
-    calls,
-    lostWrites = [],
-    uncaught = [],
-    hideSecrets,
-    reporter,
-  }: ExplainedCalls = callRecording.result;
+  const { calls, lostWrites = [], uncaught = [], hideSecrets } = callRecording.result;
   if (hideSecrets === undefined) return explanation;
   const shown = hideSecrets({
     events,
@@ -163,6 +157,7 @@ export async function explain(
     story: explanation.story,
     jumpEvent: explanation.jumpEvent,
   });
+  const reporter = await reporterFor<CallAnalysis>(systemOf(registry, given));
   if (calls.length === 0 || reporter === undefined)
     return {
       ...explanation,

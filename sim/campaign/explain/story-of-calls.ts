@@ -32,21 +32,6 @@ export interface RecordedRun extends Omit<RecordedCalls, "hideSecrets"> {
   readonly events: readonly TraceEvent[];
 }
 
-/** A system that records calls attaches its analysis of them to the recording. */
-export interface ExplainedCalls extends RecordedCalls {
-  readonly reporter?: { storyOf(run: RecordedRun, violation: Violation): CallStory };
+export interface CallAnalysis {
+  storyOf(run: RecordedRun, violation: Violation): CallStory;
 }
-
-/** Who makes a call: an operation on a machine, or the background work of a machine. */
-export const actorOf = ({ from, operation }: Call): string =>
-  operation === null ? from : `${from} (${operation})`;
-
-export function idempotencyKeyOf({ request: { headers = {} } }: Call): string | undefined {
-  return Object.entries(headers).find(([name]) => name.includes("idempoten"))?.[1];
-}
-
-export const isRemote = ({ protocol }: Call): boolean =>
-  protocol === "http" || protocol === "http2" || protocol === "grpc";
-
-export const hasFailed = ({ fate, answer }: Call): boolean =>
-  (fate !== "answered" && fate !== "delivered") || answer?.isError === true;

@@ -1,5 +1,6 @@
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
-import { describeCalls } from "../../services/explain/described-calls.ts";
+import type { CallReporter } from "../../campaign/report/calls/call-reporter.ts";
+import { reporterFor } from "../../engine/trace/recording.ts";
 import { knownSecrets } from "../../engine/text/secrets.ts";
 import { replayLine } from "../../campaign/report/text/command-line.ts";
 import { explainProgressText, renderExplanation } from "../../campaign/report/run/explain-report.ts";
@@ -61,18 +62,20 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     throw new UsageError(`${word}: nothing to explain, ${what}; ${next}`);
   }
   const { callStory } = explanation;
+  const { system } = optionsFor(registry, plan);
+  const reporter = await reporterFor<CallReporter>(system);
   const shown =
     callStory === undefined
       ? explanation
       : { ...explanation, plan: { ...plan, operations: knownSecrets.hideIn(plan.operations) } };
   if (flags.json)
     stdout.write(
-      `${JSON.stringify({ ...shown, callStory: callStory && describeCalls(callStory) }, infinityAsText, 2)}\n`,
+      `${JSON.stringify({ ...shown, callStory: callStory && reporter?.describeCalls(callStory) }, infinityAsText, 2)}\n`,
     );
   else {
     const why = reasonOf(registry, plan, false)(explanation.violation);
-    const describe = describerOf(optionsFor(registry, plan).system);
-    printLines(stdout, renderExplanation(shown, why, describe, pageFor(stdout, process.env)));
+    const describe = describerOf(system);
+    printLines(stdout, renderExplanation(shown, why, describe, pageFor(stdout, process.env), reporter));
   }
   if (flags.html === undefined) return EXIT.ok;
   const command = replayLine(word, flags);

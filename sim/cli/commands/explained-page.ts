@@ -27,14 +27,17 @@ export async function writeExplainedPage(
   explanation: FailureExplanation,
   { registry, command, nodeVersion, facts }: ExplainedPageOptions,
 ): Promise<string[]> {
-  const { plan } = explanation;
+  const { plan, callStory } = explanation;
   const options = optionsFor(registry, plan);
   const replayed = await replay(plan, options);
+  const story =
+    callStory && (await import("../../services/explain/described-calls.ts")).explanationSteps(callStory);
+  const described = explanationOf(explanation, describerOf(options.system));
   const page = htmlPage(replayed, {
     command,
     whyExpected: reasonOf(registry, plan, false),
     writer: { code: packageVersion(), node: nodeVersion },
-    explanation: explanationOf(explanation, describerOf(options.system)),
+    explanation: story ? { ...described, story, storyLeftOut: 0 } : described,
     facts,
   });
   return tryWrite(file, page);

@@ -4,7 +4,7 @@ import { renderTwice } from "../../campaign/report/run/divergence.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import type { Chooser } from "../../engine/kernel/choices.ts";
 import type { KernelStep } from "../../engine/kernel/trace-sink.ts";
-import { renderCalls } from "../../services/explain/render-calls.ts";
+import { reporterOf } from "../../campaign/report/calls/call-reporter.ts";
 import { storyJson } from "../../campaign/report/calls/story-json.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
 import { replayLine } from "../../campaign/report/text/command-line.ts";
@@ -247,11 +247,14 @@ function viewLines(replayed: Replay, flags: ReplayFlags, page: Page): string[] |
     state === undefined ? null : eventProblem("--state", state.event, length),
   ].filter((problem) => problem !== null);
   if (problems.length > 0) throw new UsageError(problems);
+  const reporter = replayed.calls.length > 0 ? reporterOf(replayed) : undefined;
+  const noCalls = ["no calls: only Node.js programs make them; --log all shows every event"];
   const views = [
     ...(until === undefined ? [] : [renderUntil(replayed, until, page)]),
     ...(around === undefined ? [] : [renderAround(replayed, around, page)]),
     ...(state === undefined ? [] : [renderState(replayed, state.machine, state.event, page)]),
-    ...(print === undefined ? [] : [(print === "calls" ? renderCalls : renderJournals)(replayed, page)]),
+    ...(print === "calls" ? [reporter?.renderCalls(replayed, page) ?? noCalls] : []),
+    ...(print === undefined || print === "calls" ? [] : [renderJournals(replayed, page)]),
   ];
   return views.length === 0 ? null : [runTitle(replayed, page), ...views.flatMap((view) => ["", ...view])];
 }

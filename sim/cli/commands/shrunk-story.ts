@@ -1,5 +1,5 @@
 import { optionsFor, type Registry } from "../../engine/registry/registry.ts";
-import { renderStoryOf } from "../../services/explain/render-calls.ts";
+import { renderStoryOf } from "../../campaign/report/calls/call-reporter.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import type { Shrunk } from "../../engine/shrink/shrink.ts";
 import { replay } from "../../engine/trace/replay.ts";

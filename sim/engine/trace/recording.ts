@@ -1,3 +1,5 @@
+import type { System } from "../contract/system.ts";
+import { takeTurn } from "../run/turn.ts";
 import type { TraceEvent, TraceSink } from "../kernel/trace-sink.ts";
 import type { CallSink, RecordedCalls } from "../contract/call.ts";
 
@@ -46,3 +48,13 @@ export class CallRecording implements CallSink {
     this.result = result;
   }
 }
+
+/** A system of programs can load a `CallReporter`. The engine only passes it on to reports. */
+export type ReportingSystem<Reporter = object> = System & {
+  readonly loadReporter?: (() => Promise<Reporter>) | undefined;
+};
+
+/** Loading takes a turn, because no file may be read during another run. */
+export const reporterFor = async <Reporter>(
+  system: ReportingSystem<Reporter>,
+): Promise<Reporter | undefined> => system.loadReporter && takeTurn(system.loadReporter);

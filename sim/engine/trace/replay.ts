@@ -5,7 +5,7 @@ import type { Plan } from "../contract/plan.ts";
 import type { RunDriver } from "../run/driver.ts";
 import { run } from "../run/run.ts";
 import type { RunOptions } from "../run/run-options.ts";
-import { CallRecording, createRecording, teeSinks } from "./recording.ts";
+import { CallRecording, createRecording, reporterFor, teeSinks } from "./recording.ts";
 import { createStateRecording, type States } from "./state-recording.ts";
 import { createTraceHash } from "./trace-hash.ts";
 
@@ -31,11 +31,13 @@ export async function replay(
   const calls = new CallRecording(recording.events);
   const outcome = await run(plan, { warns: true, ...options, trace, calls, states: recorder.watch }, driver);
   recorder.finish();
+  const reporter = await reporterFor<object>(options.system);
   return {
     outcome,
     traceHash: hash.digest(),
     events: recording.events,
     states: recorder.states,
     ...calls.result,
+    ...(reporter && { reporter }),
   };
 }

@@ -1,4 +1,5 @@
 /** Chooses the few calls, faults and lines of output that show how a run of programs came to a violation. */
+import { hasFailed } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call, LostWrite } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
@@ -7,12 +8,7 @@ import { FINAL_ID } from "../workloads/generated-workload.ts";
 import { idlePolls } from "./idle-polls.ts";
 import { findPatterns } from "./patterns.ts";
 import { Relevance } from "./relevance.ts";
-import {
-  type CallStory,
-  hasFailed,
-  type Pattern,
-  type RecordedRun,
-} from "../../campaign/explain/story-of-calls.ts";
+import type { CallStory, Pattern, RecordedRun } from "../../campaign/explain/story-of-calls.ts";
 
 const CALLS_MAX = 10;
 const EVENTS_MAX = 4;

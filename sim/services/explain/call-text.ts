@@ -1,12 +1,9 @@
 /** Calls and their patterns in words. Each sentence says only what the bytes and their times show. */
+import { isRemote } from "../../campaign/report/calls/call-outcome.ts";
 import { basename } from "node:path";
 import type { Call, LostWrite, SourceLine } from "../../engine/contract/call.ts";
-import { shortened } from "../../engine/text/shortened.ts";
-import { span } from "../../campaign/report/text/units.ts";
-import { actorOf, idempotencyKeyOf, isRemote, type Pattern } from "../../campaign/explain/story-of-calls.ts";
-
-const ANSWER_LENGTH_MAX = 80;
-const SLOW_US = 250_000;
+import type { Pattern } from "../../campaign/explain/story-of-calls.ts";
+import { actorOf, idempotencyKeyOf } from "./patterns.ts";
 
 export const lineText = ({ file, line }: SourceLine): string => `${basename(file)}:${line}`;
 
@@ -15,45 +12,6 @@ export function askedText({ protocol, kind, to, request }: Call): string {
   return protocol === "http" || protocol === "http2" || kind === "connect"
     ? request.summary
     : `${to}: ${request.summary}`;
-}
-
-/** What came of a call. */
-export function outcomeText(call: Call): string {
-  const { from, to, answer, problem, sentAt, receivedAt, answeredAt, endedAt } = call;
-  const said = shortened(answer?.summary ?? "", ANSWER_LENGTH_MAX);
-  const tookUs = (endedAt ?? sentAt).timeUs - sentAt.timeUs;
-  const after = tookUs < SLOW_US ? "" : `, after ${span(tookUs / 1000)}`;
-  const unanswered =
-    call.kind === "connect"
-      ? "no connection"
-      : receivedAt === null
-        ? `${to} never read it`
-        : `${to} read it and did not answer`;
-  const progress =
-    answer === null ? unanswered : `${to} ${answeredAt === null ? "began to answer" : "answered"} ${said}`;
-  switch (call.fate) {
-    case "answered":
-      return said + after;
-    case "delivered":
-      return `delivered${after}`;
-    case "late": {
-      const lateUs = (answeredAt?.timeUs ?? 0) - (endedAt?.timeUs ?? 0);
-      return lateUs > 0
-        ? `${progress}, ${span(lateUs / 1000)} after ${from} gave up`
-        : `${progress}, but ${from} gave up before reading that`;
-    }
-    case "reset":
-      return `${progress}; ${from} got ${problem ?? "a closed connection"}${after}`;
-    case "crashed":
-      return `${progress}; ${from} went down while it waited`;
-    case "refused":
-      return problem ?? "refused";
-    case "lost":
-      return answer === null ? progress : `${progress}; ${from} never read that`;
-    case "abandoned":
-    case "open":
-      return progress;
-  }
 }
 
 const CHANGES = {

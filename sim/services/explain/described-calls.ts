@@ -1,10 +1,12 @@
 /** The story of a violation as plain data in words. The terminal, the page and `--json` all show this. */
+import { outcomeText } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call, CallMoment, LostWrite, SourceLine } from "../../engine/contract/call.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import { eventText } from "../../campaign/report/run/event-text.ts";
+import type { Explanation } from "../../campaign/report/run/explanation.ts";
 import { span } from "../../campaign/report/text/units.ts";
-import { askedText, changeText, lossText, outcomeText, patternText } from "./call-text.ts";
+import { askedText, changeText, lineText, lossText, patternText } from "./call-text.ts";
 import type { CallStory, Pattern } from "../../campaign/explain/story-of-calls.ts";
 
 export interface CallStep {
@@ -143,4 +145,14 @@ function observationOf(pattern: Pattern): Observation {
       .map(({ stack }) => [stack.map(({ file, line }) => `${file}:${line}`).join(), stack]),
   );
   return { kind, text: patternText(pattern), calls: calls.map(({ id }) => id), stacks: [...stacks.values()] };
+}
+
+export function explanationSteps(story: CallStory): Explanation["story"] {
+  return describeCalls(story).steps.map(({ machine, text, source, outcome, event, call }) => ({
+    text: [machine, text, source && `(${lineText(source)})`, outcome && `→ ${outcome}`]
+      .filter(Boolean)
+      .join(" "),
+    event: Math.max(0, event),
+    ...(call !== null && { call }),
+  }));
 }

@@ -1,4 +1,5 @@
 /** The story of a violation as the report of a campaign has it: a few lines, the user's line, and why. */
+import { hasFailed, isRemote } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
@@ -8,7 +9,7 @@ import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.t
 import { plainPage } from "../../campaign/report/text/page.ts";
 import { describeCalls } from "./described-calls.ts";
 import { stepLines } from "./render-calls.ts";
-import { hasFailed, isRemote, type Pattern } from "../../campaign/explain/story-of-calls.ts";
+import type { Pattern } from "../../campaign/explain/story-of-calls.ts";
 
 /** Only the line of a thrown error is certain. A pattern of calls also occurs in correct runs. */
 export function findingStory(replay: Replay, violation: Violation): FindingStory {

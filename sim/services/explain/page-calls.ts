@@ -1,4 +1,5 @@
 /** Calls and their stories, as the page wants them. */
+import { hasFailed, outcomeText } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call, CallMessage, RecordedCalls } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { linesWithoutSecrets } from "../calls/source-secrets.ts";
@@ -8,7 +9,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { callStory } from "./call-story.ts";
 import { idlePolls } from "./idle-polls.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
-import { askedText, outcomeText } from "./call-text.ts";
+import { askedText } from "./call-text.ts";
 import { describeCalls } from "./described-calls.ts";
 import {
   LINES_AROUND,
@@ -18,13 +19,14 @@ import {
 } from "../../campaign/report/page/calls/payload.ts";
 import { describeChanges, pageRows } from "./page-changes.ts";
 import { pageRace } from "./page-race.ts";
-import { type CallStory, hasFailed } from "../../campaign/explain/story-of-calls.ts";
+import type { CallStory } from "../../campaign/explain/story-of-calls.ts";
 import type { PageOperation } from "../../campaign/report/page/payload.ts";
 import { visibleAtMost } from "../../campaign/report/text/visible.ts";
 
 const REQUEST_LENGTH_MAX = 100;
 
-export function pagePrograms(replay: Replay): PagePrograms {
+export function pagePrograms(replay: Replay): PagePrograms | null {
+  if (replay.hideSecrets === undefined) return null;
   const { machines } = replay.outcome.plan.cluster;
   const calls: PageCall[] = [];
   const [polls, changeOf] = [idlePolls(replay.calls), describeChanges(replay.calls)];
@@ -102,7 +104,7 @@ const STORIES_MAX = 10;
 
 export function pageStory(replay: Replay, violation: Violation, all: readonly Violation[]): PageStory | null {
   const rank = all.filter(({ invariant }) => invariant === violation.invariant).indexOf(violation);
-  if (rank >= STORIES_MAX) return null;
+  if (replay.hideSecrets === undefined || rank >= STORIES_MAX) return null;
   const { plan, record } = replay.outcome;
   const { evidence } = (violation.steps !== undefined && record.pairs?.find((pair) => pair.evidence)) || {};
   const marks = new Map(evidence?.calls.map(({ order, mark }) => [order, mark]));

@@ -2,7 +2,8 @@
 import type { Call } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { PageRace } from "../../campaign/report/page/calls/payload.ts";
-import { type CallStory, actorOf } from "../../campaign/explain/story-of-calls.ts";
+import type { CallStory } from "../../campaign/explain/story-of-calls.ts";
+import { actorOf } from "./patterns.ts";
 
 /** A call, and a later one of another actor that conflicts with it. */
 type Crossing = readonly [earlier: Call, later: Call];

@@ -3,16 +3,11 @@
  * write that rests on a read which another write has overtaken. Both also occur in correct runs, so they are
  * observations and not verdicts.
  */
+import { hasFailed, isRemote } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { pushTo } from "../../engine/kernel/collections.ts";
-import {
-  type Pattern,
-  actorOf,
-  idempotencyKeyOf,
-  isRemote,
-  hasFailed,
-} from "../../campaign/explain/story-of-calls.ts";
+import type { Pattern } from "../../campaign/explain/story-of-calls.ts";
 
 /** Background work that sends the same more often is polling. */
 const REPEATS_MAX = 5;
@@ -229,4 +224,12 @@ function conditionsOf({ request: { body = "" } }: Call): Map<string, string> {
   const [, filter = ""] = /(?:\bwhere\b|"(?:filter|q|query)":\{)([^}]*)/i.exec(body) ?? [];
   const pairs = filter.matchAll(/(\w+)["`]? ?[=:] ?('[^']*'|"[^"]*"(?!\.)|\d+)/g);
   return new Map([...pairs].map(([, column = "", value = ""]) => [column, value]));
+}
+
+/** Who makes a call: an operation on a machine, or the background work of a machine. */
+export const actorOf = ({ from, operation }: Call): string =>
+  operation === null ? from : `${from} (${operation})`;
+
+export function idempotencyKeyOf({ request: { headers = {} } }: Call): string | undefined {
+  return Object.entries(headers).find(([name]) => name.includes("idempoten"))?.[1];
 }

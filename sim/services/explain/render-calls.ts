@@ -1,5 +1,4 @@
 /** Calls in the terminal. */
-import type { Violation } from "../../engine/contract/invariant.ts";
 import { instant } from "../../engine/text/time-text.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
@@ -9,15 +8,8 @@ import { wrap } from "../../campaign/report/text/wrap.ts";
 import { lineText } from "./call-text.ts";
 import { type CallStep, describeCalls } from "./described-calls.ts";
 import type { CallStory } from "../../campaign/explain/story-of-calls.ts";
-import { reporterOf } from "../../campaign/report/calls/call-reporter.ts";
 
 const TEXT_WIDTH_MIN = 40;
-
-/** The story of a violation, after an empty line. Nothing for a run without calls. */
-export function renderStoryOf(replay: Replay, violation: Violation, page: Page): string[] {
-  const story = replay.calls.length > 0 && reporterOf(replay)?.storyOf(replay, violation);
-  return story ? ["", ...renderCallStory(story, page)] : [];
-}
 
 export function renderCallStory(story: CallStory, page: Page): string[] {
   const { steps, observation, alternatives } = describeCalls(story);
@@ -38,7 +30,6 @@ export function renderCallStory(story: CallStory, page: Page): string[] {
 }
 
 export function renderCalls({ calls }: Replay, page: Page): string[] {
-  if (calls.length === 0) return ["no calls: only Node.js programs make them; --log all shows every event"];
   const { steps } = describeCalls({ calls, events: [], pattern: null, alternatives: [] });
   return [page.style.strong(`${counted(calls.length, "call")}, times in ms`), ...stepLines(steps, page)];
 }

@@ -5,6 +5,7 @@ import type { Invariant } from "../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { hasQuorums } from "../../engine/contract/system.ts";
 import { bindSystem } from "../../engine/registry/custom/bind-system.ts";
+import type { ReportingSystem } from "../../engine/trace/recording.ts";
 import { HIDDEN_BY } from "../backends/needs.ts";
 import { describePacket } from "../nodejs/datagrams/packet.ts";
 import { ownSystemFrom } from "./as-own-system.ts";
@@ -27,7 +28,7 @@ export function assemble(
   services: ServiceSystem,
   deployment: Deployment,
   builtIn: readonly Invariant[] = [],
-): ProgramSystem {
+): ProgramSystem & ReportingSystem {
   const { file, machines, backends, startMs, withoutRecordedTime } = deployment;
   const { withReleases: _, ...bound } = bindSystem(
     file,
@@ -98,6 +99,7 @@ export function assemble(
       "strict-syncs",
       ...(services.clientsWait === false ? [] : ["waiting-clients" as const]),
     ],
+    loadReporter: async () => (await import("../explain/reporter.ts")).reporter,
     host: (plan, calls, extras) => createServiceHost(deployment, intent, plan, calls, extras),
     programs: createServicePrograms(
       deployment,

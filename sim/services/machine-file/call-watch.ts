@@ -12,7 +12,6 @@ import type { Deployment } from "./deployment.ts";
 import { unknownOperations } from "./tested/operation-names.ts";
 import { type Intent, testedIn } from "./tested/tested.ts";
 import { isOfSimulator } from "../nodejs/host/paths.ts";
-import { withReporter } from "../explain/reporter.ts";
 
 export interface CallWatch {
   /** Null without checks. */
@@ -56,7 +55,7 @@ export function watchCalls(
   const services = new Map(machines.map(({ name, service }) => [name, service]));
   const serviceOf = (machine: string): string => services.get(machine) ?? machine;
   const builtIn = machines.filter(({ file }) => file !== null && isOfSimulator(file)).map(({ name }) => name);
-  const tap = recordCalls(new Set(builtIn), kernel, plan, secrets, sink && withReporter(sink), ...options);
+  const tap = recordCalls(new Set(builtIn), kernel, plan, secrets, sink, ...options);
   const observer = checks.length === 0 ? null : new Observer(kernel, programs, sink !== undefined);
   const main = machines.find(({ name }) => programs.has(name))?.file ?? undefined;
   let traffic: Traffic;

@@ -5,7 +5,7 @@ import { beforeAll, expect, test } from "vitest";
 import type { Call } from "../../../sim/engine/contract/call.ts";
 import { planText } from "../../../sim/engine/plan/plan-text.ts";
 import type { Registry } from "../../../sim/engine/registry/registry.ts";
-import { renderStoryOf } from "../../../sim/services/explain/render-calls.ts";
+import { renderStoryOf } from "../../../sim/campaign/report/calls/call-reporter.ts";
 import { exportLines } from "../../../sim/campaign/report/export/index.ts";
 import { plainPage } from "../../../sim/campaign/report/text/page.ts";
 import type { Replay } from "../../../sim/engine/trace/replay.ts";

@@ -1,14 +1,19 @@
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
-import type { ExplainedCalls } from "../../explain/story-of-calls.ts";
+import type { CallAnalysis, CallStory } from "../../explain/story-of-calls.ts";
 import type { FindingStory } from "../../search/diagnosis.ts";
 import type { PagePrograms, PageStory } from "../page/calls/payload.ts";
 import type { PageOperation } from "../page/payload.ts";
+import type { Page } from "../text/page.ts";
 
 /** Interprets the calls of a run for its reports. The system that recorded the calls provides it. */
-export interface CallReporter extends NonNullable<ExplainedCalls["reporter"]> {
+export interface CallReporter extends CallAnalysis {
+  renderCallStory(story: CallStory, page: Page): string[];
+  renderCalls(replay: Replay, page: Page): string[];
+  /** The story as `--json` prints it. */
+  describeCalls(story: CallStory): object;
   findingStory(replay: Replay, violation: Violation): FindingStory;
-  pagePrograms(replay: Replay): PagePrograms;
+  pagePrograms(replay: Replay): PagePrograms | null;
   pageStory(replay: Replay, violation: Violation, all: readonly Violation[]): PageStory | null;
   /** Labels each operation that is a single request with that request and its response. */
   withRequests(replay: Replay, operations: readonly PageOperation[]): PageOperation[];
@@ -16,3 +21,9 @@ export interface CallReporter extends NonNullable<ExplainedCalls["reporter"]> {
 
 export const reporterOf = (replay: Replay & { reporter?: CallReporter }): CallReporter | undefined =>
   replay.reporter;
+
+/** The story of a violation, after an empty line. Nothing for a run without calls. */
+export function renderStoryOf(replay: Replay, violation: Violation, page: Page): string[] {
+  const reporter = replay.calls.length > 0 && reporterOf(replay);
+  return reporter ? ["", ...reporter.renderCallStory(reporter.storyOf(replay, violation), page)] : [];
+}

@@ -2,8 +2,6 @@ import { z } from "zod";
 import { type Violation, warningsOf } from "../../../engine/contract/invariant.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { failuresFirst } from "../run/certificate.ts";
-import { describeCalls } from "../../../services/explain/described-calls.ts";
-import { warningsOf } from "../../../engine/contract/built-in-checks.ts";
 import { gapsIn } from "../../../engine/regressions/gaps.ts";
 import { reporterOf } from "./call-reporter.ts";
 
@@ -87,7 +85,8 @@ export function storyJson(
     isExpected: whyExpected(violation) !== null,
     steps: violation.steps,
     notes: violation.notes,
-    callStory: reporter && at < STORIES_MAX ? describeCalls(reporter.storyOf(replay, violation)) : null,
+    callStory:
+      reporter && at < STORIES_MAX ? reporter.describeCalls(reporter.storyOf(replay, violation)) : null,
   }));
   const warnings = warningsOf(outcome.record).map(({ invariant: name, summary, notes }) => ({
     name,

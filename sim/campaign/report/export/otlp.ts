@@ -7,9 +7,8 @@ import type { Replay } from "../../../engine/trace/replay.ts";
 import { requestText, resultText } from "../run/certificate.ts";
 import { eventText } from "../run/event-text.ts";
 import type { Writer } from "../run/trace-lines.ts";
-import { outcomeText } from "../../../services/explain/call-text.ts";
+import { hasFailed, isRemote, outcomeText } from "../calls/call-outcome.ts";
 import { jsonDocument } from "./json-document.ts";
-import { hasFailed, isRemote } from "../../explain/story-of-calls.ts";
 
 /**
  * An OTLP trace export request in its JSON encoding (OpenTelemetry protocol 1.x): ids in hexadecimal, times as

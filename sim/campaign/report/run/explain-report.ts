@@ -1,7 +1,7 @@
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureOdds } from "../../explain/no-return.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
-import { renderCallStory } from "../../../services/explain/render-calls.ts";
+import type { CallReporter } from "../calls/call-reporter.ts";
 import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
 import type { Page } from "../text/page.ts";
@@ -27,18 +27,19 @@ export function renderExplanation(
   whyExpected: string | null,
   describe: DescribeEvent,
   page: Page,
+  reporter?: CallReporter,
 ): string[] {
   const { violation, callStory } = explanation;
   const { style } = page;
   return [
     ...renderViolation(shownViolation(violation, explanation.plan), whyExpected, page),
     "",
-    ...(callStory === undefined
+    ...(callStory === undefined || reporter === undefined
       ? [
           style.strong("What led to it, times in ms, with the event that shows it (replay --log all):"),
           ...storyLines(explanation, describe, page),
         ]
-      : renderCallStory(callStory, page)),
+      : reporter.renderCallStory(callStory, page)),
     ...renderReplicaTable(
       replicaTable(violation.key, explanation.replicaChanges, explanation.incarnations),
       page,

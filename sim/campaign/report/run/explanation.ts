@@ -1,13 +1,10 @@
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
-import { lineText } from "../../../services/explain/call-text.ts";
-import { describeCalls } from "../../../services/explain/described-calls.ts";
 import type { ReplicaTable } from "../page/payload.ts";
 import { replicaTable } from "./replica-table.ts";
 import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { describeStory } from "./render-story.ts";
-import type { CallStory } from "../../explain/story-of-calls.ts";
 
 /** Why a run fails, in words, for whoever shows it. Plain data. */
 export interface Explanation {
@@ -45,16 +42,6 @@ export interface Explanation {
   readonly otherParts: number;
 }
 
-function callSteps(story: CallStory): Explanation["story"] {
-  return describeCalls(story).steps.map(({ machine, text, source, outcome, event, call }) => ({
-    text: [machine, text, source && `(${lineText(source)})`, outcome && `→ ${outcome}`]
-      .filter(Boolean)
-      .join(" "),
-    event: Math.max(0, event),
-    ...(call !== null && { call }),
-  }));
-}
-
 /** @param describe how the system under test words its own messages and journal entries */
 export function explanationOf(explained: FailureExplanation, describe: DescribeEvent): Explanation {
   const { plan, violation, noReturn, jumpEvent, parts } = explained;
@@ -67,7 +54,6 @@ export function explanationOf(explained: FailureExplanation, describe: DescribeE
     story: steps.map(({ step, text }) => ({ text, event: step.event })),
     storyLeftOut: leftOut,
     replicas: replicaTable(violation.key, explained.replicaChanges, explained.incarnations),
-    ...(explained.callStory !== undefined && { story: callSteps(explained.callStory), storyLeftOut: 0 }),
     odds: noReturn.odds.map(({ fromUs, runs, failures }) => ({
       fromUs: fromUs === Number.POSITIVE_INFINITY ? null : fromUs,
       runs,

@@ -9,7 +9,7 @@ import type { Replay } from "../../../engine/trace/replay.ts";
 import { dataFlow } from "../../explain/data-flow.ts";
 import { incarnationNames } from "../../explain/incarnation-names.ts";
 import { renderReplicaTable, replicaTable } from "./replica-table.ts";
-import { renderStoryOf } from "../../../services/explain/render-calls.ts";
+import { renderStoryOf } from "../calls/call-reporter.ts";
 import { shownViolation, showsKeys, withoutKey } from "./without-keys.ts";
 import { failuresFirst, renderViolation, renderWarning } from "./certificate.ts";
 import { namedLines } from "../text/columns.ts";
