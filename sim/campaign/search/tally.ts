@@ -22,7 +22,7 @@ import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
 import { mergeRoutes, mergeTested, type Route, type Tested } from "../../engine/contract/tested.ts";
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
 import type { ToldStory } from "./diagnosis.ts";
-import { type FaultCounts, mergeFaults, mergeRaces, type RaceCounts } from "./trial-tally.ts";
+import { type FaultCounts, mergeCounts, type RaceCounts } from "./trial-tally.ts";
 import { compareTexts } from "../../engine/kernel/collections.ts";
 
 /**
@@ -310,9 +310,9 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     ...((a.judged ?? b.judged) !== undefined && {
       judged: mergeJudged([...(a.judged ?? []), ...(b.judged ?? [])]),
     }),
-    ...((a.races ?? b.races) !== undefined && { races: mergeRaces(a.races, b.races) }),
-    ...((a.scaleOut ?? b.scaleOut) !== undefined && { scaleOut: mergeRaces(a.scaleOut, b.scaleOut) }),
-    ...((a.faults ?? b.faults) !== undefined && { faults: mergeFaults(a.faults, b.faults) }),
+    ...((a.races ?? b.races) !== undefined && { races: mergeCounts(a.races, b.races) }),
+    ...((a.scaleOut ?? b.scaleOut) !== undefined && { scaleOut: mergeCounts(a.scaleOut, b.scaleOut) }),
+    ...((a.faults ?? b.faults) !== undefined && { faults: mergeCounts(a.faults, b.faults) }),
     ...((a.code ?? b.code) !== undefined && { code: mergeCoverage([...(a.code ?? []), ...(b.code ?? [])]) }),
   };
 }

@@ -56,7 +56,8 @@ export const isUnchanged = (tally: Counted): boolean => tally.seedCount > 0 && r
 /** Whether a run has ended, or the trials of a pair have been judged. */
 export const hasResult = (tally: Counted): boolean => (trialCountsOf(tally)?.pairs ?? tally.seedCount) > 0;
 
-function mergeCounts(a: TrialCounts, b: TrialCounts): TrialCounts {
+export function mergeCounts<T extends RaceCounts | FaultCounts>(a?: T, b?: T): T | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
   return {
     ...a,
     pairs: a.pairs + b.pairs,
@@ -65,43 +66,20 @@ function mergeCounts(a: TrialCounts, b: TrialCounts): TrialCounts {
     ...(b.searched !== undefined && { searched: sortedNames([...(a.searched ?? []), ...b.searched]) }),
     ...(b.watchedMs !== undefined && { watchedMs: Math.min(a.watchedMs ?? Infinity, b.watchedMs) }),
     ...(b.unchanged !== undefined && { unchanged: (a.unchanged ?? 0) + b.unchanged }),
+    table: mergeRows([...(a.table ?? []), ...(b.table ?? [])]),
   };
 }
 
-export function mergeRaces(a: RaceCounts | undefined, b: RaceCounts | undefined): RaceCounts | undefined {
-  if (a === undefined || b === undefined) return a ?? b;
-  return { ...mergeCounts(a, b), table: mergeRaceCounts([...(a.table ?? []), ...(b.table ?? [])]) };
-}
-
-export function mergeRaceCounts(counts: readonly RaceCount[]): RaceCount[] {
-  return [...groupBy(counts, ({ request }) => request)]
-    .sort(([a], [b]) => compareTexts(a, b))
-    .map(([request, own]) => ({
-      request,
-      held: sumOf(own, ({ held }) => held),
-      warned: sumOf(own, ({ warned }) => warned),
-      failed: sumOf(own, ({ failed }) => failed),
-      untested: sumOf(own, ({ untested }) => untested),
-    }));
-}
-
-export function mergeFaults(a: FaultCounts | undefined, b: FaultCounts | undefined): FaultCounts | undefined {
-  if (a === undefined || b === undefined) return a ?? b;
-  return { ...mergeCounts(a, b), table: mergeFaultCounts([...a.table, ...b.table]) };
-}
-
-export function mergeFaultCounts(counts: readonly FaultCount[]): FaultCount[] {
-  const sums = new Map<string, FaultCount>();
-  for (const { request, fault, held, warned, failed } of counts) {
-    const cell = `${request}\n${TRIAL_FAULTS.indexOf(fault)}`;
-    const sum = sums.get(cell) ?? { held: 0, warned: 0, failed: 0 };
-    sums.set(cell, {
-      request,
-      fault,
-      held: sum.held + held,
-      warned: sum.warned + warned,
-      failed: sum.failed + failed,
-    });
-  }
-  return [...sums].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, sum]) => sum);
+/** Sums the rows with the same request and fault, and sorts them. */
+export function mergeRows<Row extends RaceCount | FaultCount>(rows: readonly Row[]): Row[] {
+  const keyOf = (row: RaceCount | FaultCount): string =>
+    "fault" in row ? `${row.request}\n${TRIAL_FAULTS.indexOf(row.fault)}` : row.request;
+  const groups = [...groupBy(rows, keyOf)].sort(([a], [b]) => compareTexts(a, b));
+  return groups.map(([, same]) => {
+    const { request, fault }: Partial<FaultCount> = same[0];
+    const sum = (column: Exclude<keyof RaceCount, "request">): number =>
+      sumOf(same, (row: Partial<RaceCount>) => row[column] ?? 0);
+    const sums = { held: sum("held"), warned: sum("warned"), failed: sum("failed") };
+    return (fault ? { request, fault, ...sums } : { request, ...sums, untested: sum("untested") }) as Row;
+  });
 }

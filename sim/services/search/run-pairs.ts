@@ -34,7 +34,7 @@ import {
   tallyFailure,
   tallyOutcome,
 } from "../../campaign/search/tally.ts";
-import { mergeFaultCounts, mergeRaceCounts } from "../../campaign/search/trial-tally.ts";
+import { mergeRows } from "../../campaign/search/trial-tally.ts";
 import { COUNTS_FIELD, unchangedTally, writeCountsOf } from "./pair-counts.ts";
 
 const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
@@ -204,10 +204,10 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
         ? {
             [COUNTS_FIELD[catalog.scenario]]: {
               ...counts,
-              table: mergeRaceCounts(confirmed === undefined ? [] : races),
+              table: mergeRows(confirmed === undefined ? [] : races),
             },
           }
-        : { faults: { ...counts, table: mergeFaultCounts(confirmed === undefined ? [] : faults) } }),
+        : { faults: { ...counts, table: mergeRows(confirmed === undefined ? [] : faults) } }),
     };
   }
 
