@@ -14,7 +14,7 @@ import { missedExpectations, type JudgedScope } from "./expectations/missed-expe
 import { findSubject, type Registry, promisesFor } from "../../engine/registry/registry.ts";
 import type { CampaignReport, CampaignRow } from "./ledger.ts";
 import type { JobTally, ProblemKind } from "./tally.ts";
-import { isUnchanged } from "./trial-tally.ts";
+import { isUnchanged } from "../trials/trial-tally.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 
 /**

@@ -22,7 +22,7 @@ import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
 import { mergeRoutes, mergeTested, type Route, type Tested } from "../../engine/contract/tested.ts";
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
 import type { ToldStory } from "./diagnosis.ts";
-import { type FaultCounts, mergeCounts, type RaceCounts } from "./trial-tally.ts";
+import { type FaultCounts, mergeCounts, type RaceCounts } from "../trials/trial-tally.ts";
 import { compareTexts } from "../../engine/kernel/collections.ts";
 
 /**

@@ -11,7 +11,7 @@ import { type CliContext, printLines } from "../context.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { tryWrite } from "../write-problem.ts";
 import type { ReportDetails } from "../../campaign/report/campaign/report-details.ts";
-import { trialCountsOf } from "../../campaign/search/trial-tally.ts";
+import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
 
 export interface OutputsOptions {
   readonly document: CampaignDocument;

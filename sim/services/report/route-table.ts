@@ -2,7 +2,7 @@
 import { mergeRoutes, type Route } from "../../engine/contract/tested.ts";
 import type { FaultCount, RaceCount, TrialFault } from "../../campaign/trials/trials.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
-import { trialCountsOf } from "../../campaign/search/trial-tally.ts";
+import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
 import { faultTablesOf } from "./fault-table.ts";
 
 export interface RouteRow {

@@ -7,7 +7,7 @@ import { BUG_KINDS } from "../machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../campaign/search/document/document.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { count, span } from "../../campaign/report/text/units.ts";
-import { type TrialCounts, trialCountsOf } from "../../campaign/search/trial-tally.ts";
+import { type TrialCounts, trialCountsOf } from "../../campaign/trials/trial-tally.ts";
 
 const NAMES_MAX = 8;
 /** A kind of bug only where some runs leave that start out. */

@@ -2,7 +2,7 @@
 import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import { emptyTally, type JobTally } from "../../campaign/search/tally.ts";
-import type { TrialCounts } from "../../campaign/search/trial-tally.ts";
+import type { TrialCounts } from "../../campaign/trials/trial-tally.ts";
 
 /** The tally field that holds the counts of each scenario. */
 export const COUNTS_FIELD = {

@@ -34,7 +34,7 @@ import {
   tallyFailure,
   tallyOutcome,
 } from "../../campaign/search/tally.ts";
-import { mergeRows } from "../../campaign/search/trial-tally.ts";
+import { mergeRows } from "../../campaign/trials/trial-tally.ts";
 import { COUNTS_FIELD, unchangedTally, writeCountsOf } from "./pair-counts.ts";
 
 const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";

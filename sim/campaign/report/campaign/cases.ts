@@ -5,7 +5,7 @@ import { type CampaignDocument, documentFindings, type DocumentRow } from "../..
 import { type FindingGroup, findingIdentity, groupFindings } from "../../search/finding-groups.ts";
 import { type Finding, untestedReasons } from "../../search/findings.ts";
 import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
-import { isUnchanged } from "../../search/trial-tally.ts";
+import { isUnchanged } from "../../trials/trial-tally.ts";
 import { releaseFlags, replayCommand, strategyFlag } from "../text/command-line.ts";
 import { type Diagnosis, type FindingStory, ownStoryOf } from "../../search/diagnosis.ts";
 import { counted } from "../text/units.ts";

@@ -14,7 +14,7 @@ import { count, counted, rate, span } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
-import { runCountOf } from "../../search/trial-tally.ts";
+import { runCountOf } from "../../trials/trial-tally.ts";
 import { hiddenKindsText, isOutOfTime } from "./verdict.ts";
 import { type Diagnosis, ownStoryOf } from "../../search/diagnosis.ts";
 import { causeWithNotes } from "./cause-text.ts";

@@ -1,7 +1,7 @@
 import { groupFindings, seedsByName } from "../../search/finding-groups.ts";
 import { type Finding, rowVerdict, untestedReasons } from "../../search/findings.ts";
 import type { CampaignRow, RowTiming } from "../../search/ledger.ts";
-import { trialCountsOf } from "../../search/trial-tally.ts";
+import { trialCountsOf } from "../../trials/trial-tally.ts";
 import { type Cell, type Column, tableLine, tableWidth } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";

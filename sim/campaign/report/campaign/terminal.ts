@@ -15,7 +15,7 @@ import {
 } from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted } from "../text/units.ts";
-import { trialCountsOf } from "../../search/trial-tally.ts";
+import { trialCountsOf } from "../../trials/trial-tally.ts";
 import { renderAimedSteps } from "./aimed-steps.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
 import { renderComparison } from "./comparison.ts";

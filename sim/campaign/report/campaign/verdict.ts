@@ -1,7 +1,7 @@
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import type { CampaignReport } from "../../search/ledger.ts";
-import { hasResult, runCountOf } from "../../search/trial-tally.ts";
+import { hasResult, runCountOf } from "../../trials/trial-tally.ts";
 import { counted, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 

@@ -10,7 +10,7 @@ import { reachableIn } from "../reachable.ts";
 import type { CampaignReport, CampaignRow, StoppedBy } from "../ledger.ts";
 import { identify, type JobIdentity } from "./identity.ts";
 import { checkedIn } from "../../trials/trials.ts";
-import type { FaultCounts, RaceCounts } from "../trial-tally.ts";
+import type { FaultCounts, RaceCounts } from "../../trials/trial-tally.ts";
 import { type Diagnosis, diagnosisOf } from "../diagnosis.ts";
 
 export const DOCUMENT_KIND = "cache-sim campaign";

@@ -1,6 +1,6 @@
 /** What the scenarios of trials have tried. */
-import { type FaultCount, type RaceCount, TRIAL_FAULTS } from "../trials/trials.ts";
-import type { SkippedRequest } from "../trials/trial-catalog.ts";
+import { type FaultCount, type RaceCount, TRIAL_FAULTS } from "./trials.ts";
+import type { SkippedRequest } from "./trial-catalog.ts";
 import { sortedNames } from "../../engine/contract/tested.ts";
 import { compareTexts, groupBy, sumOf } from "../../engine/kernel/collections.ts";
 
