@@ -18,15 +18,7 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
 import { run } from "../../engine/run/run.ts";
 import { alternatives } from "../../engine/text/suggest.ts";
-import {
-  findSubject,
-  type Registry,
-  namesOf,
-  optionsFor,
-  planOf,
-  systemOf,
-  trialSearchOf,
-} from "../../engine/registry/registry.ts";
+import { findSubject, type Registry, namesOf, optionsFor, planOf } from "../../engine/registry/registry.ts";
 import {
   withFilesOf,
   withInvariantFiles,
@@ -55,7 +47,6 @@ import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
 import { existsSync } from "node:fs";
 import { isTrialScenario } from "../trials/trials.ts";
-import { type TrialCatalog, PAIRS_PER_RUN } from "../trials/trial-catalog.ts";
 import { trialJobOf } from "../trials/trial-job.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
 
@@ -188,23 +179,10 @@ export async function checkScenario(
     if (failure !== null) return failure;
     if (failingPlans === "until-passed") store?.remove(file);
   }
-  /** Each pair in its own run would start the system again, so one run finds the suspects. */
-  async function* suspects(catalog: TrialCatalog, system = ""): AsyncIterable<number> {
-    for (let from = 1; from <= catalog.pairs.length; from += PAIRS_PER_RUN) {
-      const search = trialSearchOf(systemOf(registry, { system }));
-      const plan = search.searchPlan(subject, catalog, from, from + PAIRS_PER_RUN - 1);
-      const { pairs = [] } = (await run(plan, optionsFor(registry, plan))).record;
-      const isTried = pairs.some(({ orderCount }) => orderCount > 0);
-      untested.push(isTried ? null : { reason: "no-success", summary: "No request was accepted twice" });
-      yield* pairs.flatMap(({ isSuspect, warning }, at) =>
-        isSuspect || warning !== undefined ? from + at : [],
-      );
-    }
-  }
+  const runPlan = (plan: Plan): Promise<Outcome> => run(plan, optionsFor(registry, plan));
   const seeds =
-    job.trials === undefined
-      ? Array.from({ length: last - first + 1 }, (_, at) => first + at)
-      : suspects(job.trials, job.system);
+    (job.trials && system?.trials?.suspects(subject, job.trials, runPlan, (why) => untested.push(why))) ??
+    Array.from({ length: last - first + 1 }, (_, at) => first + at);
   for await (const seed of seeds) {
     const plan = withInvariantNames(planOf(registry, job, seed), added.names);
     const keep = () => store?.keep(`seed-${seed}.plan.json`, withoutInvariantObjects(plan, registry)) ?? null;

@@ -1,4 +1,6 @@
 /** What a survey of a system finds, before any trial. */
+import type { Untested } from "../../engine/check/untested.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import { type SeedRange, seedsOfShard, type Shard } from "../../engine/registry/job.ts";
 import type { Damage, Impact, PairResult, SuspectTrial, TrialPair, Trials, TrialScenario } from "./trials.ts";
@@ -30,9 +32,17 @@ export interface TrialSearch {
   searchShortfall(subject: string, options?: SurveyOptions): Promise<string | undefined>;
   /** A plan that tries the pairs of several seeds in one run, and nominates suspects. */
   searchPlan(subject: string, catalog: TrialCatalog, first: number, last: number): Plan;
+  /** Searches all pairs, and yields the seeds to confirm. After each run, `onSearched` gets why it tested nothing, or null. */
+  suspects(subject: string, ...search: SuspectSearch): AsyncIterable<number>;
   /** The small plan of one pair, which confirms a suspect. @throws RangeError for a seed that has no pair */
   pairPlan(subject: string, catalog: TrialCatalog, seed: number, suspect?: SuspectTrial): Plan;
 }
+
+export type SuspectSearch = [
+  catalog: TrialCatalog,
+  run: (plan: Plan) => Promise<Outcome>,
+  onSearched: (why: Untested | null) => void,
+];
 
 /** All pairs that are worth trying in a system. Plain data. The pair at index 0 has seed 1. */
 export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {

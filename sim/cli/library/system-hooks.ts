@@ -64,6 +64,7 @@ function searchOf(system: HookedSystem): TrialSearch {
     searchShortfall: async (...survey) =>
       (system.searchShortfall ? system : system.trials)?.searchShortfall?.(...survey),
     searchPlan: (subject, ...rest) => plans.searchPlan(plans.trialSubjectOf(system, subject), ...rest),
+    suspects: (subject, ...rest) => plans.suspects(plans.trialSubjectOf(system, subject), ...rest),
     pairPlan: (subject, ...rest) => plans.pairPlan(plans.trialSubjectOf(system, subject), ...rest),
   };
 }

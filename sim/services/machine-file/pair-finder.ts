@@ -10,7 +10,7 @@ import {
 import type { SurveyOptions, TrialCatalog, TrialSearch } from "../../campaign/trials/trial-catalog.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
-import { pairPlan, searchPlan, trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";
+import { pairPlan, searchPlan, suspects, trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { run } from "../../engine/run/run.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
@@ -131,6 +131,7 @@ export function withPairFinder(
   const trials: TrialSearch = {
     onlyBecause: generated?.onlyTrials,
     searchPlan: (subject, ...rest) => searchPlan(trialSubjectOf(system, subject), ...rest),
+    suspects: (subject, ...rest) => suspects(trialSubjectOf(system, subject), ...rest),
     pairPlan: (subject, ...rest) => pairPlan(trialSubjectOf(system, subject), ...rest),
     async searchShortfall(subject, options) {
       const { searchedWrites = 0 } = services;

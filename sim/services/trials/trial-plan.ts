@@ -10,7 +10,7 @@ import {
   checkedIn,
   type Trials,
 } from "../../campaign/trials/trials.ts";
-import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
+import { PAIRS_PER_RUN, type SuspectSearch, type TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
 
 /** A request without an answer after this time hangs. */
 const DEADLINE_MS = 30_000;
@@ -76,6 +76,19 @@ export function searchPlan(subject: TrialSubject, catalog: TrialCatalog, first: 
     ...(storedReads && { storedReads }),
     isSearch: true,
   });
+}
+
+/** Each pair in its own run would start the system again, so one run searches a block of pairs. */
+export async function* suspects(subject: TrialSubject, ...search: SuspectSearch): AsyncIterable<number> {
+  const [catalog, run, onSearched] = search;
+  for (let from = 1; from <= catalog.pairs.length; from += PAIRS_PER_RUN) {
+    const { pairs = [] } = (await run(searchPlan(subject, catalog, from, from + PAIRS_PER_RUN - 1))).record;
+    const isTried = pairs.some(({ orderCount }) => orderCount > 0);
+    onSearched(isTried ? null : { reason: "no-success", summary: "No request was accepted twice" });
+    yield* pairs.flatMap(({ isSuspect, warning }, at) =>
+      isSuspect || warning !== undefined ? from + at : [],
+    );
+  }
 }
 
 export const triesFirstStart = ([first]: Trials["pairs"]): boolean => first?.fault?.kind === "start";
