@@ -24,8 +24,12 @@ declare module "../../engine/contract/opaque.ts" {
 const RUN_HOOKS = ["host", "startupMs", "firstStart", "withoutRecordedTime", "withOneAddress"];
 const SEARCH_HOOKS = ["findPairs", "searchShortfall", "onlyTrials"];
 
+const loadReporter = async (): Promise<object> =>
+  (await import("../../services/explain/reporter.ts")).reporter;
+
 export function adaptHooks(given: HookedSystem): System {
-  const system = RUN_HOOKS.some((hook) => hook in given) ? { ...given, fitPlan: fitHooks(given) } : given;
+  let system = RUN_HOOKS.some((hook) => hook in given) ? { ...given, fitPlan: fitHooks(given) } : given;
+  if ("machines" in given || "host" in given) system = Object.assign({ loadReporter }, system);
   return SEARCH_HOOKS.some((hook) => hook in given) ? { ...system, trials: searchOf(given) } : system;
 }
 

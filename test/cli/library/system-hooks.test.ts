@@ -4,9 +4,11 @@ import {
   drawPlan,
   loadPlan,
   planSchema,
+  replay,
   run,
   type System,
 } from "../../../sim/cli/entries/index.ts";
+import { reporterOf } from "../../../sim/campaign/report/calls/call-reporter.ts";
 import { registryGiven } from "../../../sim/cli/library/registry.ts";
 import { createQuiescence } from "../../../sim/engine/kernel/quiescence.ts";
 import { knownSecrets, Secrets } from "../../../sim/engine/text/secrets.ts";
@@ -57,6 +59,13 @@ test("the search hooks of a hand-written system become its trial search", async 
   expect(await search?.findPairs("abd", "races")).toBe(catalog);
   expect([search?.onlyBecause, await search?.searchShortfall("abd")]).toEqual(["why", "few"]);
   expect(search?.searchPlan("abd", catalog, 1, 1).cluster.machines).toEqual(["api", "clients"]);
+});
+
+test("the failure story of a hand-written system with machines shows its crashes", async () => {
+  const system = { ...cacheSystem, machines: { services: ["n1"], clients: "n2" } };
+  const replayed = await replay({ ...drawPlan("crash-restart"), operations: [] }, { system });
+  const violation = { invariant: "own", key: null, summary: "", operations: [], notes: [] };
+  expect(reporterOf(replayed)?.findingStory(replayed, violation).steps.join()).toMatch(/crash/i);
 });
 
 test("the entry points validate the trials of a plan", async () => {
