@@ -1,4 +1,5 @@
 import type { Atom } from "@phyxius/atom";
+import { hashText } from "../../src/base/hash.ts";
 import { createStore, type Store, type StoreOptions } from "../../src/storage/store/store.ts";
 import type { CacheRecord, CacheState } from "../../src/index.ts";
 import type { NodeParts } from "../../src/node/parts.ts";
@@ -13,7 +14,7 @@ function createDrop(state: Atom<CacheState>, { onChange }: StoreOptions): Drop {
     const records = before.delete(key);
     if (records === before) return;
     state.swap((current) => ({ ...current, records }));
-    onChange?.([[before.get(key), undefined]], before, records);
+    onChange?.([{ held: before.get(key), record: undefined, hash: hashText(key) }], before, records);
   };
 }
 

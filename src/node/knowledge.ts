@@ -98,7 +98,7 @@ export function createKnowledge(
     onChange(changes, before, after) {
       trees.note(changes, before, after);
       counts.note(changes, before, after);
-      for (const [held, record] of changes) onChange(held, record);
+      for (const { held, record } of changes) onChange(held, record);
     },
   });
   recordsOf(state).meter(hooks.onWork);

@@ -23,7 +23,7 @@ export interface FrameWriter {
 
 const SLAB_BYTES = 8192;
 /** From this length on, Node copies a text faster than a loop does. */
-const LONG_TEXT = 256;
+const LONG_TEXT = 64;
 const WIDE_CHARACTER = /[\u0100-\uffff]/;
 const VARINT_BYTES_MAX = 8;
 const encoder = new TextEncoder();
@@ -32,6 +32,7 @@ class SlabWriter implements FrameWriter {
   private slab = new Uint8Array(0);
   private buffer = this.slab.buffer;
   private view = new DataView(this.buffer);
+  private textView = Buffer.from(this.buffer);
   private start = 0;
   private position = 0;
 
@@ -89,7 +90,7 @@ class SlabWriter implements FrameWriter {
     if (WIDE_CHARACTER.test(value)) return this.utf8(value);
     this.varint(value.length * 2);
     this.reserve(value.length);
-    this.position += Buffer.from(this.buffer, this.position, value.length).write(value, "latin1");
+    this.position += this.textView.write(value, this.position, value.length, "latin1");
   }
 
   copy(bytes: Uint8Array): void {
@@ -133,6 +134,7 @@ class SlabWriter implements FrameWriter {
     this.slab = slab;
     this.buffer = slab.buffer;
     this.view = new DataView(this.buffer);
+    this.textView = Buffer.from(this.buffer);
     this.start = 0;
     this.position = written;
   }

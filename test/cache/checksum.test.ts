@@ -66,6 +66,18 @@ describe("the checksum", () => {
     );
   });
 
+  test("is CRC-32C for long ranges at any offset in their buffer", () => {
+    const buffers = fc.uint8Array({ minLength: 250, maxLength: 600, size: "max" });
+    fc.assert(
+      fc.property(buffers, fc.nat(9), fc.nat(9), fc.nat(20), (buffer, offset, start, omitted) => {
+        const bytes = buffer.subarray(offset);
+        const end = bytes.length - omitted;
+        expect(checksumOf(bytes, start, end)).toBe(slowChecksum(bytes.subarray(start, end)));
+      }),
+      { seed: 1 },
+    );
+  });
+
   test.each(SAMPLES)("no one, two or three flipped bits of a whole $type frame go unnoticed", (sample) => {
     const frame = codec.encode(sample);
     const body = frame.length - 4;

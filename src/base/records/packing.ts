@@ -101,7 +101,10 @@ export class Packer {
 
   private pushFloat(value: number): void {
     float[0] = value;
-    for (let index = 0; index < 8; index++) this.header[this.at++] = floatBytes[index] as number;
+    const { header, at } = this;
+    const bytes = floatBytes;
+    for (let index = 0; index < 8; index++) header[at + index] = bytes[index] as number;
+    this.at = at + 8;
   }
 
   private pushPair(value: number): void {
@@ -132,7 +135,8 @@ function asRevision({ counter: number, node, incarnation, revision: touch }: Ver
 }
 
 function floatAt(entry: string, at: number): number {
-  for (let index = 0; index < 8; index++) floatBytes[index] = entry.charCodeAt(at + index);
+  const bytes = floatBytes;
+  for (let index = 0; index < 8; index++) bytes[index] = entry.charCodeAt(at + index);
   return float[0] as number;
 }
 

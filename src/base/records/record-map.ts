@@ -279,6 +279,11 @@ class TrieMap extends ImmutableMap {
     this.#mark(key, (this.#markOf(key) & ~VOTED) | (isVoted ? VOTED : 0));
   }
 
+  /** The same as `hashText`, but free for the key that was last read or written. */
+  hashOf(key: string): number {
+    return key === this.#key ? this.#hash : hashText(key);
+  }
+
   /** 0 for none. A key keeps its slot until it is removed, also while it is hidden. */
   slotOf(key: string): number {
     return this.#markOf(key) >> 1;

@@ -134,11 +134,14 @@ export class MerkleTree {
     const place = STRIDE * index;
     if (depth === this.depth || stale[index] !== 1) return place;
     stale[index] = 0;
-    sums.fill(0, place, place + STRIDE);
-    for (let branch = 0; branch < BRANCHES; branch++) {
-      const child = this.refresh(depth + 1, bits * BRANCHES + branch);
-      for (let sum = 0; sum < STRIDE; sum++)
-        sums[place + sum] = (sums[place + sum] as number) + (sums[child + sum] as number);
+    if (depth + 1 < this.depth)
+      for (let branch = 0; branch < BRANCHES; branch++) this.refresh(depth + 1, bits * BRANCHES + branch);
+    const first = placeOf(depth + 1, bits * BRANCHES);
+    const end = first + STRIDE * BRANCHES;
+    for (let part = 0; part < STRIDE; part++) {
+      let sum = 0;
+      for (let child = first + part; child < end; child += STRIDE) sum = (sum + (sums[child] as number)) | 0;
+      sums[place + part] = sum;
     }
     return place;
   }

@@ -16,7 +16,13 @@ export interface Sums {
 
 /** Changes of one key each, which together led from the records `before` to those `after`. */
 export type NoteChanges = (changes: readonly Change[], before: RecordMap, after: RecordMap) => void;
-export type Change = readonly [before: CacheRecord | undefined, after: CacheRecord | undefined];
+
+export interface Change {
+  readonly held: CacheRecord | undefined;
+  readonly record: CacheRecord | undefined;
+  /** The hash of the key. */
+  readonly hash: number;
+}
 
 export class RecordIndex<Kind extends Sums> {
   private readonly state: Atom<CacheState>;
@@ -54,10 +60,8 @@ export class RecordIndex<Kind extends Sums> {
     const { sums, cursor } = this;
     if (sums === null || before !== this.followed) return this.discard();
     this.followed = after;
-    for (const [held, record] of changes) {
-      const hash = hashText(((record ?? held) as CacheRecord).key);
+    for (const { held, record, hash } of changes)
       if (cursor === null || hash < cursor) sums.replace(held, record, hash);
-    }
   }
 
   discard(): void {

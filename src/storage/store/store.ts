@@ -189,7 +189,7 @@ export function createStore(
       draft.changes.length > 0
         ? draft.records.putInPlace(record, recordsOf(state))
         : draft.records.put(record);
-    draft.changes.push([held, record]);
+    draft.changes.push({ held, record, hash: draft.records.hashOf(record.key) });
     evictor?.noteHeld(draft.records, record);
     if (record.key === LOG_KEY) entryAt = positionOf(record);
   }
@@ -211,7 +211,7 @@ export function createStore(
 
   function remove(draft: Draft, key: string): void {
     const held = draft.records.get(key);
-    if (held !== undefined) draft.changes.push([held, undefined]);
+    if (held !== undefined) draft.changes.push({ held, record: undefined, hash: draft.records.hashOf(key) });
     evictor?.noteDropped(draft.records, key);
     draft.records = draft.records.remove(key);
   }

@@ -55,8 +55,8 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
     );
     state.swap((current) => ({ ...current, records }));
     const changes = [...new Set(keys)]
-      .map((key): Change => [before.get(key), records.get(key)])
-      .filter(([held, record]) => held !== record);
+      .map((key): Change => ({ held: before.get(key), record: records.get(key), hash: hashText(key) }))
+      .filter(({ held, record }) => held !== record);
     // Nobody reports what expires.
     if (pick(15) > 0) trees.note(changes, before, records);
     // A build goes on between the changes.
