@@ -11,6 +11,7 @@ import { type CacheServer, startServer } from "../server/server.ts";
 import { EXIT } from "./exit-code.ts";
 import { startHealth } from "./health.ts";
 import { createLog, type Log } from "./log.ts";
+import { logMemberChanges } from "./log-members.ts";
 import { createMetrics } from "./metrics.ts";
 import type { Settings } from "./settings.ts";
 import { UsageError } from "./usage-error.ts";
@@ -185,6 +186,7 @@ export async function runNode(
   const failed = failureOf(cache);
   const journalProblem = watchJournal(cache, log);
   watchRoom(cache, log);
+  logMemberChanges(cache, log);
   const server = await serve(cache, settings, tls, process, log).catch(async (error: unknown) => {
     await leave();
     throw error;
