@@ -18,7 +18,7 @@ import { loadedOrThrow, unknownName, UsageError } from "./usage-error.ts";
 import { isInvariantFile } from "../engine/contract/invariant-file.ts";
 import { invariantPath, registryFor, registryOfPlan, subjectPath } from "./user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases, withMovedReleases } from "./user-releases.ts";
-import { trialJobOf } from "../campaign/trials/trial-job.ts";
+import { trialJobOf } from "../services/trials/trial-job.ts";
 import { TRIAL_SCENARIOS, type TrialScenario } from "../campaign/trials/trials.ts";
 
 export interface SeedFlags {

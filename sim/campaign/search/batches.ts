@@ -1,5 +1,4 @@
-import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
-import { seedsPerSearch } from "../trials/trial-catalog.ts";
+import { countSeeds, type Job, type SeedRange, seedsOfShard, type Shard } from "../../engine/registry/job.ts";
 
 /** Some seeds of one job, which a worker runs in one go. */
 export interface Batch {
@@ -37,4 +36,27 @@ export function without({ jobIndex, seeds }: Batch, seed: number): Batch[] {
     { first: seeds.first, last: seed - 1 },
     { first: seed + 1, last: seeds.last },
   ].flatMap((part) => (countSeeds(part) > 0 ? [{ jobIndex, seeds: part }] : []));
+}
+
+/** One run searches so many pairs of requests. The blocks are fixed, so results do not depend on workers or shards. */
+export const PAIRS_PER_RUN = 16;
+
+type Pairs = NonNullable<Job["trials"]>;
+
+/** How many seeds a batch has: whole blocks, in which about one block of pairs is left to search. */
+export function seedsPerSearch({ pairs }: Pairs): number {
+  const searched = pairs.filter(({ isUnchanged }) => isUnchanged !== true).length;
+  return PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));
+}
+
+/** The numbers of the pairs that a shard tries. Null if it gets none. */
+export function pairsOfShard(trials: Pairs, shard: Shard = { index: 1, count: 1 }): SeedRange | null {
+  if (trials.failure !== undefined) return { first: 1, last: 1 };
+  const blocks = seedsOfShard({ first: 0, last: Math.ceil(trials.pairs.length / PAIRS_PER_RUN) - 1 }, shard);
+  return (
+    blocks && {
+      first: blocks.first * PAIRS_PER_RUN + 1,
+      last: Math.min(trials.pairs.length, (blocks.last + 1) * PAIRS_PER_RUN),
+    }
+  );
 }

@@ -7,10 +7,9 @@
  * is, and the job whose clock is furthest behind comes next.
  */
 import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
-import { seedsPerSearch } from "../trials/trial-catalog.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
 import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
-import type { Batch } from "./batches.ts";
+import { type Batch, seedsPerSearch } from "./batches.ts";
 import { type BehaviourTally, mergeBehaviours, noBehaviour } from "./behaviour-tally.ts";
 import type { SeedResults } from "./ledger.ts";
 import { countTransitions } from "./novelty.ts";

@@ -47,7 +47,7 @@ import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
 import { existsSync } from "node:fs";
 import { isTrialScenario } from "../trials/trials.ts";
-import { trialJobOf } from "../trials/trial-job.ts";
+import { trialJobOf } from "../../services/trials/trial-job.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
 
 export interface CheckScenarioOptions {

@@ -1,8 +1,13 @@
 /** What the scenarios of trials have tried. */
 import { type FaultCount, type RaceCount, TRIAL_FAULTS } from "./trials.ts";
-import type { SkippedRequest } from "./trial-catalog.ts";
 import { sortedNames } from "../../engine/contract/tested.ts";
 import { compareTexts, groupBy, sumOf } from "../../engine/kernel/collections.ts";
+
+/** A request that is in no trial. */
+export interface SkippedRequest {
+  readonly request: string;
+  readonly why: string;
+}
 
 export interface TrialCounts {
   /** The pairs of which at least one overlapping order was judged, and these orders. */

@@ -5,7 +5,6 @@
  * specification of two.
  */
 import { z } from "zod";
-import type { Data } from "../../engine/contract/history.ts";
 
 export const RACES = "races";
 export const NO_RACES = "no-races";
@@ -240,54 +239,6 @@ export const trialsSchema = z.strictObject({
 export type Trials = z.infer<typeof trialsSchema>;
 export type TrialPair = z.infer<typeof pairSchema>;
 
-/** The ids of all that a pair sends after the setup. */
-export const requestsOfPair = ({ before, requests, reads, sequence }: TrialPair): string[] => [
-  ...before,
-  ...requests,
-  ...reads,
-  ...(sequence ? [...sequence.earlier, ...sequence.later, ...sequence.listeners] : []),
-];
-
-/** How the machine file names a trial that is about no request. */
-export function ownNameOf({ fault, job, sequence }: TrialPair): string | undefined {
-  if (sequence?.kind === "jobs") return sequence.kind;
-  if (fault?.kind === "away") return `start without ${fault.store}`;
-  if (fault?.kind === "cold") return `first use of ${fault.backend}`;
-  return fault?.kind === "start" ? fault.kind : fault && job?.name;
-}
-
-export interface PairResult {
-  /** The overlapping orders, or the faults, that were judged. */
-  readonly orderCount: number;
-  /** The sequential orders were refused, or did not repeat. */
-  readonly isUntested?: boolean;
-  readonly isSuspect: boolean;
-  /** It would be a suspect, but the machine file accepts it. */
-  readonly isAccepted?: boolean;
-  /** The call that its fault aims at, if the request no longer makes it. */
-  readonly goneCall?: string;
-  readonly warning?: string;
-  /** Equal for warnings that are one. Default: the text. */
-  readonly warningCause?: string;
-  /** Of what a search suspects: the warning, in case that its own plan does not show it. */
-  readonly suspicion?: string;
-  /** What that plan tries first. */
-  readonly suspectTrial?: SuspectTrial;
-  /** Its warning is a suspect that the run from boot has not shown. */
-  readonly isUnconfirmed?: boolean;
-  /** A suspect was seen from boot too, and its damage was gone after a while. */
-  readonly hasHealed?: boolean;
-  /** Equal for suspects that would be one finding. */
-  readonly cause?: string;
-  readonly faults?: readonly FaultCount[];
-  /** Of a race or a sequence: once for each different request of the pair. */
-  readonly races?: readonly RaceCount[];
-  /** How long jobs were waited for. */
-  readonly watchedMs?: number;
-  /** Of a pair that has a finding. */
-  readonly evidence?: Evidence;
-}
-
 /** What a trial has done to the service or its users. Reports rank findings by it. */
 export const DAMAGES = [
   "exposed data",
@@ -304,22 +255,6 @@ export type Damage = (typeof DAMAGES)[number];
 /** Observations that make a finding worse or milder than others with the same kind of damage. */
 export const IMPACTS = ["wrong provider call", "wrong amount", "bypassed check", "temporary damage"] as const;
 export type Impact = (typeof IMPACTS)[number];
-
-/** What the page of a run shows of the trial that has failed. It may hold secrets. */
-export interface Evidence {
-  /** By their `sentAt.order`. A mark is the fault that has hit the call, or `again` for a call of the retry. */
-  readonly calls: readonly { readonly order: number; readonly mark: string }[];
-  readonly rows: readonly ChangedRow[];
-}
-
-/** As the store has it before and after a whole trial. */
-export interface ChangedRow {
-  readonly table: string;
-  readonly keyFields: readonly string[];
-  /** Null for a new row, and for a deleted one. */
-  readonly before: Readonly<Record<string, Data>> | null;
-  readonly after: Readonly<Record<string, Data>> | null;
-}
 
 /** How the pairs with one request have ended. Races that the machine file accepts count as warned. */
 export interface RaceCount extends Omit<FaultCount, "fault"> {

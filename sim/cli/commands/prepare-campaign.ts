@@ -24,7 +24,7 @@ import { skippingUnchanged } from "./skip-unchanged.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { SCALE_OUT, TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
-import { trialJobOf } from "../../campaign/trials/trial-job.ts";
+import { trialJobOf } from "../../services/trials/trial-job.ts";
 
 /** Selects what runs. */
 export interface JobFlags {

@@ -4,7 +4,7 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { TrialScenario } from "../../campaign/trials/trials.ts";
-import type { FailedSurvey } from "../../campaign/trials/trial-catalog.ts";
+import type { FailedSurvey } from "../../services/trials/trial-catalog.ts";
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
 import { startRunLimit } from "../../engine/threads/run-limit.ts";
 import { trustedEntries } from "../../services/nodejs/files/cached-result.ts";

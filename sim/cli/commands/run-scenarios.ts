@@ -8,7 +8,6 @@ import { isFailure, isOutOfTime } from "../../campaign/report/campaign/verdict.t
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { expectedViolations, rowFindings } from "../../campaign/search/findings.ts";
 import { type SeedRange, seedsOfShard } from "../../engine/registry/job.ts";
-import { pairsOfShard } from "../../campaign/trials/trial-catalog.ts";
 import { compareWith, knownIn } from "../../campaign/search/document/baseline.ts";
 import {
   type CampaignDocument,
@@ -27,6 +26,7 @@ import { regressionsFor } from "./kept-plans.ts";
 import { addToCorpus, findingPlans, saveFindings } from "./save-findings.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
+import { pairsOfShard } from "../../campaign/search/batches.ts";
 
 /** Runs scenarios under subjects with many seeds, and prints what broke. */
 export async function runScenarios(

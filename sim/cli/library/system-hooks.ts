@@ -1,5 +1,5 @@
 /** Connects the hooks of a hand-written system and its host to service testing, which is loaded on first use. */
-import type { TrialSearch } from "../../campaign/trials/trial-catalog.ts";
+import type { TrialSearch } from "../../services/trials/trial-catalog.ts";
 import type { FitPlan, System } from "../../engine/contract/system.ts";
 import { takeTurn } from "../../engine/run/turn.ts";
 import type { CheckingHost } from "../../services/machine-file/check-run.ts";

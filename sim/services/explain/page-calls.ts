@@ -4,7 +4,6 @@ import type { Call, CallMessage, RecordedCalls } from "../../engine/contract/cal
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { linesWithoutSecrets } from "../calls/source-secrets.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
-import type { Evidence } from "../../campaign/trials/trials.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { callStory } from "./call-story.ts";
 import { idlePolls } from "./idle-polls.ts";
@@ -22,6 +21,7 @@ import { pageRace } from "./page-race.ts";
 import type { CallStory } from "../../campaign/explain/story-of-calls.ts";
 import type { PageOperation } from "../../campaign/report/page/payload.ts";
 import { visibleAtMost } from "../../campaign/report/text/visible.ts";
+import type { Evidence } from "../trials/results.ts";
 
 const REQUEST_LENGTH_MAX = 100;
 

@@ -1,11 +1,11 @@
 /** What each call has changed. Reading a store in the middle of a run would change the run, so only trials have its rows. */
 import type { Call } from "../../engine/contract/call.ts";
-import type { ChangedRow } from "../../campaign/trials/trials.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import { writesTo } from "../trials/faults/points.ts";
 import type { PageRow } from "../../campaign/report/page/calls/payload.ts";
 import { counted } from "../../campaign/report/text/units.ts";
+import type { ChangedRow } from "../trials/results.ts";
 
 const VERBS: Readonly<Record<string, string>> = { insert: "inserted", update: "updated", delete: "deleted" };
 const ROW_COUNT = /^(?:INSERT|UPDATE|DELETE|MERGE|OK,) (\d+)|^(\d+) rows: |"n":(\d+)/;

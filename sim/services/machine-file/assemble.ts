@@ -1,6 +1,5 @@
 /** Makes a `System` of a deployment and its operations. */
 import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts";
-import { failingChecks } from "../../campaign/trials/built-in-checks.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { hasQuorums } from "../../engine/contract/system.ts";
@@ -21,6 +20,7 @@ import type { Intent } from "./tested/tested.ts";
 import { fitPlan, type ProgramSystem } from "./fit-plan.ts";
 import { checkRun } from "./check-run.ts";
 import { withReferencesResolved } from "./secret-references.ts";
+import { failingChecks } from "../calls/checks/check-levels.ts";
 
 export type Assemble = typeof assemble;
 

@@ -1,5 +1,5 @@
 /** Carries out a survey as the command wants it, or takes it from the disk. */
-import type { SurveyOptions } from "../../campaign/trials/trial-catalog.ts";
+import type { SurveyOptions } from "../trials/trial-catalog.ts";
 import { type EntryKey, hashOf } from "../../engine/files/disk-cache.ts";
 import { variablesKey } from "../nodejs/files/cached-result.ts";
 import { cachedRuns, systemKey } from "./cached-runs.ts";

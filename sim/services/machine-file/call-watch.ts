@@ -3,7 +3,6 @@ import { Observer } from "../calls/checks/observer.ts";
 import { runChecks } from "../calls/checks/run-checks.ts";
 import { finishCalls } from "../calls/live-call.ts";
 import { type CallTap, recordCalls, type Traffic } from "../calls/record-calls.ts";
-import type { CallCheckName } from "../../campaign/trials/built-in-checks.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import type { RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
@@ -12,6 +11,7 @@ import type { Deployment } from "./deployment.ts";
 import { unknownOperations } from "./tested/operation-names.ts";
 import { type Intent, testedIn } from "./tested/tested.ts";
 import { isOfSimulator } from "../nodejs/host/paths.ts";
+import type { CallCheckName } from "../calls/checks/check-levels.ts";
 
 export interface CallWatch {
   /** Null without checks. */

@@ -1,5 +1,4 @@
 /** A machine file as it is loaded before its runs: machines, programs, backends and settings. */
-import type { CheckLevels } from "../../campaign/trials/built-in-checks.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -16,6 +15,7 @@ import type { Generated } from "./client-machine.ts";
 import type { ServiceMachine } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import type { Intent } from "./tested/tested.ts";
+import type { CheckLevels } from "../calls/checks/check-levels.ts";
 
 export interface Deployment {
   readonly file: string;

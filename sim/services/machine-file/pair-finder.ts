@@ -7,7 +7,7 @@ import {
   TRIAL_SCENARIOS,
   type TrialCheck,
 } from "../../campaign/trials/trials.ts";
-import type { SurveyOptions, TrialCatalog, TrialSearch } from "../../campaign/trials/trial-catalog.ts";
+import type { SurveyOptions, TrialCatalog, TrialSearch } from "../trials/trial-catalog.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { pairPlan, searchPlan, suspects, trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";

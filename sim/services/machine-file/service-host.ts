@@ -35,17 +35,18 @@ import type { Intent } from "./tested/tested.ts";
 import { codeWatch } from "./changes/code-watch.ts";
 import type { CodeCounter } from "./code-counter.ts";
 import type { CallWatch } from "./call-watch.ts";
-import { CALL_CHECK_NAMES } from "../../campaign/trials/built-in-checks.ts";
 import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
 import type { TrialReport } from "../trials/run-trials.ts";
 import { trialClock } from "../trials/trial-clock.ts";
 import type { Role, Site } from "../trials/site.ts";
-import { isTrialCheck, type PairResult, SCALE_OUT, scenarioOfTrials } from "../../campaign/trials/trials.ts";
+import { isTrialCheck, SCALE_OUT, scenarioOfTrials } from "../../campaign/trials/trials.ts";
 import { fromHere } from "../nodejs/host/paths.ts";
 import type { SocketRun } from "../workloads/sockets/simulated-client.ts";
 import { type Driver, trialDriver } from "../trials/trial-driver.ts";
 import type { DrivingHost } from "../../engine/run/driver.ts";
 import type { CheckingHost } from "./check-run.ts";
+import type { PairResult } from "../trials/results.ts";
+import { CALL_CHECK_NAMES } from "../calls/checks/check-levels.ts";
 
 export interface ServiceHost extends CheckingHost, DrivingHost {
   /** Begins to watch effects. Call it between the events of the run, once the system is up. */

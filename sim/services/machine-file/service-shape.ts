@@ -3,10 +3,10 @@ import { z } from "zod";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { NamedMachine, ServiceSystem } from "./service-system.ts";
-import { CHECK_NAMES } from "../../campaign/trials/built-in-checks.ts";
 import { didYouMean, suggest } from "../../engine/text/suggest.ts";
 import { progressShape } from "../../engine/registry/custom/own-system-shape.ts";
 import { EXPECTED_START, wallStartOf } from "../nodejs/time/wall-start.ts";
+import { CHECK_NAMES } from "../calls/checks/check-levels.ts";
 
 /** Names that stand for something else on simulated machines. */
 const TAKEN: readonly string[] = [CLIENTS, "cluster", "localhost"];

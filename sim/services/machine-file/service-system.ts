@@ -14,8 +14,8 @@ import type { MysqlMachine } from "../backends/installed/servers/mysql-machine.t
 import type { RedisMachine } from "../backends/installed/servers/redis-machine.ts";
 import type { PostgresMachine } from "../backends/postgres/postgres-machine.ts";
 import type { ProgramReports } from "../../engine/contract/program-reports.ts";
-import type { CheckLevels } from "../../campaign/trials/built-in-checks.ts";
 import type { PartialFailureSettings, RaceSettings, ScaleOutSettings } from "../trials/settings.ts";
+import type { CheckLevels } from "../calls/checks/check-levels.ts";
 
 /** What stands under a name in `machines`: a program of the user's own, or a backend. */
 export type Machine =

@@ -1,5 +1,5 @@
 /** What a survey is given, and what it finds. */
-import type { FailedSurvey, TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
+import type { FailedSurvey, TrialCatalog } from "../trials/trial-catalog.ts";
 import type { CatalogOptions } from "../trials/catalog.ts";
 import type { Site } from "../trials/site.ts";
 

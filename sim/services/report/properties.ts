@@ -1,5 +1,4 @@
 /** Which properties of a service have held, and how often each was put to the test. */
-import { CHECK_NAMES } from "../../campaign/trials/built-in-checks.ts";
 import { mergeTested } from "../../engine/contract/tested.ts";
 import { trialChecksOf } from "../../campaign/trials/trials.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
@@ -7,6 +6,7 @@ import { AUDIT, BUG_KINDS } from "../machine-file/tested/bug-kinds.ts";
 import type { FindingGroup } from "../../campaign/search/finding-groups.ts";
 import type { DocumentRow } from "../../campaign/search/document/document.ts";
 import { counted } from "../../campaign/report/text/units.ts";
+import { CHECK_NAMES } from "../calls/checks/check-levels.ts";
 
 /**
  * In the order in which they are shown. `accepted`: the machine file accepts what was found. `no violation`: of the user's own

@@ -1,5 +1,5 @@
 /** What a single pair of requests adds to a campaign's tally. */
-import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
+import type { TrialCatalog } from "../trials/trial-catalog.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import { emptyTally, type JobTally } from "../../campaign/search/tally.ts";
 import type { TrialCounts } from "../../campaign/trials/trial-tally.ts";

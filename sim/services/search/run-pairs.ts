@@ -2,14 +2,9 @@
 import { performance } from "node:perf_hooks";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import {
-  type PairResult,
-  PARTIAL_FAILURES,
-  SCALE_OUT,
-  TRIAL_SCENARIOS,
-} from "../../campaign/trials/trials.ts";
+import { PARTIAL_FAILURES, SCALE_OUT, TRIAL_SCENARIOS } from "../../campaign/trials/trials.ts";
 import { sortedNames } from "../../engine/contract/tested.ts";
-import { type TrialCatalog, PAIRS_PER_RUN } from "../../campaign/trials/trial-catalog.ts";
+import type { TrialCatalog } from "../trials/trial-catalog.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import {
@@ -36,6 +31,8 @@ import {
 } from "../../campaign/search/tally.ts";
 import { mergeRows } from "../../campaign/trials/trial-tally.ts";
 import { COUNTS_FIELD, unchangedTally, writeCountsOf } from "./pair-counts.ts";
+import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
+import type { PairResult } from "../trials/results.ts";
 
 const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
 const NOT_REPEATABLE = "No race was tried, since the write is rejected or does not repeat its response";

@@ -1,14 +1,8 @@
 /** Starts a system, finds the requests that it accepts, and lists what each scenario of trials is to try. */
 import { isCauseText } from "../../campaign/trials/trial-cause.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import {
-  ownNameOf,
-  PARTIAL_FAILURES,
-  RACES,
-  SCALE_OUT,
-  type TrialScenario,
-} from "../../campaign/trials/trials.ts";
-import type { TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
+import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialScenario } from "../../campaign/trials/trials.ts";
+import type { TrialCatalog } from "./trial-catalog.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
 import { listPlaces } from "./faults/places.ts";
@@ -26,7 +20,14 @@ import { listPairs } from "./races/pairs.ts";
 import { listSimultaneous } from "./races/simultaneous.ts";
 import { listDependents } from "./scale-out/dependents.ts";
 import { listSequences } from "./scale-out/sequences.ts";
-import { isSamePair, SETTINGS_FIELD, stateFilter, trialName, type TrialSettings } from "./settings.ts";
+import {
+  isSamePair,
+  SETTINGS_FIELD,
+  stateFilter,
+  trialName,
+  type TrialSettings,
+  ownNameOf,
+} from "./settings.ts";
 import type { Site } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { isMessage } from "../workloads/sockets/methods.ts";

@@ -1,10 +1,10 @@
 /** The calls and the changed rows of a trial, for the page of its run. */
 import type { Call } from "../../engine/contract/call.ts";
-import type { ChangedRow, Evidence } from "../../campaign/trials/trials.ts";
 import type { Effect } from "../effects/effect.ts";
 import { asSent } from "./aliases.ts";
 import type { Observation } from "./observation.ts";
 import { QUEUE_KEY } from "./settings.ts";
+import type { ChangedRow, Evidence } from "./results.ts";
 
 const ROWS_MAX = 200;
 

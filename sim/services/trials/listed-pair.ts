@@ -1,6 +1,6 @@
 /** A trial as a catalog lists it. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { CatalogPair } from "../../campaign/trials/trial-catalog.ts";
+import type { CatalogPair } from "./trial-catalog.ts";
 import type { TrialPair } from "../../campaign/trials/trials.ts";
 import { isReplayed, type TrialRequest } from "../workloads/request-source.ts";
 import type { Candidate } from "./surveyed.ts";

@@ -3,12 +3,61 @@ import type { SourceLine } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { isCauseText, isCoveredBy } from "../../campaign/trials/trial-cause.ts";
 import type {
-  Evidence,
   FaultCount,
-  PairResult,
   TrialFault,
   TrialPair,
+  RaceCount,
+  SuspectTrial,
 } from "../../campaign/trials/trials.ts";
+import type { Data } from "../../engine/contract/history.ts";
+
+export interface PairResult {
+  /** The overlapping orders, or the faults, that were judged. */
+  readonly orderCount: number;
+  /** The sequential orders were refused, or did not repeat. */
+  readonly isUntested?: boolean;
+  readonly isSuspect: boolean;
+  /** It would be a suspect, but the machine file accepts it. */
+  readonly isAccepted?: boolean;
+  /** The call that its fault aims at, if the request no longer makes it. */
+  readonly goneCall?: string;
+  readonly warning?: string;
+  /** Equal for warnings that are one. Default: the text. */
+  readonly warningCause?: string;
+  /** Of what a search suspects: the warning, in case that its own plan does not show it. */
+  readonly suspicion?: string;
+  /** What that plan tries first. */
+  readonly suspectTrial?: SuspectTrial;
+  /** Its warning is a suspect that the run from boot has not shown. */
+  readonly isUnconfirmed?: boolean;
+  /** A suspect was seen from boot too, and its damage was gone after a while. */
+  readonly hasHealed?: boolean;
+  /** Equal for suspects that would be one finding. */
+  readonly cause?: string;
+  readonly faults?: readonly FaultCount[];
+  /** Of a race or a sequence: once for each different request of the pair. */
+  readonly races?: readonly RaceCount[];
+  /** How long jobs were waited for. */
+  readonly watchedMs?: number;
+  /** Of a pair that has a finding. */
+  readonly evidence?: Evidence;
+}
+
+/** What the page of a run shows of the trial that has failed. It may hold secrets. */
+export interface Evidence {
+  /** By their `sentAt.order`. A mark is the fault that has hit the call, or `again` for a call of the retry. */
+  readonly calls: readonly { readonly order: number; readonly mark: string }[];
+  readonly rows: readonly ChangedRow[];
+}
+
+/** As the store has it before and after a whole trial. */
+export interface ChangedRow {
+  readonly table: string;
+  readonly keyFields: readonly string[];
+  /** Null for a new row, and for a deleted one. */
+  readonly before: Readonly<Record<string, Data>> | null;
+  readonly after: Readonly<Record<string, Data>> | null;
+}
 
 /** With the ids of its operations. */
 export type TrialFinding = Omit<Violation, "operations" | "key"> & {

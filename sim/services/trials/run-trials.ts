@@ -4,7 +4,6 @@ import type { Extras } from "../../engine/contract/host.ts";
 import type { History } from "../../engine/contract/history.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import {
-  type PairResult,
   type RaceCount,
   SCALE_OUT,
   scenarioOfTrials,
@@ -14,7 +13,7 @@ import {
 } from "../../campaign/trials/trials.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { excerptAt } from "../calls/source-secrets.ts";
-import { type TrialFinding, type TriedPair, withoutAccepted } from "./results.ts";
+import { type TrialFinding, type TriedPair, withoutAccepted, type PairResult } from "./results.ts";
 import type { TrialContext, Wording } from "./trial-context.ts";
 import { type FaultSettings, searchFaults } from "./faults/try-faults.ts";
 import { START, watchFirstStart } from "./faults/replicas.ts";

@@ -1,13 +1,7 @@
 /** What a machine file says about trials. */
-import type { CheckLevels } from "../../campaign/trials/built-in-checks.ts";
-import {
-  ownNameOf,
-  PARTIAL_FAILURES,
-  RACES,
-  SCALE_OUT,
-  type TrialPair,
-} from "../../campaign/trials/trials.ts";
+import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialPair } from "../../campaign/trials/trials.ts";
 import type { Effect } from "../effects/effect.ts";
+import type { CheckLevels } from "../calls/checks/check-levels.ts";
 
 export interface RaceSettings {
   /** Known causes, as findings print them: `"lost-update: posts.likes"`. A pair such as `"POST /likes"` or `"DELETE /posts/{id} + POST /likes"` accepts all of its races. */
@@ -96,4 +90,12 @@ export function isSamePair(a: string, b: string): boolean {
         .split(/\s+\+\s+/),
     );
   return plain(a) === plain(b);
+}
+
+/** How the machine file names a trial that is about no request. */
+export function ownNameOf({ fault, job, sequence }: TrialPair): string | undefined {
+  if (sequence?.kind === "jobs") return sequence.kind;
+  if (fault?.kind === "away") return `start without ${fault.store}`;
+  if (fault?.kind === "cold") return `first use of ${fault.backend}`;
+  return fault?.kind === "start" ? fault.kind : fault && job?.name;
 }

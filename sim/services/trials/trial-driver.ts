@@ -3,9 +3,9 @@ import { carryOut } from "../../engine/run/aim/inject.ts";
 import type { RunDriver } from "../../engine/run/driver.ts";
 import type { Sent } from "../../engine/contract/host.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { PairResult } from "../../campaign/trials/trials.ts";
 import type { FaultEffect } from "../../engine/world/faults/aimed.ts";
 import type { Injection } from "../../engine/world/moments.ts";
+import type { PairResult } from "./results.ts";
 
 /** Lets a search choose the operations of a run as it goes. */
 export interface Driver {

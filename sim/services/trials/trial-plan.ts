@@ -3,14 +3,15 @@ import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../engine/contract/plan
 import type { System, SystemMachines } from "../../engine/contract/system.ts";
 import {
   isTrialCheck,
-  requestsOfPair,
   SCALE_OUT,
   type SuspectTrial,
   TRIAL_SCENARIOS,
   checkedIn,
   type Trials,
+  type TrialPair,
 } from "../../campaign/trials/trials.ts";
-import { PAIRS_PER_RUN, type SuspectSearch, type TrialCatalog } from "../../campaign/trials/trial-catalog.ts";
+import type { SuspectSearch, TrialCatalog } from "./trial-catalog.ts";
+import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 
 /** A request without an answer after this time hangs. */
 const DEADLINE_MS = 30_000;
@@ -158,3 +159,11 @@ export function trialPlan(
     ],
   };
 }
+
+/** The ids of all that a pair sends after the setup. */
+export const requestsOfPair = ({ before, requests, reads, sequence }: TrialPair): string[] => [
+  ...before,
+  ...requests,
+  ...reads,
+  ...(sequence ? [...sequence.earlier, ...sequence.later, ...sequence.listeners] : []),
+];

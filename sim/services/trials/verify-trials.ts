@@ -4,8 +4,6 @@ import { warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import {
   isTrialCheck,
-  ownNameOf,
-  type PairResult,
   PARTIAL_FAILURES,
   RACES,
   SCALE_OUT,
@@ -14,11 +12,14 @@ import {
   type TrialPair,
   type TrialScenario,
 } from "../../campaign/trials/trials.ts";
-import { type TrialCatalog, PAIRS_PER_RUN } from "../../campaign/trials/trial-catalog.ts";
+import type { TrialCatalog } from "./trial-catalog.ts";
 import { pairPlan, searchPlan, trialPlan, trialSubjectOf } from "./trial-plan.ts";
 import { systemOf } from "../../engine/registry/registry.ts";
 import { gapsIn } from "../../engine/regressions/gaps.ts";
 import type { Conclusion, VerificationRuns } from "../../engine/regressions/verification.ts";
+import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
+import type { PairResult } from "./results.ts";
+import { ownNameOf } from "./settings.ts";
 
 const ACCEPTED: Conclusion = {
   verdict: "not-tested",

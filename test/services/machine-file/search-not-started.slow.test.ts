@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { runBatch } from "../../../sim/campaign/search/run-batch.ts";
 import type { BatchTask } from "../../../sim/campaign/search/batch-task.ts";
 import type { Job } from "../../../sim/engine/registry/job.ts";
-import { pairsOfShard } from "../../../sim/campaign/trials/trial-catalog.ts";
-import { trialJobOf } from "../../../sim/campaign/trials/trial-job.ts";
+import { trialJobOf } from "../../../sim/services/trials/trial-job.ts";
 import { createControl } from "../../../sim/engine/threads/control.ts";
 import { hasUnknownInput, withOwnInputs } from "../../../sim/services/nodejs/files/inputs.ts";
 import { defined } from "../../support/defined.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
 import { runTrials } from "../../../sim/cli/library/systems.ts";
+import { pairsOfShard } from "../../../sim/campaign/search/batches.ts";
 
 const files = createServiceFiles();
 

@@ -1,7 +1,7 @@
 /** Each request of a recorded session is searched from the state in which it worked. */
 import { expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
-import type { TrialCatalog } from "../../../sim/campaign/trials/trial-catalog.ts";
+import type { TrialCatalog } from "../../../sim/services/trials/trial-catalog.ts";
 import { findPairs } from "../../../sim/services/trials/catalog.ts";
 import { TrialRunner } from "../../../sim/services/trials/trial-runner.ts";
 import type { Client, WorkloadCall } from "../../../sim/services/workloads/generated-workload.ts";

@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import type { Trials, TrialScenario } from "../../../sim/campaign/trials/trials.ts";
-import type { TrialCatalog } from "../../../sim/campaign/trials/trial-catalog.ts";
+import type { TrialCatalog } from "../../../sim/services/trials/trial-catalog.ts";
 import type { Sent } from "../../../sim/engine/contract/host.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";

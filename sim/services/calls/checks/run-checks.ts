@@ -1,5 +1,4 @@
 /** Carries out the built-in checks after a run. */
-import type { CallCheckName } from "../../../campaign/trials/built-in-checks.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import type { CheckedRun, CheckFinding } from "./checked-run.ts";
 import { duplicateEffects } from "./duplicate-effects.ts";
@@ -7,6 +6,7 @@ import { droppedRequests } from "./graceful-shutdown.ts";
 import { hangingCalls } from "./hanging-calls.ts";
 import { leaks } from "./leaks.ts";
 import { missingReconnects } from "./reconnects.ts";
+import type { CallCheckName } from "./check-levels.ts";
 
 const CHECKS: Readonly<Record<CallCheckName, (run: CheckedRun) => Iterable<CheckFinding>>> = {
   "no-duplicate-effects": duplicateEffects,

@@ -1,8 +1,8 @@
 /** Who wants to know which code the runs of this thread use. Nobody does without `--changed`. */
 import type { Plan } from "../../../engine/contract/plan.ts";
-import type { PairResult } from "../../../campaign/trials/trials.ts";
 import type { Instrumented } from "../../nodejs/program/transform/counters.ts";
 import type { Driver } from "../../trials/trial-driver.ts";
+import type { PairResult } from "../../trials/results.ts";
 
 /** Of one run. */
 export interface CodeWatch {

@@ -3,8 +3,8 @@
  * hashes. A pair that has failed, has a warning or was not tested gets none, so it is searched again.
  */
 import type { Plan } from "../../../engine/contract/plan.ts";
-import { type PairResult, requestsOfPair, type TrialPair } from "../../../campaign/trials/trials.ts";
-import type { CatalogCode, TrialCatalog } from "../../../campaign/trials/trial-catalog.ts";
+import type { TrialPair } from "../../../campaign/trials/trials.ts";
+import type { CatalogCode, TrialCatalog } from "../../trials/trial-catalog.ts";
 import { type EntryKey, hashOf, readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { changedPaths, inputsSoFar, withoutContentsOf } from "../../nodejs/files/inputs.ts";
@@ -13,6 +13,8 @@ import { CodeUse } from "./code-use.ts";
 import { type CodeWatch, withCodeWatch } from "./code-watch.ts";
 import { createChangeTest, fileOf } from "./function-ids.ts";
 import { watchCode } from "./watch-code.ts";
+import type { PairResult } from "../../trials/results.ts";
+import { requestsOfPair } from "../../trials/trial-plan.ts";
 
 interface Held {
   /** See `settingsOf`. */

@@ -2,7 +2,7 @@
  * The survey of `--changed`. It notes the code of each operation. After an edit of function bodies, it repeats only the trials of the
  * operations that ran them, and keeps its catalogs if these show what they did before.
  */
-import type { TrialCatalog } from "../../../campaign/trials/trial-catalog.ts";
+import type { TrialCatalog } from "../../trials/trial-catalog.ts";
 import type { CatalogOptions } from "../../trials/catalog.ts";
 import { TrialRunner } from "../../trials/trial-runner.ts";
 import type { Catalogs, RunSurvey, Surveyor } from "../surveyor.ts";

@@ -1,7 +1,7 @@
 /** Which writes the searches try, out of all that are known, and the guard `searchedWrites`. */
 import { counted } from "../../../engine/check/wording.ts";
 import { sortedNames } from "../../../engine/contract/tested.ts";
-import type { SurveyedRequests, TrialCatalog } from "../../../campaign/trials/trial-catalog.ts";
+import type { SurveyedRequests, TrialCatalog } from "../../trials/trial-catalog.ts";
 import type { Inventory } from "./writes.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** A store is away while the programs start, and comes back. They may exit or wait, but not stay up and broken. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import { ALL_OR_NONE, ownNameOf, type TrialPair } from "../../../campaign/trials/trials.ts";
+import { ALL_OR_NONE, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { type ListedPair, listedPair } from "../listed-pair.ts";
 import { faultCount, reported, settingText, trialFinding, type TriedPair, UNTESTED } from "../results.ts";
@@ -11,6 +11,7 @@ import type { Survey } from "../survey.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { NotReadyError } from "../trial-runner.ts";
 import { harmIn, type Probe, sendProbes } from "./probes.ts";
+import { ownNameOf } from "../settings.ts";
 
 export const AWAY_RULE = "stays-broken";
 

@@ -1,5 +1,5 @@
 /** A lazy initializer runs in the first request after a start. If one of its calls fails, a later request must try again. */
-import { ALL_OR_NONE, ownNameOf, type TrialPair } from "../../../campaign/trials/trials.ts";
+import { ALL_OR_NONE, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { canFail, finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { type ListedPair, listedPair } from "../listed-pair.ts";
@@ -11,6 +11,7 @@ import type { Survey } from "../survey.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { AWAY_RULE } from "./away.ts";
 import { harmIn, type Probe, sendProbes } from "./probes.ts";
+import { ownNameOf } from "../settings.ts";
 
 interface Target {
   readonly backend: string;

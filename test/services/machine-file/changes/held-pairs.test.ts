@@ -1,7 +1,7 @@
 /** Which results let `--changed` skip a pair. */
 import { expect, test } from "vitest";
-import type { PairResult } from "../../../../sim/campaign/trials/trials.ts";
 import { hasHeld } from "../../../../sim/services/machine-file/changes/held-pairs.ts";
+import type { PairResult } from "../../../../sim/services/trials/results.ts";
 
 const COUNT = { request: "POST /a", held: 0, warned: 0, failed: 0 };
 

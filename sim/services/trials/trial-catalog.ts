@@ -2,8 +2,16 @@
 import type { Untested } from "../../engine/check/untested.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
-import { type SeedRange, seedsOfShard, type Shard } from "../../engine/registry/job.ts";
-import type { Damage, Impact, PairResult, SuspectTrial, TrialPair, Trials, TrialScenario } from "./trials.ts";
+import type {
+  Damage,
+  Impact,
+  SuspectTrial,
+  TrialPair,
+  Trials,
+  TrialScenario,
+} from "../../campaign/trials/trials.ts";
+import type { SkippedRequest } from "../../campaign/trials/trial-tally.ts";
+import type { PairResult } from "./results.ts";
 
 declare module "../../engine/contract/opaque.ts" {
   interface OpaqueTypes {
@@ -97,12 +105,6 @@ export interface FailedSurvey {
   readonly failure: string;
 }
 
-/** A request that is in no trial. */
-export interface SkippedRequest {
-  readonly request: string;
-  readonly why: string;
-}
-
 export interface CatalogPair {
   readonly pair: TrialPair;
   /** The part of the setup that it needs. */
@@ -112,25 +114,4 @@ export interface CatalogPair {
   readonly routes?: readonly string[];
   /** It has held with the same code, so searches skip it. */
   readonly isUnchanged?: boolean;
-}
-
-/** One run searches so many pairs of requests. The blocks are fixed, so results do not depend on workers or shards. */
-export const PAIRS_PER_RUN = 16;
-
-/** How many seeds a batch has: whole blocks, in which about one block of pairs is left to search. */
-export function seedsPerSearch({ pairs }: TrialCatalog): number {
-  const searched = pairs.filter(({ isUnchanged }) => isUnchanged !== true).length;
-  return PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));
-}
-
-/** The numbers of the pairs that a shard tries. Null if it gets none. */
-export function pairsOfShard(trials: TrialCatalog, shard: Shard = { index: 1, count: 1 }): SeedRange | null {
-  if (trials.failure !== undefined) return { first: 1, last: 1 };
-  const blocks = seedsOfShard({ first: 0, last: Math.ceil(trials.pairs.length / PAIRS_PER_RUN) - 1 }, shard);
-  return (
-    blocks && {
-      first: blocks.first * PAIRS_PER_RUN + 1,
-      last: Math.min(trials.pairs.length, (blocks.last + 1) * PAIRS_PER_RUN),
-    }
-  );
 }

@@ -1,5 +1,5 @@
 /** Scenarios of trials have no file: their plans come from the requests that a system accepts. */
-import { TRIAL_SCENARIOS, type TrialScenario } from "./trials.ts";
+import { TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
 import type { FailedSurvey, TrialCatalog } from "./trial-catalog.ts";
 import { valueOf } from "../../engine/plan/load/load-problem.ts";
 import { loadScenario } from "../../engine/plan/load/load-scenario.ts";
