@@ -16,8 +16,14 @@ export function apiPages(root) {
   const index = entries.map(({ specifier, page }) => `- [\`${specifier}\`](${page})`);
   return new Map([
     ["README.md", `# API reference\n\nOne page for each module of the package:\n\n${index.join("\n")}\n`],
-    ...entries.map((entry) => [entry.page, pageOf(entry)]),
+    ...entries.map((entry) => [entry.page, withRealTypes(pageOf(entry), root)]),
   ]);
+}
+
+/** Replaces each `Opaque<"name">` by the type that the library declares for that name. */
+function withRealTypes(page, root) {
+  const { text } = moduleOf(join(root, "dist/types/sim/cli/library/system-hooks.d.ts"));
+  return page.replaceAll(/Opaque<"(\w+)"[^>]*>/g, (_, name) => text.match(` ${name}: (\\w+);`)[1]);
 }
 
 function pageOf({ specifier, file }) {

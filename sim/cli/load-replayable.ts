@@ -18,7 +18,6 @@ import { loadedOrThrow, unknownName, UsageError } from "./usage-error.ts";
 import { isInvariantFile } from "../engine/contract/invariant-file.ts";
 import { invariantPath, registryFor, registryOfPlan, subjectPath } from "./user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases, withMovedReleases } from "./user-releases.ts";
-import { trialJobOf } from "../services/trials/trial-job.ts";
 import { TRIAL_SCENARIOS, type TrialScenario } from "../campaign/trials/trials.ts";
 
 export interface SeedFlags {
@@ -92,6 +91,7 @@ export async function drawFromFile(
 
 async function drawPair(name: TrialScenario, subject: string, seed: number): Promise<Replayable> {
   const registry = await registryFor([subject]);
+  const { trialJobOf } = await import("../services/trials/trial-job.ts");
   const job = await trialJobOf(registry, subject, name);
   if (typeof job === "string")
     throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);

@@ -5,7 +5,7 @@ import { io } from "socket.io-client";
 import { expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { RACES } from "../../sim/campaign/trials/trials.ts";
-import { trialPlan, trialSubjectOf } from "../../sim/services/trials/trial-plan.ts";
+import { trialPlan } from "../../sim/services/trials/trial-plan.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import { bindServices } from "../../sim/services/machine-file/bind-services.ts";
 import type { Site } from "../../sim/services/trials/site.ts";
@@ -52,7 +52,7 @@ async function pushesIn(cwd: string): Promise<Record<string, string[]>> {
   }
   const empty = { scenario: RACES, operations: [], readyMs: 0, ignoredTables: [] as string[] } as const;
   const options = { system, invariants: [], survey };
-  await run(trialPlan(trialSubjectOf(system, file), empty, 1, { setup: [], pairs: [] }), options);
+  await run(trialPlan({ system, policy: file }, empty), options);
   return pushes;
 }
 

@@ -8,7 +8,6 @@ import { OVER_BUDGET } from "../../engine/run/over-budget.ts";
 import { LOSSY_NETWORK, steadyLoss } from "../../engine/run/loss-budget.ts";
 import { REAL_TIME } from "../../engine/run/real-time.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import type { ReleasePaths } from "../../engine/contract/release.ts";
 import type { Divergence } from "../../engine/trace/divergence.ts";
 import { missedExpectations, type JudgedScope } from "./expectations/missed-expectations.ts";
 import { findSubject, type Registry, promisesFor } from "../../engine/registry/registry.ts";
@@ -27,15 +26,7 @@ import type { Diagnosis } from "./diagnosis.ts";
 export const FINDING_KINDS = ["violation", "bound", "error", "nondeterminism", "untested"] as const;
 
 /** A problem that a campaign has found, with the lowest seed that shows it. */
-export interface Finding {
-  readonly scenario: string;
-  readonly policy: string;
-  /** The path of the system, if it is the user's own. */
-  readonly system?: string | undefined;
-  /** The strategy, if the campaign set one. */
-  readonly strategy?: string | undefined;
-  /** The paths of other releases, by name. */
-  readonly releases?: ReleasePaths | undefined;
+export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "isComplete"> {
   readonly kind: (typeof FINDING_KINDS)[number];
   /** The invariant, the bound, or the kind of the error. */
   readonly name: string;

@@ -47,7 +47,6 @@ import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
 import { existsSync } from "node:fs";
 import { isTrialScenario } from "../trials/trials.ts";
-import { trialJobOf } from "../../services/trials/trial-job.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
 
 export interface CheckScenarioOptions {
@@ -121,7 +120,8 @@ export async function checkScenario(
   }
   const job: Job | string =
     trials !== undefined
-      ? await trialJobOf(withSystem, subject, trials)
+      ? ((await system?.trials?.jobOf(withSystem, subject, trials)) ??
+        "only the services of a machine file have requests")
       : {
           scenario: withReleasesGiven(
             await completeScenarioOf(scenario, withSystem, subject),
@@ -179,9 +179,8 @@ export async function checkScenario(
     if (failure !== null) return failure;
     if (failingPlans === "until-passed") store?.remove(file);
   }
-  const runPlan = (plan: Plan): Promise<Outcome> => run(plan, optionsFor(registry, plan));
   const seeds =
-    (job.trials && system?.trials?.suspects(subject, job.trials, runPlan, (why) => untested.push(why))) ??
+    (job.trials && system?.trials?.suspects(registry, job, (why) => untested.push(why))) ??
     Array.from({ length: last - first + 1 }, (_, at) => first + at);
   for await (const seed of seeds) {
     const plan = withInvariantNames(planOf(registry, job, seed), added.names);

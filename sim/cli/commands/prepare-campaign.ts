@@ -24,7 +24,6 @@ import { skippingUnchanged } from "./skip-unchanged.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { SCALE_OUT, TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
-import { trialJobOf } from "../../services/trials/trial-job.ts";
 
 /** Selects what runs. */
 export interface JobFlags {
@@ -186,6 +185,7 @@ export async function prepareCampaign(
     // The searches share what they have found out about the requests.
     const printed = new Set<string>();
     for (const name of own) {
+      const { trialJobOf } = await import("../../services/trials/trial-job.ts");
       const job = await trialJobOf(registry, subjectPath(subject, cwd), name, {
         failed,
         isBesideOthers: isUsual,

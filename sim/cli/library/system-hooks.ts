@@ -1,10 +1,12 @@
 /** Connects the hooks of a hand-written system and its host to service testing, which is loaded on first use. */
-import type { TrialSearch } from "../../services/trials/trial-catalog.ts";
+import type { TrialSearch, TrialCatalog } from "../../services/trials/trial-catalog.ts";
 import type { FitPlan, System } from "../../engine/contract/system.ts";
 import { takeTurn } from "../../engine/run/turn.ts";
 import type { CheckingHost } from "../../services/machine-file/check-run.ts";
 import type { ProgramSystem } from "../../services/machine-file/fit-plan.ts";
 import type { trialDriver } from "../../services/trials/trial-driver.ts";
+import type { Damage, Impact, SuspectTrial, Trials } from "../../campaign/trials/trials.ts";
+import type { PairResult } from "../../services/trials/results.ts";
 import type * as TrialPlans from "../../services/trials/trial-plan.ts";
 
 type HookedHost = CheckingHost & { readonly runTrials?: Parameters<typeof trialDriver>[0] };
@@ -18,6 +20,13 @@ export interface HookedSystem
 declare module "../../engine/contract/opaque.ts" {
   interface OpaqueTypes {
     givenSystem: HookedSystem;
+    plan: Trials;
+    search: TrialSearch;
+    catalog: TrialCatalog;
+    suspect: SuspectTrial;
+    result: PairResult;
+    damage: Damage;
+    impact: Impact;
   }
 }
 
@@ -55,6 +64,7 @@ function fitHooks(given: System): FitPlan {
 }
 
 function searchOf(system: HookedSystem): TrialSearch {
+  const loadJobs = () => takeTurn(() => import("../../services/trials/trial-job.ts"));
   // Plans need a catalog, so `findPairs` has always loaded this before.
   let plans: typeof TrialPlans;
   return {
@@ -67,8 +77,10 @@ function searchOf(system: HookedSystem): TrialSearch {
     },
     searchShortfall: async (...survey) =>
       (system.searchShortfall ? system : system.trials)?.searchShortfall?.(...survey),
-    searchPlan: (subject, ...rest) => plans.searchPlan(plans.trialSubjectOf(system, subject), ...rest),
-    suspects: (subject, ...rest) => plans.suspects(plans.trialSubjectOf(system, subject), ...rest),
-    pairPlan: (subject, ...rest) => plans.pairPlan(plans.trialSubjectOf(system, subject), ...rest),
+    jobOf: async (...job) => (await loadJobs()).trialJobOf(...job),
+    async *suspects(...search) {
+      yield* (await loadJobs()).suspects(...search);
+    },
+    pairPlan: (...pair) => plans.pairPlan(...pair),
   };
 }

@@ -1,6 +1,6 @@
 /**
  * Trials are searches that a system plans and drives by itself. The engine only carries their data in plans, jobs and results.
- * `sim/campaign/trials/trial-catalog.ts` adds their types to this interface, so that higher parts and users need no casts.
+ * `sim/cli/library/system-hooks.ts` adds their types to this interface, so that higher parts and users need no casts.
  */
 export interface OpaqueTypes extends Record<never, never> {}
 

@@ -103,7 +103,11 @@ export function planOf(
     const expected = `expected ${oneOf("policies", policies)}${didYouMean(subjectBaseName(policy), policies)}`;
     throw new RangeError(`no policy is called "${policy}": ${expected}`);
   }
-  if (trials !== undefined) return trialSearchOf(found.system).pairPlan(policy, trials, seed, suspect);
+  if (trials !== undefined) {
+    const { system } = found;
+    if (!system.trials) throw new RangeError(`${system.name}: only simulated Node.js services have trials`);
+    return system.trials.pairPlan({ system, policy }, trials, seed, suspect);
+  }
   const problem = subjectProblem(policy, [found.guarantees], scenario.cluster.replication);
   if (problem !== null) throw new RangeError(`${policy}: ${problem}`);
   const isPolicyFile = isOfPolicyFile({ policy, system: found.system.name });
@@ -149,11 +153,6 @@ export function systemOf({ systems }: Registry, { system: wanted }: Pick<Plan, "
   throw new RangeError(
     `no system is called "${wanted}": expected ${oneOf("systems", names)}${didYouMean(wanted, names)}`,
   );
-}
-
-export function trialSearchOf({ name, trials }: System): NonNullable<System["trials"]> {
-  if (trials === undefined) throw new RangeError(`${name}: only simulated Node.js services have trials`);
-  return trials;
 }
 
 /** Finds what a plan needs to run: its system and the invariants to check. */

@@ -1,19 +1,11 @@
 /** Where a program asks the simulator for connections, reports what happens inside, and receives requests. */
 import { type AddressInfo, createServer, type Socket } from "node:net";
-import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
+import type { OperationAnswer } from "../../engine/contract/workload.ts";
 import type { Proxies, Inside } from "./proxies.ts";
 import { type FromInside, hearMessages, sendMessage, type ToProgram, type ToSimulator } from "./link.ts";
+import type { ProgramLink } from "../../engine/contract/programs.ts";
 
-export interface ControlSocket {
-  readonly address: string;
-  /** Whether the program that runs now has evaluated its modules. */
-  readonly isStarted: boolean;
-  /** Whether it listens on any port. */
-  readonly isListening: boolean;
-  /** The ports on which it listens, as other machines name them. */
-  readonly ports: ReadonlySet<number>;
-  /** Asks the program to do an operation. */
-  perform(request: OperationRequest, machine: string): Promise<OperationAnswer>;
+export interface ControlSocket extends ProgramLink {
   /** Asks the program to remove members of its cluster. Resolves with null, or with what went wrong. */
   remove(members: readonly string[]): Promise<string | null>;
   /** Makes a background process of the program fail. */

@@ -8,19 +8,9 @@ import type { Explanation } from "../../campaign/report/run/explanation.ts";
 import { span } from "../../campaign/report/text/units.ts";
 import { askedText, changeText, lineText, lossText, patternText } from "./call-text.ts";
 import type { CallStory, Pattern } from "../../campaign/explain/story-of-calls.ts";
+import type { PageStep } from "../../campaign/report/page/calls/payload.ts";
 
-export interface CallStep {
-  readonly timeUs: number;
-  /** The event of the trace, or the last one before the call. */
-  readonly event: number;
-  /** Orders the steps after one event. */
-  readonly order: number;
-  readonly machine: string | null;
-  readonly operation: string | null;
-  /** The id of its call. Null for a fault or for output. */
-  readonly call: number | null;
-  readonly text: string;
-  readonly outcome: string | null;
+export interface CallStep extends CallMoment, Omit<PageStep, "mark"> {
   readonly source: SourceLine | null;
 }
 

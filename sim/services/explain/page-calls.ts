@@ -21,7 +21,6 @@ import { pageRace } from "./page-race.ts";
 import type { CallStory } from "../../campaign/explain/story-of-calls.ts";
 import type { PageOperation } from "../../campaign/report/page/payload.ts";
 import { visibleAtMost } from "../../campaign/report/text/visible.ts";
-import type { Evidence } from "../trials/results.ts";
 
 const REQUEST_LENGTH_MAX = 100;
 
@@ -125,7 +124,7 @@ export function pageStory(replay: Replay, violation: Violation, all: readonly Vi
     rows:
       evidence === undefined
         ? null
-        : pageRows(shownRows(evidence, replay), callsAround(replay.calls, violation, ofTrial)),
+        : pageRows(replay.hideSecrets(evidence.rows), callsAround(replay.calls, violation, ofTrial)),
     observation: observation?.text ?? null,
     alternatives: alternatives.map(({ text, calls }) => ({ text, call: calls.at(-1) ?? 0 })),
     call:
@@ -138,9 +137,6 @@ export function pageStory(replay: Replay, violation: Violation, all: readonly Vi
     race,
   };
 }
-
-const shownRows = ({ rows }: Evidence, { hideSecrets }: RecordedCalls): Evidence["rows"] =>
-  hideSecrets?.(rows) ?? [];
 
 /** The chosen calls of a trial, and all that its requests have caused. */
 const callsAround = (calls: readonly Call[], { operations }: Violation, chosen: readonly Call[]): Call[] =>

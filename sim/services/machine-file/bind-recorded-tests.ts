@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { Data } from "../../engine/contract/history.ts";
 import { RACES } from "../../campaign/trials/trials.ts";
-import { trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";
+import { trialPlan } from "../trials/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { run } from "../../engine/run/run.ts";
 import { dirname, resolve } from "../nodejs/host/paths.ts";
@@ -112,15 +112,9 @@ async function replay(
       result = error.message;
     }
   };
-  const subject = trialSubjectOf(system, [file, ...Object.keys(variants).slice(0, 1)].join("#"));
+  const subject = { system, policy: [file, ...Object.keys(variants).slice(0, 1)].join("#") };
   const options = { system, invariants: [], survey };
-  await run(
-    trialPlan(subject, { scenario: RACES, operations: [], readyMs: 0, ignoredTables: [] }, 1, {
-      setup: [],
-      pairs: [],
-    }),
-    options,
-  );
+  await run(trialPlan(subject, { scenario: RACES, operations: [], readyMs: 0, ignoredTables: [] }), options);
   if (typeof result === "string") throw new WorkloadError(result);
   return result;
 }

@@ -10,7 +10,7 @@ import {
 import type { SurveyOptions, TrialCatalog, TrialSearch } from "../trials/trial-catalog.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
-import { pairPlan, searchPlan, suspects, trialPlan, trialSubjectOf } from "../trials/trial-plan.ts";
+import { pairPlan, trialPlan } from "../trials/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { run } from "../../engine/run/run.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
@@ -26,6 +26,7 @@ import { type Catalogs, hasCatalogs, type Surveyor } from "./surveyor.ts";
 import { searchShortfallOf, withInventory } from "./tested/searched-writes.ts";
 import type { Inventory } from "./tested/writes.ts";
 import type { ProgramSystem } from "./fit-plan.ts";
+import { suspects, trialJobOf } from "../trials/trial-job.ts";
 
 /** Hand-written inputs that are tried until one is accepted. */
 const DRAWS = 4;
@@ -83,10 +84,7 @@ export function withPairFinder(
     };
     const empty = { scenario: RACES, operations: [], ...times, ignoredTables: [] as string[] } as const;
     const options = { system, invariants: [], survey: work, isAborted, covers: true };
-    const { coverage } = await run(
-      trialPlan(trialSubjectOf(system, subject), empty, 1, { setup: [], pairs: [] }),
-      options,
-    );
+    const { coverage } = await run(trialPlan({ system, policy: subject }, empty), options);
     const catalogs = found as Catalogs;
     const unreached = unreachedWrites(coverage?.code ?? []);
     if (hasCatalogs(catalogs)) return catalogs.map((catalog) => ({ ...catalog, ...times, unreached }));
@@ -130,9 +128,9 @@ export function withPairFinder(
 
   const trials: TrialSearch = {
     onlyBecause: generated?.onlyTrials,
-    searchPlan: (subject, ...rest) => searchPlan(trialSubjectOf(system, subject), ...rest),
-    suspects: (subject, ...rest) => suspects(trialSubjectOf(system, subject), ...rest),
-    pairPlan: (subject, ...rest) => pairPlan(trialSubjectOf(system, subject), ...rest),
+    jobOf: trialJobOf,
+    suspects,
+    pairPlan,
     async searchShortfall(subject, options) {
       const { searchedWrites = 0 } = services;
       if (searchedWrites === 0) return undefined;

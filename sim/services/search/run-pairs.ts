@@ -7,13 +7,7 @@ import { sortedNames } from "../../engine/contract/tested.ts";
 import type { TrialCatalog } from "../trials/trial-catalog.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
-import {
-  optionsFor,
-  planOf,
-  type Registry,
-  systemOf,
-  trialSearchOf,
-} from "../../engine/registry/registry.ts";
+import { optionsFor, planOf, type Registry, systemOf } from "../../engine/registry/registry.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import type { RunOptions } from "../../engine/run/run-options.ts";
@@ -30,9 +24,10 @@ import {
   tallyOutcome,
 } from "../../campaign/search/tally.ts";
 import { mergeRows } from "../../campaign/trials/trial-tally.ts";
-import { COUNTS_FIELD, unchangedTally, writeCountsOf } from "./pair-counts.ts";
+import { pairCounts } from "./pair-counts.ts";
 import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 import type { PairResult } from "../trials/results.ts";
+import { searchPlan } from "../trials/trial-plan.ts";
 
 const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
 const NOT_REPEATABLE = "No race was tried, since the write is rejected or does not repeat its response";
@@ -108,7 +103,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
 async function searchPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { job, seeds, slot } = task;
   const catalog = job.trials as TrialCatalog;
-  const { skipped = [], unreached = [], failure } = catalog;
+  const { failure } = catalog;
   if (failure !== undefined) {
     const tally = tallyError(seeds.first, "SearchNotStarted", failure);
     const failedSeeds = hasFailed(task, tally, () => false) ? [seeds.first] : [];
@@ -153,8 +148,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     if (tally.seedCount % PAIRS_PER_RUN === 0) confirmedCauses.clear();
   }
 
-  const trialSearch = trialSearchOf(systemOf(registry, { system: job.system as string }));
-  const ordersInAll = catalog.pairs.reduce((sum, { orderCount }) => sum + orderCount, 0);
+  const system = systemOf(registry, { system: job.system as string });
   const isNew = ({ isSuspect, cause = "" }: PairResult): boolean => isSuspect && !confirmedCauses.has(cause);
 
   /** Runs the small plan of a new suspect. */
@@ -171,16 +165,13 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     const { name, warning, cause } = warningOf(catalog, result, confirmed === undefined ? null : last);
     // A search describes the first warning of each cause.
     const story = storyIn(confirmed ?? search, (each) => each.cause === (cause ?? warning));
+    const rows = catalog.scenario === PARTIAL_FAILURES ? faults : races;
     const counts = {
       pairs: confirmed === undefined ? 0 : Math.sign(orders),
       orders,
       ordersExpected: catalog.pairs[seed - 1]?.orderCount ?? 0,
-      pairsInAll: catalog.pairs.length,
-      ordersInAll,
-      ...writeCountsOf(catalog, confirmed !== undefined && orders > 0 ? seed : null),
-      ...(last.watchedMs !== undefined && { watchedMs: last.watchedMs }),
-      ...(skipped.length > 0 && { skipped }),
-      ...(unreached.length > 0 && { unreached }),
+      watchedMs: last.watchedMs,
+      table: mergeRows<(typeof rows)[number]>(confirmed === undefined ? [] : rows),
     };
     return {
       ...(confirmed && isUntested !== true
@@ -197,14 +188,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
       ...(warning !== undefined && {
         warnings: [{ name, shape: [cause ?? warning], seedCount: 1, seed, example: warning, ...story }],
       }),
-      ...(catalog.scenario !== PARTIAL_FAILURES
-        ? {
-            [COUNTS_FIELD[catalog.scenario]]: {
-              ...counts,
-              table: mergeRows(confirmed === undefined ? [] : races),
-            },
-          }
-        : { faults: { ...counts, table: mergeRows(confirmed === undefined ? [] : faults) } }),
+      ...pairCounts(catalog, counts.pairs > 0 ? seed : null, counts),
     };
   }
 
@@ -212,7 +196,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   function nextSeed(): number {
     let seed = seeds.first + tally.seedCount;
     while (seed <= seeds.last && catalog.pairs[seed - 1]?.isUnchanged === true)
-      add(seed, unchangedTally(catalog, seed++));
+      add(seed, { ...emptyTally, seedCount: 1, ...pairCounts(catalog, seed++, { unchanged: 1 }) });
     return seed;
   }
 
@@ -222,7 +206,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     const goesOn = (result: PairResult): boolean => task.mayEndEarly !== true || !isNew(result);
     for (let first = nextSeed(); first <= seeds.last && !isOver(); first = nextSeed()) {
       const results: PairResult[] = [];
-      const plan = trialSearch.searchPlan(job.policy, catalog, first, seeds.last);
+      const plan = searchPlan({ system, policy: job.policy }, catalog, first, seeds.last);
       const search = await runPlan(plan, (result) => results.push(result) > 0 && goesOn(result)).catch(
         unlessStopped,
       );

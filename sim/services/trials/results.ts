@@ -65,19 +65,9 @@ export type TrialFinding = Omit<Violation, "operations" | "key"> & {
   readonly evidence?: Evidence;
 };
 
-export interface TriedPair extends Pick<
+export interface TriedPair extends Omit<
   PairResult,
-  | "orderCount"
-  | "isUntested"
-  | "cause"
-  | "faults"
-  | "goneCall"
-  | "warningCause"
-  | "suspicion"
-  | "suspectTrial"
-  | "isUnconfirmed"
-  | "hasHealed"
-  | "watchedMs"
+  "isSuspect" | "isAccepted" | "warning" | "races" | "evidence"
 > {
   /** The first failure, or else the first warning. Its `invariant` is the check that it belongs to. */
   readonly suspect: { readonly warning: string | undefined; describe(): TrialFinding } | null;

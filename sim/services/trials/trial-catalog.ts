@@ -1,29 +1,11 @@
 /** What a survey of a system finds, before any trial. */
 import type { Untested } from "../../engine/check/untested.ts";
-import type { Outcome } from "../../engine/run/outcome.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
-import type {
-  Damage,
-  Impact,
-  SuspectTrial,
-  TrialPair,
-  Trials,
-  TrialScenario,
-} from "../../campaign/trials/trials.ts";
+import type { SuspectTrial, TrialPair, Trials, TrialScenario } from "../../campaign/trials/trials.ts";
 import type { SkippedRequest } from "../../campaign/trials/trial-tally.ts";
-import type { PairResult } from "./results.ts";
-
-declare module "../../engine/contract/opaque.ts" {
-  interface OpaqueTypes {
-    plan: Trials;
-    search: TrialSearch;
-    catalog: TrialCatalog;
-    suspect: SuspectTrial;
-    result: PairResult;
-    damage: Damage;
-    impact: Impact;
-  }
-}
+import type { Registry } from "../../engine/registry/registry.ts";
+import type { Job } from "../../engine/registry/job.ts";
+import type { System } from "../../engine/contract/system.ts";
 
 /** All that a campaign needs from a system to search a scenario of trials. */
 export interface TrialSearch {
@@ -38,19 +20,18 @@ export interface TrialSearch {
   ): Promise<TrialCatalog | FailedSurvey | string>;
   /** Why the searches would try fewer writes than the machine file expects, if they would. Reuses the survey of `findPairs`. */
   searchShortfall(subject: string, options?: SurveyOptions): Promise<string | undefined>;
-  /** A plan that tries the pairs of several seeds in one run, and nominates suspects. */
-  searchPlan(subject: string, catalog: TrialCatalog, first: number, last: number): Plan;
+  /** The job of a scenario, or why the system cannot be searched. */
+  jobOf(registry: Registry, subject: string, scenario: TrialScenario): Promise<Job | string>;
   /** Searches all pairs, and yields the seeds to confirm. After each run, `onSearched` gets why it tested nothing, or null. */
-  suspects(subject: string, ...search: SuspectSearch): AsyncIterable<number>;
+  suspects(registry: Registry, job: Job, onSearched: (why: Untested | null) => void): AsyncIterable<number>;
   /** The small plan of one pair, which confirms a suspect. @throws RangeError for a seed that has no pair */
-  pairPlan(subject: string, catalog: TrialCatalog, seed: number, suspect?: SuspectTrial): Plan;
+  pairPlan(subject: TrialSubject, catalog: TrialCatalog, seed: number, suspect?: SuspectTrial): Plan;
 }
 
-export type SuspectSearch = [
-  catalog: TrialCatalog,
-  run: (plan: Plan) => Promise<Outcome>,
-  onSearched: (why: Untested | null) => void,
-];
+export interface TrialSubject {
+  readonly system: System & { readonly withoutRecordedTime?: unknown };
+  readonly policy: string;
+}
 
 /** All pairs that are worth trying in a system. Plain data. The pair at index 0 has seed 1. */
 export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {

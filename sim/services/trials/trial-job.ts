@@ -1,10 +1,13 @@
 /** Scenarios of trials have no file: their plans come from the requests that a system accepts. */
 import { TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
-import type { FailedSurvey, TrialCatalog } from "./trial-catalog.ts";
+import type { FailedSurvey, TrialCatalog, TrialSearch } from "./trial-catalog.ts";
 import { valueOf } from "../../engine/plan/load/load-problem.ts";
 import { loadScenario } from "../../engine/plan/load/load-scenario.ts";
 import type { Job } from "../../engine/registry/job.ts";
-import { findSubject, namesOf, type Registry } from "../../engine/registry/registry.ts";
+import { findSubject, namesOf, type Registry, optionsFor, systemOf } from "../../engine/registry/registry.ts";
+import { run } from "../../engine/run/run.ts";
+import { searchPlan } from "./trial-plan.ts";
+import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 
 export interface SearchOptions {
   /** Takes the place of the survey. */
@@ -39,3 +42,18 @@ export async function trialJobOf(
   const nothing = { readyMs: 0, setup: [], ignoredTables: [], operations: [], pairs: [], notes: [] };
   return jobOf({ ...nothing, scenario: name, failure });
 }
+
+/** Each pair in its own run would start the system again, so one run searches a block of pairs. */
+export const suspects: TrialSearch["suspects"] = async function* (registry, job, onSearched) {
+  const catalog = job.trials as TrialCatalog;
+  const subject = { system: systemOf(registry, { system: job.system as string }), policy: job.policy };
+  for (let from = 1; from <= catalog.pairs.length; from += PAIRS_PER_RUN) {
+    const plan = searchPlan(subject, catalog, from, from + PAIRS_PER_RUN - 1);
+    const { pairs = [] } = (await run(plan, optionsFor(registry, plan))).record;
+    const isTried = pairs.some(({ orderCount }) => orderCount > 0);
+    onSearched(isTried ? null : { reason: "no-success", summary: "No request was accepted twice" });
+    yield* pairs.flatMap(({ isSuspect, warning }, at) =>
+      isSuspect || warning !== undefined ? from + at : [],
+    );
+  }
+};

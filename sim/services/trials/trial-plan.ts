@@ -1,8 +1,7 @@
 /** The plans of trials. Nothing in them is drawn: a seed is the number of a pair. */
 import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../engine/contract/plan.ts";
-import type { System, SystemMachines } from "../../engine/contract/system.ts";
+import type { SystemMachines } from "../../engine/contract/system.ts";
 import {
-  isTrialCheck,
   SCALE_OUT,
   type SuspectTrial,
   TRIAL_SCENARIOS,
@@ -10,8 +9,7 @@ import {
   type Trials,
   type TrialPair,
 } from "../../campaign/trials/trials.ts";
-import type { SuspectSearch, TrialCatalog } from "./trial-catalog.ts";
-import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
+import type { TrialCatalog, TrialSubject } from "./trial-catalog.ts";
 
 /** A request without an answer after this time hangs. */
 const DEADLINE_MS = 30_000;
@@ -19,32 +17,6 @@ const DEADLINE_MS = 30_000;
 const END_MS = 86_400_000;
 
 export const TRIAL_CLIENTS = ["setup", "A", "B", "reader"] as const;
-
-interface TrialSubject extends Pick<Plan, "system" | "policy" | "invariants"> {
-  readonly machines: SystemMachines;
-  /** Whether its plans have the rule `recorded-time`. */
-  readonly isRecorded?: boolean;
-}
-
-/** Other invariants cannot judge a history in which state is put back. */
-export function trialSubjectOf(
-  {
-    name,
-    machines,
-    invariants = [],
-    withoutRecordedTime,
-  }: System & { readonly withoutRecordedTime?: unknown },
-  policy: string,
-): TrialSubject {
-  const names = invariants.map((invariant) => invariant.name).filter(isTrialCheck);
-  return {
-    system: name,
-    policy,
-    machines: machines as SystemMachines,
-    invariants: names,
-    isRecorded: withoutRecordedTime !== undefined,
-  };
-}
 
 /** The small plan of one pair, which is the finding if the pair fails. @throws RangeError */
 export function pairPlan(
@@ -79,29 +51,10 @@ export function searchPlan(subject: TrialSubject, catalog: TrialCatalog, first: 
   });
 }
 
-/** Each pair in its own run would start the system again, so one run searches a block of pairs. */
-export async function* suspects(subject: TrialSubject, ...search: SuspectSearch): AsyncIterable<number> {
-  const [catalog, run, onSearched] = search;
-  for (let from = 1; from <= catalog.pairs.length; from += PAIRS_PER_RUN) {
-    const { pairs = [] } = (await run(searchPlan(subject, catalog, from, from + PAIRS_PER_RUN - 1))).record;
-    const isTried = pairs.some(({ orderCount }) => orderCount > 0);
-    onSearched(isTried ? null : { reason: "no-success", summary: "No request was accepted twice" });
-    yield* pairs.flatMap(({ isSuspect, warning }, at) =>
-      isSuspect || warning !== undefined ? from + at : [],
-    );
-  }
-}
-
 export const triesFirstStart = ([first]: Trials["pairs"]): boolean => first?.fault?.kind === "start";
 
 export function trialPlan(
-  {
-    machines: { services, outside = [], clients, addedInstance },
-    system,
-    policy,
-    invariants,
-    isRecorded,
-  }: TrialSubject,
+  { system, policy }: TrialSubject,
   {
     scenario,
     operations,
@@ -113,9 +66,12 @@ export function trialPlan(
     keepsSetup,
     recording,
   }: Omit<TrialCatalog, "setup" | "pairs" | "notes">,
-  seed: number,
-  trials: Pick<Trials, "setup" | "pairs" | "storedReads" | "isSearch">,
+  seed = 1,
+  trials: Pick<Trials, "setup" | "pairs" | "storedReads" | "isSearch"> = { setup: [], pairs: [] },
 ): Plan {
+  const { services, outside = [], clients, addedInstance } = system.machines as SystemMachines;
+  // Other invariants cannot judge a history in which state is put back.
+  const invariants = checkedIn(scenario, system.invariants?.map(({ name }) => name) ?? []);
   const used = new Set([...trials.setup, ...trials.pairs.flatMap(requestsOfPair)]);
   const added = scenario === SCALE_OUT && addedInstance !== undefined ? [addedInstance] : [];
   const isAfter = firstReadyMs !== undefined && !triesFirstStart(trials.pairs);
@@ -124,7 +80,7 @@ export function trialPlan(
     version: PLAN_VERSION,
     scenario,
     seed,
-    system,
+    system: system.name,
     policy,
     cluster: {
       machines: [...services, ...added, ...outside, clients],
@@ -147,13 +103,13 @@ export function trialPlan(
     },
     faults: [],
     phases: { healMs: 0, settleMs: END_MS, endMs: END_MS },
-    invariants: checkedIn(scenario, invariants),
+    invariants,
     rules: [
       ...(isAfter ? ["after-first-start" as const] : []),
       "antithesis-output",
       "idle-sleep",
       "other-addresses",
-      ...(isRecorded === true ? ["recorded-time" as const] : []),
+      ...(system.withoutRecordedTime !== undefined ? ["recorded-time" as const] : []),
       "seeded-randomness",
       "strict-syncs",
     ],

@@ -13,7 +13,7 @@ import {
   type TrialScenario,
 } from "../../campaign/trials/trials.ts";
 import type { TrialCatalog } from "./trial-catalog.ts";
-import { pairPlan, searchPlan, trialPlan, trialSubjectOf } from "./trial-plan.ts";
+import { pairPlan, searchPlan, trialPlan } from "./trial-plan.ts";
 import { systemOf } from "../../engine/registry/registry.ts";
 import { gapsIn } from "../../engine/regressions/gaps.ts";
 import type { Conclusion, VerificationRuns } from "../../engine/regressions/verification.ts";
@@ -122,7 +122,7 @@ async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<
   }
   const catalog = scenario === RACES ? thorough(found) : found;
   for (const note of catalog.notes) if (note.includes("ignored by the machine file")) notes.add(note);
-  const subject = trialSubjectOf(system, saved.policy);
+  const subject = { system, policy: saved.policy };
   const waiting = seedsOf(runs, catalog);
   const count = waiting.length;
   const tested: TrialPair[] = [];

@@ -12,6 +12,8 @@ import { reporterOf } from "../../../sim/campaign/report/calls/call-reporter.ts"
 import { registryGiven } from "../../../sim/cli/library/registry.ts";
 import { createQuiescence } from "../../../sim/engine/kernel/quiescence.ts";
 import { knownSecrets, Secrets } from "../../../sim/engine/text/secrets.ts";
+import { planOf } from "../../../sim/engine/registry/registry.ts";
+import type { Job } from "../../../sim/engine/registry/job.ts";
 
 const trials = { readyMs: 0, setup: [], ignoredTables: [], pairs: [] };
 const plan = { ...drawPlan("calm", { invariants: [] }), operations: [], trials };
@@ -52,13 +54,17 @@ test("a hand-written host runs its trials and checks, and its secrets are hidden
 });
 
 test("the search hooks of a hand-written system become its trial search", async () => {
-  const catalog = { ...trials, scenario: "races" as const, operations: [], notes: [] };
+  const pair = { before: [], requests: ["a", "a"] as [string, string], reads: [], settleMs: 0 };
+  const pairs = [{ pair, setup: [], orderCount: 1 }];
+  const catalog = { ...trials, pairs, scenario: "races" as const, operations: [], notes: [] };
   const hooks = { findPairs: async () => catalog, searchShortfall: async () => "few", onlyTrials: "why" };
   const machines = { services: ["api"], clients: "clients" };
-  const search = registryGiven({ systems: [{ ...cacheSystem, ...hooks, machines }] }).systems[0]?.trials;
+  const registry = registryGiven({ systems: [{ ...cacheSystem, ...hooks, machines }] });
+  const search = registry.systems[0]?.trials;
   expect(await search?.findPairs("abd", "races")).toBe(catalog);
   expect([search?.onlyBecause, await search?.searchShortfall("abd")]).toEqual(["why", "few"]);
-  expect(search?.searchPlan("abd", catalog, 1, 1).cluster.machines).toEqual(["api", "clients"]);
+  const job = (await search?.jobOf(registry, "abd", "races")) as Job;
+  expect(planOf(registry, job, 1).cluster.machines).toEqual(["api", "clients"]);
 });
 
 test("the failure story of a hand-written system with machines shows its crashes", async () => {

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { prepare } from "../../../sim/cli/commands/prepare-task.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
-import { searchPlan, trialSubjectOf } from "../../../sim/services/trials/trial-plan.ts";
+import { searchPlan } from "../../../sim/services/trials/trial-plan.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { findSubject, optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";
@@ -67,7 +67,7 @@ test.runIf(isFull)(
     );
     const catalog = await system.trials?.findPairs(policy, "partial-failures");
     if (typeof catalog !== "object" || !("pairs" in catalog)) throw new Error(JSON.stringify(catalog));
-    const plans = [1, 2].map((first) => searchPlan(trialSubjectOf(system, policy), catalog, first, 99));
+    const plans = [1, 2].map((first) => searchPlan({ system, policy }, catalog, first, 99));
     expect(plans.map(({ rules }) => defined(rules).includes(RULE))).toEqual([false, true]);
     expect(defined(plans[0]?.trials).pairs.map(({ fault }) => fault)).toEqual([{ kind: "start" }]);
   },

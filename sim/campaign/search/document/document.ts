@@ -61,13 +61,8 @@ export interface DocumentRow extends CampaignRow {
 }
 
 /** One defect, as far as a campaign can tell, with all seeds and scenarios in which it shows. */
-export interface ListedFinding {
+export interface ListedFinding extends Pick<Finding, "kind" | "name" | "policy" | "shape" | "seedCount"> {
   readonly id: string;
-  readonly kind: Finding["kind"];
-  readonly name: string;
-  readonly policy: string;
-  readonly shape: readonly string[] | null;
-  readonly seedCount: number;
   readonly scenarios: readonly string[];
   /** The example to look at: its scenario, with the lowest seed. */
   readonly scenario: string;

@@ -52,6 +52,7 @@ export interface PageCall {
 export interface PageStep extends PageMoment {
   readonly machine: string | null;
   readonly operation: string | null;
+  /** Null for a fault or for output. */
   readonly call: number | null;
   readonly text: string;
   readonly outcome: string | null;
