@@ -5,15 +5,9 @@ import { type DataFlow, isAfterTimer } from "./data-flow.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
 
 /** A step of the explanation. */
-export interface StoryStep {
+export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
   /** Index of the event in the trace that the step describes. */
   readonly event: number;
-  readonly timeUs: number;
-  readonly machine: string | null;
-  readonly kind: string;
-  /** The operation or background work that it belongs to. */
-  readonly activity: string;
-  readonly data: unknown;
   /** For the end of an operation: the other machines that had received one of its messages by then. */
   readonly reached: readonly string[] | null;
   /** Set if the step belongs to the data flow. `DataFlow` describes the roles. */

@@ -62,7 +62,7 @@ export const isTrialCheck = (name: string): name is TrialCheck =>
   name === NO_RACES || name === ALL_OR_NONE || name === NO_DUPLICATE_EFFECTS || name === SCALES_OUT;
 
 /** A saved plan may have any name, so its pairs tell. */
-export function scenarioOfTrials(trials: Pick<Trials, "pairs"> | undefined): TrialScenario {
+export function scenarioOfTrials({ trials }: { readonly trials?: Trials | undefined }): TrialScenario {
   const { fault, sequence } = trials?.pairs[0] ?? {};
   return sequence !== undefined ? SCALE_OUT : fault === undefined ? RACES : PARTIAL_FAILURES;
 }

@@ -90,3 +90,9 @@ export function leaderAmong(
   const claims = Array.from(nodes, ([machine, node]) => ({ machine, term: node.termLed?.(key) ?? -1 }));
   return claims.filter(({ term }) => term >= 0).sort((a, b) => b.term - a.term)[0]?.machine;
 }
+
+/** The node of a whole program, which can be reached only over the network. */
+export const SILENT_NODE: SystemNode = {
+  perform: () => Promise.resolve({ result: "fail", value: null, error: "refused" }),
+  replicas: () => [],
+};

@@ -9,7 +9,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import type { System } from "../../engine/contract/system.ts";
-import type { SystemNode } from "../../engine/contract/system-node.ts";
+import { SILENT_NODE } from "../../engine/contract/system-node.ts";
 import { type DiskCondition, SimulatedDisk } from "../../engine/world/disks/disk.ts";
 import { createSupervisor } from "../../engine/world/supervisor.ts";
 import { backgroundCause } from "../../engine/kernel/cause.ts";
@@ -104,7 +104,7 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
       for (const probe of unseen) env.hooks.sometimes(probe);
       machines.get(id)?.begin(env);
       return {
-        ...NOT_SEEN,
+        ...SILENT_NODE,
         administer: (change) => inKernel(changeMembers(machines, id, change)),
         processes: () => programs.inside?.processes(plan) ?? [],
         kill: (process) => machines.get(id)?.inside.fail(process),
@@ -116,7 +116,7 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
       const { clientMachine = id } = programs;
       const perform = machines.get(clientMachine)?.clients ?? null;
       if (perform === null || machines.get(id)?.isUp !== true || !isAsked(id)) return null;
-      return { ...NOT_SEEN, perform: (request) => inKernel(perform(request, id)) };
+      return { ...SILENT_NODE, perform: (request) => inKernel(perform(request, id)) };
     },
     async end() {
       // What the processes did without room says nothing about them.
@@ -138,12 +138,6 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
     });
   }
 }
-
-/** Nobody looks into a process. */
-const NOT_SEEN: SystemNode = {
-  perform: () => Promise.resolve({ result: "fail", value: null, error: "refused" }),
-  replicas: () => [],
-};
 
 /**
  * Changes members as operators do: starts the program of a new one, and ends that of a drained one in order.

@@ -4,7 +4,7 @@ import type { Extras } from "../../engine/contract/host.ts";
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import type { BackendContents } from "../../engine/contract/invariant.ts";
 import { CLIENTS, needsSteps } from "../../engine/contract/program-steps.ts";
-import type { SystemNode } from "../../engine/contract/system-node.ts";
+import { SILENT_NODE } from "../../engine/contract/system-node.ts";
 import { OUTPUT_FOLDER, OUTPUT_VARIABLE } from "../nodejs/assertions/antithesis.ts";
 import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import { createEventLoopQuiescence } from "../nodejs/event-loop.ts";
@@ -65,7 +65,7 @@ export function createServiceHost(
   traced?: CallSink,
   extras: ServiceExtras = {},
 ): ServiceHost {
-  const scalesOut = scenarioOfTrials(plan.trials) === SCALE_OUT;
+  const scalesOut = scenarioOfTrials(plan) === SCALE_OUT;
   const added = scalesOut ? addedInstanceOf(given.machines) : undefined;
   const deployment = added ? { ...given, machines: [...given.machines, added] } : given;
   requireMachines(deployment, plan);
@@ -291,7 +291,7 @@ export function createServiceHost(
           ),
           () => areClientsPatient(plan, nowUs() / 1000),
         );
-      return SILENT;
+      return SILENT_NODE;
     },
     terminate(machine) {
       const instance = instances.get(machine);
@@ -313,7 +313,7 @@ export function createServiceHost(
       const isAsked = byName.get(machine)?.service === machines[0]?.service;
       if (client === null || !isAsked || !instances.has(machine)) return null;
       return {
-        ...SILENT,
+        ...SILENT_NODE,
         perform(request) {
           effects?.operationBegins();
           return client.perform(request, machine);
@@ -362,12 +362,6 @@ export function createServiceHost(
     },
   };
 }
-
-/** Nobody asks a machine but over the network. */
-const SILENT: SystemNode = {
-  perform: () => Promise.resolve({ result: "fail", value: null, error: "refused" }),
-  replicas: () => [],
-};
 
 function requireMachines({ file, machines }: Deployment, { cluster }: Plan): void {
   const names = [...machines.map(({ name }) => name), CLIENTS];

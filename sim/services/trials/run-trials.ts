@@ -42,7 +42,7 @@ export async function runTrials(
 ): Promise<TrialReport> {
   const { partialFailures = {}, checks: levels = {} } = settings;
   const trials = plan.trials as Trials;
-  const scenario = scenarioOfTrials(trials);
+  const scenario = scenarioOfTrials(plan);
   const requests = new Map(plan.operations.map((operation) => [operation.id, operation]));
   function requestOf(id: string): PlanOperation {
     const request = requests.get(id);

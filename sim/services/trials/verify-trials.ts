@@ -45,7 +45,7 @@ export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> 
   const outcome = await runs.run(saved);
   const { pairs = [] } = outcome.record;
   const gaps = gapsIn(outcome.record);
-  const own = scenarioOf(saved);
+  const own = scenarioOfTrials(saved);
   const orderCount = pairs.reduce((sum, pair) => sum + pair.orderCount, 0);
   const cannotOverlap = own === RACES && orderCount === 0 && !gaps.isUntested;
   runs.tried.push(
@@ -73,8 +73,6 @@ export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> 
   return { verdict: "repaired", plan: gaps.phrases.length === 0 ? saved : (same.plan ?? saved) };
 }
 
-const scenarioOf = ({ trials }: Plan): TrialScenario => scenarioOfTrials(trials);
-
 /** The kinds of operations of a pair, sorted. A start, or the kill of a job, belongs to none of them. */
 function kindsOf(pair: TrialPair, { operations }: Pick<TrialCatalog, "operations">): string[] {
   const own = ownNameOf(pair);
@@ -92,10 +90,10 @@ function seedsOf({ saved, options, notes }: VerificationRuns, catalog: TrialCata
   return catalog.pairs.flatMap(({ pair }, index) => {
     const kinds = kindsOf(pair, catalog);
     if (!kinds.some((kind) => own.includes(kind))) return [];
-    if (catalog.scenario === scenarioOf(saved) && kinds.join() === own.join()) return index + 1;
+    if (catalog.scenario === scenarioOfTrials(saved) && kinds.join() === own.join()) return index + 1;
     const [id] =
       [...options.others].find(
-        ([, plan]) => scenarioOf(plan) === catalog.scenario && kindsIn(plan).join() === kinds.join(),
+        ([, plan]) => scenarioOfTrials(plan) === catalog.scenario && kindsIn(plan).join() === kinds.join(),
       ) ?? [];
     if (id === undefined) return index + 1;
     notes.add(

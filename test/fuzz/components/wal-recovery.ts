@@ -18,6 +18,7 @@ import { endOf, FOREVER_MS } from "../../../sim/cache/workload/api/api-call.ts";
 import { checkEntries } from "./wal-entries.ts";
 import { FakeDisk } from "../../../sim/cache/fuzzers/harness/fake-disk.ts";
 import type { RandomInt } from "../../../sim/cache/fuzzers/harness/random.ts";
+import { turns } from "../../../sim/cache/fuzzers/wal/folder-races.ts";
 
 /** Saved plans depend on this list. */
 const POLICIES = policies.filter(({ name }) => ["abd", "quorum", "async-primary", "paxos"].includes(name));
@@ -28,10 +29,6 @@ const WRITES_PER_INCARNATION = 3;
 const TURNS_MAX = 60;
 /** How long a sync takes. */
 const SYNC_TURNS = 5;
-
-async function turns(count: number): Promise<void> {
-  for (let turn = 0; turn < count; turn++) await Promise.resolve();
-}
 
 const diskWith = (bytes: Uint8Array): FakeDisk => new FakeDisk(bytes, () => turns(SYNC_TURNS));
 

@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import { impactOf } from "../../../sim/services/trials/faults/impact.ts";
 import { judge } from "../../../sim/services/trials/faults/verdict.ts";
 import { defined } from "../../support/defined.ts";
-import { added, attemptOf, changed, sent, type Story } from "./fault-trials.ts";
+import { attemptOf, changed, sent, type Story } from "./fault-trials.ts";
+import { added } from "./race-data.ts";
 
 const [row, charge] = [added("a", { id: 1 }), sent("/p", { n: 9 })];
 const number = (n: number) => changed("c", { n: 100 }, { n });

@@ -23,7 +23,8 @@ import {
 import { credentialTables } from "../../../sim/services/trials/faults/row-roles.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { defined } from "../../support/defined.ts";
-import { added, answer, httpCall, NOW, seen, sent } from "./fault-trials.ts";
+import { answer, httpCall, NOW, seen, sent } from "./fault-trials.ts";
+import { added } from "./race-data.ts";
 
 const FORM = { "content-type": "application/x-www-form-urlencoded" };
 const SECRET = "kq3Zr8vLw0pXn5Ty";

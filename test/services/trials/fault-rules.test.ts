@@ -9,18 +9,8 @@ import { FAILURES, type RuleName, WARNINGS } from "../../../sim/services/trials/
 import { causeOf } from "../../../sim/services/trials/faults/cause.ts";
 import { judge } from "../../../sim/services/trials/faults/verdict.ts";
 import { defined } from "../../support/defined.ts";
-import {
-  added,
-  answer,
-  attemptOf,
-  changed,
-  httpCall,
-  NOW,
-  removed,
-  sent,
-  type Story,
-  TOMORROW,
-} from "./fault-trials.ts";
+import { answer, attemptOf, changed, httpCall, NOW, sent, type Story, TOMORROW } from "./fault-trials.ts";
+import { added, removed } from "./race-data.ts";
 
 const [a, b] = [added("a", { id: 1, x: "ann" }), added("b", { id: 1, y: "bob" })];
 const a2 = added("a", { id: 2, x: "ann" });

@@ -8,20 +8,13 @@ import { diffOf } from "../../../sim/services/trials/faults/effect-diff.ts";
 import { breaksSomething } from "../../../sim/services/trials/faults/points.ts";
 import type { TrialResponse, Observation } from "../../../sim/services/trials/observation.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
+import { added, removed } from "./race-data.ts";
 
 type Row = Effect["row"];
 
 export const NOW = new Date(WALL_START_MS).toISOString();
 export const TOMORROW = new Date(WALL_START_MS + 86_400_000).toISOString();
 
-export const added = (table: string, row: Row): Effect => ({
-  machine: "db",
-  table,
-  row,
-  keyFields: ["id"],
-  count: 1,
-});
-export const removed = (table: string, row: Row): Effect => ({ ...added(table, row), count: -1 });
 export const changed = (table: string, before: Row, after: Row): Effect[] => [
   removed(table, { id: 1, ...before }),
   added(table, { id: 1, ...before, ...after }),

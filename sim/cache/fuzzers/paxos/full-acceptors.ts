@@ -12,6 +12,7 @@ const SMALL = "small";
 const LARGE = "a value that is larger";
 /** The key and the small value fill a node. */
 const CRAMPED = { bytesMax: KEY.length + JSON.stringify(SMALL).length };
+const CLUSTER = { policy: "paxos", nodes: FIVE.slice(0, 4), members: REPLICAS, timing: QUIET };
 const TRIP_MS = 2;
 const WRITES: readonly ((cache: Cache, key: string, value: string) => Promise<unknown>)[] = [
   (cache, key, value) => cache.set(key, value),
@@ -21,14 +22,7 @@ const WRITES: readonly ((cache: Cache, key: string, value: string) => Promise<un
 /** Returns what is wrong, or null. */
 export function checkFullReplicas(pick: RandomInt): Promise<string | null> {
   const limitsOf = Object.fromEntries(REPLICAS.map((replica) => [replica, CRAMPED]));
-  const options = {
-    policy: "paxos",
-    nodes: FIVE.slice(0, 4),
-    members: REPLICAS,
-    limitsOf,
-    timing: QUIET,
-    connect: createLinks(TRIP_MS / 2).connect,
-  };
+  const options = { ...CLUSTER, limitsOf, connect: createLinks(TRIP_MS / 2).connect };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     for (const cache of shuffled(pick, caches)) {
       for (const key of shuffled(pick, [KEY, "new key"])) {
@@ -51,14 +45,7 @@ export function checkRefusedVotes(pick: RandomInt): Promise<string | null> {
   const full = shuffled(pick, REPLICAS).slice(0, 1 + pick(2));
   const links = createLinks(TRIP_MS);
   const limitsOf = Object.fromEntries(full.map((replica) => [replica, { recordsMax: 2 }]));
-  const options = {
-    policy: "paxos",
-    nodes: FIVE.slice(0, 4),
-    members: REPLICAS,
-    limitsOf,
-    timing: QUIET,
-    connect: links.connect,
-  };
+  const options = { ...CLUSTER, limitsOf, connect: links.connect };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const cache = named(caches, "d");
     // Deletions may use the reserve, which is half of the limit.

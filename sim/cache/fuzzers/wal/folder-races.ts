@@ -15,7 +15,7 @@ const TRIES = 5;
 /** Others can take the folder and leave it again in so many turns. */
 const PAUSE_TURNS = 700;
 
-async function turns(count: number): Promise<void> {
+export async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn++) await Promise.resolve();
 }
 

@@ -17,3 +17,9 @@ export function programText({ type, text, code, signal }: ProgramNote): string |
   if (typeof signal === "string") return `ends by ${signal}`;
   return typeof code === "number" ? `ends with code ${code}` : null;
 }
+
+export function scalarText(value: unknown): string {
+  return typeof value === "string" && /^[^\s="{}[\],]+$/.test(value)
+    ? value
+    : (JSON.stringify(value) ?? "nothing");
+}

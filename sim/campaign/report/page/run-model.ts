@@ -1,7 +1,7 @@
 import type { Arrow } from "./arrow.ts";
 import { callArrows } from "./calls/call-arrows.ts";
 import type { PageAbsence, PageOperation, PagePayload } from "./payload.ts";
-import { programText } from "./program-text.ts";
+import { programText, scalarText } from "./program-text.ts";
 import { shortIncarnations } from "./short-incarnations.ts";
 
 /** The run as the views want it: events by place, messages as arrows, what belongs to whom. */
@@ -171,7 +171,7 @@ function textOf(kind: string, data: Readonly<Record<string, unknown>>): string {
 
 /** Plain data as short as it stays readable: `store key=k1 version=3.n1@1`. */
 export function dataText(value: unknown): string {
-  if (typeof value !== "object" || value === null) return scalar(value);
+  if (typeof value !== "object" || value === null) return scalarText(value);
   if (Array.isArray(value)) return `[${value.map(dataText).join(", ")}]`;
   return Object.entries(value)
     .filter(([, part]) => part !== null && part !== undefined)
@@ -180,12 +180,6 @@ export function dataText(value: unknown): string {
       return `${name}=${typeof part === "object" && !Array.isArray(part) ? `{${dataText(part)}}` : dataText(part)}`;
     })
     .join(" ");
-}
-
-function scalar(value: unknown): string {
-  return typeof value === "string" && /^[^\s="{}[\],]+$/.test(value)
-    ? value
-    : (JSON.stringify(value) ?? "nothing");
 }
 
 /** How many of ascending numbers are at most `limit`. */

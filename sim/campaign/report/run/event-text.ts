@@ -2,7 +2,7 @@ import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
 import { requestText, resultText } from "./certificate.ts";
 import { faultText } from "./plan-summary.ts";
-import { programText } from "../page/program-text.ts";
+import { programText, scalarText } from "../page/program-text.ts";
 import { time } from "../../../engine/text/time-text.ts";
 import { visible } from "../text/visible.ts";
 
@@ -135,10 +135,4 @@ function nestedText(value: unknown, depth: number): string {
   if (typeof value !== "object" || value === null) return scalarText(value);
   const inner = plainText(value, depth + 1);
   return Array.isArray(value) ? `[${inner}]` : `{${inner}}`;
-}
-
-function scalarText(value: unknown): string {
-  return typeof value === "string" && /^[^\s="{}[\],]+$/.test(value)
-    ? value
-    : (JSON.stringify(value) ?? "nothing");
 }

@@ -1,6 +1,6 @@
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
-import type { ReplicaTable, PageOdds } from "../page/payload.ts";
+import type { ReplicaTable } from "../page/payload.ts";
 import { replicaTable } from "./replica-table.ts";
 import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
@@ -21,7 +21,11 @@ export interface Explanation {
    * How likely the failure is if all choices from `fromUs` on (microseconds of virtual time) are drawn anew; null for
    * the run as it is. In the order of time.
    */
-  readonly odds: readonly PageOdds[];
+  readonly odds: readonly {
+    readonly fromUs: number | null;
+    readonly runs: number;
+    readonly failures: number;
+  }[];
   /** What decides it, in a sentence or two; also when nothing does. */
   readonly decision: string;
   /** Where the odds jump, with the event to look at. Null when they do not. */

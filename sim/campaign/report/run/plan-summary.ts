@@ -67,7 +67,7 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
             ...phasesText(plan, ran),
           ],
         ]
-      : ["trials", `the requests ${TRIAL_SCENARIOS[scenarioOfTrials(plan.trials)].method}`.split(" ")],
+      : ["trials", `the requests ${TRIAL_SCENARIOS[scenarioOfTrials(plan)].method}`.split(" ")],
     ...clockFacts(plan),
     ...settingFacts(plan),
     ["checked", plan.invariants.join(", ").split(" ")],

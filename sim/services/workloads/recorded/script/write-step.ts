@@ -22,9 +22,8 @@ import {
 } from "./offers.ts";
 import type { PrivateValues } from "./private-values.ts";
 import type { Sources } from "./project-sources.ts";
-import { isSmall } from "./samples.ts";
+import { isSmall, type Times } from "./samples.ts";
 import { MAIN_ACCOUNT, PLACEHOLDER, RECORDED_ID, sampleText, type RecordedStep } from "./script.ts";
-import type { Times } from "./samples.ts";
 import { EMAIL, formLike, GENERIC, PASSWORD, StandIns, textOfLength, UUID } from "./stand-ins.ts";
 import { cookiePairs, headersOf, publicMediaTypes } from "./step-headers.ts";
 
