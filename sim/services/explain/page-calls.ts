@@ -26,16 +26,7 @@ const REQUEST_LENGTH_MAX = 100;
 
 export function pagePrograms(replay: Replay): PagePrograms | null {
   if (replay.hideSecrets === undefined) return null;
-  const { machines } = replay.outcome.plan.cluster;
-  const calls: PageCall[] = [];
-  const [polls, changeOf] = [idlePolls(replay.calls), describeChanges(replay.calls)];
-  for (const call of replay.calls)
-    calls.push({
-      ...pageCall(call, machines, calls[call.parent ?? -1]),
-      isIdle: polls.has(call),
-      change: changeOf(call),
-    });
-  return { calls, sources: sourceExcerpts(replay) };
+  return { calls: pageCalls(replay), sources: sourceExcerpts(replay) };
 }
 
 export function withRequests({ calls }: Replay, operations: readonly PageOperation[]): PageOperation[] {
@@ -64,33 +55,38 @@ function sentRequests(calls: readonly Call[]): ReadonlyMap<string, Call> {
 /** Such as `POST /coupons/1/redeem {"user":2}`, without the host. */
 const requestLine = ({ request }: Call): string => request.summary.replace(/^(\S+ )[^\s/]+(?=\/)/, "$1");
 
-function pageCall(
-  call: Call,
-  machines: readonly string[],
-  parent: PageCall | undefined,
-): Omit<PageCall, "isIdle" | "change"> {
-  const { id, protocol, isHousekeeping, sentAt, receivedAt, answeredAt, endedAt, stack, source } = call;
-  return {
-    id,
-    protocol,
-    isHousekeeping,
-    calledUs: call.calledUs,
-    sentAt,
-    receivedAt,
-    answeredAt,
-    endedAt,
-    stack,
-    source,
-    from: machines.indexOf(call.from),
-    to: machines.indexOf(call.to),
-    text: askedText(call),
-    outcome: outcomeText(call),
-    result: hasFailed(call) ? (call.fate === "answered" ? "error" : "unanswered") : "ok",
-    group: call.operation ?? parent?.group ?? `${call.from}, in the background`,
-    depth: parent === undefined ? 0 : parent.depth + 1,
-    request: messageText(call.request),
-    answer: call.answer && messageText(call.answer),
-  };
+function pageCalls({ calls, outcome }: Replay): PageCall[] {
+  const { machines } = outcome.plan.cluster;
+  const [polls, changeOf] = [idlePolls(calls), describeChanges(calls)];
+  const shown: PageCall[] = [];
+  for (const call of calls) {
+    const parent = shown[call.parent ?? -1];
+    const { id, protocol, isHousekeeping, sentAt, receivedAt, answeredAt, endedAt, stack, source } = call;
+    shown.push({
+      id,
+      protocol,
+      isHousekeeping,
+      calledUs: call.calledUs,
+      sentAt,
+      receivedAt,
+      answeredAt,
+      endedAt,
+      stack,
+      source,
+      from: machines.indexOf(call.from),
+      to: machines.indexOf(call.to),
+      text: askedText(call),
+      outcome: outcomeText(call),
+      result: hasFailed(call) ? (call.fate === "answered" ? "error" : "unanswered") : "ok",
+      group: call.operation ?? parent?.group ?? `${call.from}, in the background`,
+      depth: parent === undefined ? 0 : parent.depth + 1,
+      request: messageText(call.request),
+      answer: call.answer && messageText(call.answer),
+      isIdle: polls.has(call),
+      change: changeOf(call),
+    });
+  }
+  return shown;
 }
 
 function messageText({ summary, headers = {}, body = "" }: CallMessage): string {
