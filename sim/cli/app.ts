@@ -54,39 +54,44 @@ import { packageVersion } from "../engine/files/package-files.ts";
  */
 
 const rootHelp = {
-  summary: `Tests your Node.js services, or a distributed cache, in a simulation. It looks
-for races between requests, and injects faults into the network, the machines
-and the clocks. Each failure comes with the command that replays it.`,
-  terms: `A scenario (YAML) says what may happen. A seed draws a plan from it, which says
-what happens. With the same code and Node.js version, a plan has the same
-outcome, so a bug report needs only a scenario, a policy and a seed. There are
-exceptions, so a campaign repeats some seeds, and fails if a run differs.
+  summary: `Tests a distributed cache, or your Node.js services, in a deterministic
+simulation. It injects network, machine and clock faults, and looks for races
+between requests. Each failure comes with the command that replays it.`,
+  terms: `A scenario is a YAML file that describes a workload and the faults that may
+happen. A seed generates a plan from it: one test case, with exact operations
+and faults. A campaign runs many seeds.
 
-A policy declares its promises. A broken promise is a failure. Any other
-violation is a measurement, shown as "expected".`,
+With the same code and Node.js version, a plan has the same outcome, so a bug
+report needs only a scenario, a policy and a seed. Code under test can break
+this determinism, so a campaign repeats some seeds and fails if a run differs.
+
+A policy is a replication protocol of the cache. Each policy declares which
+invariants it guarantees, and violating one of those fails the command. Other
+violations are only counted, and shown as "expected".`,
   outro: `EXAMPLES
   cache-sim run --tag core --policy paxos --seeds 1..5
-      Inject faults into the cache. Without --tag: your folder scenarios/, or
-      if there is none all scenarios of cache-sim.
+      Inject faults into the cache. Without --tag, this runs your scenarios/
+      folder, or all built-in scenarios if you have none.
   cache-sim replay partition-heal --policy naive --seed 17
-      One run again, with all its events.
+      Repeat one run and show what happened.
   cache-sim init study mine
   cache-sim explore mine.yaml
       Compare replication policies.
   cache-sim run --system ./orders.sim.ts
-      Your own system: in your scenarios, or else in shipped ones.
+      Test your own system, in your scenarios or else in built-in ones.
   cache-sim run --system ./orders.sim.ts --container
-      The same in a Linux container with its servers. Any command takes this.
+      Do the same in a Linux container that has the database servers it needs.
+      Every command accepts --container.
   cache-sim plan partition-heal --policy naive --seed 17 > my.plan.json
   cache-sim replay my.plan.json
-      A run from a plan, which you can edit first.
+      Save a plan, edit it if you like, and run it.
 
 ${EXIT_CODES}
 
 ENVIRONMENT
   NO_COLOR, FORCE_COLOR   no colours, or colours even without a terminal
   COLUMNS                 width of the output without a terminal
-  CACHE_SIM_CACHE         where the disk cache lies (default: ~/.cache), or off;
+  CACHE_SIM_CACHE         folder of the disk cache (default: ~/.cache), or off;
                           --no-cache switches it off for any one command
   CACHE_SIM_ENGINE        docker or podman, for --container`,
 };

@@ -89,9 +89,10 @@ export type FlagsOf<Declared extends Route, Flags = Declared["flags"]> = {
 
 export const EXIT_CODES = `EXIT CODES
   0    no unexpected violation
-  1    an unexpected violation, a run that could not end or is not deterministic
-  2    bad usage, or a bad scenario or plan: nothing runs. Or a report could not
-       be written after the run. Each problem is printed on its own line
-  130  interrupted by Ctrl-C (143: by SIGTERM): a campaign prints what it found
-       so far, marked partial; shrink gives the best plan so far. A second
-       Ctrl-C ends the command at once`;
+  1    an unexpected violation, or a run that could not finish or was not
+       deterministic
+  2    invalid arguments, scenario or plan, so nothing ran; or a report could
+       not be written. Each problem is printed on its own line
+  130  interrupted by Ctrl-C (143 for SIGTERM). A campaign prints its partial
+       results, and shrink keeps the smallest plan so far. A second Ctrl-C
+       exits immediately`;

@@ -6,7 +6,7 @@ import { json, strategy } from "./parameters.ts";
 
 export const bugs = {
   brief: "Test the simulator on bugs planted in the cache",
-  intro: `Tests the simulator itself. It plants the bugs of the bug bank in the cache,
+  intro: `Tests the simulator itself. It plants a set of known bugs in the cache,
 one at a time, and runs seeds until a check finds each one. It also runs every
 seed without the bug, where no check may fail.
 

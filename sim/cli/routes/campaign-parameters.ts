@@ -9,7 +9,7 @@ import { parsed, repeatable, text, toggle } from "../route.ts";
 import { systemFile, variant } from "./parameters.ts";
 
 /** Format and file of a campaign's report. */
-export const output = repeatable(parsed(parseOutput, "FORMAT=FILE", "Write the report; repeatable"));
+export const output = repeatable(parsed(parseOutput, "FORMAT=FILE", "Write a report: FORMAT=FILE; repeatable"));
 
 export const tag = repeatable(text("TAG", "Only scenarios with this tag"));
 
@@ -26,7 +26,7 @@ export const whichSubjects = {
 
 export const seeds = parsed(parseSeeds, "FROM..TO", "A seed, a range, random:N or TEXT:N (1..20)");
 
-export const baseline = text("FILE.json", "Report of known failures");
+export const baseline = text("FILE.json", "JSON report whose failures are accepted");
 
 export const full = toggle("Print every row, and more details");
 

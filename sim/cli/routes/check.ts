@@ -6,24 +6,24 @@ const parseSteps = limit(1_000_000_000, "steps");
 const parseMemory = limit(1_048_576, "MiB");
 
 export const check = {
-  brief: "Check recorded histories, of any system",
+  brief: "Check the consistency of a history recorded from any system",
   usage: ["FILE... [--model NAME|FILE] [--format NAME] [FLAGS]"],
-  intro: `Checks whether recorded histories of any system are linearizable. Each key is an
-object of its own. A register whose written values are unique is checked exactly
-in O(n log n). Everything else takes a search, which counts its steps, so that
-the verdict is the same on every machine.
+  intro: `Checks whether recorded histories of any system are linearizable. Each key is
+checked separately. A register whose written values are unique is checked
+exactly in O(n log n). Other histories need a search, which is limited by steps
+rather than time, so that the verdict is the same on every computer.
 
-A violation comes with its certificate: the operations that cannot all be right.
-If another initial value or another meaning of nil makes the history right, the
-output names the flag. A search that exceeds its budget ends as "unknown", which
-is not a pass. --steps and --memory (512 MiB) set the budget.
+A violation comes with a counterexample: operations that contradict each other.
+If the history would be valid with another initial value or another meaning of
+nil, the output names the flag to use. A search that exceeds its budget ends as
+"unknown", which is not a pass. --steps and --memory (512 MiB) set the budget.
 
 FORMATS
   jsonl      one operation a line, as replay --export history writes it
-  jepsen     the log of Jepsen, or its history.txt: a read of nil found nothing,
-             a failed cas without an error found another value
-  edn        history.edn of Jepsen, and Knossos: a read of nil says nothing, nor
-             does a failed cas
+  jepsen     Jepsen's log or history.txt. A read of nil means that the key was
+             absent, and a failed cas without an error saw another value
+  edn        history.edn from Jepsen or Knossos. A read of nil and a failed cas
+             give no information about the value
   json       the same events as JSON, in a list or one a line
   porcupine  EDN with get, put and append
   porcupine-json
@@ -39,8 +39,8 @@ MODELS
   --model ./mine.ts loads your own: a file that exports
   model = defineModel({ ... }), with defineModel of cache-sim/system.
 
-  Rows that change together concern several objects. The command recognizes and
-  refuses them.
+  Operations that change several rows together do not fit these models. The
+  command detects and rejects such histories.
 
 TRANSACTIONS
   Lists of reads and writes, as in [[:r x nil] [:append y 1]], are transactions:
@@ -48,28 +48,30 @@ TRANSACTIONS
   --expect names the isolation level that decides the exit code:
   read-uncommitted, read-committed, cursor-stability, read-atomic,
   consistent-view, snapshot-isolation, repeatable-read, serializable or
-  strict-serializable (the default); strong-session- before it adds the order of
-  each client, and strong- that of time. --initial says what registers begin
-  with, if not with nil; the elements of a set ([1 2]); the messages of logs
-  ({1 [[0 "a"]]}); or the balances of a bank, or their total.
+  strict-serializable (the default). The prefix strong-session- also requires
+  each client's order, and the prefix strong- requires real-time order.
+
+  --initial sets the initial state: the value of registers (nil by default), the
+  elements of a set ([1 2]), the messages of logs ({1 [[0 "a"]]}), or a bank's
+  balances or their total.
 
 WORKLOADS OF JEPSEN AND MAELSTROM
-  bank        transfer, read: totals, no negative balance (--overdraft allows
-              them), and an order of the transfers that keeps the level;
-              --expect totals leaves out the order, as Jepsen does
+  bank        transfer, read: the total is constant, no balance is negative
+              (unless --overdraft), and some order of the transfers satisfies
+              the isolation level. --expect totals skips the order, like Jepsen
   broadcast   broadcast, read: final reads have every acknowledged message
   queue       enqueue, dequeue, drain: every acknowledged entry comes out
   unique ids  generate: no id twice
   Also echo, kafka, and the G2 test of Adya.
 
-  --expect eventual asks of a set, a counter or a queue only that it is right in
-  the end (g-set, g-counter, pn-counter). It is the default for a counter with
-  reads marked :final?; --expect linearizable asks for more.
+  --expect eventual checks only the final state of a set, a counter or a queue
+  (g-set, g-counter, pn-counter). It is the default for a counter with reads
+  marked :final?. --expect linearizable checks every operation.
 
 AMBIGUOUS HISTORIES
   The output says how the command read a history, and what it left out. If two
   readings give different verdicts, it asks you to choose one:
-  --order  whether the lines of events or their times say what came first
+  --order  whether events are ordered by line or by timestamp
   --keys   whether each value is a pair of key and value, as in
            jepsen.independent, or there are no keys
 
@@ -94,25 +96,26 @@ FOLDERS
   gunzip -c history.jsonl.gz | cache-sim check - --format jsonl
 
 EXIT CODES
-  0    linearizable, or as expected; with a table: all is as it says
-  1    a violation; with a table: a verdict is not as expected
-  2    bad usage, or an unreadable history, and no violation
-  3    undecided (a search gave up, or too little succeeded), and none of these`,
+  0    every history is valid, or matches its verdict in verdicts.tsv
+  1    a violation, or a verdict that differs from verdicts.tsv
+  2    bad usage or an unreadable history, and no violation
+  3    undecided: a search exceeded its budget, or too few operations
+       succeeded. Codes 1 and 2 take precedence`,
   flags: {
     model: text("NAME|FILE", "Default: guessed"),
     format: text("NAME", "Default: guessed"),
     initial: text("JSON", "Initial value"),
     nil: choice(["absent", "unknown"], "Meaning of a read of nil"),
     failedCas: choice(["mismatch", "ignored"], "Meaning of a failed cas"),
-    order: choice(["lines", "times"], "What gives the order"),
+    order: choice(["lines", "times"], "Order events by line or time"),
     keys: choice(["pairs", "none"], "Whether values have keys"),
-    expect: text("LEVEL", "What must hold"),
-    overdraft: toggle("A bank may overdraw"),
+    expect: text("LEVEL", "Consistency level to require"),
+    overdraft: toggle("Allow negative bank balances"),
     misses: choice(["strict", "evictable", "uninformative"], "Meaning of a miss"),
-    skew: parsed(parseMillis, "MS", "Width of the clocks' band"),
-    steps: parsed(parseSteps, "N", "Budget of a search"),
-    memory: parsed(parseMemory, "MIB", "Memory of a search"),
-    html: text("FILE.html", "Draw it in a page"),
+    skew: parsed(parseMillis, "MS", "Maximum clock skew, in ms"),
+    steps: parsed(parseSteps, "N", "Step limit of a search"),
+    memory: parsed(parseMemory, "MIB", "Memory limit of a search, in MiB"),
+    html: text("FILE.html", "Write an HTML diagram"),
     json,
   },
   positional: manyArguments("FILE", "History, folder, or - for standard input"),

@@ -1,10 +1,10 @@
 import type { Route } from "../route.ts";
 
 export const clean = {
-  brief: "Delete what earlier commands have kept on disk",
-  intro: `Empties the disk cache: compiled code, migrated databases, and what runs
-without faults have found. That changes no result. The next command takes
-longer, and fills it again.`,
+  brief: "Empty the disk cache",
+  intro: `Empties the disk cache: compiled code, migrated databases, and the results of
+fault-free runs. Test results do not change, but the next command takes longer
+while it refills the cache.`,
   outro: "",
   flags: {},
 } satisfies Route;

@@ -19,9 +19,9 @@ If you name no scenario, all scenarios run under all policies with one seed,
 which takes a few minutes.
 
 DIFFERENCES (a run counts under the first that applies)
-  checks   another invariant is broken, or one of the runs could not end
-  answers  clients got other answers
-  times    clients got the same answers at other times
+  checks   the builds violate different invariants, or one run could not finish
+  answers  clients got different responses
+  times    clients got the same responses at different times
   inside   clients notice nothing, but machines sent, wrote or reported
            something else`,
   outro: `EXAMPLES
@@ -35,7 +35,7 @@ EXIT CODES
   0    the builds behave the same, or differ less than --fail-on says
   1    they differ
   2    bad usage, or a bad scenario or build: nothing runs
-  130  interrupted by Ctrl-C (143: by SIGTERM), after printing what it found`,
+  130  interrupted by Ctrl-C (143 for SIGTERM), after printing what it found`,
   flags: {
     ...whichSubjects,
     tag,

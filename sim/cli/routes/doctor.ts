@@ -2,9 +2,10 @@ import { type FlagsOf, repeatable, type Route, text, toggle } from "../route.ts"
 
 export const doctor = {
   brief: "Show which backends can run on this computer",
-  intro: `Lists what each backend needs, what is installed, and the command that gets the
-rest. With a machine file, it lists only the backends of that file, and exits
-with 1 if one cannot run. It starts no server, and does not run the file.`,
+  intro: `Lists what each backend (such as Postgres or Redis) needs, what is installed,
+and how to install the rest. With --system, it lists only the backends of that
+machine file, and exits with 1 if one cannot run. It starts no server, and does
+not execute the file.`,
   outro: `EXAMPLES
   cache-sim doctor
   cache-sim doctor --system ./orders.sim.ts --json

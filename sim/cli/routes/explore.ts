@@ -5,13 +5,14 @@ import { workers } from "./campaign-parameters.ts";
 export const explore = {
   brief: "Compare policies by cost, latency, staleness and losses",
   usage: ["STUDY... [FLAGS]"],
-  intro: `Compares replication policies: what each costs, and what it breaks. All policies
-run with the same networks, faults, workloads and seeds. Each figure has a 95%
-interval and the paired difference to a baseline.
+  intro: `Compares replication policies by their cost and by the invariants they violate.
+All policies run with the same networks, faults, workloads and seeds. Each
+figure has a 95% confidence interval and its paired difference from a baseline.
 
-A study is a YAML file with policies, parameters, networks, faults, workloads,
-measures and, if you like, bounds. With bounds, the output names the cheapest
-policy that meets them, and the bound that each other policy misses.`,
+A study is a YAML file that lists policies, parameters, networks, faults,
+workloads and measures. It may also set bounds, such as a maximum latency. The
+output then names the cheapest policy that meets them, and the bound that each
+other policy misses.`,
   outro: `FORMATS
   --out DIR writes html, md, csv and json files. The html file links to HTML
   reports of some runs that violate an invariant.

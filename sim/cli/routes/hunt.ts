@@ -32,7 +32,8 @@ Stop it at any time; the same command resumes the hunt. After a fix, start
 another hunt in a new folder.
 
 SEVERAL MACHINES
-  Give each its --shard, in one folder or in several. merge joins the reports.`,
+  Give each machine its own --shard. They may share a folder. cache-sim merge
+  combines their reports.`,
   outro: `EXAMPLES
   cache-sim hunt --policy abd
   cache-sim hunt partition-heal crash-restart --policy abd --for 2h
@@ -44,7 +45,7 @@ ${EXIT_CODES}`,
   flags: {
     for: parsed(parseTimeBudget, "TIME", "Time limit, such as 2h"),
     folder: withDefault("hunt", text("DIR", "Folder for the results")),
-    firstSeed: parsed(parseFirstSeed, "N", "Start of a new hunt (1), or random"),
+    firstSeed: parsed(parseFirstSeed, "N", "First seed of a new hunt (1), or random"),
     output,
     ...whichSubjects,
     invariant: repeatable(invariantFile),

@@ -4,13 +4,14 @@ import { type FlagsOf, oneArgument, oneName, repeatable, type Route, text, toggl
 import { systemFile, variant } from "./parameters.ts";
 
 export const init = {
-  brief: "Write a file to start from",
-  intro: `Writes files to start from, into the current folder.
+  brief: "Generate a starter policy, study, system or CI job",
+  intro: `Generates starter files in the current folder.
 
-Without a command, it is cache-sim init service: run it in the root of a Node.js
-backend, and it writes a machine file and tries it.
+cache-sim init alone means cache-sim init service. Run it in the root of a
+Node.js backend to write and try a machine file, which describes how to simulate
+that backend.
 
-cache-sim init COMMAND --help describes each.`,
+cache-sim init COMMAND --help describes each command.`,
   outro: `EXAMPLES
   cache-sim init
   cache-sim init policy my-policy
@@ -76,15 +77,15 @@ export const INIT_WAYS = {
   header: repeatable(text("NAME: VALUE", "A header that authorizes requests")),
   curl: text("CURL", "A curl command that works"),
   from: text("FILE", "A recording: HAR, curl or Postman"),
-  env: repeatable(text("NAME=VALUE", "A variable for the program")),
+  env: repeatable(text("NAME=VALUE", "An environment variable, as NAME=VALUE")),
   build: text("COMMAND", "A build command, which init runs"),
   setup: repeatable(text("COMMAND", "A setup command or SQL file, simulated")),
-  port: text("PORT", "The port of the API, among several"),
-  package: text("NAME", "The package of the workspace"),
+  port: text("PORT", "The API's port, if there are several"),
+  package: text("NAME", "The workspace package to test"),
 };
 
 export const initService = {
-  brief: "Write a system file for your Node.js service",
+  brief: "Write a machine file for your Node.js service",
   usage: ["[FILE] [FLAGS]"],
   intro: `Writes NAME.sim.ts for the Node.js backend in this folder, and tries it in a run
 without faults. --system takes the path of the written file.
@@ -93,17 +94,19 @@ It reads the Compose file, the Dockerfile, package.json and .env.example. Then
 it boots the program in the simulator, to see its port, its routes and the hosts
 that it calls. It reaches no real host, and copies no secret from .env.
 
-If something blocks it, it names that and the flags that answer it; on a
-terminal it asks. Run again, it goes on from the file, keeps your edits, and
-shows what it would add. --write or an answer writes that. Passwords and keys
-among the answers go into .cache-sim/, which git ignores.
+If init lacks something, such as an account, it names the flags that supply it,
+or prompts you on a terminal. Passwords and keys that you supply go into
+.cache-sim/, which git ignores.
 
---setup takes the steps of your README, such as migrations or a command that
-creates the first account. They run once, in the simulator. $CACHE_SIM_USER and
-$CACHE_SIM_PASSWORD in them are the account of --account or of the recording.
+When you run init again, it keeps your edits to the file and shows what it would
+add. It applies those changes if you pass --write or supply what was missing.
 
-It exits with 1 if the file does not work yet, unless FILE is given and the
-file is new.`,
+--setup takes your project's setup steps, such as migrations or a command that
+creates the first account. They run once, in the simulator, with $CACHE_SIM_USER
+and $CACHE_SIM_PASSWORD set to the account from --account or from the recording.
+
+The exit code is 1 if the machine file does not work yet, unless you gave FILE
+and the machine file is new.`,
   outro: `EXAMPLES
   cache-sim init
   cache-sim init service ./src/orders.ts
@@ -115,7 +118,7 @@ file is new.`,
   cache-sim run --system ./orders.sim.ts`,
   flags: {
     ...INIT_WAYS,
-    system: text("FILE", "Machine file to write or to go on from"),
+    system: text("FILE", "Machine file to write or update"),
     write: toggle("Write the changes to an existing file"),
     json: toggle("Print JSON, and never ask"),
   },
@@ -127,13 +130,14 @@ export const initCi = {
   usage: ["github|gitlab|kubernetes|slurm [FLAGS]"],
   intro: `Finds the systems (such as *.sim.ts), policies and scenarios of this project,
 and writes jobs that test them. A job replays the regressions, runs every
-scenario, and then hunts for a fixed time.
+scenario, and then fuzzes with cache-sim hunt for a fixed time.
 
-On GitHub and GitLab, a pull request takes about five minutes and a night an
-hour. In a Kubernetes cluster or on Slurm, a script starts four shards.
+On GitHub and GitLab, the job takes about five minutes for a pull request, and
+an hour for the nightly run. On Kubernetes or Slurm, a script runs four shards.
 
-Git does not get the state of a recorded service. So on GitHub and GitLab, the
-job runs --prepare, starts the service, and sends it the committed requests.`,
+The data of a recorded service is not committed to git. On GitHub and GitLab,
+the job recreates it: it runs the --prepare command, starts the service, and
+sends it the committed requests.`,
   outro: `EXAMPLES
   cache-sim init ci github
   cache-sim init ci slurm --system ./shop.sim.ts --variant careful
@@ -143,8 +147,8 @@ job runs --prepare, starts the service, and sends it the committed requests.`,
     system: repeatable(systemFile, "Test this system; repeatable"),
     variant: repeatable(variant, "Only this variant; repeatable"),
     policy: repeatable(text("NAME", "Test this policy; repeatable")),
-    prepare: repeatable(text("COMMAND", "Starts and seeds the test databases")),
-    start: text("COMMAND", "Starts a recorded service (default: as recorded)"),
+    prepare: repeatable(text("COMMAND", "Command that starts and seeds the test databases")),
+    start: text("COMMAND", "Command that starts the service (default: as recorded)"),
     force: toggle("Replace existing files"),
   },
   positional: oneArgument("SERVER", alternatives(ciServers), { parse: oneName(ciServers) }),

@@ -2,13 +2,13 @@ import { type FlagsOf, repeatable, type Route, text, toggle } from "../route.ts"
 import { invariantFile } from "./parameters.ts";
 
 export const list = {
-  brief: "List the sets of scenarios, and the policies",
-  intro: `Lists the sets of scenarios with the time that each takes, the scenarios of your
-folder scenarios/, and the policies. --full describes every scenario, the
-promises of each policy, the kinds of fault, and the invariants.`,
+  brief: "List the scenario sets and the policies",
+  intro: `Lists the scenario sets and how long each takes, the scenarios in your
+scenarios/ folder, and the policies. --full describes every scenario, each
+policy's guarantees, the fault kinds and the invariants.`,
   outro: "",
   flags: {
-    full: toggle("Describe all; the other flags imply it"),
+    full: toggle("Show details (implied by the other flags)"),
     policy: repeatable(text("NAME", "Policy file to add; repeatable")),
     invariant: repeatable(invariantFile, "Invariant file to add"),
   },

@@ -8,14 +8,14 @@ export const merge = {
   intro: `Merges the reports of all shards of a campaign. Except for timings, the result
 is the report that one machine would have written, byte for byte.
 
-If shards are missing, half-written or interrupted, the report has the others,
-and the exit code is 2 unless they found a failure. A shard that ran twice
-counts once. It also takes the single report of a whole campaign.
+If some shards are missing, truncated or interrupted, the report covers the
+rest, and the exit code is 2 (1 if a failure was found). A shard that ran twice
+counts once. You can also pass the single report of an unsharded campaign.
 
-With --base, only failures that a change has brought fail. DIR is a checkout of
-the commit before it, installed and built. Each failure is tried there: first
-its saved plan, then a search of its scenario. Run it in the folder where the
-campaign ran.`,
+With --base DIR, only failures that your change introduced fail the command. DIR
+is an installed and built checkout of the commit before the change. merge tries
+to reproduce each failure there, first with its saved plan and then by searching
+its scenario. Run merge in the folder where the campaign ran.`,
   outro: `EXAMPLES
   cache-sim run --shard 1/2 --output json=one.json
   cache-sim run --shard 2/2 --output json=two.json
@@ -26,8 +26,8 @@ ${EXIT_CODES}`,
   flags: {
     output,
     baseline,
-    base: text("DIR", "Checkout whose failures are known"),
-    timeBudget: parsed(parseTimeBudget, "TIME", "Time to try failures there (60s)"),
+    base: text("DIR", "Checkout of the base commit"),
+    timeBudget: parsed(parseTimeBudget, "TIME", "Time limit for the runs in --base (60s)"),
     full,
   },
   positional: manyArguments("FILE", "Reports that run --shard --output json=FILE wrote", { minimum: 1 }),

@@ -22,7 +22,7 @@ one between any two steps. Orders that reach the same state are explored once.
 
 The output has a row for each combination of operations, and says whether its
 search was exhaustive. Timers fire only after all messages have arrived. An
-order that breaks a promise is saved as a plan.`,
+order that violates a guarantee is saved as a plan.`,
   outro: `EXAMPLES
   cache-sim orders --policy async-primary
   cache-sim orders --operations 3 --time-budget 30m

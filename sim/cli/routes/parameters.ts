@@ -5,7 +5,7 @@ import { wholeNumber } from "../parse/whole-number.ts";
 import { parsed, repeatable, text, toggle } from "../route.ts";
 
 /** The user's system, in place of the cache. */
-export const systemFile = text("FILE", "System to test, not the cache");
+export const systemFile = text("FILE", "Test this system file, not the cache");
 
 /** Which version of that system. */
 export const variant = text("NAME", "Variant of that system");
@@ -15,16 +15,16 @@ export const invariantFile = text("FILE", "Additional invariant file");
 
 export const strategy = parsed(parseStrategy, "STRATEGY", "random, pct, pct:DEPTH, portfolio or guided");
 
-export const under = text("CONDITION", "Condition of a study");
+export const under = text("CONDITION", "Study condition to run under");
 
 /** Another build of the system, which some machines of a scenario run. */
-export const release = repeatable(parsed(parseRelease, "NAME=PATH", "Build for some machines; repeatable"));
+export const release = repeatable(parsed(parseRelease, "NAME=PATH", "Another build, as NAME=PATH; repeatable"));
 
 export const seed = (brief: string) => parsed(parseSeed, "N", brief);
 
 export const json = toggle("Print JSON");
 
-export const strict = toggle("Fail on any violation");
+export const strict = toggle("Fail on expected violations too");
 
 export const real = toggle("Run as real processes");
 
@@ -36,14 +36,14 @@ export const times = parsed(wholeNumber(1, 100_000), "N", "Repetitions, with --r
 export const whichRun = {
   system: systemFile,
   variant,
-  policy: text("NAME", "Policy, with a scenario"),
-  seed: seed("Seed, with a scenario"),
+  policy: text("NAME", "Policy to run, if FILE is a scenario"),
+  seed: seed("Seed to run, if FILE is a scenario"),
   strategy,
   under,
   release,
 } as const;
 
-export const save = parsed(parseName, "NAME", "Keep it as a regression");
+export const save = parsed(parseName, "NAME", "Save as a regression with this name");
 
 /** A name of a file without its folder and its extension. */
 function parseName(input: string): string {

@@ -17,11 +17,11 @@ import { programs, real, RUN_USAGE, strict, times, whichRun } from "./parameters
 export const replay = {
   brief: "Run one plan again and show what happened",
   usage: [...RUN_USAGE, "FILE.jsonl.gz [FLAGS]", "FILE --export FORMAT OUT", "--diff A.jsonl.gz B.jsonl.gz"],
-  intro: `Runs one plan once and records every event. Prints the first violation with the
-operations that prove it and counts the others. Then come a summary of the plan,
-the hash of its trace, and the events around the violation. The same plan prints
-the same output on every computer. For Node.js programs it prints the requests
-and queries that match the violation, each with its source line.
+  intro: `Runs one plan and records every event. It prints the first violation with the
+operations that prove it, the number of other violations, a summary of the plan,
+the trace hash, and the events around the violation. The same plan prints the
+same output on every computer. For Node.js programs, it prints the requests and
+queries involved in the violation, each with its source line.
 
 --until, --around, --state and --print show one part of the run instead.
 --open writes an HTML report, to --html or into reports/, and opens it.

@@ -31,77 +31,91 @@ export const run = {
   usage: ["[SCENARIO...] [FLAGS]"],
   intro: `Runs each scenario under each policy with each seed.
 
-  cache-sim run          runs your folder scenarios/, or if there is none all
-                         scenarios of cache-sim, which takes several minutes on
-                         two idle cores
-  cache-sim run "*"      runs both
-  --system FILE          tests your system: in your scenarios, or if there are
-                         none in those tagged general (for programs: dense,
-                         and replicas if several machines run one)
-  cache-sim run NAME...  runs these scenarios
+  cache-sim run          runs your scenarios/ folder. If you have none, it runs
+                         all built-in scenarios (several minutes on two cores)
+  cache-sim run "*"      runs your scenarios and the built-in ones
+  cache-sim run NAME...  runs the named scenarios
 
-For a Node.js service, these defaults start with two scenarios that need no
-invariant. In races, requests that overlap must end as one of their sequential
-orders does. In partial-failures, a request that meets a fault must have all of
-its effect or none. Their seeds number the pairs of requests, or the calls.
-A third, scale-out, demands that two instances behave as one does. It runs if a
-program has a count above 1, or if you name it.
-With --changed, all skip what has held in an earlier run with --changed, if the
-functions that it ran, all other code and files, and the databases are the same.
+--system FILE tests your own system instead of the cache. If you have no
+scenarios, it uses those tagged "general". For Node.js programs it uses those
+tagged "dense", plus "replicas" if several machines run the same program.
 
-It prints the findings, then a table: of more than eight scenarios, the totals
-of each policy. --full prints every row, a replay command for each expected
-violation, the legend, recovery times and coverage. --json prints only the
-verdict, the findings and what was not tested; --output json has everything.
+NODE.JS SERVICES
+  By default, a service first goes through searches that need no invariant:
 
-For services, each finding comes with its story and your line. After the search,
-shrinking the findings gets a quarter of its time, or --shrink-budget.
+  races             overlapping requests must be serializable: they must end as
+                    if they had run one after the other, in some order
+  partial-failures  a request that is hit by a fault must be atomic: it has all
+                    of its effects or none
+  scale-out         two instances must behave like one. This runs only if you
+                    name it, or if a program has a count above 1
 
-The command writes the plans of failed seeds to the reports folder. --plans adds
-those of expected violations, and --html an HTML report for each plan.
+  In these searches, a seed is the index of a request pair or of a call.
+  --changed skips cases that passed in an earlier run with --changed, unless
+  the functions they ran, other code or files, or the databases have changed.
 
-Before the campaign it replays the regressions in scenarios/regressions/ that
-belong to the system under test and, if you name scenarios or tags, to these.
---regressions all replays the others too, and --regressions none skips them all.
-It also replays --corpus, a folder that keeps failing plans between campaigns.
+  Each finding comes with an explanation and a line of your source. Shrinking
+  the findings takes up to a quarter of the search time, or --shrink-budget.
+
+RESULTS
+  The command prints the findings, then a table. With more than eight
+  scenarios, the table shows only each policy's totals. --full prints every
+  row, a replay command for each expected violation, the legend, recovery times
+  and coverage. --json prints only the verdict, the findings and what was not
+  tested; --output json has the complete report.
+
+  The plans of failed seeds are saved in the reports folder. --plans also saves
+  those of expected violations, and --html adds an HTML report for each plan.
+
+  --baseline takes an earlier JSON report, so that only new problems fail. The
+  output then also lists lost coverage, and events that became clearly more or
+  less frequent.
+
+REGRESSIONS
+  Before the campaign, the command replays the plans in scenarios/regressions/
+  that belong to the system under test, and to the scenarios or tags that you
+  name. --regressions all replays every plan, and --regressions none skips them.
+  It also replays --corpus, a folder that keeps failing plans between campaigns.
 
 SEEDS
   7, 1..2000    one seed, or a range
   random:200    200 new seeds; the output names them
   5f3c2e1:200   200 seeds derived from a string, such as a commit hash
 
-The report depends on the scenarios, policies and seeds only, not on the number
-of workers; timings and stories stand apart. --max-failures counts scenario
-by scenario, seed by seed. With --baseline, an earlier JSON report, only new
-problems fail, and the output lists coverage that was lost, and what happens
-clearly more or less often.
+  Apart from timings and explanations, the report depends only on the
+  scenarios, policies and seeds, not on the number of workers. --max-failures
+  therefore counts failures in order of scenario, then seed.
 
-With --time-budget, all scenarios and policies share the time, and failures
-count as they come. If the time ends the campaign, the report is marked partial.
-With --policy FILE and no scenario, tag or seeds, the search uses all the time,
-mostly for faults that aim at the policy's messages.
-For a service, the time includes its preparation, the regressions and the
-stories of findings. A survey of requests that would take too long leaves out
-operations, and names them. If the time ends before anything was tested, the
-exit code is 2; later commands reuse the steps that were finished. --shrink and
---shrink-budget come on top, and --html takes up to a tenth more.
+TIME BUDGET
+  With --time-budget, all scenarios and policies share the time, and failures
+  count in the order they are found. If time runs out, the report is marked
+  partial. With --policy FILE and no scenario, tag or seeds, the search uses
+  the whole budget, mostly on faults that target the policy's messages.
+
+  For a service, the budget also covers setup, regressions and explaining the
+  findings. If surveying what each request reads and writes would take too
+  long, some operations are skipped, and the output names them. If time runs
+  out before anything was tested, the exit code is 2, and the next command
+  reuses the finished steps.
+
+  --shrink and --shrink-budget take extra time, and --html up to a tenth more.
 
 SEVERAL MACHINES
   --shard 3/8     the third of eight parts of the seeds; merge joins the reports
   --shard auto    the part that belongs to this job, on GitLab, CircleCI,
                   Buildkite, Azure Pipelines, Bitbucket, Semaphore, Slurm, AWS
                   Batch, Cloud Run or Google Cloud Batch
-  --shard auto/8  the same where only the number of the job is known, as in an
-                  Indexed Job of Kubernetes, or in a repeated task of Slurm
+  --shard auto/8  the same, for a job that knows its index but not the total,
+                  as in a Kubernetes Indexed Job or a rerun Slurm task
 
 REAL PROCESSES
   --real runs the machines as processes of this computer, in real time, under
-  the faults of the plan: one seed and policy if you name none. --times 50
+  the plan's faults. By default it runs one seed and one policy. --times 50
   repeats the run and counts each outcome. Failed runs get an HTML report in the
   reports folder; with --html, all runs do. --compare also simulates the same
-  seeds, and prints latency, availability and recovery time of both.
+  seeds, and prints the latency, availability and recovery time of both.
 
-OUTPUT FORMATS, written to FILE, or printed with -
+OUTPUT FORMATS, for --output FORMAT=FILE (FORMAT=- prints the report)
   json      everything, with a published schema; merge and --baseline read it
   junit     JUnit XML, for CI
   markdown  a summary, for $GITHUB_STEP_SUMMARY
@@ -114,13 +128,12 @@ OUTPUT FORMATS, written to FILE, or printed with -
 
 VERDICTS
   clean     no violation
-  expected  violations of what the policy does not promise
-  unchanged --changed skipped all of it
+  expected  only invariants that the policy does not guarantee were violated
+  unchanged --changed skipped every case
   untested  the runs did not use the policy, or skipped all operations
-  FAILED    a broken promise, a run that could not end, a run that differed when
-            it was repeated (the campaign repeats some seeds), or a campaign
-            that tested nothing: no operation or no write succeeded, or a
-            service never listened`,
+  FAILED    a guarantee was violated, a run could not finish, a repeated seed
+            gave a different run, or the campaign tested nothing (no operation
+            or no write succeeded, or a service never listened on its port)`,
   outro: `EXAMPLES
   cache-sim run
   cache-sim run --full

@@ -11,15 +11,15 @@ and the same kinds of operations and results in the counterexample. Then it
 rounds times and fault intensities. It rejects a plan whose faults even a
 correct system could not survive.
 
-Runs of Node programs are expensive, so for them it rounds only a few numbers
-and removes no pairs of parts, unless you add --thorough.
+Node.js programs are slow to run. For them, shrink rounds only a few numbers and
+does not try removing two parts at once, unless you add --thorough.
 
 The same plan and the same --candidates give the same result. The command runs
 the original and the result twice, to make sure that they are deterministic.
 
 --save keeps the result in scenarios/regressions/, where cache-sim run replays
-it. The expected result is "passes" if the policy promises the invariant, so
-that the failure must not return, and "fails" otherwise.`,
+it. If the policy guarantees the invariant, the saved plan is expected to pass,
+so run fails until the bug is fixed. Otherwise it is expected to keep failing.`,
   outro: `EXAMPLES
   cache-sim shrink scenarios/partition-heal.yaml --policy naive --seed 17
   cache-sim shrink calm --policy naive --seed 1 --invariant linearizable
@@ -34,12 +34,12 @@ ${EXIT_CODES}`,
     thorough: toggle("Search longer, for Node programs"),
     candidates: parsed(parseRuns, "N", "Maximum plans to try (5000)"),
     timeBudget: parsed(parseTimeBudget, "TIME", "Time limit, such as 30s"),
-    out: text("FILE", "Plan to write"),
+    out: text("FILE", "File for the shrunk plan"),
     html: text("FILE.html", "Write an HTML report of the result"),
     save,
-    story: text("TEXT", "What the regression is about"),
+    story: text("TEXT", "Description of the regression"),
     expect: choice(["fails", "passes"], "Expected result of the regression"),
-    force: toggle("Replace a regression"),
+    force: toggle("Overwrite an existing regression"),
   },
   positional: oneArgument("FILE", "Plan (JSON), or scenario (YAML) with --policy and --seed"),
 } satisfies Route;

@@ -8,7 +8,7 @@ import { json } from "./parameters.ts";
 const TRIALS_USUAL = "20000";
 
 export const validate = {
-  brief: "Reproduce published numbers with the cache itself",
+  brief: "Compare simulated results with published ones",
   usage: ["[TABLE...] [FLAGS]"],
   intro: `Reproduces published numbers with the cache in the simulator, and prints both
 side by side: probabilistically bounded staleness, k-staleness, the availability

@@ -5,19 +5,20 @@ import { json, save } from "./parameters.ts";
 export const verify = {
   brief: "Check whether a change has repaired a finding",
   usage: ["[ID|PLAN...] [FLAGS]"],
-  intro: `Tries findings again, with the code as it is now. Without an argument, it takes
-all that run has written to reports/findings/.
+  intro: `Retests findings against your current code. Without an argument, it retests
+every finding that cache-sim run saved in reports/findings/.
 
-A repair changes the calls that the saved plan aimed at. So after that plan, a
-race or a partial failure is searched for in all pairs of requests, and with all
-faults, that its operations have now. Any other plan runs with its faults at
-other steps, at other times and for longer, and with other schedules: the
-nearest first, up to --runs.
+A fix often changes the calls that the saved plan targets, so replaying that
+plan is not enough. For a race or a partial failure, verify also searches all
+request pairs and faults of the affected operations again. For any other plan,
+it tries up to --runs variations, the most similar first: faults at other steps
+or times, longer faults, and other schedules.
 
   repaired      nothing failed; the output says what was tried
-  STILL FAILS   in this way or another; a new plan goes to reports/verify/
-  NOT TESTED    its requests are refused, no fault hit anything, a run could not
-                end, or the time was up
+  STILL FAILS   a run failed, in the same way or another; its plan is saved in
+                reports/verify/
+  NOT TESTED    the service rejected the requests, no fault hit anything, a run
+                could not finish, or time ran out
 
 --save keeps one finding in scenarios/regressions/, where cache-sim run replays
 it: the plan that still fails, or one whose faults hit the repaired code.`,
@@ -28,20 +29,20 @@ it: the plan that still fails, or one whose faults hit the repaired code.`,
   cache-sim verify small.plan.json --runs 200
 
 EXIT CODES
-  0    all are repaired
-  1    one still fails
+  0    every finding is repaired
+  1    at least one finding still fails
   2    bad usage or a bad plan, or a file could not be written
-  3    none fails, but one was not tested
-  130  interrupted by Ctrl-C (143: by SIGTERM)`,
+  3    no finding fails, but at least one was not tested
+  130  interrupted by Ctrl-C (143 for SIGTERM)`,
   flags: {
     save,
-    force: toggle("Replace a regression"),
-    runs: withDefault("40", parsed(parseRuns, "N", "Maximum runs near a plan")),
+    force: toggle("Overwrite an existing regression"),
+    runs: withDefault("40", parsed(parseRuns, "N", "Maximum variations of a plan to run")),
     timeBudget: withDefault("10m", parsed(parseTimeBudget, "TIME", "Time limit for each finding")),
-    reports: withDefault("reports", text("DIR", "Folder that run has written")),
+    reports: withDefault("reports", text("DIR", "Reports folder of cache-sim run")),
     json,
   },
-  positional: manyArguments("ID|PLAN", "The id of a finding, or the file of a plan"),
+  positional: manyArguments("ID|PLAN", "Finding id or plan file"),
 } satisfies Route;
 
 export type VerifyFlags = FlagsOf<typeof verify>;
