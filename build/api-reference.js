@@ -13,10 +13,13 @@ export function apiPages(root) {
       page: `${path === "." ? "cache" : path.slice(2).replaceAll("/", "-")}.md`,
       file: join(root, types),
     }));
+  const published = entries.flatMap(({ file }) =>
+    exportsOf(file).flatMap((name) => declarationsOf(file, name)),
+  );
   const index = entries.map(({ specifier, page }) => `- [\`${specifier}\`](${page})`);
   return new Map([
     ["README.md", `# API reference\n\nOne page for each module of the package:\n\n${index.join("\n")}\n`],
-    ...entries.map((entry) => [entry.page, withRealTypes(pageOf(entry), root)]),
+    ...entries.map((entry) => [entry.page, withRealTypes(pageOf(entry, published), root)]),
   ]);
 }
 
@@ -26,7 +29,7 @@ function withRealTypes(page, root) {
   return page.replaceAll(/Opaque<"(\w+)"[^>]*>/g, (_, name) => text.match(` ${name}: (\\w+);`)[1]);
 }
 
-function pageOf({ specifier, file }) {
+function pageOf({ specifier, file }, published) {
   const names = exportsOf(file);
   const all = names
     .map((name) => ({ name, declarations: withBases(declarationsOf(file, name), names) }))
@@ -41,7 +44,38 @@ function pageOf({ specifier, file }) {
       all.filter((each) => !isType(each)),
     ),
     ...section("Types", all.filter(isType)),
+    ...section("Types used above that cannot be imported", unexportedTypes(all, published)),
   ].join("\n\n")}\n`;
+}
+
+/**
+ * The types that these entries mention directly, but that no module of the package exports. Following their own
+ * references as well would pull in most of the package's internals.
+ */
+function unexportedTypes(entries, published) {
+  const shown = entries.flatMap(({ declarations }) => declarations);
+  const known = new Set([...published, ...shown].map(({ text }) => text));
+  const found = Object.create(null);
+  for (const { file, references } of shown) {
+    // withRealTypes replaces every use of Opaque.
+    for (const name of references.filter((each) => each !== "Opaque")) {
+      for (const declaration of localOf(file, name)) {
+        if (!declaration.isType || known.has(declaration.text)) continue;
+        known.add(declaration.text);
+        (found[name] ??= []).push(declaration);
+      }
+    }
+  }
+  return Object.keys(found)
+    .toSorted()
+    .map((name) => ({ name, declarations: found[name] }));
+}
+
+/** The unqualified type names that occur in a syntax tree. */
+function referencesIn(node) {
+  if (typeof node !== "object" || node === null) return [];
+  const name = node.type === "TSTypeReference" ? node.typeName.name : undefined;
+  return [...(name === undefined ? [] : [name]), ...Object.values(node).flatMap(referencesIn)];
 }
 
 /** Adds the interfaces that these extend, unless the module exports them and they have their own entry. */
@@ -109,14 +143,14 @@ function declarationsOf(file, name) {
 
 function importedFrom(file, source, name) {
   if (source.value.startsWith(".")) return declarationsOf(targetOf(file, source), name);
-  return [{ file, bases: [], isType: false, text: `import { ${name} } from ${source.raw};` }];
+  return [{ file, bases: [], references: [], isType: false, text: `import { ${name} } from ${source.raw};` }];
 }
 
 function localOf(file, name) {
   const { text, comments, body } = moduleOf(file);
   return body.flatMap((statement) => {
     if (statement.type === "ImportDeclaration") {
-      const imported = statement.specifiers.find(({ local }) => local.name === name)?.imported.name;
+      const imported = statement.specifiers.find(({ local }) => local.name === name)?.imported?.name;
       return imported === undefined ? [] : importedFrom(file, statement.source, imported);
     }
     const comment = comments.findLast(({ end }) => end <= statement.start);
@@ -127,6 +161,7 @@ function localOf(file, name) {
       .map(({ type, start, end, extends: bases = [] }) => ({
         file,
         bases: bases.map(({ expression }) => expression.name),
+        references: referencesIn(statement),
         isType: type === "TSInterfaceDeclaration" || type === "TSTypeAliasDeclaration",
         text:
           above +
