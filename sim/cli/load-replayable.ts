@@ -123,12 +123,10 @@ export async function loadReplayable(
     return drawFromFile(word, flags, process);
   const cwd = process.cwd();
   if (!existsSync(resolve(cwd, word)) && scenarioCalled(word, cwd) !== undefined) {
-    throw new UsageError(
-      `${word} is a scenario, of which many plans are made: add --policy NAME and --seed NUMBER`,
-    );
+    throw new UsageError(`${word} is a scenario, not a single plan: add --policy NAME and --seed NUMBER`);
   }
   if (flags.strategy !== undefined) {
-    throw new UsageError(`${word}: a plan says itself by which strategy it runs: leave out --strategy`);
+    throw new UsageError(`${word}: a plan already contains its strategy: leave out --strategy`);
   }
   const read = loadedOrThrow(readPlan(shippedFile(word, cwd) ?? word, knownNames));
   const plan = withMovedReleases(read, flags.release, cwd);

@@ -45,7 +45,7 @@ export function releaseRemarks(scenarios: readonly Scenario[]): string[] {
   return [...new Set(scenarios)].flatMap((scenario) => {
     const [name] = releaseNamesOf(scenario);
     if (name === undefined || scenario.releases !== undefined) return [];
-    const advice = `--release ${name}=PATH puts another one beside it`;
+    const advice = `--release ${name}=PATH adds a second release`;
     return [visible(`${scenario.name}: all machines run this release; ${advice}`)];
   });
 }

@@ -64,7 +64,7 @@ export function namedVariants({
   readonly policy?: readonly string[] | undefined;
 }): string[] {
   if (system === undefined && variant.length > 0) {
-    throw new UsageError(`--variant ${variant[0]}: variants are those of a system: add --system FILE`);
+    throw new UsageError(`--variant ${variant[0]}: only a system has variants: add --system FILE`);
   }
   return [...variant, ...policy];
 }

@@ -81,7 +81,7 @@ function roomProblem(share: number, machines: string): string | null {
   if (used < limit * (1 - RESERVE.share) - RESERVE.bytes) return null;
   const neededMib = Math.ceil(((limit / Math.max(share, SHARE_MIN)) * 1.5) / MIB / 1000) * 1000;
   return (
-    `the run is too large to record: ${Math.floor(share * 100)}% of it fill the ${Math.floor(limit / MIB)} MB that ` +
+    `the run is too large to record: ${Math.floor(share * 100)}% of it already fills the ${Math.floor(limit / MIB)} MB that ` +
     `Node.js may take; NODE_OPTIONS=--max-old-space-size=${neededMib} allows more, and fewer machines than these ` +
     `${machines}, fewer operations or shorter phases need less`
   );

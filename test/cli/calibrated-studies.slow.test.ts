@@ -128,7 +128,7 @@ test.each([
   [["--policy", "abd"], /add --cpu FILE/],
   [["calm", "--cpu", "costs.json"], /--cpu goes only with --policy and --folder/],
   [["--cpu", "costs.json", "--policy", "paxis"], /did you mean "paxos"/],
-  [["--cpu", "scenarios/calm.yaml"], /is no calibration, and would be replaced/],
+  [["--cpu", "scenarios/calm.yaml"], /is not a calibration, and would be overwritten/],
   [["--cpu", "costs.json", "--folder", "package.json"], /cannot write package.json/],
   [["--cpu", "test"], /a directory: expected the file to write/],
   [["--cpu", "costs.json", "--folder", "no-such-folder"], /cannot write no-such-folder/],

@@ -28,7 +28,7 @@ test.each([
   ["run calm --shard 9/8", /^--shard "9\/8": expected a shard from 1\/8 to 8\/8$/],
   ["run calm --shard 0/8", /^--shard "0\/8": expected a shard from 1\/8 to 8\/8$/],
   ["run clam", /^no scenario is called "clam" .*did you mean "calm"/],
-  ["run second.sim.ts", /^second\.sim\.ts: is no scenario; give each machine file with its own --system$/],
+  ["run second.sim.ts", /^second\.sim\.ts: not a scenario; give each machine file with its own --system$/],
   ["run --tag clock-jmp", /^--tag clock-jmp: no scenario has it; expected one of the tags /],
   ["run calm --baseline none.json", /^none\.json: no such file: expected the report of a campaign/],
   [
@@ -110,6 +110,6 @@ test("a shard of random seeds says that it cannot be merged, before it runs", as
   );
   expect({ code, lines: linesOf(stderr) }).toEqual({
     code: 0,
-    lines: [expect.stringMatching(/^every machine draws other seeds with random:N/)],
+    lines: [expect.stringMatching(/^each shard draws different seeds with random:N/)],
   });
 });

@@ -59,7 +59,7 @@ describe("cache-sim check", () => {
     expect(together.stdout).toContain("2 operations");
     const alone = await cli(["check", "report/client-2/operations.json"], { cwd });
     expect(alone.code).toBe(2);
-    expect(alone.stderr).toContain("one client of 2");
+    expect(alone.stderr).toContain("only one of 2 clients");
   });
 
   test("gives up with 3 when the budget is used up", async () => {

@@ -114,11 +114,11 @@ test("a report of etcd is one history even if its files are packed, and a packed
   expect(code).toBe(0);
   expect(stdout).toContain("2 operations");
   const { lines } = await check(["@packed/client-2/operations.json.gz"]);
-  expect(lines).toEqual([expect.stringContaining("one client of 2")]);
+  expect(lines).toEqual([expect.stringContaining("only one of 2 clients")]);
 });
 
 test("the folder of one of etcd's clients is refused as its file is", async () => {
   writeReport("report", [1, "operations.json"], [2, "operations.json"]);
   const { code, lines } = await check(["@report/client-2"]);
-  expect([code, lines]).toEqual([2, [expect.stringContaining("one client of 2")]]);
+  expect([code, lines]).toEqual([2, [expect.stringContaining("only one of 2 clients")]]);
 });

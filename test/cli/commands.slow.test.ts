@@ -75,7 +75,7 @@ test.each([
   [["--state", "n9@3"], /there is no machine "n9"; the plan has n1, n2, n3, n4, n5/],
   [["--state", "n1@9999999"], /--state: there is no event 9999999; this trace has events 0 to \d+/],
   [["--around", "9999999"], /--around: there is no event 9999999; this trace has events 0 to \d+/],
-  [["--step"], /--step needs a terminal/],
+  [["--step"], /--step needs an interactive terminal/],
 ])("a replay with %j is refused with one line", async (flags, message) => {
   const { code, stdout, stderr } = await cli(["replay", ...seeded, ...flags]);
   expect({ code, stdout, lines: linesOf(stderr) }).toEqual({

@@ -58,7 +58,7 @@ test("a build that cannot be compared is refused, with the way out", async () =>
     expect(code).toBe(2);
     return stderr.trim();
   };
-  expect(await refused("../none")).toMatch(/^\.\.\/none: there is nothing of that name/);
+  expect(await refused("../none")).toMatch(/^\.\.\/none: there is no such file or folder/);
   expect(await refused(".", "calm")).toMatch(
     /^\.\/?: expected the folder of a package, and there is no package\.json in it$/,
   );

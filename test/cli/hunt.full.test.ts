@@ -108,19 +108,23 @@ test("a folder has one hunt, and one process that hunts there", async () => {
     return hasEnded && existsSync(join(cwd, "hunt/campaign.json"));
   });
   expect(await second).toMatchObject({ code: 2, stdout: "" });
-  expect((await second)?.stderr).toMatch(/campaign\.lock: process \d+ on .* hunts here; stop it first/);
+  expect((await second)?.stderr).toMatch(
+    /campaign\.lock: process \d+ on .* is already running a hunt in this folder; stop it first/,
+  );
   expect(existsSync(lock)).toBe(false);
 
   const other = await cli(["hunt", scenario, "--policy", "quorum"], { cwd });
   expect(other).toMatchObject({ code: 2, stdout: "" });
-  expect(other.stderr).toContain("of another hunt: it also has partition-heal under abd; repeat the command");
+  expect(other.stderr).toContain(
+    "belongs to another hunt: it also has partition-heal under abd; repeat the command",
+  );
 });
 
 test("a hunt refuses a strategy that needs all seeds in order", async () => {
   const cwd = emptyFolder();
   const refused = await cli([...sound, "--strategy", "guided"], { cwd });
   expect(refused).toMatchObject({ code: 2, stdout: "" });
-  expect(linesOf(refused.stderr)).toEqual([expect.stringMatching(/^a hunt cannot have the strategy guided/)]);
+  expect(linesOf(refused.stderr)).toEqual([expect.stringMatching(/^a hunt cannot use the guided strategy/)]);
   expect(readdirSync(cwd)).toEqual([]);
 });
 

@@ -18,7 +18,7 @@ test.each([
     expect(code).toBe(0);
     expect(stderr).toBe(
       "told-to-end: faults[0]: the fault budget leaves this rolling-restart out of every seed: each of 3 machines counts " +
-        "as without memory for its grace (3s), down (up to 1s) and catchUp (2s), and only 1 may at a time; " +
+        "as having lost its data for its grace (3s), down (up to 1s) and catchUp (2s), and only 1 may at a time; " +
         "shorten grace, or make lasts and the safety phase longer than 18s\n",
     );
   },

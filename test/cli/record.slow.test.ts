@@ -155,7 +155,7 @@ test.runIf(isFull)(
     expect(await spawnCli(calm, { cwd })).toMatchObject({ code: 0 });
 
     const jobs = await cli(["init", "ci", "github", "--prepare", "test -f data/shop.json"], { cwd });
-    expect(jobs.stdout).toContain("to fit the test database: CACHE_SIM_USER, CACHE_SIM_PASSWORD");
+    expect(jobs.stdout).toContain("that match the test database: CACHE_SIM_USER, CACHE_SIM_PASSWORD");
     const { steps } = parse(readFileSync(join(cwd, ".github/workflows/cache-sim.yml"), "utf8")).jobs.test;
     const [prepare, recording] = steps.filter(({ name }: { name: string }) =>
       /^(?:Prepare|Record)/.test(name),

@@ -38,7 +38,7 @@ describe("an event or a terminal that is not there", () => {
     },
     { args: ["--state", "n9@5"], message: /there is no machine "n9"; the plan has n1, n2, n3, n4, n5/ },
     { args: ["--state", "n3"], message: /--state "n3": expected a machine and an event, such as n2@1234/ },
-    { args: ["--step"], message: /--step needs a terminal/ },
+    { args: ["--step"], message: /--step needs an interactive terminal/ },
     { args: ["--export", "perfeto", "x"], message: /expected perfetto.*did you mean "perfetto"/ },
     { args: ["--export", "perfetto"], message: /--export perfetto writes a file/ },
   ])("$args: one line, exit code 2, nothing written", async ({ args, message }) => {

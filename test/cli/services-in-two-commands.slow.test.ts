@@ -73,7 +73,7 @@ test.runIf(isFull)(
     const manifest = await cli(["init", "service", join(installed, "package.json")], { cwd });
     expect(manifest).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining("expected the file with which a Node.js program begins") as string,
+      stderr: expect.stringContaining("expected the entry point of a Node.js program") as string,
     });
     const nowhere = await cli(["init", "service", "./nowhere.ts"], { cwd });
     expect(nowhere.stderr).toContain("there is no such file");

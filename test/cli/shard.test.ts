@@ -57,12 +57,12 @@ describe("--shard auto is the part of this job", () => {
   });
 
   test.each([
-    ["auto", {}, /^this is not a job of an array \(none of JOB_COMPLETION_INDEX, .* such as 3\/8$/],
-    ["auto/8", { CI_NODE_TOTAL: "1" }, /^this is not a job of an array/],
+    ["auto", {}, /^this is not an array job \(none of JOB_COMPLETION_INDEX, .* such as 3\/8$/],
+    ["auto/8", { CI_NODE_TOTAL: "1" }, /^this is not an array job/],
     ["auto", { GITHUB_ACTIONS: "true" }, /use \$\{\{ matrix\.shard \}\}\/\$\{\{ strategy\.job-total \}\}$/],
     ["auto", { JOB_COMPLETION_INDEX: "0" }, /^Kubernetes does not say how many jobs there are: use auto\/N/],
     ["auto", { AWS_BATCH_JOB_ARRAY_INDEX: "0" }, /^AWS Batch does not say how many/],
-    ["auto/8", { JOB_COMPLETION_INDEX: "8" }, /^JOB_COMPLETION_INDEX is 8, and the jobs of 8 have 0 to 7$/],
+    ["auto/8", { JOB_COMPLETION_INDEX: "8" }, /^JOB_COMPLETION_INDEX is 8, but 8 jobs are numbered 0 to 7$/],
     ["auto/8", { CI_NODE_INDEX: "1", CI_NODE_TOTAL: "4" }, /^GitLab has 4 jobs \(CI_NODE_TOTAL\), not 8$/],
     [
       "auto",
@@ -80,7 +80,7 @@ describe("--shard auto is the part of this job", () => {
     [
       "auto",
       { ...slurm(2, [1, 2, 1, 2]), CI_NODE_INDEX: "1", CI_NODE_TOTAL: "2" },
-      /^GitLab \(CI_NODE_INDEX\) and Slurm \(SLURM_ARRAY_TASK_ID\) number this job; say which part it is/,
+      /^GitLab \(CI_NODE_INDEX\) and Slurm \(SLURM_ARRAY_TASK_ID\) each give this job an index; name the shard yourself/,
     ],
     ["auto", slurm(1, [1, 20_000, 1, 20_000]), /^expected 1 to 10000 shards$/],
   ])("%s in %o is refused in a line that says what to do", (input, env, message) => {

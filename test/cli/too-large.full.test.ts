@@ -13,7 +13,7 @@ describe("a replay", () => {
     const words = ["replay", "large.yaml", "--policy", "abd", "--seed", "1"];
     const { code, stderr } = await cli(words, { cwd, env: { NODE_OPTIONS: "--max-old-space-size=64" } });
     expect(stderr).toMatch(
-      /^the run is too large to record: \d+% of it fill the 64 MB that Node.js may take; NODE_OPTIONS=--max-old-space-size=\d+000 allows more, .* fewer machines than these 60 machines/,
+      /^the run is too large to record: \d+% of it already fills the 64 MB that Node.js may take; NODE_OPTIONS=--max-old-space-size=\d+000 allows more, .* fewer machines than these 60 machines/,
     );
     expect(code).toBe(2);
   });

@@ -117,7 +117,7 @@ test("a test's last seat is sold twice, although its fixtures are never committe
     output: expect.stringContaining("only races, partial-failures and scale-out"),
   });
   await execute("git", ["init", "-q"], { cwd });
-  expect((await run("init", "ci", "github")).output).toContain("They run your tests");
+  expect((await run("init", "ci", "github")).output).toContain("The jobs run and record your tests");
   expect(readFileSync(join(cwd, ".github/workflows/cache-sim.yml"), "utf8")).toContain(
     "record --yes --as tests --system ./seats-tests.sim.ts -- node --test a.test.js",
   );

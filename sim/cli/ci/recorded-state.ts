@@ -90,8 +90,8 @@ export async function recordedStateOf(
     variables: [...variables],
     remarks: [
       paths.every((path) => isOfTests(dirname(path), basename(path)))
-        ? "They run your tests for real, record them, and search from that. Nothing recorded is committed."
-        : "They start the recorded service for real, and send it the file of requests, to make its state anew.",
+        ? "The jobs run and record your tests outside the simulator, then search that recording for bugs. Nothing recorded is committed."
+        : "The jobs start the real service and send it the saved requests, to recreate its recorded state.",
       ...(prepare.length === 0
         ? [
             'Its test databases and settings must be ready by then: fill in the marked line, or give --prepare "COMMAND" and --force.',
@@ -99,7 +99,7 @@ export async function recordedStateOf(
         : []),
       ...(variables.size === 0
         ? []
-        : [`Set these secrets of the CI server, to fit the test database: ${[...variables].join(", ")}`]),
+        : [`Set these CI secrets to values that match the test database: ${[...variables].join(", ")}`]),
     ],
   };
 }

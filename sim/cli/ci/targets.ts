@@ -163,7 +163,7 @@ export async function targetsOf(
   for (const scenario of scenarios.filter((each) => !used.has(each))) {
     const lines = problems.get(scenario) ?? [];
     if (targets.length === 0) throw new UsageError(lines);
-    remarks.push(`left out: ${scenario.file}, which nothing here can run: ${lines[0]}`);
+    remarks.push(`left out: ${scenario.file}, which no selected system or policy can run: ${lines[0]}`);
   }
   return { targets, needsAllRegressions, remarks };
 }
@@ -183,7 +183,7 @@ function ownScenarios(yamls: readonly string[], cwd: string, remarks: string[]):
     const { name, policies } = loaded.value;
     const other = fileByName.get(name);
     if (other !== undefined && !isUsual) {
-      remarks.push(`left out: ${file}, which has the name of ${other}`);
+      remarks.push(`left out: ${file}, which has the same name as ${other}`);
       return [];
     }
     fileByName.set(name, file);

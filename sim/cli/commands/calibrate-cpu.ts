@@ -77,14 +77,18 @@ async function cacheWith(policies: readonly string[]): Promise<System> {
   for (const policy of policies) {
     if (!cache.policies.some(({ name }) => name === subjectBaseName(policy)))
       throw new UsageError(
-        visible(`--policy ${policy}: a system of its own; only policies of the cache can be calibrated`),
+        visible(
+          `--policy ${policy}: this is a system, not a policy; only policies of the cache can be calibrated`,
+        ),
       );
     const twin = policies.find(
       (other) => other !== policy && calibratedName(other) === calibratedName(policy),
     );
     if (twin !== undefined)
       throw new UsageError(
-        visible(`--policy ${policy} and ${twin}: a calibration knows a file by its name, so rename one`),
+        visible(
+          `--policy ${policy} and ${twin}: a calibration identifies policies by file name, so rename one`,
+        ),
       );
   }
   return cache;
@@ -98,7 +102,7 @@ function requireReplaceable(file: string, path: string): void {
   if (found?.isFile() === true && found.size > 0 && !readCalibration(path).ok)
     throw new UsageError(
       visible(
-        `--cpu ${file}: this file is no calibration, and would be replaced: name another one, or remove it`,
+        `--cpu ${file}: this file is not a calibration, and would be overwritten: name another one, or remove it`,
       ),
     );
 }

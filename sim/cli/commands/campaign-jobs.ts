@@ -36,14 +36,16 @@ export function campaignJobs(
     const loaded = readScenarioFile(file, namesWith(subjects));
     // As when a shell expands `--system *.sim.ts` to several files.
     if (!loaded.ok && /\.[cm]?[jt]s$/.test(file))
-      problems.push(visible(`${file}: is no scenario; give each machine file with its own --system`));
+      problems.push(visible(`${file}: not a scenario; give each machine file with its own --system`));
     else problems.push(...problemLines(loaded));
     if (!loaded.ok) return [];
     const scenario = loaded.value;
     const other = fileByName.get(scenario.name);
     if (other !== undefined) {
       problems.push(
-        visible(`${file} name: "${scenario.name}" is the name of ${other} as well; names tell reports apart`),
+        visible(
+          `${file} name: "${scenario.name}" is the name of ${other} as well; scenario names must be unique`,
+        ),
       );
     }
     fileByName.set(scenario.name, file);

@@ -155,6 +155,6 @@ function refusePart(file: string): void {
   const count = readdirSync(report).filter((name) => /^client-\d+$/.test(name)).length;
   if (count < 2) return;
   throw new UsageError(
-    `${file}: it has what one client of ${count} did: check the folder ${relative("", report) || "."}`,
+    `${file}: this file has the operations of only one of ${count} clients: check the folder ${relative("", report) || "."}`,
   );
 }

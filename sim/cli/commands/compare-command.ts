@@ -133,7 +133,7 @@ function presentBuild({ system, policy }: FileJob, before: string): Release {
   }
   if (!isFile(before)) return buildAt(fileURLToPath(packageFile("")));
   throw new UsageError(
-    `${before}: expected the folder of a built cache-sim; a file takes the place of that of --system or --policy`,
+    `${before}: expected the folder of a built cache-sim; to compare with a file, name its current version with --system or --policy`,
   );
 }
 

@@ -179,7 +179,7 @@ export async function diagnoseFindings(
   }
   if (budgetLeftMs() <= 0 && failures.some((subject) => !found.has(subject)))
     problems.add(
-      "--time-budget: it has ended before every finding had its story. Replay such a finding to get it",
+      "--time-budget: time ran out before every finding was explained. Replay a finding to get its explanation",
     );
   printLines(process.stderr, [...problems]);
   return queue.flatMap((subject) => found.get(subject) ?? []);

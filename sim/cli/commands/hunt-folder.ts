@@ -77,7 +77,7 @@ export function openHunt(options: HuntFolderOptions): HuntFolder {
     const difference = campaign.identity === now.identity ? shards : differenceOf(now, campaign);
     if (difference !== null) {
       const advice = "repeat the command of that hunt, or start another in a new --folder";
-      throw new UsageError(`${file}: of another hunt: ${difference}; ${advice}`);
+      throw new UsageError(`${file}: belongs to another hunt: ${difference}; ${advice}`);
     }
   }
   const outputs: ReportOutput[] = [

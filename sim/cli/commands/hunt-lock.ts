@@ -66,7 +66,7 @@ function refuseHeld(file: string): void {
   if (!isHeld(file)) return;
   const [pid, host] = readFileSync(file, "utf8").trim().split(" ");
   throw new UsageError(
-    `${file}: process ${pid} on ${host} hunts here; stop it first, or use another --folder`,
+    `${file}: process ${pid} on ${host} is already running a hunt in this folder; stop it first, or use another --folder`,
   );
 }
 

@@ -45,13 +45,13 @@ const NEXT: Readonly<Record<CiServer, readonly string[]>> = {
     "Set the image in kubernetes/cache-sim.yaml to one that has your project, installed and built, and run:",
     "  bash kubernetes/cache-sim.sh",
     IN_SHARDS,
-    "For a night, set HUNT_SECONDS=3600.",
+    "For a nightly run, set HUNT_SECONDS=3600.",
   ],
   slurm: [
     "In the folder of the project, installed and built, run:",
     "  bash slurm/cache-sim.sh",
     IN_SHARDS,
-    "For a night, set HUNT_SECONDS=3600.",
+    "For a nightly run, set HUNT_SECONDS=3600.",
   ],
 };
 
@@ -98,16 +98,18 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
     ...(targets[0]?.name === "shipped-cache" && tested.length === 0 ? NOTHING_FOUND : []),
     `The jobs test ${counted(targets.length, "target")}:`,
     ...targets.flatMap(targetLines),
-    ...setup.debianPackages.map((name) => `They need the Debian package ${name}.`),
-    ...setup.condaPackages.map((name) => `They need the conda-forge package ${name}.`),
-    ...(hasCheckout ? [`They begin with: ${setup.steps.map(({ command }) => command).join(", ")}`] : []),
+    ...setup.debianPackages.map((name) => `The jobs need the Debian package ${name}.`),
+    ...setup.condaPackages.map((name) => `The jobs need the conda-forge package ${name}.`),
+    ...(hasCheckout ? [`The jobs begin with: ${setup.steps.map(({ command }) => command).join(", ")}`] : []),
     ...(state?.remarks ?? []),
     "",
     ...files.map(({ file }) => `written: ${file}`),
     "",
     ...NEXT[server],
     ...targets.flatMap(({ name, hasOnlyTrials }) =>
-      hasOnlyTrials === true ? `${name} has recorded tests, which are searched and never hunted.` : [],
+      hasOnlyTrials === true
+        ? `${name} has recorded tests, so its job uses cache-sim run but not cache-sim hunt.`
+        : [],
     ),
   ];
   printLines(stdout, lines.map(visible));
@@ -130,7 +132,7 @@ function withoutStderr(context: CliContext): CliContext {
 
 function namedBy({ system = [], variant = [], policy = [] }: InitCiFlags, cwd: string): Tested[] {
   if (variant.length > 0 && system.length !== 1) {
-    throw new UsageError(`--variant ${variant[0]}: variants are those of a system: give one --system FILE`);
+    throw new UsageError(`--variant ${variant[0]}: only a system has variants: give one --system FILE`);
   }
   return [
     ...[...new Set(system.map((file) => pathFrom(file, cwd)))].map((file) => ({ system: file, variant })),

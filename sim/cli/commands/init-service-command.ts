@@ -323,7 +323,7 @@ function entryOf(program: string, root: string): string {
     throw new InitError(`FILE ${program}: there is no such file; paths start at ${root}`);
   if (isFile(path) && /^$|^\.[cm]?[jt]sx?$/.test(extname(path))) return path;
   throw new InitError(
-    `FILE ${program}: expected the file with which a Node.js program begins, such as src/server.ts`,
+    `FILE ${program}: expected the entry point of a Node.js program, such as src/server.ts`,
   );
 }
 

@@ -62,7 +62,7 @@ export function proposalLines(proposal: Proposal, willWrite: boolean): string[] 
   const { file, before, changes, discovery } = proposal;
   const { notes } = discovery.draft;
   const byHand = changes.some(({ action }) => action === "by-hand")
-    ? " (! is left to you, since the file computes that part)"
+    ? " (make the changes marked ! by hand, because the file computes those values)"
     : "";
   const heading =
     changes.length === 0
@@ -99,7 +99,11 @@ export function trialLines({
     ...(count === 0 ? [] : [heading, ...items(groups), ""]),
     ...(needs.length === 0
       ? []
-      : ["Git does not get all that this needs. A new checkout, as in CI, needs:", ...items(needs), ""]),
+      : [
+          "This machine file depends on things that are not in git. A new checkout, as in CI, needs:",
+          ...items(needs),
+          "",
+        ]),
   ];
 }
 

@@ -149,7 +149,7 @@ export async function prepareCampaign(
     });
   const { jobs, skipped } = selectPolicyJobs(registry, possible, [...words, ...(usual.scenarios ?? [])]);
   if (jobs.length === 0 && skipped.length > 0)
-    throw new UsageError([...skipped, "no scenario is left: name one to run it anyway"]);
+    throw new UsageError([...skipped, "every scenario was skipped: name one to run it anyway"]);
   printLines(stderr, skipped);
   if (formats.has("lcov") && !registry.systems.some(({ machines }) => machines !== undefined))
     throw new UsageError([

@@ -96,7 +96,7 @@ export function createPreparer(
       if (!found) return;
       printLines(stderr, [
         visible(
-          `${subject}: its first start makes ${counted(found.savedCalls, "call")} more than later ones, so runs begin from what it stores; multiples of ${found.disturbedEvery} among the seeds begin with empty databases`,
+          `${subject}: its first start makes ${counted(found.savedCalls, "call")} more than later ones, so runs begin with the data that it stores; seeds that are multiples of ${found.disturbedEvery} begin with empty databases`,
         ),
       ]);
     },

@@ -8,7 +8,7 @@ export function requireReal(flags: {
 }): void {
   if (flags.compare === true)
     throw new UsageError("--compare puts real runs beside simulated ones: add --real");
-  if (flags.programs !== undefined) throw new UsageError("--programs are run with --real: add that");
+  if (flags.programs !== undefined) throw new UsageError("--programs applies only to real runs: add --real");
   if (flags.times === undefined) return;
   throw new UsageError(
     "--times repeats a run with --real: a simulated run is the same each time, so use more seeds",
@@ -27,7 +27,7 @@ export function refuseWithReal<Flags extends object>(
   const wrong = names.filter((name) => given[name] !== undefined && given[name] !== false);
   if (wrong.length === 0) return;
   const flags = wrong.map((name) => `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`);
-  throw new UsageError(`--real runs processes, which know nothing of ${flags.join(", ")}: leave it out`);
+  throw new UsageError(`--real does not support ${flags.join(", ")}: leave it out`);
 }
 
 /** The words of a command that runs the same programs again. */

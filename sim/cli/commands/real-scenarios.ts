@@ -49,7 +49,9 @@ export async function runRealScenarios(
     "regressions",
   ]);
   if (words.length === 0) {
-    throw new UsageError("--real takes the time that the scenario says: name one, such as partition-heal");
+    throw new UsageError(
+      "--real runs in real time, so it needs a scenario: name one, such as partition-heal",
+    );
   }
   const cwd = context.process.cwd();
   const invariantFiles = requireInvariantFiles(flags.invariant ?? [], cwd);

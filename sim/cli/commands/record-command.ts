@@ -121,7 +121,7 @@ async function writeAndReplay(
   const { files, machines, changes, notes } = await writeFiles(root, file, recording, sent);
   print([
     "",
-    ...(sent === undefined ? wroteLines({ files, machines }) : [`Made the state of ${file} anew.`]),
+    ...(sent === undefined ? wroteLines({ files, machines }) : [`Recreated the recorded state of ${file}.`]),
     ...(changes.length === 0 ? [] : ["", `Changes to ${file}:`, ...changes.flatMap(changeLines)]),
     ...(notes.length === 0 ? [] : ["", "To check:", ...items(notes)]),
     "",

@@ -12,7 +12,7 @@ import { startBudget } from "./time-budget.ts";
 
 function seedsIn({ seeds, seed }: GivenRunFlags): SeedRange | undefined {
   if (seeds !== undefined && seed !== undefined)
-    throw new UsageError("--seed is one of --seeds: give one of them");
+    throw new UsageError("--seed and --seeds cannot be combined: give one of them");
   return seed === undefined ? seeds : { first: seed, last: seed };
 }
 
@@ -30,7 +30,7 @@ async function run(context: CliContext, given: GivenRunFlags, ...words: string[]
     throw new UsageError(
       given.real
         ? "--json is for simulated runs: leave out --real"
-        : "--json prints nothing else: give --output a file",
+        : "--json already uses standard output: give --output a file",
     );
   }
   if (given.real) {

@@ -64,9 +64,7 @@ export async function runHunt(
   const { jobs, registry } = prepared;
   if (jobs.some(({ scenario }) => scenario.strategy === GUIDED)) {
     const advice = "use random, pct or portfolio here, and guided with `cache-sim run`";
-    throw new UsageError(
-      `a hunt cannot have the strategy guided, which needs seeds in their order: ${advice}`,
-    );
+    throw new UsageError(`a hunt cannot use the guided strategy, which must run seeds in order: ${advice}`);
   }
   const files = openHunt({ folder, shard, jobs, isStrict, earlier });
   const hunt = createHunt({

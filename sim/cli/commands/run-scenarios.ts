@@ -58,7 +58,7 @@ export async function runScenarios(
   const isExpected = expectedViolations(registry, flags.strict);
   if (flags.shard !== undefined && process.argv.some((word) => RANDOM_SEEDS.test(word))) {
     printLines(stderr, [
-      "every machine draws other seeds with random:N, so `merge` cannot join them; TEXT:N draws the same everywhere",
+      "each shard draws different seeds with random:N, so `merge` cannot join them; TEXT:N draws the same everywhere",
     ]);
   }
   if (jobs.some(({ trials }) => trials === undefined))
@@ -101,7 +101,7 @@ export async function runScenarios(
   if (choosesPairs && ofShard.length === 0 && flags.shard === undefined) {
     const last = Math.max(...jobs.map(({ trials }) => trials?.pairs.length ?? 0));
     throw new UsageError(
-      `--seeds: in this search they number the pairs of requests, and the last is ${last}`,
+      `--seeds: in this search a seed is the index of a request pair, and the last is ${last}`,
     );
   }
   const ran = await printedCampaign(context, flags, {

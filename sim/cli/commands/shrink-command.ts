@@ -64,7 +64,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
     case "nondeterministic":
       printLines(stdout, [
         page.style.bad(visible(`NOT DETERMINISTIC: ${shrinking.mismatch.summary}`)),
-        "shrink needs a plan whose runs are all the same",
+        "shrink needs a plan that runs deterministically",
       ]);
       return EXIT.violation;
     case "interrupted":

@@ -14,7 +14,7 @@ export function skippingUnchanged({ process }: CliContext, job: Job, unchanged: 
   const whyElse =
     cacheFolder() === null
       ? "the disk cache is off"
-      : "they are not known to have held in a search with --changed";
+      : "no earlier search with --changed is known to have passed them";
   const why = seeds.size === pairs.length ? "" : `, since ${unchanged.why ?? whyElse}`;
   const amount = `${count(pairs.length - seeds.size)} of ${count(pairs.length)}`;
   const survey = trials.code?.isRenewed === true ? "; the earlier survey still holds" : "";

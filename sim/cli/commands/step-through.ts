@@ -13,7 +13,7 @@ const [ENTER, LEAVE] = ["\u001b[?1049h\u001b[?25l", "\u001b[?25h\u001b[?1049l"];
 export function requireTerminal({ stdin, stdout }: CliProcess): void {
   if (stdin.isTTY && stdout.isTTY) return;
   throw new UsageError(
-    "--step needs a terminal, for its keys and its screen; --around EVENT and --state MACHINE@EVENT print to a file or a pipe",
+    "--step needs an interactive terminal; --around EVENT and --state MACHINE@EVENT print to a file or a pipe",
   );
 }
 

@@ -37,7 +37,7 @@ export function startBudget(budgetMs = Infinity, nowMs = (): number => performan
         return `  ${name}: ${span((next?.fromMs ?? nowMs()) - fromMs)}${end}`;
       });
       const advice = hasCache
-        ? "The next command reuses what is kept, and so gets further. If it ends at the same step, give a larger --time-budget, or none, once. In CI, keep the disk cache between jobs."
+        ? "The next command reuses the finished steps, so it gets further. If it stops at the same step, run it once with a larger --time-budget, or with none. In CI, keep the disk cache between jobs."
         : "Give a larger --time-budget, or switch the disk cache on, so that later commands reuse these steps.";
       return [`--time-budget: its ${span(budgetMs)} ended before anything was tested.`, ...lines, advice];
     },

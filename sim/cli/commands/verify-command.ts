@@ -55,7 +55,7 @@ async function verifyFindings(
     wanted.push({ id: idOf(file), file, plan: (await loadReplayable(file, {}, process)).plan });
   if (regressionFile !== null && wanted[0]?.plan.regression === undefined)
     throw new UsageError(
-      `${files[0]} does not say what it broke: keep it with cache-sim shrink --save while it fails`,
+      `${files[0]} does not record which invariant it violated: save it with cache-sim shrink --save while it fails`,
     );
   const known = all.flatMap((file) => {
     const loaded = readPlan(file, knownNames);
@@ -113,7 +113,7 @@ function filesOf(
   const files = words.length === 0 ? [...all] : [...new Set(named.flatMap((file) => file ?? []))];
   if (files.length === 0 || named.includes(null))
     throw new UsageError(
-      `there is no finding in ${folder}: cache-sim run writes those of services there; or name a plan`,
+      `there is no finding in ${folder}: run cache-sim run on a service first, or name a plan file`,
     );
   if (save !== undefined && files.length > 1)
     throw new UsageError(`--save keeps one finding: name one of ${files.map(idOf).join(", ")}`);

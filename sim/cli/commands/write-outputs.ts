@@ -32,7 +32,7 @@ export async function writeOutputs(
     const text = await textOf(output, options);
     if (output.format === "lcov" && text === "")
       printLines(process.stderr, [
-        "--output lcov: no code was counted; each shard needs this flag too, and node_modules is left out",
+        "--output lcov: no coverage was collected; each shard needs this flag too, and node_modules is left out",
       ]);
     if (file === "-") {
       if (output.format === "github") writeLogCommands(process.stdout, text);

@@ -24,7 +24,7 @@ export function initSkeleton(kind: SkeletonKind) {
   const { before, after } = SKELETONS[kind];
   return toAction(async (context, _flags: object, name: string): Promise<ExitCode> => {
     if (!NAME.test(name)) {
-      const expected = `expected small letters, digits and '-', beginning with a letter, such as my-${kind}`;
+      const expected = `expected lowercase letters, digits and '-', beginning with a letter, such as my-${kind}`;
       throw new UsageError(`NAME "${name}": ${expected}`);
     }
     const file = `${name}.${kind === "study" ? "yaml" : "ts"}`;

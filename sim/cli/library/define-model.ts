@@ -5,12 +5,16 @@ const PARTS = {
   name: { is: (part) => typeof part === "string", expected: 'a text, such as "stack"' },
   names: {
     is: (part) => typeof part === "object" && part !== null && !Array.isArray(part),
-    expected: 'the name in histories of each operation, and that for step, such as { push: "push" }',
+    expected:
+      'a map from each operation name in histories to the name that step receives, such as { push: "push" }',
   },
   queries: { is: Array.isArray, expected: "a list of the operations that change nothing, [] for none" },
   initial: { is: isFunction, expected: "a function that gives the first state, such as () => []" },
   step: { is: isFunction, expected: "a function that gives the state after a call" },
-  identify: { is: isFunction, expected: "a function that gives each state a text, such as JSON.stringify" },
+  identify: {
+    is: isFunction,
+    expected: "a function that converts a state to a string, such as JSON.stringify",
+  },
 } satisfies Partial<Record<keyof ModelSpec<unknown>, Part>>;
 
 interface Part {

@@ -73,7 +73,7 @@ export function toRegression(
   story: string,
 ): ReturnType<typeof regressionOf> {
   const found = withParts(
-    "toRegression: expected what shrink(plan) gives for one that fails",
+    "toRegression: expected the result of shrink(plan) for a failing plan",
     shrunk,
     "plan",
     "fingerprint",

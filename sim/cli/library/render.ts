@@ -60,7 +60,7 @@ export function exportLines(kind: ExportKind, replay: Replay, writer?: Writer): 
 
 function replayGiven(given: Replay): Replay {
   if (given?.outcome?.plan !== undefined && Array.isArray(given.events)) return given;
-  throw new RangeError(`expected what replay(plan) gives, got ${shown(given)}`);
+  throw new RangeError(`expected the result of replay(plan), got ${shown(given)}`);
 }
 
 function thisWriter(): Writer {

@@ -84,7 +84,7 @@ export async function replayRegression(
   const found = await readyPlan(plan, {}, registryGiven(harness));
   const { regression } = found.plan;
   if (regression === undefined) {
-    throw new RangeError("the plan is no regression: toRegression(shrunk, expected, story) makes one");
+    throw new RangeError("the plan is not a regression: toRegression(shrunk, expected, story) makes one");
   }
   return replayRegressionOf({ ...found.plan, regression }, found.registry, options);
 }

@@ -45,7 +45,7 @@ export function shardOfTask(env: NodeJS.ProcessEnv, count: number | null): Shard
   if (shard === undefined) throw new Error(nothingFound(env));
   if (others.some((other) => other.index !== shard.index || other.count !== shard.count)) {
     const names = asked.map(({ name, indexName }) => `${name} (${indexName})`).join(" and ");
-    throw new Error(`${names} number this job; say which part it is, such as 3/8`);
+    throw new Error(`${names} each give this job an index; name the shard yourself, such as 3/8`);
   }
   return shard;
 }
@@ -66,7 +66,7 @@ function counted(name: string, indexName: string, first: 0 | 1, countName: strin
       const index = (read(indexName) ?? 0) - first + 1;
       if (index < 1 || index > count) {
         const range = `${first} to ${count - 1 + first}`;
-        throw new Error(`${indexName} is ${index - 1 + first}, and the jobs of ${count} have ${range}`);
+        throw new Error(`${indexName} is ${index - 1 + first}, but ${count} jobs are numbered ${range}`);
       }
       return { index, count };
     },
@@ -97,10 +97,10 @@ function shardOfSlurm(read: ReadNumber, given: number | null): Shard {
 
 function nothingFound(env: NodeJS.ProcessEnv): string {
   if (isSet(env, "GITHUB_ACTIONS")) {
-    return "GitHub tells the matrix only to the workflow: use ${{ matrix.shard }}/${{ strategy.job-total }}";
+    return "GitHub Actions does not put the matrix index in the environment: use ${{ matrix.shard }}/${{ strategy.job-total }}";
   }
   const names = schedulers.map(({ indexName }) => indexName).join(", ");
-  return `this is not a job of an array (none of ${names} is set); say which part it is, such as 3/8`;
+  return `this is not an array job (none of ${names} is set); name the shard yourself, such as 3/8`;
 }
 
 function isSet(env: NodeJS.ProcessEnv, name: string): boolean {

@@ -5,7 +5,7 @@ import { wholeNumber } from "./whole-number.ts";
 export function parseTimeBudget(input: string): number {
   const parsed = parseDuration(input);
   if ("expected" in parsed) throw new Error(`expected ${parsed.expected}`);
-  if (parsed.value === 0) throw new Error("expected more than 0: nothing can be tried in no time");
+  if (parsed.value === 0) throw new Error("expected a duration greater than 0");
   return parsed.value;
 }
 

@@ -3,7 +3,7 @@ import { count } from "../../campaign/report/text/units.ts";
 import { countSeeds, type SeedRange, SEEDS_MAX } from "../../engine/registry/job.ts";
 
 const FORM =
-  "a seed such as 17, a range such as 1..200, random:200 for as many fresh ones, or TEXT:200 for those of a " +
+  "a seed such as 17, a range such as 1..200, random:200 for 200 new seeds, or TEXT:200 for seeds derived from a " +
   "text, such as a commit";
 /** `random:200` at the end of a word, as in `--seeds=random:200`. */
 export const RANDOM_SEEDS = /(^|=)random:\d+$/;

@@ -9,7 +9,7 @@ export function parseShard(input: string, env: NodeJS.ProcessEnv): Shard {
   const [, given, total] = match ?? [];
   const isAuto = match !== null && given === undefined;
   if (!isAuto && (given === undefined || total === undefined)) {
-    throw new Error("expected one of how many, such as 3/8, or auto in a job of an array");
+    throw new Error("expected INDEX/TOTAL, such as 3/8, or auto in an array job");
   }
   const wanted = total === undefined ? null : Number(total);
   if (wanted !== null) requireCount(wanted);

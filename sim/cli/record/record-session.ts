@@ -72,7 +72,7 @@ async function senderOf(
   } = file !== undefined && isRecorded(root, file) && !isOfTests(root, file) ? recordedIn(root, file) : {};
   if (file === undefined || source === undefined)
     throw new UsageError(
-      "--send: there is no recorded machine file with a file of requests here: record once without --send",
+      "--send: there is no recorded machine file with a request file here: record once without --send",
     );
   const whole = await readScript(hostPath(join(root, source)), { name: source });
   const excluded = new Set(exclude.flatMap((pattern) => matching(whole.steps, pattern)));
@@ -130,7 +130,7 @@ function requireWhole(session: Session, chosen: readonly Starts[]): void {
         ? "nothing was recorded: the command has started no Node.js process on this computer. Run the service itself outside of Docker, and let the command keep NODE_OPTIONS"
         : all.some(({ ports }) => ports.size > 0)
           ? "nothing was recorded: the service got no HTTP request. Use it while the command runs"
-          : "nothing was recorded: no Node.js process of the command has listened on a port. A script that sets NODE_OPTIONS must keep what that has",
+          : "nothing was recorded: no Node.js process of the command has listened on a port. A script that sets NODE_OPTIONS must append to its existing value",
     );
   const stores = new Map(
     (session.runsTests ? all : chosen.flat()).flatMap(({ peers }) =>
@@ -174,7 +174,7 @@ export async function recordSession({ process }: CliContext, task: Task): Promis
   const isTerminal = stdin.isTTY && stderr.isTTY && (shell["CI"] ?? "") === "";
   if (!isTerminal && !flags.yes)
     throw new UsageError(
-      "record copies the databases of your service, and asks first. Without a terminal it needs --yes: make sure that they are not those of production",
+      "record copies the databases of your service, and asks first. Without a terminal it needs --yes: make sure that they are not production databases",
     );
   for (const file of flags.send ? [] : [false, true].flatMap((each) => task.fileFor(each) ?? []))
     readRecording(root, file);

@@ -20,7 +20,7 @@ export interface Watched {
 }
 
 function statusOf({ processes: { all }, failures, runsTests, capture }: Session, isSending: boolean): string {
-  if (failures.size > 0) return "A store has no copy, so this recording will not be kept";
+  if (failures.size > 0) return "A data store was not copied, so this recording will not be kept";
   if (runsTests) return `Recording: ${counted(capture.requests.size, "request")} of tests`;
   const served = all.flatMap((each) => each.served);
   const [routes, writes] = [served, served.filter(({ isWrite }) => isWrite)].map(

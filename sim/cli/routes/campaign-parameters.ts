@@ -9,7 +9,9 @@ import { parsed, repeatable, text, toggle } from "../route.ts";
 import { systemFile, variant } from "./parameters.ts";
 
 /** Format and file of a campaign's report. */
-export const output = repeatable(parsed(parseOutput, "FORMAT=FILE", "Write a report: FORMAT=FILE; repeatable"));
+export const output = repeatable(
+  parsed(parseOutput, "FORMAT=FILE", "Write a report: FORMAT=FILE; repeatable"),
+);
 
 export const tag = repeatable(text("TAG", "Only scenarios with this tag"));
 

@@ -102,8 +102,8 @@ EXIT CODES
   3    undecided: a search exceeded its budget, or too few operations
        succeeded. Codes 1 and 2 take precedence`,
   flags: {
-    model: text("NAME|FILE", "Default: guessed"),
-    format: text("NAME", "Default: guessed"),
+    model: text("NAME|FILE", "Data model (default: detected)"),
+    format: text("NAME", "File format (default: detected)"),
     initial: text("JSON", "Initial value"),
     nil: choice(["absent", "unknown"], "Meaning of a read of nil"),
     failedCas: choice(["mismatch", "ignored"], "Meaning of a failed cas"),

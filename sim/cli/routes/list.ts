@@ -8,7 +8,7 @@ scenarios/ folder, and the policies. --full describes every scenario, each
 policy's guarantees, the fault kinds and the invariants.`,
   outro: "",
   flags: {
-    full: toggle("Show details (implied by the other flags)"),
+    full: toggle("Show details (other flags imply it)"),
     policy: repeatable(text("NAME", "Policy file to add; repeatable")),
     invariant: repeatable(invariantFile, "Invariant file to add"),
   },

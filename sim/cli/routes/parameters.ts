@@ -18,7 +18,9 @@ export const strategy = parsed(parseStrategy, "STRATEGY", "random, pct, pct:DEPT
 export const under = text("CONDITION", "Study condition to run under");
 
 /** Another build of the system, which some machines of a scenario run. */
-export const release = repeatable(parsed(parseRelease, "NAME=PATH", "Another build, as NAME=PATH; repeatable"));
+export const release = repeatable(
+  parsed(parseRelease, "NAME=PATH", "Another build, as NAME=PATH; repeatable"),
+);
 
 export const seed = (brief: string) => parsed(parseSeed, "N", brief);
 
@@ -48,7 +50,7 @@ export const save = parsed(parseName, "NAME", "Save as a regression with this na
 /** A name of a file without its folder and its extension. */
 function parseName(input: string): string {
   if (/^[a-z0-9][a-z0-9-]{0,63}$/.test(input)) return input;
-  throw new Error("expected a name of small letters, digits and '-', such as lost-update");
+  throw new Error("expected a name of lowercase letters, digits and '-', such as lost-update");
 }
 
 /** Selects one failure of a run. */

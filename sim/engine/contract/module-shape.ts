@@ -11,7 +11,7 @@ export const oneLineText = z
 
 export const smallName = z
   .string()
-  .regex(/^[a-z][a-z0-9-]{0,63}$/, "expected a name of small letters, digits and '-'");
+  .regex(/^[a-z][a-z0-9-]{0,63}$/, "expected a name of lowercase letters, digits and '-'");
 
 /** The first problem of the export `name`, as in `system.summary: expected one line`, or null. */
 export function shapeProblem(schema: z.ZodType, name: string, exported: unknown): string | null {

@@ -40,7 +40,7 @@ export function requireKnownNames(plan: Plan, system: System): void {
   refuse(checkPlan(plan, knownOf(plan, system)).filter(({ isVoid }) => isVoid));
   if (system.withPolicy === undefined || !isSubjectFile(subjectBaseName(plan.policy))) return;
   if (findSubject([system], plan.policy) !== undefined) return;
-  throw new RangeError(`plan policy: ${plan.policy} is no policy of the system ${system.name}`);
+  throw new RangeError(`plan policy: ${plan.policy} is not a policy of the system ${system.name}`);
 }
 
 /** Programs that were written for version 1 of plans may pass some or all operations in its form. */

@@ -34,7 +34,7 @@ export function systemGiven(given: GivenSystem, systems: readonly System[]): Sys
     throw new RangeError(`system: expected a System, such as cacheSystem, or its name, got ${shown(given)}`);
   }
   const workload = workloadGiven(given.workload, given.name) ?? systems[0]?.workload;
-  if (workload === undefined) throw new RangeError(`system: ${given.name} does not say what its clients do`);
+  if (workload === undefined) throw new RangeError(`system: ${given.name} defines no client workload`);
   return { ...given, workload };
 }
 

@@ -47,7 +47,7 @@ function codeOf(path: string): Code {
   const place = resolve(systemFileOf(path));
   const found = statSync(place, { throwIfNoEntry: false });
   if (found === undefined) {
-    throw new ReleaseError(`${path}: there is nothing of that name; paths start at ${process.cwd()}`);
+    throw new ReleaseError(`${path}: there is no such file or folder; paths start at ${process.cwd()}`);
   }
   return found.isFile() ? { entry: place, files: [place] } : packageCode(path, place);
 }

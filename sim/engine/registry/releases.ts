@@ -60,7 +60,7 @@ export function requireReleaseNames(given: readonly string[], known: readonly st
   if (unknown === undefined) return;
   const expected =
     known.length === 0
-      ? "none of what is run has machines of another release"
+      ? "no selected scenario or plan uses another release"
       : `expected ${oneOf("releases", known)}${didYouMean(unknown, known)}`;
   throw new ReleaseError(`--release ${unknown}: ${expected}`);
 }

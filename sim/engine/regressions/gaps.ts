@@ -25,7 +25,7 @@ export function gapsIn(record: RunRecord): Gaps {
           `the call "${call}" is gone${isUntested ? "" : ", so the other calls of the request were tried"}`,
       ),
       ...(untested.length > 0
-        ? ["its requests are refused, do not repeat, or no longer meet its fault"]
+        ? ["its requests are rejected, are not repeatable, or no longer trigger its fault"]
         : []),
     ];
     return { phrases, isUntested };
@@ -45,7 +45,7 @@ export function gapsIn(record: RunRecord): Gaps {
 
 /** A phrase that follows the name of the plan. */
 export function untestedText({ phrases }: Gaps): string {
-  return `no longer tests anything: ${phrases.join("; ")}. To aim it anew: npx cache-sim verify FILE --save NAME --force`;
+  return `no longer tests anything: ${phrases.join("; ")}. To update it: npx cache-sim verify FILE --save NAME --force`;
 }
 
 function missedText(fault: Fault): string {

@@ -19,7 +19,7 @@ export function readRegression(file: string, registry: Registry): Loaded<Regress
   const { regression } = loaded.value;
   if (regression !== undefined) return { ok: true, value: { ...loaded.value, regression } };
   const message =
-    "missing: expected what has to become of the plan; `cache-sim shrink --save` writes it, and other plans " +
+    "missing: expected the result that this regression should have; `cache-sim shrink --save` writes it, and other plans " +
     "belong elsewhere";
   return { ok: false, problems: [{ file, position: null, path: "regression", message }] };
 }
@@ -97,7 +97,7 @@ function summaryOf(
   isSame: boolean,
 ): string {
   const has = violation === null ? `keeps ${invariant}` : `breaks ${invariant}`;
-  if (expected === "passes") return violation === null ? `${has}, as it has to` : `${has} again`;
-  if (violation === null) return `no longer breaks ${invariant}, which it is kept for`;
-  return isSame ? `${has}, as it has to` : `${has}, but not in the way that it is kept for`;
+  if (expected === "passes") return violation === null ? `${has}, as expected` : `${has} again`;
+  if (violation === null) return `no longer breaks ${invariant}, although it is expected to`;
+  return isSame ? `${has}, as expected` : `${has}, but not in the way that was saved`;
 }

@@ -7,7 +7,7 @@ test("what a model lacks is told with what is expected there, also where somethi
     new RangeError("defineModel: initial: expected a function that gives the first state, such as () => []"),
   );
   expect(() => defineModel({ ...parts, initial: () => 0, names: ["pop"] } as never)).toThrow(
-    "defineModel: names: expected the name in histories of each operation, and that for step, such as " +
+    "defineModel: names: expected a map from each operation name in histories to the name that step receives, such as " +
       '{ push: "push" }; identify: expected a function',
   );
   expect(() => defineModel(undefined as never)).toThrow(

@@ -121,7 +121,7 @@ describe("changes of members", () => {
     const [first, ...others] = needed.changes ?? [];
     const unsure = { ...needed, changes: [{ atMs: 1, ...first, givesUpMs: 1 }, ...others] };
     expect(checkPlan(unsure, { ...known, systems: ["cache"] }).map(({ message }) => message)).toEqual([
-      "leave 2 members for a replication of 3 if those that are given up are not made",
+      "leave 2 members for a replication of 3 if the changes that the operator abandons never happen",
     ]);
   });
 
@@ -161,7 +161,7 @@ describe("changes of members", () => {
     ]);
     expect(problemsOf("[{ add: [s1] }, { remove: [s1] }]")).toEqual([]);
     expect(problemsOf("[{ add: [s1] }, { remove: [s1], meanwhile: 5ms }]")).toEqual([
-      expect.stringContaining('"s1" cannot come and go at once'),
+      expect.stringContaining('"s1" cannot join and leave in overlapping changes'),
     ]);
   });
 
@@ -175,7 +175,7 @@ describe("changes of members", () => {
     ["{ drain: [s1] }", /changes\[0\]\.drain\[0\].*"s1" is no member by then/],
     ["{ add: [s9] }", /changes\[0\]\.add\[0\].*expected .*got "s9"/],
     ["{ remove: [n1, n2] }", /changes\[0\].*leaves 2 members for a replication of 3/],
-    ["{ add: [s1], meanwhile: 1ms }", /changes\[0\]\.meanwhile.*there is no change before/],
+    ["{ add: [s1], meanwhile: 1ms }", /changes\[0\]\.meanwhile.*there is no previous change/],
     ["{ at: 1s }", /changes\[0\].*names no machine/],
     ["{ add: [s1], at: 9s..11s }", /changes\[0\]\.at.*within the safety phase \(10s\)/],
   ])("%s is refused, with its line", (change, message) => {

@@ -163,7 +163,7 @@ describe("a text that is no plan", () => {
     [
       "too large a file that is not JSON",
       `a: ${"x".repeat(1_048_576)}`,
-      "p.json: larger than 1 MiB: so much must be JSON, starting with a brace",
+      "p.json: larger than 1 MiB: a file of this size must be JSON, starting with a brace",
     ],
   ])("%s", (_, text, problem) => {
     expect(problemsOf(text)).toEqual([problem]);
@@ -225,7 +225,7 @@ describe("what is wrong with a field", () => {
       (plan) => Object.assign(plan.operations[1] as object, { kind: "get" }),
       [
         '"kind": "get"',
-        'operations[1].kind: plans of version 1 have it: write "f": "set", "input": { "value": "a" } here',
+        'operations[1].kind: this field is from version 1 of the plan format: write "f": "set", "input": { "value": "a" } here',
       ],
     ],
     [
@@ -437,7 +437,7 @@ describe("what does not fit together", () => {
       (plan) => plan.faults.push({ kind: "crash", startMs: 200, endMs: 300, machine: "n2" }),
       [
         '200,\n      "endMs": 300',
-        "faults[1].startMs: expected at most 1 at once that lose what they stored, and at 200 ms it is n1, n2: of 3 replicas a majority must remember, or no system could keep what it acknowledged",
+        "faults[1].startMs: expected at most 1 of the machines to lose data at the same time, but at 200 ms data is lost on n1, n2: of 3 replicas a majority must keep its data, or no system could keep what it acknowledged",
       ],
     ],
     [

@@ -399,22 +399,22 @@ describe("what does not fit together", () => {
     [
       "a budget that no system could survive",
       "budget: { forgetting: 2 }\n",
-      "s.yaml:3:23 budget.forgetting: expected at most 1, got 2: of 3 replicas a majority must remember, or no system could keep what it acknowledged; name `invariants` that hold all the same",
+      "s.yaml:3:23 budget.forgetting: expected at most 1, got 2: of 3 replicas a majority must keep its data, or no system could keep what it acknowledged; name `invariants` that hold even then",
     ],
     [
       "a fault that the budget never allows",
       "budget: { forgetting: 0 }\nfaults:\n  - kind: crash\n",
-      "s.yaml:5:11 faults[0].kind: crash makes a machine forget, but budget.forgetting is 0: allow 1, or leave the fault out",
+      "s.yaml:5:11 faults[0].kind: crash makes a machine lose its data, but budget.forgetting is 0: allow 1, or leave the fault out",
     ],
     [
       "a fault that too few replicas never allow",
       "cluster: { machines: 5, replication: 2 }\nfaults:\n  - kind: crash\n",
-      "s.yaml:5:11 faults[0].kind: crash makes a machine forget, but with replication 2 no majority would remember: use 3 or more",
+      "s.yaml:5:11 faults[0].kind: crash makes a machine lose its data, but with replication 2 no majority would keep its data: use 3 or more",
     ],
     [
       "a loss of power that nothing could survive",
       "faults:\n  - kind: power-loss\n",
-      "s.yaml:4:11 faults[0].kind: power-loss needs machines with a journal (cluster.durability: journal): without one they all forget, and no system could keep what it acknowledged",
+      "s.yaml:4:11 faults[0].kind: power-loss needs machines with a journal (cluster.durability: journal): without one every machine loses its data, and no system could keep what it acknowledged",
     ],
     [
       "a disk that nobody uses",
@@ -429,7 +429,7 @@ describe("what does not fit together", () => {
     [
       "rot where no machine may forget",
       "cluster: { machines: 2, durability: journal }\nfaults:\n  - kind: bit-rot\n",
-      "s.yaml:5:11 faults[0].kind: bit-rot makes a machine forget, but with replication 2 no majority would remember: use 3 or more",
+      "s.yaml:5:11 faults[0].kind: bit-rot makes a machine lose its data, but with replication 2 no majority would keep its data: use 3 or more",
     ],
     [
       "a sync with its median above its tail",

@@ -99,7 +99,7 @@ describe("in a scenario", () => {
   test("whoever forgets needs a budget for it, however it comes about", () => {
     for (const kind of ["crash-at", "crash-loop", "rolling-restart"]) {
       const text = `budget: { forgetting: 0 }\n${faults(`kind: ${kind}, lasts: 9500ms`)}`;
-      const problem = `faults[0].kind: ${kind} makes a machine forget, but budget.forgetting is 0: allow 1, or leave the fault out`;
+      const problem = `faults[0].kind: ${kind} makes a machine lose its data, but budget.forgetting is 0: allow 1, or leave the fault out`;
       expect(ofScenario(text)).toEqual([placed(text, problem)]);
     }
   });
@@ -107,15 +107,15 @@ describe("in a scenario", () => {
   test.each([
     [
       "kind: crash, among: n1, count: 2, lasts: 3s, between: 1s..6s",
-      "faults[0].count: expected at most 1, got 2: each takes at least 3s of 5s, and a machine goes down once at a time",
+      "faults[0].count: expected at most 1, got 2: each takes at least 3s of 5s, and outages of one machine cannot overlap",
     ],
     [
       "kind: crash, count: 50..60, lasts: 1s..2s",
-      "faults[0].count: expected at most 30, got 50: each takes at least 1s of 10s, and a machine goes down once at a time",
+      "faults[0].count: expected at most 30, got 50: each takes at least 1s of 10s, and outages of one machine cannot overlap",
     ],
     [
       "kind: power-loss, count: 3, lasts: 4s",
-      "faults[0].count: expected at most 2, got 3: each takes at least 4s of 10s, and a machine goes down once at a time",
+      "faults[0].count: expected at most 2, got 3: each takes at least 4s of 10s, and outages of one machine cannot overlap",
     ],
   ])("more than there is room for, %s", (fault, problem) => {
     const text = `cluster: { machines: 3, durability: journal }\n${faults(fault)}`;

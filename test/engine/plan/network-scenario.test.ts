@@ -77,7 +77,7 @@ describe("zones", () => {
     [
       "a zone that is called like a machine",
       "cluster:\n  zones: { n1: [n1, n2], z2: [n3] }\n",
-      "s.yaml:4:12 cluster.zones.n1: the name of a machine: give the zone another one",
+      "s.yaml:4:12 cluster.zones.n1: a machine already has this name: rename the zone",
     ],
     [
       "an empty zone",
@@ -171,7 +171,7 @@ describe("a network", () => {
     [
       "zones that are not there",
       "  crossZone: { loss: 1% }\n",
-      "s.yaml:4:3 network.crossZone: there are no two zones: say in cluster.zones which machines are where",
+      "s.yaml:4:3 network.crossZone: needs at least two zones: assign machines to zones in cluster.zones",
     ],
     [
       "a link to nowhere",
@@ -181,7 +181,7 @@ describe("a network", () => {
     [
       "an entry that changes nothing",
       "  links:\n    - { from: n1 }\n",
-      "s.yaml:5:7 network.links[0]: changes nothing: expected what is different on these links, such as loss",
+      "s.yaml:5:7 network.links[0]: changes nothing: expected a setting to override on these links, such as loss",
     ],
     [
       "an unknown field of an entry",

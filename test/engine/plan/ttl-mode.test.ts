@@ -87,8 +87,8 @@ describe("where values expire by monotonic clocks", () => {
 
   test("what cannot be is refused, where it is written", () => {
     expect(problemsOf("cluster: { ttlMode: relative, durability: journal }\n")).toEqual([
-      "s.yaml:3:21 cluster.ttlMode: relative times to live cannot be kept in a journal: nobody knows how long the " +
-        "power was off. Take absolute ones, or cluster.durability memory",
+      "s.yaml:3:21 cluster.ttlMode: relative times to live cannot be kept in a journal: a restarted machine cannot tell " +
+        "how long it was down. Use absolute ones, or set cluster.durability to memory",
     ]);
     expect(
       problemsOf(

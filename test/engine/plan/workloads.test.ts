@@ -128,7 +128,9 @@ describe("clients that think", () => {
   });
 
   test("have no rounds, and have to be done in time", () => {
-    expect(messageOf("{ think: 5ms, gap: 10ms }")).toContain("take gap out, or think");
-    expect(messageOf("{ operations: 1000, think: 1s }")).toContain("let the clients think less");
+    expect(messageOf("{ think: 5ms, gap: 10ms }")).toContain("and gap (fixed rounds) cannot be combined");
+    expect(messageOf("{ operations: 1000, think: 1s }")).toContain(
+      "lower think, or the number of operations",
+    );
   });
 });

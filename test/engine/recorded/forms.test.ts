@@ -109,7 +109,7 @@ describe("a recorded trace is refused with the way out", () => {
   test("when a point may stand before decimals or thousands", () => {
     const text = "time;op;key\n1;get;a\n1.500;get;b\n3.000;get;c";
     expect(problemOf(text, BY_NAME)).toBe(
-      'r.csv:3: "1.500" may have decimals or thousands behind its last mark: say decimal: "." or decimal: "," in the trace',
+      'r.csv:3: "1.500" may use its last separator for decimals or for thousands: say decimal: "." or decimal: "," in the trace',
     );
     expect(read(text, { ...BY_NAME, decimal: "." })[1]).toBe("0.250 get b");
     expect(read(text, { ...BY_NAME, decimal: "," })[1]).toBe("0.500 get b");
@@ -118,7 +118,7 @@ describe("a recorded trace is refused with the way out", () => {
   test("when whole lines may be keys", () => {
     const text = "7;user:5\n8;user:6";
     expect(problemOf(text, { columns: { key: 1 } })).toBe(
-      'r.csv:1: nothing tells what separates the fields of "7;user:5": say delimiter: ";" or "," in the trace',
+      'r.csv:1: cannot detect the delimiter of "7;user:5": say delimiter: ";" or "," in the trace',
     );
     expect(read(text, { columns: { key: 1 }, delimiter: ";" })).toEqual(["- - 7", "- - 8"]);
     expect(read(text, { columns: { key: 1 }, delimiter: "," })).toEqual(["- - 7;user:5", "- - 8;user:6"]);

@@ -74,7 +74,7 @@ describe("a shipped scenario under a user's system", () => {
         scenarios.map((scenario) => ({ scenario, policy: tested })),
       );
     expect(remarksUnder(policy)).toEqual([
-      "left out, since only the cache has them: invariants regular, no-contradiction; faults kill-process",
+      "skipped, because these apply only to the cache: invariants regular, no-contradiction; faults kill-process",
       'crashes keep synced data, since ./mine.ts does not say survives: ["disk-loss"]',
     ]);
     expect(remarksUnder("abd")).toEqual([]);

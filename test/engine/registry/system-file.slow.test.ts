@@ -249,7 +249,7 @@ describe("a system file that cannot be used", () => {
     [
       "taken.ts",
       edited("  start,\n", "  start,\n  invariants: { linearizable: { summary: 'x', check: () => [] } },\n"),
-      /there is one of that name/,
+      /an invariant of that name already exists/,
     ],
     [
       "promise.ts",

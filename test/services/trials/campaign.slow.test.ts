@@ -54,7 +54,7 @@ test("a finding replays twice alike, and shows the lines that silence it", async
 
 test("seeds beyond the last pair are no pass", async () => {
   const { code, stderr } = await search(machineFile("visits", VISITS, FAILS), "--seeds", "5..9");
-  expect([code, stderr]).toEqual([2, expect.stringContaining("pairs of requests, and the last is 1")]);
+  expect([code, stderr]).toEqual([2, expect.stringContaining("request pair, and the last is 1")]);
 });
 
 test("a machine file that does not ask for more gets a warning", async () => {

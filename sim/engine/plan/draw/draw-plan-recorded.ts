@@ -32,7 +32,7 @@ export function drawTraceExcerpt({ workload, phases }: Scenario, draw: Draw): Tr
   const { recording } = trace;
   if (recording === undefined) {
     throw new RangeError(
-      `the trace ${trace.file} has not been read: complete the scenario by a createRecordingReader`,
+      `the trace ${trace.file} has not been read: load the scenario's files with createRecordingReader first`,
     );
   }
   const count = clients * operations;

@@ -33,7 +33,7 @@ export function checkScenarioChanges(
 ): ContentProblem[] {
   const late = changes.flatMap(({ at, meanwhile }, index): ContentProblem[] => {
     if (meanwhile !== undefined && index === 0) {
-      return [problem(["changes", index, "meanwhile"], "there is no change before: say `at` instead")];
+      return [problem(["changes", index, "meanwhile"], "there is no previous change: use `at` instead")];
     }
     if (at.max <= phases.safetyMs) return [];
     const message = `expected a time within the safety phase (${durationText(phases.safetyMs)}), got ${durationText(at.max)}`;
@@ -88,7 +88,7 @@ function checkOverlaps(changes: Scenario["changes"]): ContentProblem[] {
     if (change.meanwhile === undefined) underWay = [];
     const twice = named.find((machine) => underWay.includes(machine));
     underWay = [...underWay, ...named];
-    const message = `with discovery, "${twice}" cannot come and go at once: say \`at\` instead, which waits for the change before`;
+    const message = `with discovery, "${twice}" cannot join and leave in overlapping changes: use \`at\` instead, which waits for the change before`;
     return twice === undefined ? [] : [problem(["changes", index, "meanwhile"], message)];
   });
 }
@@ -121,10 +121,10 @@ function checkMoves(cluster: Plan["cluster"], changes: readonly Moves[]): Conten
     check("remove", true, "no member");
     check("add", false, "a member");
     if (change.add.length + change.drain.length + change.remove.length === 0) {
-      found.push(problem(path, "names no machine: say whom to add, drain or remove"));
+      found.push(problem(path, "names no machine: list the machines to add, drain or remove"));
     }
     if (members.size < (index < changes.length - 1 ? leastMembers(cluster) : cluster.replication)) {
-      const message = `leaves ${members.size} members for a replication of ${cluster.replication}: add others at once`;
+      const message = `leaves ${members.size} members for a replication of ${cluster.replication}: add machines in the same change`;
       found.push(problem(path, message));
     }
     return found;
@@ -140,6 +140,6 @@ function leastMembers({ discovery = false, replication }: Plan["cluster"]): numb
 function checkGivenUp({ cluster, changes = [] }: Plan): ContentProblem[] {
   const fewest = fewestMembers({ cluster, changes });
   if (fewest >= cluster.replication || changes.every(({ givesUpMs }) => givesUpMs === undefined)) return [];
-  const message = `leave ${fewest} members for a replication of ${cluster.replication} if those that are given up are not made`;
+  const message = `leave ${fewest} members for a replication of ${cluster.replication} if the changes that the operator abandons never happen`;
   return [problem(["changes"], message)];
 }

@@ -8,7 +8,7 @@ export function checkReplication(
   members: number,
 ): ContentProblem[] {
   if (replication <= members) return [];
-  const what = spares.length === 0 ? "machines" : "machines that are no spares";
+  const what = spares.length === 0 ? "machines" : "machines that are not spares";
   const message = `expected at most ${members}, the number of ${what}, got ${replication}`;
   return [problem(["cluster", "replication"], message)];
 }
@@ -19,7 +19,7 @@ export function checkTransport({ cluster, network }: Pick<Plan, "cluster" | "net
   const found: ContentProblem[] = [];
   if (transport === "connections" && Object.keys(network.messages ?? {}).length > 0) {
     const message =
-      "messages within a connection take no time of their own: leave it out, or take cluster.transport messages";
+      "latency per message kind does not apply to connections: remove it, or set cluster.transport to messages";
     found.push({ ...problem(["network", "messages"], message), at: "key" });
   }
   if (discovery && transport !== "connections") {
@@ -41,8 +41,8 @@ export function checkTtlMode({
   );
   if (ttlMode === "relative" && durability === "journal") {
     const message =
-      "relative times to live cannot be kept in a journal: nobody knows how long the power was off. " +
-      "Take absolute ones, or cluster.durability memory";
+      "relative times to live cannot be kept in a journal: a restarted machine cannot tell how long it was down. " +
+      "Use absolute ones, or set cluster.durability to memory";
     found.push(problem(["cluster", "ttlMode"], message));
   }
   return found;

@@ -21,7 +21,7 @@ function checkZones({ machines, zones }: ZonedCluster): ContentProblem[] {
   const zoneOf = new Map<string, string>();
   for (const [zone, members] of Object.entries(zones)) {
     if (known.has(zone)) {
-      const message = "the name of a machine: give the zone another one";
+      const message = "a machine already has this name: rename the zone";
       found.push({ path: [...path, zone], at: "key", message });
     }
     if (members.length === 0) {
@@ -76,7 +76,7 @@ function checkNetwork(
   if (crossZone !== undefined) {
     const path = ["network", "crossZone"];
     if (Object.keys(cluster.zones ?? {}).length < 2) {
-      const message = "there are no two zones: say in cluster.zones which machines are where";
+      const message = "needs at least two zones: assign machines to zones in cluster.zones";
       found.push({ path, at: "key", message });
     }
     if (crossZone.latency !== undefined) found.push(...checkLatency([...path, "latency"], crossZone.latency));
@@ -86,7 +86,9 @@ function checkNetwork(
     found.push(...checkPlace([...path, "from"], from, cluster), ...checkPlace([...path, "to"], to, cluster));
     if (rule.latency !== undefined) found.push(...checkLatency([...path, "latency"], rule.latency));
     if (Object.keys(rule).length === 0) {
-      found.push(problem(path, "changes nothing: expected what is different on these links, such as loss"));
+      found.push(
+        problem(path, "changes nothing: expected a setting to override on these links, such as loss"),
+      );
     }
   }
   return found;

@@ -297,8 +297,8 @@ function checkForgetting(plan: Plan): ContentProblem[] {
     const machines = [...new Set(down.map(({ machine }) => machine))];
     if (machines.length <= most) continue;
     const message =
-      `expected at most ${most} at once that lose what they stored, and at ${startMs} ms it is ` +
-      `${machines.join(", ")}: of ${plan.cluster.replication} replicas a majority must remember, or no system could ` +
+      `expected at most ${most} of the machines to lose data at the same time, but at ${startMs} ms data is lost on ` +
+      `${machines.join(", ")}: of ${plan.cluster.replication} replicas a majority must keep its data, or no system could ` +
       "keep what it acknowledged";
     return [problem(["faults", index, "startMs"], message)];
   }

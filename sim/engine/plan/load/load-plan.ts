@@ -55,7 +55,7 @@ function parsePlan(value: unknown, present = planSchema): Parsed {
 function withAdvice(finding: ContentProblem): ContentProblem {
   const { path, at } = finding;
   if (path[0] !== "operations" || at !== "key" || !isFormerName(path[2])) return finding;
-  const message = `plans of version 1 have it: write "f": "set", "input": { "value": "a" } here`;
+  const message = `this field is from version 1 of the plan format: write "f": "set", "input": { "value": "a" } here`;
   return { ...finding, message };
 }
 

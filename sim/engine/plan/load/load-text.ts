@@ -56,7 +56,7 @@ function withoutFence(text: string): string {
 
 function readYamlText(text: string, file: string): Read {
   if (text.length > YAML_BYTES_MAX) {
-    return fileProblem(file, "larger than 1 MiB: so much must be JSON, starting with a brace");
+    return fileProblem(file, "larger than 1 MiB: a file of this size must be JSON, starting with a brace");
   }
   const read = readYaml(withPlainSpaces(text));
   if ("source" in read) return read;

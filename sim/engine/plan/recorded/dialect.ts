@@ -92,7 +92,7 @@ function byNames(file: string, tables: readonly Table[], { columns }: ScenarioTr
     throw new RecordingError(`${file}:${line}: expected the names of columns: ${problem}`);
   const names = fields.map((name) => name.trim());
   const missing = Object.values(columns).find((column) => placeOf(column, fields) === null);
-  const hint = names.length === 1 ? "; say in delimiter what stands between columns" : "";
+  const hint = names.length === 1 ? "; set delimiter to the column separator" : "";
   throw new RecordingError(
     `${file}:${line}: expected ${oneOf("columns", names)}, got "${missing}"${didYouMean(String(missing), names)}${hint}`,
   );
@@ -152,7 +152,7 @@ function tableOf(file: string, tables: readonly Table[], columnCountMin: number)
   const { line, fields } = other.rows[0] as CsvRecord;
   const ways = [...regular, usual].map(({ delimiter }) => JSON.stringify(delimiter)).join(" or ");
   throw new RecordingError(
-    `${file}:${line}: nothing tells what separates the fields of ${shown(fields.join(other.delimiter))}: ` +
+    `${file}:${line}: cannot detect the delimiter of ${shown(fields.join(other.delimiter))}: ` +
       `say delimiter: ${ways} in the trace`,
   );
 }

@@ -68,7 +68,7 @@ export function timeReader(
   const [doubt, ways] =
     first.option === "dates"
       ? ["begin with the day or with the month", "dates: day-first or dates: month-first"]
-      : ["have decimals or thousands behind its last mark", 'decimal: "." or decimal: ","'];
+      : ["use its last separator for decimals or for thousands", 'decimal: "." or decimal: ","'];
   throw new RecordingError(`${file}:${line}: ${shown(text)} may ${doubt}: say ${ways} in the trace`);
 }
 

@@ -96,7 +96,7 @@ export function createRecorder(
       const time = readTime(timeText);
       if (Number.isNaN(time)) return () => `expected a time, got ${shown(timeText)}`;
       const before = times.at(-1) ?? -Infinity;
-      if (time < before) return () => `the time falls from ${before} to ${time}`;
+      if (time < before) return () => `the time goes backwards from ${before} to ${time}`;
       if (time === before && ROUNDED.test(timeText)) throw rounded(line, timeText);
       times.push(time);
     }
@@ -110,7 +110,7 @@ export function createRecorder(
 
   function rounded(line: number, text: string): RecordingError {
     return new RecordingError(
-      `${file}:${line}: ${shown(text)} is a number that a spreadsheet has rounded, so that many became one: ` +
+      `${file}:${line}: ${shown(text)} is a number that a spreadsheet has rounded, so that different values became equal: ` +
         "use the file as it was recorded, or show all digits of the column and save it again",
     );
   }
@@ -134,7 +134,7 @@ export function createRecorder(
       if (skippedCount > readCount * SKIPPED_SHARE_MAX) {
         throw new RecordingError(
           [
-            `${file}: ${skippedCount} of the first ${readCount} rows say nothing, so the columns are probably others:`,
+            `${file}: ${skippedCount} of the first ${readCount} rows are unusable, so the wrong columns are probably selected:`,
             ...problems,
           ].join("\n"),
         );

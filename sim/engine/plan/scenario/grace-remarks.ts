@@ -27,7 +27,7 @@ export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario
     if (!isNever && lasts.min >= needMs(down.max)) return [];
     return [
       `${name}: faults[${index}]: the fault budget leaves this rolling-restart out of ${isNever ? "every seed" : "some seeds"}: ` +
-        `each of ${count} machines counts as without memory for its grace (${durationText(grace)}), ` +
+        `each of ${count} machines counts as having lost its data for its grace (${durationText(grace)}), ` +
         `down (up to ${durationText(down.max)}) and catchUp (${durationText(catchUpMs)}), and only ${forgetting} may at a time; ` +
         `shorten grace, or make lasts and the safety phase longer than ${durationText(Math.ceil(needMs(down.max)))}`,
     ];

@@ -141,14 +141,15 @@ function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
     at(["gap"], message);
   }
   if (gap !== undefined && think !== undefined) {
-    const message = "clients that think act after their answers, not in rounds: take gap out, or think";
+    const message =
+      "think (a pause after each response) and gap (fixed rounds) cannot be combined: remove one of them";
     at(["think"], message);
   }
   if (think !== undefined && operations * think.max > activeMs) {
     const message =
       `${operations} operations with up to ${durationText(think.max)} between them take up to ` +
-      `${durationText(operations * think.max)} and the answers, but the phases safety and settle end after ` +
-      `${durationText(activeMs)}: let the clients think less, or do less`;
+      `${durationText(operations * think.max)} plus response times, but the phases safety and settle end after ` +
+      `${durationText(activeMs)}: lower think, or the number of operations`;
     at(["think"], message);
   }
   return found;
@@ -213,12 +214,15 @@ function checkTrace(
   const path = ["workload", "trace"];
   const found: ContentProblem[] = [];
   if (rows < needed) {
-    const message = `expected at least ${needed}, as many as clients do operations, got ${rows}`;
+    const message = `expected at least ${needed}, one row for each client operation, got ${rows}`;
     found.push(problem([...path, "rows"], message));
   }
   if (operations !== undefined && columns.operation === undefined) {
     found.push(
-      problem([...path, "operations"], "say in columns.operation where they are, or leave them out"),
+      problem(
+        [...path, "operations"],
+        "needs an operation column: set columns.operation, or remove this field",
+      ),
     );
   }
   if (columns.time !== undefined && (gap !== undefined || think !== undefined)) {
@@ -264,7 +268,7 @@ function checkBudget({ budget, cluster, invariants }: Scenario): ContentProblem[
   if (budget.forgetting <= forgettingMax) return [];
   const message =
     `expected at most ${forgettingMax}, got ${budget.forgetting}: of ${cluster.replication} replicas a ` +
-    "majority must remember, or no system could keep what it acknowledged; name `invariants` that hold all the same";
+    "majority must keep its data, or no system could keep what it acknowledged; name `invariants` that hold even then";
   return [problem(["budget", "forgetting"], message)];
 }
 
@@ -317,11 +321,11 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
   } else if (cluster.durability === "memory" && kind.needsJournal?.(spec) === true) {
     const reason =
       forgetting > minorityOf(cluster.replication)
-        ? "without one they all forget, and no system could keep what it acknowledged"
+        ? "without one every machine loses its data, and no system could keep what it acknowledged"
         : "without one nothing is on the disks";
     at("kind", `${spec.kind} needs machines with a journal (cluster.durability: journal): ${reason}`);
   } else if (budget.mayBeExceeded !== true && budget.forgetting === 0 && forgetting > 0) {
-    at("kind", `${spec.kind} makes a machine forget, but ${whyNoneMayForget(scenario)}`);
+    at("kind", `${spec.kind} makes a machine lose its data, but ${whyNoneMayForget(scenario)}`);
   } else if (found.length === 0) {
     const message = roomProblem(scenario, spec, { kind, fault: sample, targetCount: targets.length });
     if (message !== null) at("count", message);
@@ -366,7 +370,7 @@ function windowMsOf({ phases }: Scenario, { at, between }: FaultSpec): number {
 
 function whyNoneMayForget({ cluster }: Scenario): string {
   return minorityOf(cluster.replication) === 0
-    ? `with replication ${cluster.replication} no majority would remember: use 3 or more`
+    ? `with replication ${cluster.replication} no majority would keep its data: use 3 or more`
     : "budget.forgetting is 0: allow 1, or leave the fault out";
 }
 
@@ -405,7 +409,7 @@ function roomProblem(
   return count.min <= most
     ? null
     : `expected at most ${most}, got ${count.min}: each takes at least ${durationText(lasts.min)} of ` +
-        `${durationText(windowMs)}, and a machine goes down once at a time`;
+        `${durationText(windowMs)}, and outages of one machine cannot overlap`;
 }
 
 /** Finds problems in the regions of a scenario whose fields are valid on their own. */

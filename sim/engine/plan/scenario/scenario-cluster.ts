@@ -20,7 +20,7 @@ const zones = z
       "expected a number of zones or a mapping of their names to their machines",
   })
   .describe(
-    "Rooms or data centres: how many, with the machines dealt to z1, z2, ... in turn, or which in which.",
+    "Failure domains, such as data centres: a number (machines are assigned to z1, z2, ... round-robin), or a map from zone to machines.",
   );
 
 export const scenarioCluster = z
@@ -29,7 +29,7 @@ export const scenarioCluster = z
     spares: nameList("spares", machineName, 0, MACHINES_MAX)
       .prefault(0)
       .describe(
-        "Further machines, which are up and no members of the cluster until a change adds them: how many, named s1, " +
+        "Spare machines, which run but are not members of the cluster until a change adds them: how many, named s1, " +
           "s2, ..., or their names.",
       ),
     zones: zones.optional(),
@@ -52,7 +52,7 @@ export const scenarioCluster = z
       .default("memory")
       .describe(
         "Where machines keep what they store: a journal on disk survives a crash. Policies that cannot keep one " +
-          "run in memory all the same.",
+          "run in memory regardless.",
       ),
     transport: z
       .enum(["messages", "connections"])
@@ -72,8 +72,8 @@ export const scenarioCluster = z
       .enum(["absolute", "relative"])
       .default("absolute")
       .describe(
-        "In whose time values expire: that of wall clocks, right within budget.clockSkew, or that of monotonic " +
-          "clocks, right in their rates within budget.clockDrift. Policies that only know the first use it all the same.",
+        "Which clocks decide expiry: wall clocks, accurate within budget.clockSkew, or monotonic " +
+          "clocks, whose rates are accurate within budget.clockDrift. Policies that support only wall clocks ignore this.",
       ),
   })
   .transform((input) => {
@@ -112,23 +112,28 @@ function zonesFrom(
 export const scenarioChange = z
   .strictObject({
     add: z.array(machineName).min(1).max(1000).optional().describe("Spares that become members."),
-    drain: z.array(machineName).min(1).max(1000).optional().describe("Members that are up and leave."),
+    drain: z
+      .array(machineName)
+      .min(1)
+      .max(1000)
+      .optional()
+      .describe("Running members that leave the cluster gracefully."),
     remove: z
       .array(machineName)
       .min(1)
       .max(1000)
       .optional()
-      .describe("Members that are down, or might as well be, and do not come back."),
+      .describe("Members that are treated as dead and removed permanently."),
     at: durationRange
       .optional()
       .describe(
-        "When it is begun, or as soon as the change before is complete. Default: in the first half of the safety phase.",
+        "When the change starts. It also waits for the previous change to complete. Default: in the first half of the safety phase.",
       ),
     meanwhile: durationRange
       .optional()
       .describe(
-        "In place of `at`: how long after the change before it is begun, by another operator, who does not wait until " +
-          "that one is complete.",
+        "In place of `at`: the delay after the previous change starts. A second operator makes this change, without waiting until " +
+          "the previous one is complete.",
       ),
     when: whenSpecSchema.optional(),
     asks: machineName.optional().describe("The machine that the operator asks first. Default: any."),
@@ -137,11 +142,13 @@ export const scenarioChange = z
         after: durationRange.describe("How long the operator waits."),
         share: share
           .default(1)
-          .describe("In so many seeds. In the others the operator repeats the change until it is made."),
+          .describe(
+            "The share of seeds in which the operator gives up. In the others, the operator repeats the change until it is made.",
+          ),
       })
       .optional()
       .describe(
-        "The operator asks only once, and gives up. The system then makes the change all the same, or forgets it.",
+        "The operator asks only once, and gives up. The system may then complete the change or drop it.",
       ),
   })
   .describe("One change of the cluster's membership, by an operator.");

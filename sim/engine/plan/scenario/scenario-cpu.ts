@@ -26,11 +26,11 @@ export const scenarioCpu = z
       .min(1)
       .max(CORES_MAX)
       .optional()
-      .describe("All machines and clients share so many cores. Default: each has its own."),
-    operation: cost.describe("For an operation, on the machine that its client calls."),
-    message: cost.describe("For a message, on the sender and again on the receiver."),
-    kilobyte: cost.describe("For 1,000 bytes of a message, in addition."),
-    sync: cost.describe("For a sync of the disk, apart from the wait for it (disk.sync)."),
+      .describe("All machines and clients share this many cores. Default: each has its own."),
+    operation: cost.describe("CPU time per operation, on the machine that its client calls."),
+    message: cost.describe("CPU time per message, on the sender and again on the receiver."),
+    kilobyte: cost.describe("Additional CPU time per 1,000 bytes of a message."),
+    sync: cost.describe("CPU time per disk sync, excluding the wait for it (disk.sync)."),
   })
   .describe("CPU time. Each machine has one thread, for which work queues. Default: work takes no time.")
   .refine(
@@ -57,7 +57,7 @@ export function cpuCostsOf({ calibration, ...costs }: ScenarioCpu, policy: strin
   const { file, content } = calibration;
   if (content === undefined) {
     throw new RangeError(
-      `the calibration ${file} has not been read: complete the scenario by a createRecordingReader`,
+      `the calibration ${file} has not been read: load the scenario's files with createRecordingReader first`,
     );
   }
   const handlers = handlersOf(content, policy);

@@ -13,13 +13,17 @@ function faultSpecSchema(kind: AnyFaultKind) {
   return z
     .strictObject({
       kind: z.literal(kind.kind),
-      count: countRange.optional().describe("How many times it happens. Default: 1..2, or 1 with `at`."),
+      count: countRange
+        .optional()
+        .describe("How many times the fault happens. Default: 1..2, or 1 with `at`."),
       at: durationRange
         .optional()
-        .describe("When it begins. Such a fault happens in every seed, whatever `swarm` says."),
+        .describe("When the fault begins. A fault with `at` happens in every seed, whatever `swarm` says."),
       lasts: durationRange
         .optional()
-        .describe(`How long it lasts. Default: ${usualText(kind)} of the time in which it may.`),
+        .describe(
+          `How long the fault lasts. Default: ${usualText(kind)} of the period in which it may happen.`,
+        ),
       between: durationRange
         .optional()
         .describe("The part of the safety phase in which it may happen. Default: all of it."),

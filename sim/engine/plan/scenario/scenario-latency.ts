@@ -26,7 +26,7 @@ const uniform = z.strictObject({ kind: z.literal("uniform"), min: duration, max:
 const exponential = z.strictObject({
   kind: z.literal("exponential"),
   min: minimum,
-  mean: exactDuration.describe("Of the whole delay, the minimum included."),
+  mean: exactDuration.describe("The mean of the whole delay, including the minimum."),
 });
 const lognormal = z.strictObject({
   kind: z.literal("lognormal"),
@@ -51,7 +51,7 @@ const weight = z
       error: `expected a weight above 0 and at most ${WEIGHT_MAX}, in proportion to the others, such as 3 or 91.22%`,
     },
   )
-  .describe("How often it is this one, in proportion to the other weights.")
+  .describe("How often this distribution is chosen, in proportion to the other weights.")
   .transform((input) => (typeof input === "number" ? input : Number(input.replace("%", ""))));
 
 const part = z.discriminatedUnion("kind", [
@@ -64,7 +64,11 @@ const part = z.discriminatedUnion("kind", [
 
 const mixture = z.strictObject({
   kind: z.literal("mixture"),
-  parts: z.array(part).min(1).max(MIXTURE_PARTS_MAX).describe("Of which one is meant for each message."),
+  parts: z
+    .array(part)
+    .min(1)
+    .max(MIXTURE_PARTS_MAX)
+    .describe("A mixture of distributions. Each message uses one of them."),
 });
 
 const empirical = z.strictObject({
@@ -73,7 +77,7 @@ const empirical = z.strictObject({
     .array(z.tuple([share, exactDuration]))
     .min(2)
     .max(TABLE_POINTS_MAX)
-    .describe("Measured: shares of the delays with the delay that they stay below, from 0% to 100%."),
+    .describe("Measured latencies: percentiles with their delays, from 0% to 100%."),
 });
 
 export const scenarioLatency = z

@@ -15,12 +15,10 @@ const REORDER = "Probability that a message may overtake earlier ones; otherwise
 
 const narrow = {
   corrupt: share.optional().describe("Probability that a message arrives with one to three bits flipped."),
-  bandwidth: bandwidth
-    .optional()
-    .describe("How much a link carries, each direction for itself. Default: any amount at once."),
+  bandwidth: bandwidth.optional().describe("The bandwidth of a link, in each direction. Default: unlimited."),
   queue: size
     .optional()
-    .describe("How much may wait in front of a link; what comes when it is full is dropped. Default: 64KB."),
+    .describe("The size of a link's queue. Messages that arrive when it is full are dropped. Default: 64KB."),
 };
 
 const overrides = {
@@ -44,7 +42,7 @@ export const scenarioNetwork = z
     crossZone: z
       .strictObject(overrides)
       .optional()
-      .describe("What is different on links between machines in different zones."),
+      .describe("Overrides for links between machines in different zones."),
     links: z
       .array(
         z.strictObject({
@@ -55,7 +53,7 @@ export const scenarioNetwork = z
       )
       .max(LINK_RULES_MAX)
       .optional()
-      .describe("What is different on single links, one direction each. The last entry that matches wins."),
+      .describe("Overrides for single links, one direction each. The last entry that matches wins."),
     messages: z
       .record(z.string().min(1).max(64), z.strictObject({ latency: scenarioLatency }))
       .optional()
@@ -66,7 +64,7 @@ export const scenarioNetwork = z
           .array(placeName)
           .min(2)
           .max(1000)
-          .describe("Machines, of which each operation has one near."),
+          .describe("The machines from which each operation's nearby machine is chosen."),
         away: exactDuration.describe("How much longer messages to and from the others take."),
       })
       .optional()

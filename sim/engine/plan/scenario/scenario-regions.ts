@@ -20,7 +20,7 @@ export const scenarioRegions = z
       .describe("Messages take this much longer on average, exponentially distributed."),
   })
   .describe(
-    "Machines, and with them the clients, are dealt to the regions in turn, unless cluster.zones places them. Within a " +
+    "Machines, and with them the clients, are assigned to the regions round-robin, unless cluster.zones places them. Within a " +
       "region, `latency` applies.",
   );
 

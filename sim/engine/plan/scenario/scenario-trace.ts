@@ -13,15 +13,17 @@ export const scenarioTrace = z
       .string()
       .min(1)
       .max(1024)
-      .describe("A CSV file, from beside the scenario's; one that is packed by gzip is unpacked."),
+      .describe("A CSV file, relative to the scenario file. It may be compressed with gzip."),
     columns: z
       .strictObject({
-        key: column.describe("What is asked for."),
-        operation: column.optional().describe("What is done; without it, kinds are drawn from `mix`."),
+        key: column.describe("The column that holds the key."),
+        operation: column
+          .optional()
+          .describe("The column that holds the operation; without it, kinds are drawn from `mix`."),
         time: column
           .optional()
           .describe(
-            "When, as a number or date that does not fall; without it, clients act in rounds as usual.",
+            "The column that holds the time, as a number or date that never decreases; without it, clients act in rounds as usual.",
           ),
       })
       .describe("Which columns to read, by the names of the first row or by their numbers from 1."),
@@ -33,17 +35,17 @@ export const scenarioTrace = z
       ),
     delimiter: z
       .string()
-      .regex(/^[^"\r\n]$/, "expected one character that is no quote and no line end")
+      .regex(/^[^"\r\n]$/, "expected one character other than a quote or a line break")
       .optional()
-      .describe("What stands between fields. Default: the comma, semicolon, tab or bar that the file has."),
+      .describe("The field separator. Default: the comma, semicolon, tab or bar that the file has."),
     decimal: z
       .enum([".", ","])
       .optional()
-      .describe("What stands before the decimals of times. Default: as the file shows."),
+      .describe("The decimal separator in times. Default: detected from the file."),
     dates: z
       .enum(["day-first", "month-first"])
       .optional()
-      .describe("Whether 01/02/2024 is in February or in January. Default: as the file shows."),
+      .describe("Whether 01/02/2024 is in February or in January. Default: detected from the file."),
     operations: z
       .record(z.string().min(1).max(200), z.enum(WORKLOAD_KINDS))
       .optional()

@@ -39,7 +39,7 @@ const hot = z.strictObject({
 
 const scenarioPopularity = z
   .discriminatedUnion("kind", [uniform, zipf, hot])
-  .describe("Which keys the operations are on. Default: all alike.");
+  .describe("The distribution of operations over keys. Default: uniform.");
 
 export type Popularity = z.infer<typeof scenarioPopularity>;
 
@@ -65,7 +65,7 @@ const workloadProfiles = Object.keys(TWITTER_CLUSTERS).map((cluster) => `${SOURC
 function profileProblem(name: string): Mistake | null {
   if (workloadProfile(name) !== undefined) return null;
   return {
-    expected: "a cluster from twitter/cluster1 to twitter/cluster54, of which there is no 5",
+    expected: "a cluster from twitter/cluster1 to twitter/cluster54, except cluster5",
     suggestion: suggest(name, workloadProfiles),
   };
 }
@@ -84,40 +84,42 @@ const mix = z.strictObject({
   compareAndSet: weight
     .default(0)
     .describe(
-      "Replaces the value that the client met last, if it is still there; a client that knows none looks.",
+      "Compare-and-set against the value that the client last saw. A client that has seen none reads instead.",
     ),
   touch: weight
     .default(0)
-    .describe("Lets the present value live longer: needs `ttl`, from which its time is drawn."),
-  getOrLoad: weight.default(0).describe("Reads, and calls a loader when there is nothing."),
+    .describe("Renews the current value's time to live: needs `ttl`, from which its time is drawn."),
+  getOrLoad: weight.default(0).describe("Reads, and calls a loader on a miss."),
   others: weight
     .default(0)
     .describe("Everything else that the system offers, such as counters, locks and lists of keys."),
   outside: weight
     .default(0)
-    .describe("Reads copies that programs keep in memory of their own until they hear of a change."),
+    .describe("Reads near copies, which a client keeps in its own memory until they are invalidated."),
   near: weight.default(0).describe("Reads near copies. Other operations offer them as well."),
   several: weight
     .default(0)
     .describe(
-      "What concerns several keys or machines at once, such as counting keys, or a change during a load.",
+      "Operations that span several keys or machines at once, such as counting keys, or a change during a load.",
     ),
-  lock: weight.default(0).describe("Works under a lock that others want as well."),
-  change: weight.default(0).describe("Changes numbers and lists that others change as well."),
-  follow: weight.default(0).describe("Follows changes, and compares what it hears with what has changed."),
-  crowd: weight.default(0).describe("Writes many keys at once that end at the same time."),
+  lock: weight.default(0).describe("Does work under a contended lock."),
+  change: weight.default(0).describe("Changes numbers and lists that other clients change concurrently."),
+  follow: weight
+    .default(0)
+    .describe("Subscribes to changes, and compares the notifications with the actual changes."),
+  crowd: weight.default(0).describe("Writes many keys that expire at the same time."),
   // A default would change the digest of every scenario, and hunts of earlier releases could not go on.
   own: weight
     .optional()
-    .describe("Has a small cluster for itself, of which it cuts off, slows down or ends a part."),
+    .describe("Starts a small private cluster, and partitions, slows or stops part of it."),
   model: weight
     .optional()
     .describe(
-      "Draws a cluster for itself, and compares every answer with a model. Needs a deadline of five minutes, and no faults.",
+      "Generates a private cluster, and compares every response with a model. Needs a deadline of five minutes, and no faults.",
     ),
   edge: weight
     .optional()
-    .describe("Opens nodes for itself, and tries one promise at a limit or at one exact moment."),
+    .describe("Starts private nodes, and tests one guarantee at a limit or at one exact moment."),
   pipeline: weight
     .optional()
     .describe("Sends a pipeline of writes to several keys, or reads those. Needs the protocol redis."),
@@ -135,7 +137,9 @@ const ttl = z.strictObject({
     .describe("Share of the values written that have a time to live at all. Touches always have one."),
   aimed: share
     .prefault("50%")
-    .describe("Share of those that end just when the clients act at once, so that reads meet the expiry."),
+    .describe(
+      "Share of expiring values that expire during a burst of operations, so that reads race with the expiry.",
+    ),
 });
 
 const OPERATIONS_USUAL = 25;
@@ -146,7 +150,7 @@ export const scenarioWorkload = z
     clients: countBetween(0, CLIENTS_MAX)
       .prefault(4)
       .describe(
-        "How many clients, bound to the machines in turn. With 0, the machines are among themselves.",
+        "How many clients, assigned to the machines round-robin. With 0, there is no client traffic.",
       ),
     operations: countBetween(0, OPERATIONS_MAX)
       .optional()
@@ -167,7 +171,7 @@ export const scenarioWorkload = z
       .max(64)
       .default(CALLS)
       .describe(
-        "How clients ask the system: by calls, as programs that embed it, or in one of its protocols, such as redis, over a " +
+        "How clients reach the system: by direct calls, as programs that embed it, or in one of its protocols, such as redis, over a " +
           "connection to the server on their machine.",
       ),
     keys: nameList("keys", z.string().min(1).max(1024), 1, KEYS_MAX).prefault(3),
@@ -217,7 +221,7 @@ export const scenarioWorkload = z
     ttl: ttl.optional().describe("Values that expire. Default: none does."),
     valueLength: countRangeBetween(1, VALUE_LENGTH_MAX)
       .optional()
-      .describe("How many characters values have, at least. Default: only as many as tell them apart."),
+      .describe("The minimum length of values, in characters. Default: just long enough to be unique."),
     loads: durationRange.prefault("1ms..50ms").describe("How long the loader of a getOrLoad takes."),
     waitForOthers: duration
       .optional()

@@ -25,7 +25,7 @@ const disk = z
   .strictObject({
     sync: scenarioLatency
       .prefault({ kind: "constant", delay: "1ms" })
-      .describe("How long a disk takes to make safe what was written."),
+      .describe("How long a disk takes to make written data durable (fsync)."),
   })
   .describe("The machines' disks, of which only a journal makes use.");
 
@@ -45,19 +45,17 @@ const budget = z
       ),
     catchUp: duration
       .prefault("2s")
-      .describe(
-        "How long a restarted machine needs, with a working network, until it knows everything again.",
-      ),
+      .describe("How long a restarted machine needs, with a working network, to recover its data."),
     clockSkew: duration
       .prefault("0ms")
       .describe(
         "How much wall clocks may be apart: the errors of all clocks of the cluster, over the whole run, lie within " +
-          "a band of this width around the true time. Drift counts, and what a clock was wrong by at another time.",
+          "a band of this width around the true time. This includes drift, and errors at different times.",
       ),
     clockDrift: count
       .prefault(0)
       .describe(
-        "By how many millionths the rates of clocks may be wrong, where values expire by monotonic clocks " +
+        "The maximum error of clock rates, in parts per million, where values expire by monotonic clocks " +
           "(cluster.ttlMode: relative).",
       ),
   })
@@ -71,7 +69,7 @@ const detours = z
       .describe("How often a detour that is switched on is taken; each has a probability of its own."),
   })
   .describe(
-    "Unlikely but legal ways to go on that the system offers in its own code. None is taken after the safety phase.",
+    "Detours: rare but legal code paths that the system marks for the simulator to force. None is taken after the safety phase.",
   );
 
 const phases = z
@@ -107,7 +105,7 @@ const phases = z
     quiet: duration
       .optional()
       .describe(
-        "Machines have this time for what the final reads have begun. Default: 4s in small worlds and with many keys, otherwise none.",
+        "Time for machines to finish work that the final reads triggered. Default: 4s in small worlds and with many keys, otherwise none.",
       ),
   })
   .describe("How long each phase lasts, one after the other.");
@@ -151,7 +149,7 @@ export const scenarioSchema = z
     origin: scenarioOrigin.optional(),
     application: scenarioApplication.optional(),
     workload: scenarioWorkload.prefault({}),
-    faults: z.array(scenarioFault).max(100).default([]).describe("What may go wrong."),
+    faults: z.array(scenarioFault).max(100).default([]).describe("The faults that may be injected."),
     changes: z
       .array(scenarioChange)
       .max(100)
@@ -179,8 +177,8 @@ export const scenarioSchema = z
       .enum(["usual", "small"])
       .default("usual")
       .describe(
-        "small: each seed draws limits and periods of the system, copies of each key, and how many keys there are, so " +
-          "that few records are too many for a page and what takes hours happens within seconds.",
+        "small: each seed draws the system's limits and intervals, the replication factor and the number of keys, so " +
+          "that a few records overflow a page, and work that normally takes hours happens within seconds.",
       ),
     monitors: z
       .enum(["sampled", "all"])
@@ -192,19 +190,17 @@ export const scenarioSchema = z
     timing: z
       .record(z.string().min(1).max(64), duration)
       .optional()
-      .describe("How often and how long the system does things, by its own names, such as repairMs: 5s."),
+      .describe("The system's intervals and timeouts, by name, such as repairMs: 5s."),
     thresholds: z
       .record(z.string().min(1).max(64), thresholdCount)
       .optional()
-      .describe("After how many of something the system acts, by its own names, such as suspectedAfter: 3."),
+      .describe("The system's count thresholds, by name, such as suspectedAfter: 3."),
     invariants: z
       .array(z.string().min(1).max(1024))
       .min(1)
       .max(100)
       .optional()
-      .describe(
-        "What is checked, by name, or by the path of a file of your own. Default: everything that can be.",
-      ),
+      .describe("The invariants to check, by name or by file path. Default: all that apply."),
     strategy: z
       .string()
       .max(20)
@@ -226,7 +222,7 @@ export const scenarioSchema = z
       .max(100)
       .default([])
       .describe(
-        "Bounds of measures that a campaign fails beyond, such as read-p99 < 20ms, or recovery < 3s for abd. " +
+        "Bounds that the measures must meet for the campaign to pass, such as read-p99 < 20ms, or recovery < 3s for abd. " +
           "`cache-sim explore --measures` lists what can be measured.",
       ),
     policies: z

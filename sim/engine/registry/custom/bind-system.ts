@@ -96,7 +96,7 @@ function invariantsOf(file: string, own: OwnSystem, levels: readonly IsolationLe
   const further = Object.entries(own.invariants ?? {}).map(([name, invariant]): Invariant => {
     if (taken.has(name)) {
       throw new SystemFileError(
-        `${file}: system.invariants.${name}: there is one of that name: choose another`,
+        `${file}: system.invariants.${name}: an invariant of that name already exists: choose another`,
       );
     }
     const bound = invariantOf(`${file} (${name})`, { invariant });

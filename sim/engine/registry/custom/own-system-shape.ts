@@ -45,7 +45,10 @@ const systemSchema = z.looseObject({
         promises: z.array(z.string()).max(100).optional(),
       }),
     )
-    .refine((variants) => Object.keys(variants).length > 0, "expected at least one variant, or none of this")
+    .refine(
+      (variants) => Object.keys(variants).length > 0,
+      "expected at least one variant: add one, or remove this field",
+    )
     .optional(),
   hooks: z.looseObject({ detours: hookPoints, probes: hookPoints, crashpoints: hookPoints }).optional(),
   messages: z.array(oneLineText).max(1000).optional(),
