@@ -74,7 +74,7 @@ export const bugs: readonly Bug[] = [
   {
     id: 2,
     name: "half-of-the-healthy",
-    defect: "The quorum is half of the owners that look healthy at the moment, rounded up.",
+    defect: "The quorum is half of the replicas that look healthy at the moment, rounded up.",
     schedule: "A partition that lasts until each side takes the other for dead, and writes on both.",
     scenario: "bugs/cut-off",
     expected: ["linearizable"],
@@ -84,7 +84,7 @@ export const bugs: readonly Bug[] = [
     id: 3,
     name: "owners-by-health",
     defect:
-      "Owners that look unhealthy from a node are replaced by others, so two nodes write to different places.",
+      "Replicas that look unhealthy from a node are replaced by others, so two nodes write to different places.",
     schedule: "Nodes that see different peers as healthy, while and after some are cut off.",
     scenario: "bugs/long-partitions",
     expected: ["linearizable", "no-contradiction"],
@@ -93,7 +93,8 @@ export const bugs: readonly Bug[] = [
   {
     id: 4,
     name: "read-takes-one-answer",
-    defect: "A read accepts one answer and a write two of three, so they may have no owner in common.",
+    defect:
+      "A read waits for one of three replicas and a write for two, so they may have no replica in common.",
     schedule: "A read through an owner that the last write has not reached yet.",
     scenario: "hot-key",
     expected: ["linearizable"],
@@ -102,7 +103,7 @@ export const bugs: readonly Bug[] = [
   {
     id: 5,
     name: "silence-is-a-miss",
-    defect: "A get that no owner answers returns a miss.",
+    defect: "A get that no replica answers returns a miss.",
     schedule: "A get through a node that is cut off, of a key that was set.",
     scenario: "bugs/cut-off",
     expected: ["linearizable"],
@@ -120,7 +121,7 @@ export const bugs: readonly Bug[] = [
   {
     id: 7,
     name: "stored-here-first",
-    defect: "An owner that coordinates a set stores the value first, and keeps it when the set fails.",
+    defect: "A replica that coordinates a set stores the value first, and keeps it when the set fails.",
     schedule: "A set through an owner that is cut off, then a read that asks it.",
     scenario: "partition-heal",
     expected: ["linearizable"],
@@ -184,7 +185,7 @@ export const bugs: readonly Bug[] = [
   {
     id: 14,
     name: "waits-for-all",
-    defect: "A write waits until all owners confirm it, without a time limit.",
+    defect: "A write waits until all replicas confirm it, without a time limit.",
     schedule: "One owner that is down, paused or cut off for longer than the deadline.",
     scenario: "bugs/cut-off",
     expected: ["operations-end"],
@@ -193,7 +194,7 @@ export const bugs: readonly Bug[] = [
   {
     id: 15,
     name: "reads-in-turn",
-    defect: "A get asks one owner after the other, once each, and waits for each without a time limit.",
+    defect: "A get asks one replica after the other, once each, and waits for each without a time limit.",
     schedule: "One question that gets lost.",
     scenario: "lossy-network",
     expected: ["operations-end"],
@@ -286,8 +287,7 @@ export const bugs: readonly Bug[] = [
   {
     id: 25,
     name: "entry-not-awaited",
-    defect:
-      "Log entries are appended within a change of the state and not awaited, so an entry that fails is lost.",
+    defect: "Log entries are appended during a state update and not awaited, so an entry that fails is lost.",
     schedule: "Two entries at the same moment.",
     scenario: "calm",
     expected: ["audit-complete"],
@@ -369,7 +369,7 @@ export const bugs: readonly Bug[] = [
   {
     id: 34,
     name: "counts-hints",
-    defect: "A copy that is kept for an unreachable owner counts as if the owner had stored it.",
+    defect: "A copy that is kept for an unreachable replica counts as if the replica had stored it.",
     schedule: "A write during a partition, then a read from the owners that have not got it.",
     scenario: "bugs/partitions",
     expected: ["regular"],
@@ -397,7 +397,8 @@ export const bugs: readonly Bug[] = [
   {
     id: 37,
     name: "lease-from-its-arrival",
-    defect: "A lease counts from the arrival of the owner's answer, and not from the sending of the request.",
+    defect:
+      "A lease counts from the arrival of the replica's answer, and not from the sending of the request.",
     schedule: "A grant that is long under way while the key changes.",
     scenario: "bugs/near-slow",
     expected: ["bounded-staleness"],
@@ -406,7 +407,8 @@ export const bugs: readonly Bug[] = [
   {
     id: 38,
     name: "answers-of-a-former-life",
-    defect: "An answer to a request of a node's former run counts for a new request with the same number.",
+    defect:
+      "A response to a request from before a node's restart counts for a new request with the same number.",
     schedule: "A restart within milliseconds, while answers are under way.",
     scenario: "quick-restarts",
     expected: ["linearizable", "no-contradiction"],
@@ -435,7 +437,7 @@ export const bugs: readonly Bug[] = [
   {
     id: 41,
     name: "forgets-by-time-alone",
-    defect: "A tombstone is dropped when its grace is over, although an owner was away all the time.",
+    defect: "A tombstone is dropped when its grace period ends, although a replica was away all the time.",
     schedule: "A delete that an owner misses, and an absence that is longer than the grace.",
     scenario: "away-too-long",
     expected: ["linearizable", "no-resurrection", "no-contradiction"],
@@ -445,7 +447,7 @@ export const bugs: readonly Bug[] = [
     id: 42,
     name: "one-number-for-all-lives",
     defect:
-      "Every run of a node has the same number, so answers of a former run look like those of the present one.",
+      "A node keeps its incarnation number when it restarts, so responses from before the restart look current.",
     schedule: "A restart while answers are under way, or while a quorum counts the word of the life before.",
     scenario: "quick-restarts",
     expected: ["linearizable", "no-contradiction"],
@@ -454,7 +456,7 @@ export const bugs: readonly Bug[] = [
   {
     id: 43,
     name: "every-start-is-the-first",
-    defect: "A node that starts with an empty memory takes itself for a new one, and votes at once.",
+    defect: "A node that starts with an empty memory assumes that it is a new node, and votes at once.",
     schedule: "A write that one owner missed, and a restart of one of the two that had it.",
     scenario: "forgetful-restarts",
     expected: ["linearizable", "no-contradiction"],
@@ -465,7 +467,7 @@ export const bugs: readonly Bug[] = [
     id: 52,
     name: "heeds-what-is-over",
     defect:
-      "When room is short, an expired record is forgotten while an older write is under way, which is then stored.",
+      "When capacity is low, an expired record is forgotten while an older write is under way, which is then stored.",
     schedule:
       "A slow write, and a later one of the same key that ends, is deleted and forgotten before the first arrives.",
     scenario: "bugs/short-of-room",

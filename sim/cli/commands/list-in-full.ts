@@ -1,4 +1,4 @@
-import { firstSentence, type ListedScenario, renderListing } from "../../campaign/report/listing.ts";
+import { type ListedScenario, renderListing } from "../../campaign/report/listing.ts";
 import { readScenarioFile } from "../../engine/files/scenario-file.ts";
 import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
 import { presentSubjects } from "../../engine/contract/subject-text.ts";
@@ -10,6 +10,7 @@ import type { ListFlags } from "../routes/list.ts";
 import { namedFiles } from "../scenario-files.ts";
 import { problemLines } from "../usage-error.ts";
 import { registryFor, subjectPath } from "../user-subjects.ts";
+import { scenarioSummary } from "./scenario-summary.ts";
 
 /** Lists scenarios, policies, faults and invariants. Returns the problems of unreadable scenarios. */
 export async function listInFull({ process }: CliContext, flags: ListFlags): Promise<string[]> {
@@ -20,9 +21,10 @@ export async function listInFull({ process }: CliContext, flags: ListFlags): Pro
   const { scenarios: read, problems } = readScenarios(namedFiles(process.cwd()));
   const scenarios = read
     .toSorted((one, other) => rankOf(one) - rankOf(other))
-    .map(({ name, story, tags }): ListedScenario => {
+    .map((scenario): ListedScenario => {
+      const { name, tags } = scenario;
       const set = Object.values(SCENARIO_SETS).find((each) => tags.includes(each));
-      return { name, summary: firstSentence(story) + (set === undefined ? "" : ` [${set}]`) };
+      return { name, summary: scenarioSummary(scenario) + (set === undefined ? "" : ` [${set}]`) };
     });
   const listing = {
     scenarios,
