@@ -61,7 +61,7 @@ export function requireLoader(loader: unknown): void {
 
 export function requireChange(change: unknown): void {
   if (typeof change === "function") return;
-  const expected = "a function that makes the next value of the present one";
+  const expected = "a function that computes the new value from the current one";
   throw new InvalidArgumentError("invalid-value", `a change must be ${expected}, got ${describe(change)}`);
 }
 
@@ -69,7 +69,7 @@ export function requireAddend(by: unknown): asserts by is number {
   if (typeof by === "number" && Number.isFinite(by)) return;
   throw new InvalidArgumentError(
     "invalid-value",
-    `what is added must be a finite number, got ${describe(by)}`,
+    `the increment must be a finite number, got ${describe(by)}`,
   );
 }
 
@@ -111,10 +111,7 @@ export function requireTag(tag: unknown, limits: Limits): asserts tag is string 
   try {
     requireKey(tag, limits);
   } catch (error) {
-    throw new InvalidArgumentError(
-      "invalid-tag",
-      `the tag ${describe(tag)} cannot be one: ${messageOf(error)}`,
-    );
+    throw new InvalidArgumentError("invalid-tag", `the tag ${describe(tag)} is invalid: ${messageOf(error)}`);
   }
 }
 

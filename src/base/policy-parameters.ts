@@ -36,7 +36,10 @@ export function resolveParameters(
   for (const name of Object.keys(given)) {
     if (known.includes(name)) continue;
     const has = known.length === 0 ? "which has none" : `which has ${known.join(", ")}`;
-    throw refusal(name, `is no parameter of the policy "${policy.name}", ${has}${didYouMean(name, known)}`);
+    throw refusal(
+      name,
+      `is not a parameter of the policy "${policy.name}", ${has}${didYouMean(name, known)}`,
+    );
   }
   return Object.fromEntries(
     parameters.map(({ name, summary, names, min, maxFor, usualFor }): [string, number] => {

@@ -135,11 +135,7 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
   const { policy = paxos, replication = Math.min(DEFAULT_REPLICATION, expected) } = cache;
   requireWhole("replication", replication, expected);
   if (!policy.hasFixedOwners) {
-    throw invalid(
-      "policy",
-      policy.name,
-      "one whose members can change, such as paxos; this one moves no records",
-    );
+    throw invalid("policy", policy.name, "a policy that supports membership changes, such as paxos");
   }
   // Before anybody is called: others would begin a cluster with a node that cannot run.
   const peers = Array.from({ length: replication - 1 }, (_peer, index) => String(index));
@@ -200,13 +196,12 @@ function readExpected(expect: unknown, members: unknown, { length }: readonly En
 /** Whoever reaches a node without a secret could read and change everything. */
 function requireSecret(secret: string | undefined, listen: Endpoint, members: readonly Endpoint[]): void {
   if (secret !== undefined) return;
-  const way = "on other machines it takes the option secret, the same for all nodes";
+  const way = "to use other addresses, set the option secret to the same value on all nodes";
   if (!isLoopback(listen.host)) {
-    throw invalid("listen", listen.host, `an address of this machine alone, such as 127.0.0.1: ${way}`);
+    throw invalid("listen", listen.host, `a loopback address, such as 127.0.0.1: ${way}`);
   }
   const distant = members.find(({ host }) => /^[\d.]+$|:/.test(host) && !isLoopback(host));
-  if (distant !== undefined)
-    throw invalid("members", distant.host, `addresses of this machine alone: ${way}`);
+  if (distant !== undefined) throw invalid("members", distant.host, `loopback addresses: ${way}`);
 }
 
 function requireText(option: string, value: unknown): void {

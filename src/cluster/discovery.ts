@@ -105,7 +105,7 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
     for (const { name, isLinked, isGone, endpoint } of mesh.peers()) {
       if (isLinked || isGone) continue;
       if (withdrawn.has(nameOfEndpoint(endpoint))) givenUp.add(name);
-      else open.push(`"${name}" was there and keeps silent`);
+      else open.push(`"${name}" was connected earlier but no longer responds`);
     }
     for (const [name, { notice }] of linked) {
       const difference = notice === null ? null : differenceOf(terms, notice.terms, options.usualParameters);
@@ -130,12 +130,12 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
         .flatMap(({ address, outcome }) => (outcome.status === "refused" ? [address] : []));
       if (down.length > 0) reasons.push(`nobody listens at ${down.join(", ")}`);
       const isAlone = mesh.calls().every(({ outcome }) => outcome.status === "self");
-      if (isAlone) reasons.push("the option members names no other node than this one");
+      if (isAlone) reasons.push("the option members lists only this node");
       reasons.push(
-        `it takes ${expected} members to begin a cluster; where fewer should, give each the option expect: ${linked.size + 1}`,
+        `a new cluster needs ${expected} members; to start with fewer, give each node the option expect: ${linked.size + 1}`,
       );
     }
-    const message = `this node waits for its cluster (there: ${there}): ${reasons.join("; ")}`;
+    const message = `this node is waiting for its cluster (nodes found: ${there}): ${reasons.join("; ")}`;
     onProblem({ code: "waiting", address: null, message });
   }
 

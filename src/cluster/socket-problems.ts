@@ -22,12 +22,12 @@ const CODES: Readonly<Record<string, SocketErrorCode>> = {
 const WORDS: Readonly<Record<SocketErrorCode, string | null>> = {
   "address-in-use": "another program uses this port",
   "address-not-available": "this machine does not have that address",
-  "not-allowed": "this process may not do that",
-  "unknown-host": "nobody knows the name",
-  refused: "nobody listens there",
-  unreachable: "there is no way to that machine",
+  "not-allowed": "permission denied",
+  "unknown-host": "the host name was not found",
+  refused: "the connection was refused",
+  unreachable: "the host is unreachable",
   "timed-out": "no answer came",
-  reset: "the other side broke it off",
+  reset: "the peer reset the connection",
   failed: null,
 };
 

@@ -12,9 +12,9 @@ const KIND = { address4: 1, name: 3, address6: 4 };
 /** What the proxy says in place of 0. */
 const PROBLEMS: Readonly<Record<number, readonly [SocketErrorCode, string]>> = {
   2: ["not-allowed", "the proxy does not allow it"],
-  3: ["unreachable", "there is no way to that network"],
-  4: ["unreachable", "there is no way to that machine"],
-  5: ["refused", "nobody listens there"],
+  3: ["unreachable", "the network is unreachable"],
+  4: ["unreachable", "the host is unreachable"],
+  5: ["refused", "the connection was refused"],
   6: ["timed-out", "no answer came"],
 };
 
@@ -37,12 +37,16 @@ export async function connectThrough(
   try {
     socket.write(Uint8Array.of(VERSION, 1, NO_PASSWORD));
     const [version, way] = await take(socket, 2);
-    if (version !== VERSION) throw new SocketError("failed", `${what}: it does not speak SOCKS5`);
-    if (way !== NO_PASSWORD) throw new SocketError("not-allowed", `${what}: it wants a password`);
+    if (version !== VERSION) throw new SocketError("failed", `${what}: the proxy does not speak SOCKS5`);
+    if (way !== NO_PASSWORD)
+      throw new SocketError("not-allowed", `${what}: the proxy requires authentication`);
     socket.write(Buffer.concat([Uint8Array.of(VERSION, CONNECT, 0), addressOf(to)]));
     const [, code = 1, , kind] = await take(socket, 4);
     if (code !== 0) {
-      const [problem, why] = PROBLEMS[code] ?? ["failed", `it says no (${code})`];
+      const [problem, why] = PROBLEMS[code] ?? [
+        "failed",
+        `the proxy rejected the request (SOCKS5 reply ${code})`,
+      ];
       throw new SocketError(problem, `${what}: ${why}`);
     }
     // Where the proxy calls from tells a node nothing.
@@ -79,7 +83,7 @@ function take(socket: Socket, count: number): Promise<Uint8Array> {
       over();
       reject(error);
     };
-    const end = (): void => fail(new Error("it has ended the connection"));
+    const end = (): void => fail(new Error("the proxy closed the connection"));
     function look(): void {
       const bytes = socket.read(count) as Uint8Array | null;
       if (bytes === null) return;

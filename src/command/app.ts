@@ -174,7 +174,7 @@ function settingLines(): string {
 
 const SECRET_FLAG = /^-*\w*(?:pass|pasw|secret)/i;
 const STRAY_WORD =
-  "an argument is no flag, and is not shown since it may be part of a secret: write --password='TEXT' or --secret='TEXT'";
+  "unexpected argument (not shown, because it may be part of a secret): write --password='TEXT' or --secret='TEXT'";
 const NO_VALUE = "the value is empty: give one, or remove the flag";
 
 /** One line for each mistake, with the way out at its end. */
@@ -184,7 +184,7 @@ function wording(args: readonly string[]): ApplicationText {
   return {
     ...text_en,
     noCommandRegisteredForInput: ({ input }) =>
-      `no command is called ${JSON.stringify(input)}: there is dev, or none (phyxius-cache --help)`,
+      `unknown command ${JSON.stringify(input)}: use dev, or no command to run one node (phyxius-cache --help)`,
     exceptionWhileParsingArguments(error) {
       if (!(error instanceof ArgumentScannerError)) return String(error);
       return formatMessageForArgumentScannerError(error, {

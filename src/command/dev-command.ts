@@ -97,7 +97,7 @@ export async function runDev(settings: Settings, program: string, process: NodeJ
     });
   }
 
-  say("Three nodes are starting. Any of them answers for all. End them with Ctrl+C.");
+  say("Three nodes are starting. Each of them serves every key. Stop them with Ctrl+C.");
   for (let index = 0; index < NODES; index++) start(index);
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => end(EXIT.ok));
   const code = await over;

@@ -33,16 +33,16 @@ export function createMetrics(cache: Cache, server: CacheServer): Registry {
     });
   }
 
-  total("commands", "Commands of clients", () => server.counts.commands);
+  total("commands", "Commands received from clients", () => server.counts.commands);
   total("failed_commands", "Commands that were answered with an error", () => server.counts.failures);
-  total("connections", "Connections of clients", () => server.counts.connections);
+  total("connections", "Client connections accepted", () => server.counts.connections);
   total("hits", "Reads that found a value", () => server.counts.hits);
-  total("misses", "Reads that found none", () => server.counts.misses);
+  total("misses", "Reads that found no value", () => server.counts.misses);
   total("writes", "Acknowledged writes; a batch on one key counts once", () => cache.getStats().writes);
   total("failures", "Operations that failed", () => cache.getStats().failures);
   total(
     "refused_writes",
-    "Writes that this node did not keep, since the disk of its journal was full",
+    "Writes that this node rejected because the disk of its write-ahead log was full",
     () => cache.getStats().disk?.refused ?? 0,
   );
   total(
@@ -50,16 +50,16 @@ export function createMetrics(cache: Cache, server: CacheServer): Registry {
     "Loads that never ran because of limits.loadsMax",
     () => cache.getStats().loading?.shed ?? 0,
   );
-  total("evictions", "Values that made way for others", () => cache.getStats().evictions);
-  total("expirations", "Values whose time was over", () => cache.getStats().expirations);
+  total("evictions", "Values that were evicted", () => cache.getStats().evictions);
+  total("expirations", "Values that expired", () => cache.getStats().expirations);
   level("clients", "Clients that are connected", () => server.clients);
   level(
     "records",
-    "What this node holds, deleted keys that it still remembers too",
+    "Records on this node, including tombstones of deleted keys",
     () => cache.getStats().cacheSize,
   );
   level("members", "Members of the cluster", () => cache.members().members.length);
-  level("healthy_nodes", "Other nodes that answer, as this one sees it", () => cache.getStats().healthyNodes);
+  level("healthy_nodes", "Peers that this node considers healthy", () => cache.getStats().healthyNodes);
 
   level(
     "unanswered_requests",
@@ -69,7 +69,7 @@ export function createMetrics(cache: Cache, server: CacheServer): Registry {
 
   const latency: Gauge = new Gauge({
     name: `${prefix}operation_seconds`,
-    help: "How long operations took since the start",
+    help: "Latency of operations since the node started",
     labelNames: ["operation", "quantile"],
     registers,
     collect() {

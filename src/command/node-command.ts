@@ -29,7 +29,7 @@ const SPLITS =
 function requirePassword({ host = HOST, password, protectedMode = "yes" }: Settings): void {
   if (password !== undefined || protectedMode === "no" || isLoopback(host)) return;
   throw new UsageError(
-    `--host ${host} lets other machines in, and whoever connects could read and change everything: set PHYXIUS_PASSWORD, or --protected-mode no where nobody else can connect`,
+    `--host ${host} accepts connections from other machines, and without a password anyone could read and change all data: set PHYXIUS_PASSWORD, or --protected-mode no where nobody else can connect`,
   );
 }
 
@@ -179,7 +179,7 @@ export async function runNode(
     ending.abort();
     // The others may count on it already.
     if (!isAlone(settings)) await starting.then(({ leave }) => leave()).catch(() => {});
-    log("info", "ended before it was ready", { signal: started });
+    log("info", "the node was stopped before it was ready", { signal: started });
     return EXIT.ok;
   }
   const { cache, leave } = started;
@@ -204,13 +204,17 @@ export async function runNode(
   const signal = await Promise.race([signalled, failed]);
   if (typeof signal !== "string") {
     // Whatever runs this process starts it again.
-    log("error", `the node has ended its life, since it found a contradiction: ${signal.reason}`);
+    log("error", `the node stopped itself because an internal consistency check failed: ${signal.reason}`);
     await server.stop(0);
     health.close();
     return EXIT.failed;
   }
   health.problem = () => "the node is stopping";
-  log("info", "stopping: it finishes what clients have asked, and hands over what it holds", { signal });
+  log(
+    "info",
+    "stopping: the node finishes pending client requests, then hands its data over to any other members",
+    { signal },
+  );
   await server.stop();
   await leave();
   health.close();

@@ -75,9 +75,7 @@ function requireValue(text: string): void {
   if (/^(?:""|''|)$/.test(text.trim()))
     throw new UsageError("the value is empty: give one, or remove the setting");
   if (/^(?:\$\{\w+(?::?[-?].*)?\}|\$\(\w+\)|\[object Object\])$/.test(text.trim())) {
-    throw new UsageError(
-      "the value is a placeholder that nothing has replaced: the server expands no variables",
-    );
+    throw new UsageError("the value is an unexpanded placeholder: the server does not expand variables");
   }
   // Node.js has put it in the place of bytes of an argument or a variable.
   if (text.includes("\uFFFD")) throw new UsageError("the value is not UTF-8 text: convert it to UTF-8");

@@ -136,7 +136,7 @@ function valueOf(written: ParsedNode | null, name: string, { parse, kind }: Fiel
   const text = textOf(node, source);
   if (kind !== "switch" && yaml().isScalar(node) && typeof node.value === "boolean") {
     throw new UsageError(
-      `got a boolean, and this is no switch: remove the line or, if it is a text, ${QUOTE}`,
+      `got a boolean, but this is not a yes/no setting: remove the line or, if you meant a string, ${QUOTE}`,
     );
   }
   // No client would send it. Nodes only compare `secret` with each other.
@@ -180,12 +180,12 @@ function hasAlias(document: Document, anchor: string): boolean {
 function textOf(node: ParsedNode | null, { text }: Source): string {
   if (!yaml().isScalar(node)) {
     throw new UsageError(
-      `expected one value, got a ${yaml().isSeq(node) ? "list" : "mapping"}: if it is a text, ${QUOTE}`,
+      `expected one value, got a ${yaml().isSeq(node) ? "list" : "mapping"}: if you meant a string, ${QUOTE}`,
     );
   }
   const isBlock = node.type === "BLOCK_LITERAL" || node.type === "BLOCK_FOLDED";
   if (!isBlock && /(?<!,\s*)\n/.test(text.slice(node.range[0], node.range[1]))) {
-    throw new UsageError("the value goes on in the next line: check the quotes and the indentation");
+    throw new UsageError("the value continues on the next line: check the quotes and the indentation");
   }
   return node.source;
 }

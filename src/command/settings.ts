@@ -38,15 +38,20 @@ function setting<Value>(
 }
 
 export const SETTINGS = {
-  port: setting("PORT", "For Redis clients; 0 picks a free port (6379)", parsePort),
+  port: setting("PORT", "Port for Redis clients; 0 picks a free one (6379)", parsePort),
   host: setting("ADDRESS", "Bind address (127.0.0.1: this machine only)", parseAddress),
   password: setting("TEXT", "Password for AUTH; prefer PHYXIUS_PASSWORD", parseSecret, "secret"),
-  protectedMode: setting("yes|no", "no: remote clients need no password (yes)", parseYesNo, "switch"),
+  protectedMode: setting(
+    "yes|no",
+    "Require a password unless --host is loopback (yes)",
+    parseYesNo,
+    "switch",
+  ),
   tlsCert: setting("FILE", "PEM certificate; clients then use rediss://", parsePath, "certificate"),
   tlsKey: setting("FILE", "Private key of that certificate", parsePath, "certificate"),
   tlsCa: setting("FILE", "CA certificate; enables TLS between nodes", parsePath, "certificate"),
-  httpPort: setting("PORT", "For /livez, /readyz and /metrics (7379)", parsePort),
-  listen: setting("PORT", "For peers, or ADDRESS:PORT (7400, with --members)", parseAddress),
+  httpPort: setting("PORT", "Port for /livez, /readyz and /metrics (7379)", parsePort),
+  listen: setting("PORT", "Peer port or ADDRESS:PORT (7400, with --members)", parseAddress),
   members: setting("ADDRESSES", "Seed nodes, or one DNS name for all of them", parseAddresses, "list"),
   expect: setting("COUNT", "Nodes needed to bootstrap the cluster (3)", parseCount),
   secret: setting("TEXT", "Shared cluster secret; prefer PHYXIUS_SECRET", parseSecret, "secret"),
@@ -61,7 +66,7 @@ export const SETTINGS = {
   notifyKeyspaceEvents: setting("FLAGS", "Keyspace notifications, such as KEA (none)", parseEventFlags),
   pipelineOrder: setting(
     "ORDER",
-    "cluster (default), node or serial",
+    "Pipeline ordering: cluster (default), node, serial",
     oneOf<"cluster" | "batched" | "node" | "serial">(["cluster", "batched", "node", "serial"]),
   ),
   splitTransactions: setting(
@@ -127,7 +132,7 @@ export function mergeSettings(
   const stranger = Object.keys(own).find((name) => name.startsWith("PHYXIUS_") && !known.includes(name));
   if (stranger !== undefined) {
     throw new UsageError(
-      `the environment has ${stranger}, which is no setting${didYouMean(stranger, known)}`,
+      `the environment has ${stranger}, which is not a known setting${didYouMean(stranger, known)}`,
     );
   }
   const fromVariables = variableSettings(own);

@@ -78,11 +78,11 @@ export async function startNode(
   const node = await startUnder(policy, settings, log, onProblem, further);
   if (journal === undefined || policy === before) return node;
   if (noted !== null && withFirstName(noted) !== withFirstName(policy))
-    log("warn", `the journal was written under the policy ${noted}, and goes on under ${policy}`);
+    log("warn", `the journal was written under the policy ${noted}, and the node now uses ${policy}`);
   await notePolicy(journal, policy).catch((error: unknown) =>
     log(
       "warn",
-      `the policy could not be noted in ${journal}, so the next start needs --policy: ${messageOf(error)}`,
+      `the policy could not be saved in ${journal}, so the next start needs --policy: ${messageOf(error)}`,
     ),
   );
   return node;

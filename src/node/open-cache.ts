@@ -115,7 +115,7 @@ export async function openNode(
   const disk = options.disk as Disk;
   const { life } = found;
   if (life !== null && life.node !== transport.self) {
-    throw invalid("disk", `that of ${life.node}`, `a disk of its own for ${transport.self}`);
+    throw invalid("disk", `the disk of ${life.node}`, `a separate disk for ${transport.self}`);
   }
   const resolved = resolveOptions(
     Object.assign({}, options, nextIncarnation(found, options, clock.now().wallMs)),
@@ -186,7 +186,11 @@ function nextIncarnation(
 ): Pick<CacheOptions, "incarnation" | "start"> {
   const last = life?.incarnation ?? 0;
   if (incarnation !== undefined && incarnation <= last) {
-    throw invalid("incarnation", incarnation, `more than ${last}, the life that the journal is of, or none`);
+    throw invalid(
+      "incarnation",
+      incarnation,
+      `no value, or more than ${last} (the last incarnation in the write-ahead log)`,
+    );
   }
   // Whoever rejoins is given a number above all that were counted.
   if (status === "none" && start === "rejoin") return { incarnation, start };

@@ -77,7 +77,11 @@ export function resolveOptions(options: CacheOptions): ResolvedOptions {
   requireWhole("incarnation", incarnation, 1, Number.MAX_SAFE_INTEGER);
   requireStart(start);
   if (start === "rejoin" && incarnation === 1) {
-    throw invalid("incarnation", incarnation, "2 or more for a node that rejoins: its first life is over");
+    throw invalid(
+      "incarnation",
+      incarnation,
+      "2 or more for a node that rejoins, because 1 means its first start",
+    );
   }
   const parameters = resolveParameters(options.policy ?? abd, replication, options.policyOptions ?? {});
   const limits = withDefaults("limits", DEFAULT_LIMITS, options.limits, Number.MAX_SAFE_INTEGER);
@@ -171,13 +175,13 @@ function requireMembers(
     throw invalid("members", describe(members), "a list of nodes, each its name or { id, zone }");
   }
   const listed = members.map((member) =>
-    memberOf(member, (zone, id) => invalid("members", describe(zone), `a text as the zone of ${id}`)),
+    memberOf(member, (zone, id) => invalid("members", describe(zone), `a string as the zone of ${id}`)),
   );
   const names = listed.map(({ id }) => id);
   const stranger = names.find((id) => !known.includes(id));
   if (stranger !== undefined) throw invalid("members", stranger, "nodes that the transport knows");
   if (names.length === 0 || new Set(names).size < names.length) {
-    throw invalid("members", names.join(), "every member once, and one at least");
+    throw invalid("members", names.join(), "at least one member, and no duplicates");
   }
   return listed;
 }
@@ -186,8 +190,9 @@ function resolveNearCopies({ nearCopies, policy }: CacheOptions): ResolvedNearCo
   if (nearCopies === undefined || nearCopies === null) return null;
   requireOptions("nearCopies", nearCopies, ["staleMsMax", "recordsMax"]);
   if (policy !== undefined && policy.acknowledgedBy === undefined) {
-    const expected = "none: without versions and fixed owners nobody can tell when a copy is outdated";
-    throw invalid("nearCopies", `some, with the policy ${policy.name}`, expected);
+    const expected =
+      "no near copies, because a policy without versions and fixed replicas cannot detect stale ones";
+    throw invalid("nearCopies", `near copies with the policy ${policy.name}`, expected);
   }
   const { staleMsMax = 1000, recordsMax = 10_000 } = nearCopies;
   requireWhole("nearCopies.staleMsMax", staleMsMax, 1, TIMING_MS_MAX);

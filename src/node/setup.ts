@@ -90,7 +90,7 @@ const DISK: Port = {
   methods: ["read", "append", "sync", "replace"],
 };
 const SERIALIZER: Port = {
-  what: "an object with stringify and parse, as JSON is one",
+  what: "an object with stringify and parse methods, such as JSON",
   methods: ["stringify", "parse"],
 };
 const JOURNAL: Port = { what: "a Journal of @phyxius/journal", methods: ["append"] };

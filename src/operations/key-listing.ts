@@ -46,7 +46,7 @@ export function createKeyListing(
       const { from = 0, count = 1000 } = options ?? {};
       if (!isCount(from) || !isCount(count) || count === 0 || count > COUNT_MAX) {
         const given = `${describe(from)} and ${describe(count)}`;
-        const problem = `expected from as next has said, and a count from 1 to ${COUNT_MAX}, got ${given}`;
+        const problem = `expected "from" to be the "next" cursor of the previous page, and a count from 1 to ${COUNT_MAX}, got ${given}`;
         throw new InvalidArgumentError("invalid-options", problem);
       }
       return listPage(

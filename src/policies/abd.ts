@@ -45,7 +45,7 @@ import { createTouches, type EndOf } from "./touches.ts";
 export const abd: Policy = {
   name: "abd",
   summary:
-    "multi-writer atomic register: versions from a majority, then a store at a majority; no leader; " +
+    "multi-writer atomic register: a write reads versions from a majority, then stores its value on a majority; no leader; " +
     "linearizable while a majority of the key's replicas is up",
   promises: REGISTER_PROMISES,
   parameters: [HEDGE],

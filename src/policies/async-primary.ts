@@ -69,7 +69,7 @@ export const asyncPrimary: Policy = {
   faultBudget: {
     summary:
       "no replica lost: the first replica of a key must be up, and must answer one of two pings in a row, for its " +
-      "acknowledged writes to survive; any loss, duplication and delay that leaves that; without it copies still " +
+      "acknowledged writes to survive; any loss, duplication and delay within that limit; beyond it replicas still " +
       "converge; with a write-ahead log it may crash as well, even all at once, if it is back before it is suspected and its " +
       "disk keeps what it synced",
     lossMax: 0.02,

@@ -35,7 +35,7 @@ export const chain: Policy = {
   faultBudget: {
     summary:
       "a key takes no writes while one of its replicas is down, cut off or catching up; nothing is lost while a majority " +
-      "of them remembers; removing a member that is cut off needs monotonic clocks whose rates are right within 20 %",
+      "of them keeps its data; removing a member that is cut off needs monotonic clocks whose rates are right within 20 %",
     lossMax: 0.01,
     // Its lease has ended meanwhile, and it may just have asked for a new one in vain.
     recoveryMs: ({ timing }) => timing.retryMs,

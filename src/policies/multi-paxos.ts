@@ -48,14 +48,14 @@ export const multiPaxos: Policy = {
     },
     {
       name: "leaseMs",
-      summary: "how long a lease lasts, and so delays a failover",
+      summary: "how long the leader's lease lasts; a failover waits for it to expire",
       min: 10,
       maxFor: () => 10_000,
       usualFor: () => 250,
     },
     {
       name: "window",
-      summary: "how many batches of a group may be in flight",
+      summary: "how many batches each replica group may have in flight",
       min: 1,
       maxFor: () => 256,
       usualFor: () => 8,

@@ -21,10 +21,13 @@ import type { PolicyKit } from "../replication/policy-kit.ts";
 export const naive: Policy = {
   name: "naive",
   summary:
-    "a plausible design, also called seed: local copy first, then healthy peers one by one; writes go to three; " +
+    "a deliberately flawed design, also called seed: reads try the local copy, then healthy peers one by one; writes go to three nodes; " +
     "in memory only",
   promises: [],
-  faultBudget: { summary: "none: it breaks its word even without faults", ownersLost: () => 0 },
+  faultBudget: {
+    summary: "none: this policy returns wrong results even without faults",
+    ownersLost: () => 0,
+  },
   // Defect: nothing ever schedules the three processes below.
   reach: ["read", "read-reply", "store", "store-reply", "erase"],
   background: [],

@@ -679,22 +679,22 @@ describe("a node that was started wrongly", () => {
     expect(alone?.problems).toHaveLength(1);
     const [problem] = alone?.problems ?? [];
     expect(problem?.code).toBe("waiting");
-    expect(problem?.message).toMatch(/^this node waits for its cluster \(there: n1\): /);
+    expect(problem?.message).toMatch(/^this node is waiting for its cluster \(nodes found: n1\): /);
     expect(problem?.message).toMatch(/10\.0\.0\.2:7400: no answer came/);
     expect(problem?.message).toMatch(/nobody knows the name cache\.internal/);
-    expect(problem?.message).toMatch(/it takes 3 members to begin a cluster; .* expect: 1/);
+    expect(problem?.message).toMatch(/a new cluster needs 3 members; .* expect: 1/);
   });
 
   test.each<[object, RegExp]>([
     [{}, /option listen: expected an address/],
     [{ listen: 70_000 }, /option listen: expected a port from 0 to 65535, got "70000"/],
-    [{ listen: "0.0.0.0:7400" }, /option listen: .* on other machines it takes the option secret/],
-    [{ listen: PORT, members: "10.0.0.7" }, /option members: expected addresses of this machine alone/],
+    [{ listen: "0.0.0.0:7400" }, /option listen: .* to use other addresses, set the option secret/],
+    [{ listen: PORT, members: "10.0.0.7" }, /option members: expected loopback addresses/],
     [{ listen: PORT, members: [] }, /option members: expected one address or several, got an empty list/],
     [{ listen: PORT, members: ["http://a"] }, /option members: expected an address, .* got "http:\/\/a"/],
     [{ listen: PORT, secret: "" }, /option secret: expected a text, got an empty one/],
     [{ listen: PORT, expect: 0 }, /option expect: expected a whole number from 1/],
-    [{ listen: PORT, policy: "naive" }, /option policy: expected one whose members can change/],
+    [{ listen: PORT, policy: "naive" }, /option policy: expected a policy that supports membership changes/],
     [{ listen: PORT, mebmers: "x" }, /option mebmers: .*did you mean "members"\?/],
     [{ listen: PORT, transport: {} }, /option transport: expected a known name/],
     [{ listen: PORT, expect: 2, replication: 3 }, /option replication: expected a whole number from 1 to 2/],

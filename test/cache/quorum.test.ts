@@ -186,9 +186,9 @@ describe("quorum's parameters", () => {
     { policyOptions: { read: 1.5 }, problem: "got 1.5" },
     {
       policyOptions: { quorum: 1 },
-      problem: 'policyOptions.quorum is no parameter of the policy "quorum", which has read, write, hedge',
+      problem: 'policyOptions.quorum is not a parameter of the policy "quorum", which has read, write, hedge',
     },
-    { policyOptions: { toString: 1 }, problem: "policyOptions.toString is no parameter" },
+    { policyOptions: { toString: 1 }, problem: "policyOptions.toString is not a parameter" },
   ];
   test.each(invalid)("$policyOptions is refused", ({ policyOptions, problem }) => {
     start(1);

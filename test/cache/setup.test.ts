@@ -88,7 +88,7 @@ test.each<[object | string, RegExp]>([
   [{ clockSkewMs: "100" }, /option clockSkewMs: expected a number .*got "100"$/],
   [{ clockDriftPpm: "1000" }, /option clockDriftPpm: expected a number .*got "1000"$/],
   [{ defaultTtlMs: "5000" }, /option defaultTtlMs: expected a number .*got "5000"$/],
-  [{ members: [{ id: "n1", zone: 1 }] }, /option members: expected a text as the zone of n1, got 1$/],
+  [{ members: [{ id: "n1", zone: 1 }] }, /option members: expected a string as the zone of n1, got 1$/],
   [{ members: "n1" }, /option members: expected a list of nodes/],
   [
     { durability: "journal", disk: "folder" },

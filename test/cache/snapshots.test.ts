@@ -184,7 +184,7 @@ describe("a snapshot", () => {
     expect(await problemOf(lines.slice(0, 3).join("\n"))).toContain("cut off after 2 values");
     expect(await problemOf(text.slice(0, -20))).toContain("line 5 is damaged");
     expect(await problemOf("")).toContain("it is empty");
-    expect(await problemOf("key,value\n")).toContain("it is none");
+    expect(await problemOf("key,value\n")).toContain("the file has another format");
     expect(await problemOf(text + lines[1])).toContain("line 6 is damaged");
     expect(next.getStateSnapshot().records.size).toBe(0);
     writeFileSync(file, `\uFEFF${text.replaceAll("\n", "\r\n")}`);
@@ -249,7 +249,7 @@ describe("a snapshot", () => {
     await cache.set("k", 1);
     mkdirSync(join(folder, "other"));
     // As a device would be.
-    await expect(cache.exportTo(join(folder, "other"))).rejects.toThrow("is no file");
+    await expect(cache.exportTo(join(folder, "other"))).rejects.toThrow("is not a regular file");
     mkdirSync(`${file}.n1.new`);
     await expect(cache.exportTo(file)).rejects.toMatchObject({ code: "disk-failed" });
     expect(readdirSync(folder).toSorted()).toEqual(["other", "values.snapshot.n1.new"]);

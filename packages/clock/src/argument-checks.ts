@@ -12,11 +12,12 @@ export function requireDuration(argument: string, value: unknown): void {
 }
 
 export function requireFunction(argument: string, value: unknown): void {
-  if (typeof value !== "function") throw new InvalidArgumentError("It must be a function", argument, value);
+  if (typeof value !== "function")
+    throw new InvalidArgumentError("The argument must be a function", argument, value);
 }
 
 /** Whatever tells the time will do: a program may bring a clock of its own. */
 export function requireClock(argument: string, value: unknown): void {
   if (typeof (value as Clock | null | undefined)?.now !== "function")
-    throw new InvalidArgumentError("It must be a clock", argument, value);
+    throw new InvalidArgumentError("The argument must be a clock", argument, value);
 }

@@ -29,7 +29,7 @@ const DURATION_RULE = "A duration must be whole milliseconds";
 export function createClock<Timer>(host: TimerHost<Timer>, options: CreateClockOptions = {}): Clock {
   const { emit, lateTicks = "every" } = options;
   if (emit !== undefined && typeof emit !== "function") {
-    throw new InvalidArgumentError("Events go to a function", "options.emit", emit);
+    throw new InvalidArgumentError("The event listener must be a function", "options.emit", emit);
   }
   const intervals: IntervalOptions<Timer> = { host, emit, skipsLate: lateTicks === "skip" };
 
@@ -87,7 +87,7 @@ export function createClock<Timer>(host: TimerHost<Timer>, options: CreateClockO
       throw new InvalidArgumentError(rule, "period", period);
     }
     if (typeof callback !== "function") {
-      throw new InvalidArgumentError("An interval must call back a function", "callback", callback);
+      throw new InvalidArgumentError("An interval's callback must be a function", "callback", callback);
     }
 
     return new Interval(intervals, period, callback);

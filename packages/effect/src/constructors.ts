@@ -41,7 +41,8 @@ export function fromPromise<A>(
   options?: EffectOptions,
 ): Effect<unknown, A> {
   if (typeof promise === "function") return valueEffect(promise, options);
-  if (!isPromiseLike(promise)) throw new InvalidArgumentError("It must be a promise", "promise", promise);
+  if (!isPromiseLike(promise))
+    throw new InvalidArgumentError("The value must be a promise", "promise", promise);
   // The effect answers for the promise from now on, also if it rejects before anybody runs the effect.
   promise.then(undefined, () => {});
   return valueEffect(() => promise, options);
@@ -111,7 +112,8 @@ export function acquireUseRelease<E1, R, E2, A>(
 
 /** A handle for work that is already running: its promise, and what cancels it. */
 export function createFiber<E, A>(promise: Promise<Result<E, A>>, cancel: () => void): Fiber<E, A> {
-  if (!isPromiseLike(promise)) throw new InvalidArgumentError("It must be a promise", "promise", promise);
+  if (!isPromiseLike(promise))
+    throw new InvalidArgumentError("The value must be a promise", "promise", promise);
   requireFunction("cancel", cancel);
   return standaloneFiber(promise, cancel, asEffect);
 }
@@ -120,6 +122,7 @@ export type ErrorOf<T> = T extends Effect<infer E, unknown> ? E : never;
 export type ValueOf<T> = T extends Effect<unknown, infer A> ? A : never;
 
 function branchesOf(effects: unknown): Branch[] {
-  if (!Array.isArray(effects)) throw new InvalidArgumentError("It must be a list", "effects", effects);
+  if (!Array.isArray(effects))
+    throw new InvalidArgumentError("The argument must be an array", "effects", effects);
   return effects.map((item, index) => implementationOf(`effects[${index}]`, item));
 }

@@ -136,7 +136,7 @@ export function programOf(effect: Effect<unknown, unknown>): Program {
 
 export function implementationOf(argument: string, effect: unknown): EffectImpl<unknown, unknown> {
   if (!(effect instanceof EffectImpl))
-    throw new InvalidArgumentError("It must be an effect", argument, effect);
+    throw new InvalidArgumentError("The value must be an effect", argument, effect);
   return effect as EffectImpl<unknown, unknown>;
 }
 

@@ -46,7 +46,7 @@ function startWith<A>(fn: (context: RunContext) => Promise<A> | A, options: RunE
   const { context: outer, timeoutMs, emit, generateId } = options;
   if (timeoutMs !== undefined) requireDuration("options.timeoutMs", timeoutMs);
   if (outer !== undefined && typeof outer?.get !== "function")
-    throw new InvalidArgumentError("It must be a context", "options.context", outer);
+    throw new InvalidArgumentError("The argument must be a context", "options.context", outer);
   const clock = options.clock ?? outer?.get<Clock>("clock");
   if (!(outer instanceof OperationContext))
     return new EffectRun<A>(undefined, clock, outer, emit, generateId).start(fn, timeoutMs);

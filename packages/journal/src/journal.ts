@@ -257,7 +257,12 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
       // Tried here, where the entry at fault can be named; later it would be one long text that fails.
       JSON.stringify(json);
     } catch (cause) {
-      throw new JournalSerializationError("JSON has no form for this", sequence, json, cause);
+      throw new JournalSerializationError(
+        "The entry's data cannot be serialized as JSON",
+        sequence,
+        json,
+        cause,
+      );
     }
     return json;
   }
@@ -285,7 +290,7 @@ function cloneEntries<T>(entries: readonly JournalEntry<T>[]): readonly JournalE
       try {
         structuredClone(data);
       } catch (dataCause) {
-        throw new JournalSerializationError("This cannot be copied", sequence, data, dataCause);
+        throw new JournalSerializationError("The entry's data cannot be cloned", sequence, data, dataCause);
       }
     }
     throw cause;

@@ -58,7 +58,7 @@ export class Life<TMsg, TState, TCtx> {
 
   spawn<M, S, C>(spec: ProcessSpec<M, S, C>, ctx: C): ProcessRef<M> {
     const { id } = this.process;
-    if (this.isOver) throw new ProcessError(`This life of ${id} is over: it cannot spawn`, id);
+    if (this.isOver) throw new ProcessError(`This incarnation of ${id} has ended: it cannot spawn`, id);
     const child = this.process.createChild(spec, ctx, this.children);
     child.start();
     return child.ref;
@@ -86,7 +86,7 @@ export class Life<TMsg, TState, TCtx> {
     const { id, surroundings } = this.process;
     requireFunction("start", start);
     requireDuration("timeout", timeout);
-    if (this.isOver) throw new ProcessError(`This life of ${id} is over: it cannot ask`, id);
+    if (this.isOver) throw new ProcessError(`This incarnation of ${id} has ended: it cannot call ask()`, id);
     const describeTimeout = () => `${id}: no answer to "${description}" within ${timeout}ms`;
     return this.questions.ask<R>(
       { clock: surroundings.clock, timeoutMs: timeout, describeTimeout },
@@ -108,7 +108,9 @@ export class Life<TMsg, TState, TCtx> {
     const { id } = this.process;
     this.isOver = true;
     this.cancelTimers();
-    this.questions.rejectAll(() => new ProcessError(`The life of ${id} that asked is over`, id));
+    this.questions.rejectAll(
+      () => new ProcessError(`The incarnation of ${id} that called ask() ended before the reply arrived`, id),
+    );
     if (this.children.isEmpty) return this.bury(onStop, onError, done);
     // The youngest first: a later child may lean on an earlier one.
     const stops = this.children

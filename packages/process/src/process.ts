@@ -179,7 +179,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
   private refusal(): ProcessError {
     const { id, status } = this;
     const why = status === "running" || status === "starting" ? "full" : status;
-    return new ProcessError(`${id} does not take the question: it is ${why}`, id);
+    return new ProcessError(`${id} rejected the request: it is ${why}`, id);
   }
 
   private begin(): void {
@@ -255,7 +255,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
     const { id } = this;
     if (turn !== undefined) this.reporter?.turnFailed(turn, error);
     item.ask?.rejectWith(
-      () => new ProcessError(`${id} failed while it handled the question`, id, { cause: error }),
+      () => new ProcessError(`${id} failed while handling the request`, id, { cause: error }),
     );
     this.fail(error);
   }
@@ -352,7 +352,7 @@ export class Process<TMsg, TState, TCtx> implements Child {
     const left = mailbox.put(item);
     if (left === item) return false;
     left?.ask?.rejectWith(
-      () => new ProcessError(`The mailbox of ${id} overflowed and dropped the question`, id),
+      () => new ProcessError(`The mailbox of ${id} overflowed and dropped the request`, id),
     );
     this.noteEnqueued();
     return true;

@@ -15,7 +15,7 @@ export function requireSpec(
   if (init !== undefined) requireFunction("spec.init", init);
   if (onStop !== undefined) requireFunction("spec.onStop", onStop);
   if (maxInbox !== undefined && (!Number.isSafeInteger(maxInbox) || maxInbox < 1))
-    throw new InvalidArgumentError("A mailbox holds one message or more", "spec.maxInbox", maxInbox);
+    throw new InvalidArgumentError("A mailbox must hold at least one message", "spec.maxInbox", maxInbox);
   if (mailboxPolicy !== undefined && mailboxPolicy !== "reject" && mailboxPolicy !== "drop-oldest")
     throw new InvalidArgumentError(
       'A full mailbox can "reject" or "drop-oldest"',
@@ -34,7 +34,7 @@ export function requireStrategy(argument: string, strategy: SupervisionStrategy)
     requireDuration(`${argument}.backoff.max`, backoff.max);
     if (!Number.isFinite(backoff.factor) || backoff.factor < 0)
       throw new InvalidArgumentError(
-        "A factor is zero or more",
+        "A factor must be zero or more",
         `${argument}.backoff.factor`,
         backoff.factor,
       );
@@ -45,7 +45,7 @@ export function requireStrategy(argument: string, strategy: SupervisionStrategy)
   if (maxRestarts !== undefined) {
     const { count, within } = maxRestarts;
     if (!Number.isSafeInteger(count) || count < 0)
-      throw new InvalidArgumentError("A count is zero or more", `${argument}.maxRestarts.count`, count);
+      throw new InvalidArgumentError("A count must be zero or more", `${argument}.maxRestarts.count`, count);
     requireDuration(`${argument}.maxRestarts.within`, within);
   }
 }

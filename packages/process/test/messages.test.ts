@@ -201,9 +201,9 @@ describe("ask", () => {
     const { supervisor, clock } = createHarness();
     const ref = supervisor.spawn({ ...counter, maxInbox: 1 }, {});
     ref.send({ type: "increment" });
-    await expect(ref.ask(getCount)).rejects.toThrow("counter-1 does not take the question: it is full");
+    await expect(ref.ask(getCount)).rejects.toThrow("counter-1 rejected the request: it is full");
     await ref.stop();
-    await expect(ref.ask(getCount)).rejects.toThrow("counter-1 does not take the question: it is stopped");
+    await expect(ref.ask(getCount)).rejects.toThrow("counter-1 rejected the request: it is stopped");
     await expect(ref.ask(getCount)).rejects.toMatchObject({ name: "ProcessError", processId: "counter-1" });
     expect(clock.getPendingTimerCount()).toBe(0);
   });
@@ -243,7 +243,7 @@ describe("ask", () => {
     );
     const fatal = ref.ask(() => ({}));
     const behind = ref.ask<string>((reply) => ({ reply }));
-    await expect(fatal).rejects.toThrow("p-1 failed while it handled the question");
+    await expect(fatal).rejects.toThrow("p-1 failed while handling the request");
     clock.advanceBy(50);
     expect(await behind).toBe("answer");
     expect(clock.getPendingTimerCount()).toBe(0);

@@ -338,6 +338,6 @@ describe("tools", () => {
     tools.schedule(10, "tick");
     expect(clock.getPendingTimerCount()).toBe(0);
     expect(() => tools.spawn(counter, {})).toThrow(ProcessError);
-    await expect(tools.ask("anything", () => {})).rejects.toThrow("This life of p-1 is over");
+    await expect(tools.ask("anything", () => {})).rejects.toThrow("This incarnation of p-1 has ended");
   });
 });

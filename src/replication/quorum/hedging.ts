@@ -15,8 +15,8 @@ import { after } from "../../base/timers.ts";
 export const HEDGE: PolicyParameter = {
   name: "hedge",
   summary:
-    "a read asks only as many replicas as it needs, and the others after this percentile of recent answer times; " +
-    "0 asks all at once",
+    "a read goes to only as many replicas as it needs, and to the others once it takes longer than this percentile of recent response times; " +
+    "0 sends it to all at once",
   min: 0,
   maxFor: () => 100,
   usualFor: () => 0,

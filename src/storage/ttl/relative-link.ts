@@ -111,7 +111,7 @@ function restatingOf({ sentMs, receiver }: Stamp, sender: string, times: Times):
       if (receiver === null || receiver.incarnation !== incarnation()) {
         throw new WireError(
           "clock",
-          `a deadline by the clock of ${sender}, which does not know the clock of this life`,
+          `cannot convert an expiry time from ${sender}, which has no reading of this node's clock since this node last started`,
         );
       }
       // The message itself has taken no time at the least. So much follows from the other, but for incarnations that share a

@@ -75,7 +75,7 @@ async function targetOf(computer: Computer, path: string): Promise<string> {
     if (errorCode(error) === "ENOENT") return path;
     throw error;
   }
-  const problem = `a snapshot replaces the file that it is written to, and ${path} is no file; give it a name of its own`;
+  const problem = `a snapshot replaces the file that it is written to, and ${path} is not a regular file; choose another path`;
   throw new InvalidArgumentError("invalid-snapshot", problem);
 }
 

@@ -115,7 +115,8 @@ function contentOf(line: string): Content | undefined {
 }
 
 function requireFormat(path: string, head: Content | undefined): void {
-  if (head?.["format"] !== FORMAT) throw refusal(path, "it is none, or its first line is damaged");
+  if (head?.["format"] !== FORMAT)
+    throw refusal(path, "the file has another format, or its first line is damaged");
   if (head["version"] === VERSION) return;
   const problem = `it has version ${String(head["version"])}, and this release reads ${VERSION}`;
   throw refusal(path, `${problem}; import it with the release that wrote it`);

@@ -65,7 +65,7 @@ test("a node that ends its own incarnation ends the process, which can be starte
     },
   };
   const { process, heard } = createProcess();
-  const [ready, failed] = [heard('"ready"'), heard("the node has ended its life")];
+  const [ready, failed] = [heard('"ready"'), heard("the node stopped itself")];
   const ended = runNode(SETTINGS, process, async () => {
     const cache = createCache({ policy });
     return { cache, leave: () => cache.stop() };

@@ -138,7 +138,7 @@ describe.each(["password", "secret"] as const)("a %s", (name) => {
     ["false", "got a boolean"],
     ["${kettle}", "placeholder"],
     ["“kettle”", "typographic quotes"],
-    ["kettle\n  port 1", "goes on in the next line"],
+    ["kettle\n  port 1", "continues on the next line"],
     ["kettle\nport: 1\nNAME: kettle", "set twice, at line 1 and at line 3"],
     ["kettle\n---\nport: 1", "a second YAML document begins at line 2"],
     ...["|kettle", "@kettle", "kettle: 42", "'kettle", "'a' kettle", "]kettle"].map((text) => [
@@ -205,7 +205,7 @@ describe("settings in a file", () => {
     ["password: |\n  kettle\n", "line break"],
     ["password:kettle: 42", 'expected lines such as "port: 6379" at line 1'],
     ["{ password: tea,kettle }", 'expected lines such as "port: 6379" at line 1'],
-    ["port: '1\n  password: kettle'", "goes on in the next line"],
+    ["port: '1\n  password: kettle'", "continues on the next line"],
   ])("may not be written %j", (text, cause) => {
     const message = refusalOf(() => fromFile(text));
     expect(message).toContain(cause);

@@ -78,7 +78,7 @@ test("a journal keeps its policy until another one is named", async () => {
     [1, "paxos", 0],
     [2, "raft", 1],
     [3, "raft", 1],
-    "the journal was written under the policy raft(reads=lease,leaseMs=10), and goes on under paxos",
+    "the journal was written under the policy raft(reads=lease,leaseMs=10), and the node now uses paxos",
     [4, "paxos", 0],
     [5, "paxos", 0],
   ]);

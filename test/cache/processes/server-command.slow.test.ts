@@ -269,7 +269,7 @@ describe("phyxius-cache dev", () => {
 
   test("ends when they cannot begin", async () => {
     const [code, text] = await refusal(["dev", "--policy=naive"]);
-    expect(text).toContain("option policy: expected one whose members can change");
+    expect(text).toContain("option policy: expected a policy that supports membership changes");
     expect(code).toBe(2);
   });
 });

@@ -271,10 +271,10 @@ describe("a journal that cannot be vouched for", () => {
     const before = cluster.disk("n1").bytes;
     cluster.replaceDisk("n2", cluster.disk("n1"));
     expect((await cluster.failure(cluster.open("n2"))).message).toBe(
-      "option disk: expected a disk of its own for n2, got that of n1",
+      "option disk: expected a separate disk for n2, got the disk of n1",
     );
     expect((await cluster.failure(cluster.open("n1", { incarnation: 1 }))).message).toBe(
-      "option incarnation: expected more than 1, the life that the journal is of, or none, got 1",
+      "option incarnation: expected no value, or more than 1 (the last incarnation in the write-ahead log), got 1",
     );
     expect(cluster.disk("n1").bytes).toEqual(before);
   });

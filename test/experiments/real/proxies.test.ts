@@ -74,7 +74,7 @@ describe("a machine's proxy", () => {
     const { port } = other.address() as AddressInfo;
     const sockets = createNodeSockets({ proxy: { host: "127.0.0.1", port } });
     await expect(sockets.connect({ host: "n2", port: 7400 })).rejects.toThrow(
-      `no connection to n2:7400 through the proxy at 127.0.0.1:${port}: it does not speak SOCKS5`,
+      `no connection to n2:7400 through the proxy at 127.0.0.1:${port}: the proxy does not speak SOCKS5`,
     );
   });
 });
