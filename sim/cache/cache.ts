@@ -41,7 +41,7 @@ import { boot } from "./adapter/boot.ts";
 import { exchangeOf, watchMemory } from "./adapter/memory.ts";
 
 const PROTOCOLS = {
-  redis: "Clients have connections to the server for clients of Redis on their machine.",
+  redis: "Clients connect to the Redis-compatible server on their machine.",
   many: "Clients ask for several keys of a namespace in one call.",
   groups: "Clients delete keys by clearing their namespaces.",
   flushes:

@@ -203,7 +203,7 @@ describe("cache-sim check", () => {
     expect(JSON.parse(stdout)).toMatchObject({ files: [{ file: "history.edn" }] });
     const table = await cli(["check", ".", "history.edn"], { cwd });
     expect(table.stdout).toContain(
-      "history.edn: by its time line 3 is earlier than line 2: the verdict is the same",
+      "history.edn: line 3 has an earlier timestamp than line 2: the verdict is the same",
     );
   });
 

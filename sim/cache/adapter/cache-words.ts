@@ -30,46 +30,49 @@ const nothing: Words = () => null;
 
 const MESSAGES: Readonly<Record<Message["type"], Words>> = {
   read: ({ key, wants }) =>
-    `the question ${wants === "version" ? "which version" : "what"} it holds of ${String(key)}`,
+    `a read request for ${wants === "version" ? "the version of " : ""}${String(key)}`,
   "read-reply": ({ record, version }) => {
-    if (record !== null && record !== undefined) return `the answer that it holds ${recordText(record)}`;
-    return version === null ? "the answer that it holds nothing" : "the answer which version it holds";
+    if (record !== null && record !== undefined) return `a read response with ${recordText(record)}`;
+    return version === null ? "a read response with no record" : "a read response with a version only";
   },
-  store: ({ record }) => `the request to store ${recordText(record)}`,
-  "store-reply": ({ isStored }) =>
-    isStored === true ? "the word that it is stored" : "the word that there is no room",
-  erase: ({ key }) => `the request to forget ${String(key)}`,
-  ping: () => "the question whether it is alive",
-  pong: () => "the answer that it is alive",
+  store: ({ record }) => `a request to store ${recordText(record)}`,
+  "store-reply": ({ isStored, isAhead }) =>
+    isStored === true
+      ? "a write acknowledgement"
+      : `a write rejection: ${isAhead === true ? "the timestamp is too far ahead of the replica's clock" : "the replica is full"}`,
+  erase: ({ key }) => `a request to erase ${String(key)}`,
+  ping: () => "a ping",
+  pong: () => "a ping response",
   tree: nothing,
   "tree-reply": nothing,
-  fetch: ({ keys }) =>
-    `the request for what it holds of ${Array.isArray(keys) ? keys.join(", ") : "some keys"}`,
-  pull: () => "the question what it missed",
+  fetch: ({ keys }) => `a request for the records of ${Array.isArray(keys) ? keys.join(", ") : "some keys"}`,
+  pull: () => "a catch-up request",
   "pull-reply": ({ records }) =>
-    `what it missed: ${counted(Array.isArray(records) ? records.length : 0, "record")}`,
-  watch: ({ key }) => `the request to be told when ${String(key)} changes, since it keeps a copy`,
+    `a catch-up response with ${counted(Array.isArray(records) ? records.length : 0, "record")}`,
+  watch: ({ key }) => `a request to watch ${String(key)} for changes, for the sender's near cache`,
   "watch-reply": ({ isWatched, remainingMs }) =>
-    `the word that its copy may ${isWatched === true && typeof remainingMs === "number" ? "" : "not "}be served`,
-  renew: () => "the question whether it missed a change of what it keeps copies of",
-  "renew-reply": ({ sequence }) => `the answer how many changes it was told of: ${String(sequence)}`,
-  invalidate: ({ key }) => `the word that its copy of ${String(key)} is out of date`,
-  inform: ({ configuration }) => `the news of the configuration of ${epochText(configuration)}`,
+    `a watch response: the near copy may ${isWatched === true && typeof remainingMs === "number" ? "" : "not "}be served`,
+  renew: () => "a request to renew the sender's near copies",
+  "renew-reply": ({ sequence }) =>
+    `a renewal response: ${counted(Number(sequence), "invalidation")} sent so far`,
+  invalidate: ({ key }) => `an invalidation of the near copy of ${String(key)}`,
+  inform: ({ configuration }) => `an announcement of the membership of ${epochText(configuration)}`,
   vote: ({ epoch, configuration }) =>
     configuration === null
-      ? `the request to promise a vote on what follows epoch ${String(epoch)}`
-      : `the request to vote for the configuration of ${epochText(configuration)}`,
-  "vote-reply": ({ isGranted }) => `the word that the vote is ${isGranted === true ? "granted" : "refused"}`,
-  "take-over": ({ epoch }) => `the request to take over its keys as a member after epoch ${String(epoch)}`,
+      ? `a Paxos prepare request for the membership after epoch ${String(epoch)}`
+      : `a Paxos accept request for the membership of ${epochText(configuration)}`,
+  "vote-reply": ({ isGranted }) => `a membership vote: ${isGranted === true ? "granted" : "rejected"}`,
+  "take-over": ({ epoch }) =>
+    `a request to copy keys from the old members, for the membership after epoch ${String(epoch)}`,
   configuration: ({ configuration }) =>
-    `the word that it is in the configuration of ${epochText(configuration)}`,
-  settle: ({ records }) => `the request to note that ${listedKeys(records)} ended`,
+    `a response that the sender uses the membership of ${epochText(configuration)}`,
+  settle: ({ records }) => `a request to store tombstones for ${listedKeys(records)}`,
   "settle-reply": ({ refused }) =>
     Array.isArray(refused) && refused.length > 0
-      ? `the answer that it has not noted the end of ${refused.join(", ")}`
-      : "the answer that it has noted it",
+      ? `a rejection of the tombstones for ${refused.join(", ")}`
+      : "an acknowledgement of the tombstones",
   forget: ({ held }) =>
-    `the word that every owner has noted the end of ${listedKeys(held)}, which may be forgotten`,
+    `permission to drop the tombstones for ${listedKeys(held)}, which every replica has acknowledged`,
   policy: ({ kind, key, body, record }) =>
     `"${String(kind)}"${key === "" ? "" : ` for ${String(key)}`}${contentText(body, record)}`,
   "policy-reply": ({ body, record }) => `the reply${contentText(body, record)}`,
@@ -84,28 +87,31 @@ function contentText(body: unknown = null, record: unknown = null): string {
 
 const EVENTS: Readonly<Record<string, Words>> = {
   "cache.get.hit": ({ source }) =>
-    source === "local" ? "answers from its own memory" : "answers with what other nodes hold",
-  "cache.get.miss": () => "finds nothing",
+    source === "local" ? "returns a value from its own store" : "returns a value read from another node",
+  "cache.get.miss": () => "returns a miss",
   "cache.get.error": ({ error }) => `cannot read: ${String(error)}`,
   "cache.set.error": ({ error }) => `cannot write: ${String(error)}`,
   "cache.delete.error": ({ error }) => `cannot delete: ${String(error)}`,
   "cache.replication.failure": ({ nodeId, error }) =>
-    `gives up on its copy at ${String(nodeId)}: ${String(error)}`,
-  "cache.node.failed": ({ error }) => `ends its life, since ${String(error)}`,
+    `fails to replicate to ${String(nodeId)}: ${String(error)}`,
+  "cache.node.failed": ({ error }) => `shuts down, because ${String(error)}`,
   "cache.node.incompatible": ({ nodeId, error }) =>
-    `does not understand ${String(nodeId)}, and says so once: ${String(error)}`,
-  "cache.disk.error": ({ error }) => `has trouble with its disk: ${String(error)}`,
+    `reports that ${String(nodeId)} is incompatible: ${String(error)}`,
+  "cache.disk.error": ({ error }) => `gets a disk error: ${String(error)}`,
   "cache.disk.opened": ({ found, records }) =>
-    `finds its journal ${String(found)}, with ${String(records)} records`,
+    found === "none"
+      ? "finds no write-ahead log"
+      : `recovers ${counted(Number(records), "record")} from its ${found === "whole" ? "intact" : "damaged"} write-ahead log`,
 };
 
 function epochText(configuration: unknown): string {
   return `epoch ${String(fieldsOf(configuration)["epoch"])}`;
 }
 
-/** The keys of records or of versions. */
+/** The keys of records or of versions. A trace stores a version as "KEY VERSION". */
 function listedKeys(entries: unknown): string {
   const keys = (Array.isArray(entries) ? entries : []).flatMap((entry: unknown) => {
+    if (typeof entry === "string") return [entry.replace(/ \S+$/, "")];
     const { key } = fieldsOf(entry);
     return typeof key === "string" ? [key] : [];
   });
@@ -115,7 +121,7 @@ function listedKeys(entries: unknown): string {
 function recordText(record: unknown): string {
   if (typeof record !== "object" || record === null) return "nothing";
   const { key, value } = record as Data;
-  return value === null ? `that ${String(key)} is deleted` : `${String(key)} = ${valueText(value)}`;
+  return value === null ? `a tombstone for ${String(key)}` : `${String(key)} = ${valueText(value)}`;
 }
 
 /** Values are JSON texts. */

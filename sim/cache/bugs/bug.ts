@@ -39,7 +39,9 @@ export const DETERMINISM = "determinism";
 export async function loadBank(module: URL | string): Promise<BugBank> {
   const { bugs, invariants } = (await import(String(module))) as Partial<BugBank>;
   if (!Array.isArray(bugs) || !Array.isArray(invariants)) {
-    throw new TypeError(`${String(module)} is no bug bank: it must export the lists "bugs" and "invariants"`);
+    throw new TypeError(
+      `${String(module)} is not a bug bank: it must export the lists "bugs" and "invariants"`,
+    );
   }
   return { bugs, invariants };
 }

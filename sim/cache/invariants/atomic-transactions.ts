@@ -31,7 +31,7 @@ export async function loadTransactionChecker(): Promise<void> {
  */
 export const atomicTransactions: Invariant = {
   name: NAME,
-  summary: "A transaction shows whole or not at all, and nothing comes between its commands.",
+  summary: "A transaction is visible completely or not at all, and no other command interleaves with it.",
   isUnconditional: true,
   isPrefixClosed: true,
   check(run) {

@@ -67,7 +67,7 @@ function boundedCopies(given: Copies): Invariant {
 
 export const nearCopies: Invariant = boundedCopies({
   name: "near-copies",
-  summary: "A near copy is served for a limited time after its value has been replaced.",
+  summary: "A near copy is served only for a limited time after its value has been replaced.",
   f: "near",
   staleMs: NEAR_STALE_MS,
   calmStaleMs: NEAR_STALE_MS,

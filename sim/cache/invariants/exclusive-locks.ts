@@ -25,7 +25,7 @@ interface Holding {
  */
 export const exclusiveLocks = defineInvariant({
   name: "exclusive-locks",
-  summary: "No two clients hold a lock at the same time, and tokens grow.",
+  summary: "No two clients hold a lock at the same time, and fencing tokens increase.",
   isUnconditional: true,
   isPrefixClosed: true,
   check({ history, plan }) {
@@ -56,8 +56,8 @@ function judge(holdings: readonly Holding[]): Counterexample | null {
     return {
       key: operation.key,
       summary:
-        `${operation.id} held the lock by token ${token} at ${time(fromUs)}, and ${earlier.operation.id} held it ` +
-        `by token ${earlier.token} until ${time(earlier.untilUs)}`,
+        `${operation.id} held the lock with token ${token} at ${time(fromUs)}, and ${earlier.operation.id} held it ` +
+        `with token ${earlier.token} until ${time(earlier.untilUs)}`,
       operations: [earlier.operation, operation].sort(compareByTime),
     };
   }

@@ -12,7 +12,7 @@ import { defineInvariant } from "../../engine/check/counterexample.ts";
  */
 export const excuses = defineInvariant({
   name: "excuses",
-  summary: "A policy gives up a promise only after something went wrong.",
+  summary: "A policy waives a guarantee only after a fault.",
   isUnconditional: true,
   isPrefixClosed: true,
   looksInside: true,

@@ -120,8 +120,8 @@ function describe(
       .slice(-SHOWN_MAX)
       .map(({ atUs, latencyMs }) =>
         latencyMs === null
-          ? `At ${time(atUs)} it had no answer.`
-          : `At ${time(atUs)} it had one that took ${time(latencyMs * 1000)}.`,
+          ? `At ${time(atUs)} a health check of ${peer} got no response.`
+          : `At ${time(atUs)} a health check of ${peer} took ${time(latencyMs * 1000)}.`,
       ),
   };
 }

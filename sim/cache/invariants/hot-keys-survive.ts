@@ -27,7 +27,7 @@ export const hotKeysSurvive = defineInvariant({
   isUnconditional: true,
   isPrefixClosed: true,
   looksInside: true,
-  summary: "Where values are evicted, one that was read recently is still there after a failover.",
+  summary: "With eviction enabled, a recently read value is still cached after a failover.",
   check(run) {
     if (!isPredictable(run.plan)) return [];
     const unrest = [{ fromUs: firstFaultUs(run.plan), untilUs: Infinity }, ...run.longJourneys];

@@ -16,7 +16,7 @@ const CHANCE_MAX = 2;
 export const loadsAreStored = defineInvariant({
   name: "loads-are-stored",
   dependsOnDelivery: true,
-  summary: "Values that loaders give are stored for the next caller.",
+  summary: "Values that loaders return are stored for the next caller.",
   check(run) {
     const loads = run.history.filter(({ kind, result }) => kind === "getOrLoad" && result === "ok");
     if (loads.length <= CHANCE_MAX || loads.some(({ effect }) => effect === "wrote")) return [];

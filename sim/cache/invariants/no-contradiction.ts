@@ -12,6 +12,9 @@ export const noContradiction = defineInvariant({
   check({ contradictions = [] }) {
     return [...new Set(contradictions)].map((summary) => ({
       summary: `${summary.charAt(0).toUpperCase()}${summary.slice(1)}`,
+      notes: [
+        "An assertion about the nodes' internal state failed. Clients may not have seen a wrong result yet.",
+      ],
     }));
   },
 });

@@ -18,7 +18,7 @@ export const noNeedlessWaits = defineInvariant({
   isUnconditional: true,
   isPrefixClosed: true,
   dependsOnSpeed: true,
-  summary: "While nothing is wrong, operations take no more round trips than their policy needs.",
+  summary: "Without faults, operations take no more round trips than their policy needs.",
   check(run) {
     const { roundTrips } = run;
     const quiet = roundTrips === undefined ? null : quietOperationsOf(run);

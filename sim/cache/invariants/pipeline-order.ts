@@ -18,7 +18,7 @@ const readIn = ({ output }: Operation): PipelineRead | null => (output ?? null) 
  */
 export const pipelineOrder: Invariant = {
   name: NAME,
-  summary: "A later write of a pipeline never shows without an earlier one.",
+  summary: "A later write of a pipeline is never visible without the earlier writes that succeeded.",
   isUnconditional: true,
   isPrefixClosed: true,
   check({ history, plan }) {

@@ -97,7 +97,7 @@ function describe(key: string, { loads: [first, second], operations }: Pair): Co
     operations: inTimeOrder(operations),
     notes: [
       `${operations.map(placed).join(" and ")} called them.`,
-      "No write of the key can have taken effect in between, so one load would have done for both.",
+      "No write of the key can have taken effect in between, so both callers could have shared one load.",
     ],
   };
 }

@@ -79,7 +79,7 @@ export async function validateLostWrites(system: System): Promise<Comparison[]> 
       verdict: isAsPublished ? "agrees" : "differs",
       ...(mechanism.published > 0 && {
         remark:
-          "agrees if more is lost than in the line before, beyond both intervals: only the order counts",
+          "agrees if this row loses more than the previous row and their intervals do not overlap: only the ranking is compared",
       }),
     });
   }

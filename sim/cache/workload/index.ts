@@ -24,7 +24,7 @@ export function problemsOf(operations: readonly PlanOperation[]): readonly Opera
       writers.set(value, index);
       return [];
     }
-    const message = `the same as that of operations[${first}]: a read must tell which write it saw`;
+    const message = `the same as that of operations[${first}]: values must be unique, so that a read identifies its write`;
     return [{ index, path: ["input", "value"], at: "value", message }];
   });
 }

@@ -112,8 +112,8 @@ export function checkRead(
   return { ...checked, drawings: drawObjects(placed, checked.report, judging) };
 }
 
-export const NOTHING_READ = "nothing was read, so that nothing can be wrong.";
-export const NOTHING_SUCCEEDED = "no operation succeeded, so that nothing was checked";
+export const NOTHING_READ = "nothing was read, so the check could not detect a wrong value.";
+export const NOTHING_SUCCEEDED = "no operation succeeded, so nothing was checked";
 
 /** The report of a history that was checked, at once or in parts. */
 export function toChecked(
@@ -154,7 +154,9 @@ export function toChecked(
 function leniencyNotes({ hasTtls }: HistoryReport, { misses = "strict" }: CheckBytesOptions): string[] {
   return [
     ...(misses === "strict" ? [] : [`linearizable except for misses, which count as ${misses}.`]),
-    ...(hasTtls === true ? ["a time to live excuses a miss; whether values expire is not checked."] : []),
+    ...(hasTtls === true
+      ? ["a miss is allowed for a value with a TTL; whether values expire is not checked."]
+      : []),
   ];
 }
 
@@ -165,8 +167,8 @@ export function strangeNotes(names: readonly string[]): string[] {
   if (names.length === 0) return [];
   const more = names.length > NAMES_SHOWN_MAX ? ", ..." : "";
   return [
-    `fields that are not read: ${names.slice(0, NAMES_SHOWN_MAX).join(", ")}${more}. What an event is about is its ` +
-      "key, and when it was its time.",
+    `ignored fields: ${names.slice(0, NAMES_SHOWN_MAX).join(", ")}${more}. Put the object of an event in the field ` +
+      '"key", and its timestamp in "time".',
   ];
 }
 

@@ -47,9 +47,9 @@ interface Checked extends Found {
 }
 
 const INITIAL_NOTE =
-  "what nobody wrote may have been there in the beginning: --initial 0 says that it was 0.";
+  "a value that nobody wrote may be the initial value: declare it with --initial, as in --initial 0.";
 const KEY_NOTE =
-  "the key of an event is not read, since a transaction names its own keys: to keep groups of transactions apart, " +
+  "the key of an event is ignored, since a transaction names its own keys: to keep groups of transactions apart, " +
   "write each value as a pair, as in [7 [[:r x nil]]].";
 const UNSEEN_NOTE =
   "the history has no writes: each value that was read counts as written by a transaction of its own.";
@@ -172,8 +172,8 @@ function remarkNotes({ uncalledCount, strangeNames }: Remarks): string[] {
     ...(uncalledCount === 0
       ? []
       : [
-          `${counted(uncalledCount, "transaction")} ${uncalledCount === 1 ? "has" : "have"} an answer and no call: each ` +
-            "may have begun when its client was free.",
+          `${counted(uncalledCount, "transaction")} ${uncalledCount === 1 ? "has" : "have"} a response but no invocation: each ` +
+            "may have begun as soon as its client was idle.",
         ]),
   ];
 }
@@ -214,7 +214,7 @@ async function checkStream(
       ...(disorder === null
         ? []
         : [
-            `by its time line ${disorder.line} is earlier than line ${disorder.laterLine}; the verdict is the same in both orders.`,
+            `line ${disorder.line} has an earlier timestamp than line ${disorder.laterLine}; the verdict is the same in both orders.`,
           ]),
     ],
   };
@@ -273,7 +273,7 @@ function judged(log: TransactionLog, expect: IsolationLevel, options: CheckRecor
   const { repeatedCount } = judgement.evidence.writers;
   const repeated =
     `${counted(repeatedCount, "value")} ${repeatedCount === 1 ? "was" : "were"} written more than once to the same key: ` +
-    "where one is read, only a search for a strictly serial order can show a level.";
+    "if such a value is read, an isolation level can only be proved by finding a strictly serial order.";
   return {
     transactions,
     ...(options.isDrawn === true && { drawing: drawTransactions(judgement, transactions) }),

@@ -151,7 +151,7 @@ function search(prepared: readonly PreparedOperation[], { model, initial, budget
       `of line ${last.line} ${decision.frontierSize} configurations were left, with ${open.length} operations open`;
     const notes = [
       hasSteps ? "More memory may decide it (--memory)." : "A larger budget may decide it (--steps).",
-      "The fewer operations are open at once, the easier it is.",
+      "Histories with fewer concurrent operations are easier to check.",
     ];
     return { steps, finding: { verdict: "unknown", summary, operations: [last], notes } };
   }

@@ -76,7 +76,7 @@ export function settle<T extends WithVerdict>(
       continue;
     }
     if (usual instanceof HistoryProblem) {
-      return { ...other, reading, notes: [`${because}: read ${first.name}, it makes no sense.`] };
+      return { ...other, reading, notes: [`${because}: the history is invalid when read ${first.name}.`] };
     }
     if (usual.report.verdict === other.report.verdict) {
       notes.push(`${because}: the verdict is the same ${first.name} and ${second.name}.`);
@@ -120,11 +120,11 @@ export function inOrderOfTimes<T>(
   judge: () => T,
 ): Alternative<T> {
   const others = count === 1 ? "" : ` (and ${count - 1} more like it)`;
-  const because = `by its time line ${line} is earlier than line ${laterLine}${others}`;
+  const because = `line ${line} has an earlier timestamp than line ${laterLine}${others}`;
   if (!hasTimes) {
     throw new HistoryProblem(
       line,
-      `${because}, and some lines have no time; --order lines leaves times aside`,
+      `${because}, and some lines have no time; --order lines ignores timestamps`,
     );
   }
   return {
@@ -132,8 +132,8 @@ export function inOrderOfTimes<T>(
     line,
     because,
     ways: [
-      { name: "in the order of the lines", flag: "--order lines" },
-      { name: "in that of the times", flag: "--order times" },
+      { name: "in line order", flag: "--order lines" },
+      { name: "in timestamp order", flag: "--order times" },
     ],
     judge,
   };

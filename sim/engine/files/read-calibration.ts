@@ -17,7 +17,7 @@ export function readCalibration(file: string): Loaded<Calibration> {
   if ("problems" in read) return failed(read.problems);
   const { source } = read;
   if (valueAt(source.value, ["format"]) !== CALIBRATION_FORMAT)
-    return failed(fileProblem(file, `this is no calibration: ${calibrationFile.hint}`).problems);
+    return failed(fileProblem(file, `this is not a calibration file: ${calibrationFile.hint}`).problems);
   const parsed = calibrationSchema.safeParse(source.value);
   if (parsed.success) return { ok: true, value: parsed.data };
   return failed(problemsOf(file, source, findingsOf(calibrationSchema, source.value, parsed.error.issues)));

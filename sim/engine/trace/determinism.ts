@@ -59,7 +59,7 @@ export async function runTwice(plan: Plan, options: RunOptions): Promise<Twice> 
   if (mismatch !== null) return { first, second, mismatch };
   const isRecordingToBlame = differenceOf(second, await runToItsEnd(plan, options)) === null;
   const why = isRecordingToBlame
-    ? "recording makes the difference: all recorded runs are alike, and so are all others"
+    ? "tracing changes the run: all traced runs match each other, and so do all untraced runs"
     : COMES_AND_GOES;
   return { first, second, mismatch: unlocated(difference, why) };
 }
@@ -105,7 +105,7 @@ function createRecorder() {
   return { recording, hash, sink: teeSinks(recording, hash) };
 }
 
-const COMES_AND_GOES = "more recorded runs were alike, so it comes and goes";
+const COMES_AND_GOES = "further traced runs matched, so the difference is intermittent";
 
 /**
  * Finds the first difference between two runs: an event, or else something that a machine sent or wrote, or
@@ -127,7 +127,7 @@ async function locate(
   const step = await findAnew(recordSteps);
   if (step !== null) {
     const what =
-      `the same events but do not run the same: they differ from step #${step.commonCount} of the kernel on, ` +
+      `the same trace events but different schedules: they differ from step #${step.commonCount} of the kernel on, ` +
       "a timer or an arrival that leaves no event";
     return located(step, what);
   }
@@ -137,7 +137,7 @@ async function locate(
   });
   if (output === null) return null;
   const what =
-    "the same events at the same times, but machines sent or wrote something else: they differ from sighting " +
+    "the same events at the same times, but machines sent or wrote something else: they differ from output " +
     `#${output.commonCount} on`;
   return located(output, what);
 }
@@ -218,11 +218,11 @@ function differenceOf(a: RunEnding, b: RunEnding): string | null {
   const [first, second] = [a.fingerprint, b.fingerprint];
   if (first.digest !== second.digest) return `they have the digests ${first.digest} and ${second.digest}`;
   if (first.seen !== second.seen) {
-    return "the same happened at the same times, but machines sent or wrote something else";
+    return "the same events happened at the same times, but machines sent or wrote something else";
   }
   return first.results === second.results
     ? null
-    : "machines did the same, but clients or checks came to other results";
+    : "the machines behaved identically, but clients or checks got different results";
 }
 
 export function endText({ error }: RunEnding): string {

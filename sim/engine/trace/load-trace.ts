@@ -87,7 +87,7 @@ export function loadTrace(bytes: Uint8Array, file: string, known: KnownNames): L
   if (!isSame) {
     return failedFile(
       file,
-      `its events do not have the hash in its header, so it was changed after it was written: ${WRITE_AGAIN}; ` +
+      `the trace's events do not match the hash in its header, so it was changed after it was written: ${WRITE_AGAIN}; ` +
         "to try a change, edit the plan and not the trace",
     );
   }

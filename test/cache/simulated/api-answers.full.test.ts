@@ -228,7 +228,9 @@ describe("a wrong answer is noticed:", () => {
     // That it accepts wrong options is noticed, too.
     expect(violations[0]).toMatchObject({
       invariant: "exclusive-locks",
-      summary: expect.stringMatching(/held the lock by token 2 at .*, and .* by token 1 until/) as unknown,
+      summary: expect.stringMatching(
+        /held the lock with token 2 at .*, and .* with token 1 until/,
+      ) as unknown,
     });
   });
 

@@ -18,3 +18,16 @@ test("a message that is not the cache's own is told by its type, whatever that i
   );
   expect(describeCacheEvent({ kind: "journal", data: { type: "toString" } })).toBeNull();
 });
+
+test("a rejected write is described with the reason for the rejection", () => {
+  const rejection = { type: "store-reply", isStored: false };
+  expect(describeCacheEvent({ kind: "message", data: rejection })).toContain("the replica is full");
+  expect(describeCacheEvent({ kind: "message", data: { ...rejection, isAhead: true } })).toContain(
+    "too far ahead",
+  );
+});
+
+test("a traced forget message is described with its keys", () => {
+  const data = { type: "forget", held: ["k1 3.n1@1", "a b 4.n2@1"] };
+  expect(describeCacheEvent({ kind: "message", data })).toContain("k1, a b,");
+});

@@ -96,7 +96,7 @@ describe("why a plan fails", () => {
     expect(noReturn).toEqual({ atUs: 1_050_008, event: send?.event });
     expect(decision).toContain("with one choice: whether a message from n1 to n2 is damaged");
     expect(decision).toMatch(/Here the \d+\w+ message from n1 to n2 \(#\d+\) is damaged\./);
-    expect(decision).toContain(`#${send?.event}: n1 sends to n2 the word that it is stored (c2#7)`);
+    expect(decision).toContain(`#${send?.event}: n1 sends to n2 a write acknowledgement (c2#7)`);
     expect(decision).toMatch(/set "net\/n1>n2\/corrupt c2#7 0" under "choices" .* it was 0\.9\./);
     expect(text).toContain(decision.slice(0, 100));
   });

@@ -99,7 +99,7 @@ describe("a campaign", () => {
     const [finding] = rowFindings(row as CampaignRow, expectedViolations(registry, false));
     expect(finding).toMatchObject({ kind: "nondeterminism", isExpected: false, seedsRun: 3 });
     // Its timers do nothing, so the runs differ in no event.
-    expect(finding?.summary).toMatch(/the same events but .* differ from step #\d+ of the kernel on/);
+    expect(finding?.summary).toMatch(/the same trace events but .* differ from step #\d+ of the kernel on/);
     const { first, second } = (finding as Finding).divergence as Divergence;
     expect(first).toMatchObject({ kind: "step", machine: expect.stringMatching(/^n\d$/) });
     expect(second).not.toEqual(first);

@@ -63,7 +63,7 @@ describe("a system", () => {
     };
     const { mismatch } = await runTwice(toyPlan(), { system, invariants });
     expect(mismatch?.divergence).toBeNull();
-    expect(mismatch?.summary).toMatch(/digests .*; recording makes the difference/);
+    expect(mismatch?.summary).toMatch(/digests .*; tracing changes the run/);
   });
 
   test("that is checked by chance is found out, though it did the same", async () => {
@@ -78,7 +78,7 @@ describe("a system", () => {
     };
     const { mismatch } = await runTwice(toyPlan(), { system: toySystem, invariants: [moody] });
     expect(mismatch?.divergence).toBeNull();
-    expect(mismatch?.summary).toMatch(/did the same, but clients or checks came to other results/);
+    expect(mismatch?.summary).toMatch(/behaved identically, but clients or checks got different results/);
   });
 
   test("that ends differently is found out", async () => {

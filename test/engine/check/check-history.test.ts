@@ -56,17 +56,17 @@ describe("checking a history", () => {
   test("says how stale a register is", async () => {
     const { findings } = await check(jsonl(write(1), write(2), write(3), read(1)));
     expect(findings[0]?.notes).toEqual([
-      "It would be right if every read had been called 19.000 ms earlier.",
-      "The read that is most behind is that of line 4: 2 newer writes had ended when it was called.",
+      "These operations would be linearizable if every read had been called 19.000 ms earlier.",
+      "The stalest read is on line 4: 2 newer writes had ended when it was called.",
     ]);
   });
 
   test("says how stale it is as well where something was there in the beginning", async () => {
     const { findings } = await check(jsonl(write(1), write(2), read(0)), { initial: 0 });
     expect(findings[0]?.notes).toEqual([
-      "One of the values is what was there in the beginning.",
-      "It would be right if every read had been called 19.000 ms earlier.",
-      "The read that is most behind is that of line 3: 2 newer writes had ended when it was called.",
+      "One of the values is the initial value.",
+      "These operations would be linearizable if every read had been called 19.000 ms earlier.",
+      "The stalest read is on line 3: 2 newer writes had ended when it was called.",
     ]);
   });
 

@@ -13,7 +13,7 @@ export function edn(...lines: readonly string[]): string {
 }
 
 /** What is said where nobody read anything. */
-export const NOTHING_READ = "nothing was read, so that nothing can be wrong.";
+export const NOTHING_READ = "nothing was read, so the check could not detect a wrong value.";
 
 /** Calls that are answered at once: "enqueue 1", or "read nil -> 1" with what it returned. */
 export function sequence(...calls: readonly string[]): string {

@@ -46,6 +46,11 @@ describe("a register of unique values", () => {
     });
   });
 
+  test("reports a single time for an instantaneous write", () => {
+    const [violation] = violationsOf(linearizable, "c1 set a 0..1", "c1 set b 6..6", "c2 get a 7..8");
+    expect(violation?.notes[1]).toBe('At 6.000 ms, set c1#2 wrote "b".');
+  });
+
   test("must not return a value that was overwritten before the read began", () => {
     expect(check("c1 set a 0..1", "c1 set b 2..3", "c2 get a 4..5")).toEqual(["c1#1", "c1#2", "c2#1"]);
   });
@@ -181,7 +186,7 @@ describe("a miss, when nothing is evicted", () => {
     expect(certificateOf(violations)).toEqual(["c1#1", "c2#1"]);
     expect(violations[0]?.summary).toBe(
       'get c2#1 on n1 (2.000 to 3.000 ms) found nothing in "k", although "a" was there by 1.000 ms ' +
-        "and nothing can have removed it: no delete, no expiry",
+        "and no delete or expiry could have removed it",
     );
   });
 
@@ -216,8 +221,8 @@ describe("a miss, when nothing is evicted", () => {
     const violations = violationsOf(linearizable, ...lines);
     expect(certificateOf(violations)).toEqual(["c1#1", "c3#1", "c2#1", "c1#2", "c2#2"]);
     expect(violations[0]?.summary).toBe(
-      'get c2#1 and get c2#2 found nothing in "k", each after another value had been there, ' +
-        "but only delete c3#1 can have removed one",
+      'get c2#1 and get c2#2 found nothing in "k", each after a different value was stored, ' +
+        "but only delete c3#1 could have removed a value",
     );
     expect(check(...lines, "c4 delete 5..6")).toEqual([]);
     expect(check(...lines.filter((line) => !line.includes("3..4")))).toEqual([]);

@@ -177,11 +177,11 @@ test.each([
   ["set", ["add 5", "add 6", "read -> [6,5,5]"], "the read of line 3 lists 5 twice"],
   ["set", ["read -> [7]", "add 7"], "the read of line 1 found 7, which nobody had added"],
   ["set", ["contains 7 -> true"], "the contains of line 1 found 7, which nobody had added"],
-  ["queue", ["enqueue 1 ?", "dequeue -> 9"], "the dequeue of line 2 returned 9, which nobody had put in"],
+  ["queue", ["enqueue 1 ?", "dequeue -> 9"], "the dequeue of line 2 returned 9, which nobody had enqueued"],
   [
     "queue",
     ["enqueue 1", "enqueue 1", "dequeue -> 1", "dequeue -> 1", "dequeue -> 1"],
-    "the dequeue of line 5 returned 1, which had been taken out as often as it was put in",
+    "the dequeue of line 5 returned 1, which had already been dequeued as often as it was enqueued",
   ],
 ])("a %s says at a glance what nobody can have put there: %s", (model, lines, summary) => {
   const { findings, steps } = check(model, lines);
@@ -255,7 +255,7 @@ test.each([
   [['read -> {"0":60,"1":40}'], "a read returns a map, and nobody writes one .* not judged here"],
   [['transfer {"from":0,"to":1,"amount":5}', "read -> 1"], "transfers between accounts.*not judged here"],
   [['write [["w",5,1]]', 'read [["r",5,null]] -> [["r",5,1]]'], "transactions.*not judged here"],
-  [['txn {"reads":[1]}'], "transactions.*not judged here"],
+  [['txn {"reads":[1]}'], "transactions.*other kinds of steps are not supported"],
 ])("no model is guessed from %s, with the reason", (lines, reason) => {
   expect(() => guessed(lines)).toThrow(new RegExp(reason.replaceAll(/[()]/g, "\\$&")));
 });

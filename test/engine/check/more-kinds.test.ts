@@ -34,7 +34,7 @@ describe("compareAndSet", () => {
     );
     expect(violation?.summary).toBe(
       'compareAndSet c1#2 on n1 (2.000 to 5.000 ms) and compareAndSet c2#1 on n1 (3.000 to 6.000 ms) of "k" both replaced the ' +
-        "same value, which only one can have found",
+        "same value, but only one of them can have seen it",
     );
     expect(violation?.notes).toContain('compareAndSet c2#1 replaced "a" by "c".');
   });
@@ -155,7 +155,7 @@ describe("touch", () => {
   });
 
   test("finds a value only where one may have been", () => {
-    const found = 'says that it found a value in "k", which can have held none';
+    const found = 'says that it found a value in "k", but the key must have been empty';
     const touch = "c2 touch 12..13 ttl=30";
     for (const before of [
       ["c1 set a 14..15"],

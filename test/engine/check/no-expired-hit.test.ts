@@ -21,7 +21,7 @@ test("a later hit is wrong, and the first one is shown with its write", () => {
     key: "k",
     summary:
       'get c2#1 on n1 (110.001 to 111.000 ms) found "a" in "k", which had expired by 110.000 ms, 0.001 ms before',
-    notes: ["The value was written by set c1#1 on n1 (0.000 to 10.000 ms) to live 100.000 ms."],
+    notes: ["The value was written by set c1#1 on n1 (0.000 to 10.000 ms) with a TTL of 100.000 ms."],
   });
 });
 
@@ -62,7 +62,9 @@ test("a request that a busy machine took up when its client had given up counts 
   expect(takenAt(500, "c2 get a 600..601")).toEqual([]);
   const [violation] = takenAt(500, "c2 get a 601..602");
   expect(violation?.summary).toContain("which had expired by 600.000 ms, 1.000 ms before");
-  expect(violation?.notes[1]).toBe("n1 took that request up at 500.000 ms, when its client had given up.");
+  expect(violation?.notes[1]).toBe(
+    "n1 began to process that request at 500.000 ms, when its client had given up.",
+  );
   // Taken up late, but acknowledged later still.
   expect(takenAt(5, "c2 get a 110..111")).toEqual([]);
   expect(takenAt(5, "c2 get a 111..112")[0]?.notes).toHaveLength(1);

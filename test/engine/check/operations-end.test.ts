@@ -97,9 +97,9 @@ describe("once the system must have settled", () => {
     expect(check(["c1 set a 5000..5001", "c2 get a 5002..5003"])).toEqual([]);
     const violations = check(["c1 set a 4999..5001?", "c2 set b 5000..5001?", "c3 get - 5000..5001!"]);
     expect(violations.map(({ summary }) => summary)).toEqual([
-      "n1 left 1 operation indeterminate (unavailable) after the system had to be settled; " +
+      "n1 left 1 operation indeterminate (unavailable) after the system should have recovered; " +
         'the first was set c2#1 on n1 (5000.000 to 5001.000 ms) of "k", due by 5500.000 ms',
-      "n1 left 1 operation failed (unavailable) after the system had to be settled; " +
+      "n1 left 1 operation failed (unavailable) after the system should have recovered; " +
         'the first was get c3#1 on n1 (5000.000 to 5001.000 ms) of "k", due by 5500.000 ms',
     ]);
   });

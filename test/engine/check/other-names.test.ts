@@ -46,13 +46,13 @@ describe("fields by other names", () => {
 
   test("a value must be called so, since nothing would be wrong without values", async () => {
     const text = sequence("write 1", "read -> 9").replaceAll(":value", ":result");
-    expect(await check(text)).toMatch(/^1: the event has no :value, but "result": call both/);
+    expect(await check(text)).toMatch(/^1: the event has no :value, but "result": use the field value/);
   });
 
   test("others are not read, which is said", async () => {
     const text = sequence("write 1").replaceAll("}", ", :shard 7, :node n1}");
     expect(await check(text)).toMatchObject({
-      notes: [expect.stringMatching(/^fields that are not read: shard\./), NOTHING_READ],
+      notes: [expect.stringMatching(/^ignored fields: shard\./), NOTHING_READ],
     });
   });
 

@@ -15,8 +15,8 @@ describe("what came first", () => {
   test("is refused where lines and times disagree and it matters, until the user decides", async () => {
     const joined = edn(...first, ...second);
     expect(await check(joined)).toBe(
-      "5: by its time line 5 is earlier than line 4 (and 1 more like it): in the order of the lines the history is a " +
-        "violation, in that of the times linearizable; say --order lines or --order times",
+      "5: line 5 has an earlier timestamp than line 4 (and 1 more like it): in line order the history is a " +
+        "violation, in timestamp order linearizable; say --order lines or --order times",
     );
     expect(await check(joined, { order: "lines" })).toMatchObject({ verdict: "violation", order: "lines" });
     expect(await check(joined, { order: "times" })).toMatchObject({
@@ -52,7 +52,7 @@ describe("what came first", () => {
   test("matters as well where the lines alone would let a violation pass", async () => {
     const joined = edn(...stale, ...first).replace(":value 1, :time 8000", ":value nil, :time 8000");
     expect(await check(joined, { dialect: { nilRead: "absent" } })).toMatch(
-      /^3: by its time .* of the lines the history is linearizable, in that of the times a violation/,
+      /^3: line 3 has an earlier timestamp .* in line order the history is linearizable, in timestamp order a violation/,
     );
   });
 
@@ -67,8 +67,7 @@ describe("what came first", () => {
       verdict: "linearizable",
       order: "lines",
       notes: [
-        "by its time line 3 is earlier than line 2: the verdict is the same in the order of the lines and in that of " +
-          "the times.",
+        "line 3 has an earlier timestamp than line 2: the verdict is the same in line order and in timestamp order.",
         NOTHING_READ,
       ],
     });
@@ -78,7 +77,7 @@ describe("what came first", () => {
   test("can be the times alone, whatever the order of the lines", async () => {
     const newestFirst = edn(...[...first, ...stale].toReversed());
     expect(await check(newestFirst)).toMatch(
-      /^1: process 1 returns from read, .* --order times goes by their times/,
+      /^1: process 1 returns from read, .* --order times sorts them by timestamp/,
     );
     expect(await check(newestFirst, { order: "times" })).toMatchObject({ verdict: "violation" });
   });
@@ -87,7 +86,7 @@ describe("what came first", () => {
     const some = edn(...first, ...second, "2 invoke read");
     expect(await check(some)).toMatch(/^5: .* and some lines have no time; --order lines/);
     expect(await check(some, { order: "times" })).toBe(
-      "7: it has no :time, so that --order times cannot place it",
+      "7: the event has no :time, which --order times needs",
     );
   });
 
@@ -98,7 +97,7 @@ describe("what came first", () => {
   ])("is read from times in %s", async (_, later, earlier) => {
     const text = `{:process 0 :type :invoke :f :read :time ${later}} {:process 1 :type :invoke :f :read :time ${earlier}}`;
     expect(await check(text)).toMatchObject({
-      notes: [expect.stringMatching(/^by its time line 1 is earlier/), NOTHING_READ],
+      notes: [expect.stringMatching(/^line 1 has an earlier timestamp/), NOTHING_READ],
     });
   });
 
@@ -115,7 +114,7 @@ describe("what came first", () => {
       writes.map((event, index) => log(`2024-02-29 23:59:5${2 * index},000`, event)).join("") +
       log("2024-02-29 23:59:53,000", "1\t:invoke\t:read\tnil") +
       log("2024-02-29 23:59:53,500", "1\t:ok\t:read\t1");
-    expect(await check(joined)).toMatch(/^5: .* a violation, in that of the times linearizable/);
+    expect(await check(joined)).toMatch(/^5: .* a violation, in timestamp order linearizable/);
   });
 
   test("is refused where an index goes back and there are no times", async () => {
@@ -234,7 +233,7 @@ test("who took part is counted: clients by number or name, and apart from them t
     notes: [],
   });
   expect(await check(edn(":nemesis info start"))).toBe(
-    "1: there is no operation in it, only 1 event of the nemesis",
+    "1: the history has no operations, only 1 event of the nemesis",
   );
 });
 

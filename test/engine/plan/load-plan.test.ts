@@ -290,7 +290,7 @@ describe("a plan of version 1, whose operations had fields of their own", () => 
       "a value written twice",
       { kind: "set", value: "c1:1" },
       '"c1:1"\n    }\n  ]',
-      "operations[1].value: the same as that of operations[0]: a read must tell which write it saw",
+      "operations[1].value: the same as that of operations[0]: values must be unique, so that a read identifies its write",
     ],
   ])("has its problems where they stand: %s", (_, change, needle, problem) => {
     const former = formerText(change);
@@ -382,7 +382,7 @@ describe("what does not fit together", () => {
       operation({ f: "set", input: { value: "c1:1" } }),
       [
         '"c1:1"\n      }\n    }\n  ]',
-        "operations[1].input.value: the same as that of operations[0]: a read must tell which write it saw",
+        "operations[1].input.value: the same as that of operations[0]: values must be unique, so that a read identifies its write",
       ],
     ],
     [

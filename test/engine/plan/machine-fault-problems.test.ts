@@ -64,11 +64,11 @@ describe("in a scenario", () => {
     ],
     [
       "kind: clock-drift",
-      "faults[0].kind: clock-drift makes a clock wrong, but budget.clockSkew is 0: say there how far clocks may be apart, or leave the fault out",
+      "faults[0].kind: clock-drift makes a clock wrong, but budget.clockSkew is 0: set it to the largest allowed skew, or leave the fault out",
     ],
     [
       "kind: clock-offset, by: 5ms",
-      "faults[0].kind: clock-offset makes a clock wrong, but budget.clockSkew is 0: say there how far clocks may be apart, or leave the fault out",
+      "faults[0].kind: clock-offset makes a clock wrong, but budget.clockSkew is 0: set it to the largest allowed skew, or leave the fault out",
     ],
   ])("%s", (fault, problem) => {
     expect(ofScenario(faults(fault))).toEqual([placed(faults(fault), problem)]);

@@ -96,7 +96,7 @@ describe("where values expire by monotonic clocks", () => {
       ),
     ).toEqual([
       "s.yaml:6:13 faults[0].kind: clock-drift makes monotonic clocks wrong, by which values expire here " +
-        "(cluster.ttlMode: relative), but budget.clockDrift is 0: say there by how many millionths, or leave the " +
+        "(cluster.ttlMode: relative), but budget.clockDrift is 0: set it to the allowed drift in parts per million, or leave the " +
         "fault out",
     ]);
     const { cluster } = cachePlan();

@@ -83,7 +83,7 @@ describe("a trace file", () => {
   test("that was edited does not have its hash any more", () => {
     const change = (lines: string[]) =>
       lines.map((line, at) => (at === 5 ? line.replace(/n\d/, "n9") : line));
-    expect(problemOf(edited(change))).toMatch(/do not have the hash in its header.*edit the plan/);
+    expect(problemOf(edited(change))).toMatch(/do not match the hash in its header.*edit the plan/);
   });
 
   test("whose bytes are damaged cannot be unpacked", () => {

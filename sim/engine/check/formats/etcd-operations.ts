@@ -47,10 +47,11 @@ function operationOf(fields: ExactFields, line: number): EtcdOperation | null {
     throw new HistoryProblem(line, `${name}: expected nanoseconds, got ${excerpt(digits || "nothing")}`);
   };
   const [callUs, returnUs] = [timeUs("Call"), timeUs("Return")];
-  if (returnUs < callUs) throw new HistoryProblem(line, "returns before its call, by the times given");
+  if (returnUs < callUs)
+    throw new HistoryProblem(line, "the operation returns before its call, according to its timestamps");
   const request = requestIn(fieldsOf(fields.exact("Input")), line);
   if (request === null) return null;
-  if (!fields.has("Output")) throw new HistoryProblem(line, "no Output, what etcd answered");
+  if (!fields.has("Output")) throw new HistoryProblem(line, "no Output field (etcd's response)");
   const output = fieldsOf(fields.exact("Output"));
   // Older reports have an error without its text.
   const hasFailed =

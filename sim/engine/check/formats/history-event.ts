@@ -72,13 +72,13 @@ export function eventOf(fields: EventFields, line: number): HistoryEvent | typeo
   const { value, unread } = valueOf(fields, type);
   // Elle needs no name for transactions, since there is nothing else.
   const called = name ?? (transactionOf(value) === null ? null : "txn");
-  if (typeof called !== "string") throw new HistoryProblem(line, "no :f, the name of what was called");
+  if (typeof called !== "string") throw new HistoryProblem(line, "no :f field (the name of the operation)");
   // An event without a process, whose function no client calls, comes from a nemesis.
   if (process === null && type === "info" && !isKnownOperation(called) && !isTransaction(value)) return ASIDE;
 
   const otherName = otherValueName(fields);
   if (otherName !== undefined) {
-    const advice = "call both what it is called with and what it returns its value";
+    const advice = "use the field value for both the argument and the result";
     throw new HistoryProblem(line, `the event has no :value, but ${excerpt(otherName)}: ${advice}`);
   }
 

@@ -46,7 +46,7 @@ export function createPairing(
       throw new HistoryProblem(
         line,
         `process ${process} calls ${f}, but its ${open.f} of line ${open.line} has not returned: ` +
-          "a process does one thing at a time",
+          "a process can have only one operation in progress",
       );
     }
     const operation: Mutable<RecordedOperation> = {
@@ -82,7 +82,7 @@ export function createPairing(
         return;
       }
       const advice =
-        timeUs === undefined ? "" : "; if the lines are not in order, --order times goes by their times";
+        timeUs === undefined ? "" : "; if the lines are not in order, --order times sorts them by timestamp";
       throw new HistoryProblem(
         line,
         `process ${process} returns from ${f}, which it has not called${advice}`,
@@ -101,7 +101,7 @@ export function createPairing(
       if (timeUs < operation.callUs && order === undefined) {
         throw new HistoryProblem(
           line,
-          `process ${process} returns before its call, by the times given; --order lines takes no notice of them`,
+          `process ${process} returns before its call, according to the timestamps; --order lines ignores them`,
         );
       }
       operation.returnUs = timeUs;

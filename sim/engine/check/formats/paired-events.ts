@@ -26,7 +26,7 @@ export async function* pairedEvents(
     if (parsed === null) continue;
     const isUnnamed = parsed !== ASIDE && parsed.process === UNNAMED;
     if (isUnnamed && options.allowsUnnamed !== true && !isTransaction(parsed.value)) {
-      throw new HistoryProblem(piece.line, "no :process, the number or the name of the client");
+      throw new HistoryProblem(piece.line, "no :process field (the number or name of the client)");
     }
     const event = isUnnamed ? withName(parsed) : parsed;
     if (event === ASIDE) {

@@ -221,7 +221,7 @@ function createReader() {
       if (boxed !== "")
         return parseNumber(boxed.split('"')[1] ?? "") ?? fail(`not a number: ${excerpt(boxed)}`);
       if (/^#(?:object\b|[<'#])/.test(text.slice(at, at + 8)))
-        fail("not a value, but what Clojure prints for one");
+        fail("a printed Clojure object, not an EDN value");
       at++;
       if (text.charAt(at) === "{") return sortedMembers(sequence("}", depth));
       token();
@@ -256,7 +256,7 @@ function createReader() {
       const name = nameOf(form(depth + 1));
       skip();
       if (text.charAt(at) === "}") fail(`${excerpt(name)} has no value`);
-      if (known === null ? names.includes(name) : known.has(name)) fail("a key twice in one map", from);
+      if (known === null ? names.includes(name) : known.has(name)) fail("duplicate key in a map", from);
       names.push(name);
       known?.add(name);
       if (names.length === FEW_NAMES) known = new Set(names);
@@ -281,7 +281,7 @@ function createReader() {
   function rawString(): string {
     const from = at;
     for (at++; text.charAt(at) !== '"'; at++) {
-      if (at >= text.length) fail("cut off: a text that does not end", from);
+      if (at >= text.length) fail("cut off: unterminated string", from);
       if (text.charAt(at) === "\\") at++;
     }
     at++;
@@ -297,7 +297,7 @@ function createReader() {
     try {
       return JSON.parse(quoted) as string;
     } catch {
-      return fail(`not a text of EDN: ${excerpt(quoted)}`, from);
+      return fail(`invalid EDN string: ${excerpt(quoted)}`, from);
     }
   }
 
@@ -334,7 +334,7 @@ function createReader() {
     const number = /^[+-]?\d/.test(word) ? parseNumber(word) : undefined;
     if (number !== undefined) return number;
     if (/^[A-Za-z.*+!_?$%&=<>/-][\w.*+!?$%&=<>/:#'-]*$/.test(word)) return word;
-    return fail(`not a value of EDN: ${excerpt(word)}`, from);
+    return fail(`invalid EDN value: ${excerpt(word)}`, from);
   }
 
   return {

@@ -25,7 +25,8 @@ export async function* porcupineOperations(pieces: AsyncIterable<Piece>): AsyncG
     const isOpen = operation.digits("return") === "9223372036854775807";
     const callUs = time("call");
     const returnUs = isOpen ? Number.POSITIVE_INFINITY : time("return");
-    if (returnUs < callUs) throw new HistoryProblem(line, "returns before its call, by the times given");
+    if (returnUs < callUs)
+      throw new HistoryProblem(line, "the operation returns before its call, according to its timestamps");
     yield {
       line,
       process: operation.digits("clientid") || "0",

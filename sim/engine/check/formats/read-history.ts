@@ -58,7 +58,7 @@ function withLikelyFormat(
 
 export function noOperation({ asideCount }: Remarks): HistoryProblem {
   const others = asideCount === 0 ? "" : `, only ${counted(asideCount, "event")} of the nemesis`;
-  return new HistoryProblem(1, `there is no operation in it${others}`);
+  return new HistoryProblem(1, `the history has no operations${others}`);
 }
 
 export interface OpenedHistory {
@@ -94,9 +94,9 @@ function whyUnknown(beginning: string): string {
   }
   const names = historyFormats.map(({ name }) => name).join(", ");
   const advice = `--format says which it is (${names}), and cache-sim check --help shows what each looks like`;
-  if (!/^[{[]/.test(beginning)) return `not a history in any form that is known: ${advice}`;
+  if (!/^[{[]/.test(beginning)) return `not a history in any known format: ${advice}`;
   return (
-    "JSON, but no history that is known: expected events with process, type, f and value, as Jepsen has them; " +
+    "JSON, but not in a known history format: expected events with process, type, f and value, as Jepsen has them; " +
     "operations with process, f, input, output, result, callUs and returnUs; or those of Porcupine with ClientId, " +
     "Input, Call, Output and Return"
   );

@@ -60,5 +60,5 @@ export async function readOperations(
 export function requireTimes(operations: readonly RecordedOperation[]): void {
   const timeless = operations.find(({ callUs }) => callUs === undefined);
   if (timeless === undefined) return;
-  throw new HistoryProblem(timeless.line, "it has no :time, so that --order times cannot place it");
+  throw new HistoryProblem(timeless.line, "the event has no :time, which --order times needs");
 }

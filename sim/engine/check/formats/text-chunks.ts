@@ -8,7 +8,7 @@ import { HistoryProblem } from "./history-problem.ts";
 export const HISTORY_BYTES_MAX = 268_435_456;
 
 const TOO_LARGE =
-  `larger than ${HISTORY_BYTES_MAX / 1_048_576} MiB, the most that can be checked as it comes: write it to a file ` +
+  `larger than ${HISTORY_BYTES_MAX / 1_048_576} MiB, the most that can be checked from a stream: write it to a file ` +
   "(unpacked), which is checked part by part";
 
 /**

@@ -93,7 +93,7 @@ function describe(key: string, { write, read, older }: Loss): Counterexample {
       `acknowledged at ${time(write.returnUs)}, is lost: ${placed(read)} found ${found}`,
     operations: inTimeOrder(older === null ? [write, read] : [older, write, read]),
     notes: [
-      "No delete and no expiry can have removed it in between.",
+      "No delete or expiry could have removed the value in between.",
       ...(older === null
         ? []
         : [`${named(older)} had ended at ${time(older.returnUs)}, before ${named(write)} was called.`]),

@@ -25,7 +25,7 @@ export function createLinearizableByModel(model: Model, initial?: Data): Invaria
   return defineInvariant({
     name: "linearizable",
     isPrefixClosed: true,
-    summary: `Every key behaves as one ${model.name}, as if one operation followed the other.`,
+    summary: `Every key behaves as one ${model.name}, as if the operations ran one at a time.`,
     check(run) {
       const { history } = run;
       const report = checkHistory(recordedRun(run), { model, dialect: DIALECT, initial });

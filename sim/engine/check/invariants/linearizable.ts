@@ -89,9 +89,9 @@ function describeZones(key: string, { condition, clusters, operations }: Registe
 
 /** Descriptions of conflicts among compare-and-sets; see `compare-and-set.ts`. */
 const CHAIN_TEXTS: Readonly<Partial<Record<RegisterConflict["condition"], string>>> = {
-  "replaced-twice": "both replaced the same value, which only one can have found",
-  "replaced-in-a-circle": "replaced each other's values in a circle, so that none can have been first",
-  "replaced-too-early": "cannot all be right: a value had been replaced before it was last there",
+  "replaced-twice": "both replaced the same value, but only one of them can have seen it",
+  "replaced-in-a-circle": "replaced each other's values in a cycle, so none of them can have been first",
+  "replaced-too-early": "cannot all be right: a value was still present after it had been replaced",
 };
 
 function describeChain(key: string, what: string, operations: readonly RegisterOperation[]): Counterexample {
@@ -108,14 +108,14 @@ function describeMisses(key: string, { misses, sources, removed, operations }: M
   const before = removed[0] as Cluster;
   if (misses.length > 1) {
     const summary =
-      `${listed(misses.map(named))} found nothing in ${quoted(key)}, each after another value had been there, ` +
-      `but only ${listed(sources.map(describeRemoval))} can have removed one`;
+      `${listed(misses.map(named))} found nothing in ${quoted(key)}, each after a different value was stored, ` +
+      `but only ${listed(sources.map(describeRemoval))} could have removed a value`;
     return { summary, operations, notes };
   }
   const isStillRead = before.latestCallUs > miss.returnUs;
   const reason = isStillRead
     ? `${named(before.latestCall)} found it later, at ${time(before.latestCallUs)}`
-    : "nothing can have removed it: no delete, no expiry";
+    : "no delete or expiry could have removed it";
   const summary =
     `${placed(miss)} found nothing in ${quoted(key)}, although ${content(before.write)} was there by ` +
     `${time(before.earliestEndUs)} and ${reason}`;
@@ -150,6 +150,7 @@ function describeZone(cluster: Cluster): string {
       `to the call of ${named(latestCall)}.`
     );
   }
+  if (latestCallUs === earliestEndUs) return `At ${time(latestCallUs)}, ${named(write)} ${effect(write)}.`;
   const moment =
     earliestEndUs === Number.POSITIVE_INFINITY
       ? `after ${time(latestCallUs)}`

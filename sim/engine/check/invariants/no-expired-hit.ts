@@ -85,10 +85,10 @@ function describe(key: string, write: RegisterOperation, read: Operation): Count
       `${time(expiredUs)}, ${time(read.callUs - expiredUs)} before`,
     operations: inTimeOrder([write, ...(write.touches ?? []).map(({ operation }) => operation), read]),
     notes: [
-      `The value was written by ${placed(write)} to live ${time(ttlUs(write))}.`,
+      `The value was written by ${placed(write)} with a TTL of ${time(ttlUs(write))}.`,
       ...((write.takenUs ?? 0) > write.returnUs
         ? [
-            `${write.machine} took that request up at ${time(write.takenUs ?? 0)}, when its client had given up.`,
+            `${write.machine} began to process that request at ${time(write.takenUs ?? 0)}, when its client had given up.`,
           ]
         : []),
     ],

@@ -15,7 +15,7 @@ import { lastCalledOf } from "../register/running-best.ts";
  */
 export const noResurrection = defineInvariant({
   name: "no-resurrection",
-  summary: "No get returns a value that was there before a delete which was acknowledged in the meantime.",
+  summary: "Once a delete is acknowledged, no get returns a value that was written before that delete.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
   check: ({ history }) =>

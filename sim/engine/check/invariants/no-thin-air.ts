@@ -14,7 +14,7 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
 export const noThinAir = defineInvariant({
   name: "no-thin-air",
   holdsAfterDataLoss: true,
-  summary: "Every value that is found was written to that key before, by a set that did not fail.",
+  summary: "Every value that a read returns was written to that key before, by a set that did not fail.",
   check: ({ history }) =>
     checkKeys(history, (operations, key) => {
       const writes = new Map<string | null, Operation>();

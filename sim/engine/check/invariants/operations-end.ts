@@ -108,7 +108,7 @@ function shortfallOf(operation: Operation, run: RunRecord): string | null {
   // A machine that stands by is not ready, and rejects requests.
   if (result === "fail" && latestMembers(run.machines)?.standbys?.includes(operation.machine) === true)
     return null;
-  const since = isPlanned(operation) ? "after the system had to be settled" : "in a healed quorum";
+  const since = isPlanned(operation) ? "after the system should have recovered" : "in a healed quorum";
   const reason = error === null || error === result ? "" : ` (${error})`;
   return `${result === "fail" ? "failed" : "indeterminate"}${reason} ${since}`;
 }
@@ -175,11 +175,15 @@ function attemptNotes(last: Operation, { history, progress }: RunRecord): string
   const nameOf = ({ id }: Operation): string => id.replace(ATTEMPT, "");
   const attempts = history.filter((each) => nameOf(each) === nameOf(last));
   const { quorum = [], kept } = progress;
-  const others = kept ? `, while a fault (${kept.kind}) lasted outside that quorum` : ", and no fault lasted";
+  const others = kept
+    ? `, while a fault (${kept.kind}) was active outside that quorum`
+    : ", and no fault was active";
   const tried = `${attempts.length} attempts since ${time((attempts[0] as Operation).callUs)}`;
   const isFlapping = attempts.some(({ result }) => result === "ok");
   return [
     ...(attempts.length > 1 ? [`${isFlapping ? "No two in a row" : "None"} of ${tried} succeeded.`] : []),
-    ...(isPlanned(last) ? [] : [`The subject says that it makes progress with ${listed(quorum)}${others}.`]),
+    ...(isPlanned(last)
+      ? []
+      : [`The system under test guarantees progress with ${listed(quorum)}${others}.`]),
   ];
 }

@@ -101,9 +101,9 @@ function stale(key: string, get: Operation, found: Operation | null, before: Ope
 }
 
 function reason(get: Operation, found: Operation | null, before: Operation): string {
-  if (found === null) return "No delete and no expiry can have removed it by then.";
+  if (found === null) return "No delete or expiry could have removed the value by then.";
   const ended = `had ended at ${time(found.returnUs)}, before ${named(before)} was called`;
   if (get.value !== null) return `${named(found)} ${ended}.`;
   const last = found.kind === "delete" ? named(found) : `${named(found)}, whose value may expire,`;
-  return `Of all that can have removed a value by then, ${last} came last: it ${ended}.`;
+  return `${last} was the last operation that could explain the miss, but it ${ended}.`;
 }

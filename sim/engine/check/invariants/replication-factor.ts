@@ -71,6 +71,8 @@ function describe(key: string, write: Operation, present: readonly string[], wan
   return {
     summary: `${quoted(key)} is ${where} when the run ends, but should be on ${wanted}`,
     operations: [write],
-    notes: [`It has a value: ${placed(write)} was acknowledged, and nothing can have removed it since.`],
+    notes: [
+      `The key must have a value: ${placed(write)} was acknowledged, and nothing can have removed it since.`,
+    ],
   };
 }

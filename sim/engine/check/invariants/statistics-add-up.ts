@@ -33,7 +33,7 @@ function checkIncarnation({ machine, incarnation, tallies, told }: IncarnationAc
     if (count === journalled) return [];
     return {
       summary: `${machine}, in life ${incarnation}, counted ${count} ${name}, but its journal tells of ${journalled}`,
-      notes: entries.map((type) => `${type}: ${told.get(type) ?? 0}.`),
+      notes: entries.map((type) => `Audit log entries of type ${type}: ${told.get(type) ?? 0}.`),
     };
   });
 }
@@ -79,6 +79,6 @@ function compare(
   }
   if (certain <= count && count <= certain + possible) return [];
   const summary = `${machine} counted ${count} ${name}, but gave its clients ${certain}`;
-  const note = `${counted(possible, "operation")} (${listed([...kinds])}) ended without an answer that tells, and may be counted besides.`;
+  const note = `${counted(possible, "operation")} (${listed([...kinds])}) had an ambiguous result, so the counter may be higher by that many.`;
   return [{ summary, notes: [note] }];
 }

@@ -29,7 +29,7 @@ export function expectationProblem(
   if ("problem" in named) return named.problem;
   const why = whyUnmeasurable(named.measure, scenario);
   if (why === null) return shareProblem(named);
-  return `${named.measure}: nothing to measure, since ${why}; take the bound out, or add some`;
+  return `${named.measure}: nothing to measure, since ${why}; remove the bound, or add what is missing`;
 }
 
 /** Why no run of a scenario could say anything of a measure; null when some could. */

@@ -95,13 +95,13 @@ const DEFINITIONS: readonly Definition[] = [
   ),
   share(
     "minority-availability",
-    "Share of operations that succeeded within the deadline, during a partition, on every other side.",
+    "Share of operations that succeeded within the deadline, during a partition, on a side without a majority.",
     minoritySideAvailability,
     ["operations", "partitions"],
   ),
   share(
     "hit-ratio",
-    "Share of answered reads that found a value. With an origin, of all reads.",
+    "Share of answered reads that found a value. With an origin, the share of all reads.",
     hitRatio,
     READS,
   ),
@@ -128,28 +128,29 @@ const DEFINITIONS: readonly Definition[] = [
   })),
   {
     name: "stale-age-p50",
-    summary: "How long ago what stale hits found had been replaced: the median.",
+    summary: "Median staleness of stale hits: the time since the returned value was replaced.",
     unit: "ms",
     figure: staleAge,
     quantile: 0.5,
   },
   {
     name: "stale-age-p99",
-    summary: "How long ago what stale hits found had been replaced: 99% of them.",
+    summary:
+      "The 99th percentile of the staleness of stale hits: the time since the returned value was replaced.",
     unit: "ms",
     figure: staleAge,
     quantile: 0.99,
   },
   {
     name: "stale-age-max",
-    summary: "How long ago the worst hit of a run had been replaced: the mean over runs.",
+    summary: "Time since the value of the stalest hit of a run was replaced, averaged over runs.",
     unit: "ms",
     figure: oldestHit,
     isOfRun: true,
   },
   {
     name: "versions-behind-p99",
-    summary: "How many versions behind hits are: 99% of all hits.",
+    summary: "The 99th percentile of the number of versions by which a hit is out of date.",
     unit: "versions",
     figure: versionsBehind,
     quantile: 0.99,
@@ -165,13 +166,13 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "broken-keys",
-    summary: "Keys that are not linearizable, of each thousand.",
+    summary: "Keys that are not linearizable, per 1,000 keys.",
     unit: "per thousand",
     figure: brokenKeys,
   },
   {
     name: "expired-keys",
-    summary: "Keys on which something was served after its time to live was over, of each thousand.",
+    summary: "Keys for which an expired value was served, per 1,000 keys.",
     unit: "per thousand",
     figure: expiredKeys,
   },
@@ -189,7 +190,7 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "load-skew",
-    summary: "The most messages that arrived at one machine, over the mean of all.",
+    summary: "The most messages that arrived at one machine, divided by the mean of all machines.",
     unit: "times",
     figure: loadSkew,
     isOfRun: true,
@@ -219,7 +220,7 @@ const DEFINITIONS: readonly Definition[] = [
   {
     name: "convergence",
     summary:
-      "How long after the last fault a read still found what had been replaced; in studies the mean over runs.",
+      "How long after the last fault a read still returned a stale value; in studies the mean over runs.",
     unit: "ms",
     figure: convergenceTime,
     isOfRun: true,
@@ -263,7 +264,7 @@ const DEFINITIONS: readonly Definition[] = [
   },
   {
     name: "cpu-skew",
-    summary: "The CPU time of the busiest machine, over the mean of all.",
+    summary: "The CPU time of the busiest machine, divided by the mean of all machines.",
     unit: "times",
     figure: cpuSkew,
     isOfRun: true,
@@ -304,7 +305,7 @@ const DEFINITIONS: readonly Definition[] = [
   {
     name: "time-to-recover",
     summary:
-      "How long after the last fault at least 95% of the operations succeeded for good; in studies the mean over runs.",
+      "Time from the last fault until the success rate stayed at 95% or more; in studies the mean over runs.",
     unit: "ms",
     figure: timeToRecover,
     isOfRun: true,

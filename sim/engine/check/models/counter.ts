@@ -21,7 +21,7 @@ interface State {
 
 export const counter: Model = defineModel<State>({
   name: "counter",
-  summary: "A number that is added to (by 1 without a value) and read; 0 in the beginning.",
+  summary: "A number with add (by 1 unless a value is given) and read; initially 0.",
   names: {
     add: "add",
     inc: "increment",

@@ -12,7 +12,7 @@ const UNREAD = "\0unread";
 
 export const keyValue: Model = defineModel<State>({
   name: "kv",
-  summary: "Texts that are put, appended to and got; each key is empty in the beginning.",
+  summary: "Strings with put, append and get; each key is initially empty.",
   names: {
     get: "get",
     read: "get",

@@ -7,7 +7,7 @@ type State = string | null;
 /** A call without a name is anonymous. */
 export const lock: Model = defineModel<State>({
   name: "lock",
-  summary: "Held by one at a time; acquire and release may name the holder, who alone can release.",
+  summary: "A mutex; acquire and release may name the holder, who alone can release.",
   names: { acquire: "acquire", lock: "acquire", release: "release", unlock: "release" },
   queries: [],
   initial: (given) => (given === undefined || given === null ? null : canonicalText(given)),

@@ -85,7 +85,7 @@ function unknownOperations(lineOf: ReadonlyMap<string, number>): HistoryProblem 
   if (isTransactional) {
     return new HistoryProblem(
       line,
-      "transactions are lists of reads and writes, as in [[:r x nil] [:append y 1] [:w z 2]]: what has other names is not judged here",
+      "transactions are lists of reads and writes, as in [[:r x nil] [:append y 1] [:w z 2]]: other kinds of steps are not supported",
     );
   }
   const special = names.find((name) => WORKLOAD_OPERATIONS.includes(name));
@@ -100,7 +100,7 @@ function unknownOperations(lineOf: ReadonlyMap<string, number>): HistoryProblem 
   return new HistoryProblem(
     line,
     `no model knows all the operations of this history (${names.join(", ")}): there are ${known}; --model takes the ` +
-      `file of one of your own as well${names.every(isKnownOperation) ? "" : "; only a process called nemesis is left out"}`,
+      `file of a custom model as well${names.every(isKnownOperation) ? "" : "; only a process called nemesis is left out"}`,
   );
 }
 

@@ -85,11 +85,11 @@ function problemOf(
   const answer = canonicalText(output);
   const texts: Readonly<Record<Oddity, string>> = {
     question:
-      `the ${f} is called with ${canonicalText(input)}: if that says what it asks for, write it as the :key of each ` +
-      `event, or each value as a pair of key and value; --model ${model} takes no notice of it`,
-    refusal: `the ${f} returned false: if it did not happen, its type is :fail, not :ok; --model ${model} takes it as done`,
-    number: `the ${f} returned ${answer}: ${MORE}; --model ${model} takes no notice of it`,
-    answers: `the ${f} returned ${answer}, and another one something else: ${MORE}; --model ${model} takes no notice of it`,
+      `the ${f} is called with ${canonicalText(input)}: if that argument names the object to read, write it as the :key of each ` +
+      `event, or each value as a pair of key and value; --model ${model} ignores it`,
+    refusal: `the ${f} returned false: if it did not happen, its type is :fail, not :ok; --model ${model} treats it as successful`,
+    number: `the ${f} returned ${answer}: ${MORE}; --model ${model} ignores it`,
+    answers: `the ${f} returned ${answer}, and another one something else: ${MORE}; --model ${model} ignores it`,
     rows:
       `the ${f} returned rows, and nobody adds any: several values of each change together, which is not judged here; ` +
       `--model ${model} takes them as members`,

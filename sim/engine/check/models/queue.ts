@@ -37,7 +37,7 @@ export const queue: Model = defineModel<State>({
 /** The texts of the entries of a list. */
 function listOf(value: Data): State {
   if (Array.isArray(value)) return value.map(canonicalText);
-  throw new HistoryProblem(0, `a queue begins with a list, got ${canonicalText(value)}`);
+  throw new HistoryProblem(0, `the initial value of a queue must be a list, got ${canonicalText(value)}`);
 }
 
 /** An entry that was taken out more often than anybody had begun to put it in. */
@@ -58,7 +58,9 @@ function findQueueFlaw(calls: readonly PlacedCall[], initial: State): Flaw | nul
     const calledAt = putAt.get(entry)?.[taken] ?? Number.POSITIVE_INFINITY;
     if (calledAt > returnAt) {
       const what =
-        taken === 0 ? "which nobody had put in" : "which had been taken out as often as it was put in";
+        taken === 0
+          ? "which nobody had enqueued"
+          : "which had already been dequeued as often as it was enqueued";
       return { call: index, what: `returned ${entry}, ${what}` };
     }
     takenOf.set(entry, taken + 1);

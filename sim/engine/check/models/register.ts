@@ -47,7 +47,7 @@ const NAMES = { read: "read", get: "read", write: "write", set: "write", put: "w
 export const register: Model = defineModel({
   ...spec,
   name: "register",
-  summary: "A value that is read, written and deleted; nothing (nil) in the beginning.",
+  summary: "A value that is read, written and deleted; initially nil.",
   names: NAMES,
 });
 

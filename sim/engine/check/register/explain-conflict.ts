@@ -20,12 +20,12 @@ const SENTENCES: Readonly<Record<BrokenCondition, string>> = {
   "thin-air": "a value was read that nobody wrote",
   "read-before-write": "a value was read before its write was called",
   "two-values-at-once":
-    "two values were there at once: each was there from one operation to another, and the times overlap",
+    "two values were there at once: the operations require the key to hold both during overlapping periods",
   "value-came-back":
-    "a value came back: it was there before and after another operation that leaves none of it",
-  "replaced-twice": "two compare-and-sets replaced the same value, which only one can have found",
+    "a value came back: the key held it both before and after an operation that overwrote or removed it",
+  "replaced-twice": "two compare-and-sets replaced the same value, but only one of them can have seen it",
   "replaced-in-a-circle":
-    "compare-and-sets replaced each other's values in a circle, so that none can have been first",
+    "compare-and-sets replaced each other's values in a cycle, so none of them can have been first",
   "replaced-too-early": "a value was seen to be replaced before the value that it replaced was last seen",
 };
 
@@ -49,8 +49,10 @@ export function stalenessNotes(
   const { deltaUs, mostBehind } = measured;
   return [
     // Without times only the order is known, and a Δ of so many events says little.
-    ...(hasTimes ? [`It would be right if every read had been called ${time(deltaUs)} earlier.`] : []),
-    `The read that is most behind is that of line ${lineOf.get(mostBehind.read)}: ` +
+    ...(hasTimes
+      ? [`These operations would be linearizable if every read had been called ${time(deltaUs)} earlier.`]
+      : []),
+    `The stalest read is on line ${lineOf.get(mostBehind.read)}: ` +
       `${counted(mostBehind.versions, "newer write")} had ended when it was called.`,
   ];
 }
@@ -66,15 +68,15 @@ export function explainConflict(
     return {
       summary: SENTENCES[conflict.condition],
       operations,
-      notes: fromBeginning ? ["One of the values is what was there in the beginning."] : [],
+      notes: fromBeginning ? ["One of the values is the initial value."] : [],
     };
   }
   const { misses, sources } = conflict;
   const summary =
     misses.length === 1
       ? "a read found nothing, although a value was there and nothing can have removed it"
-      : `${counted(misses.length, "read")} found nothing, each after another value had been there, but only ` +
-        `${counted(sources.length, "operation")} can have removed one`;
+      : `${counted(misses.length, "read")} found nothing, each after a different value was stored, but only ` +
+        `${counted(sources.length, "operation")} could have removed a value`;
   return { summary, operations, notes: [] };
 }
 

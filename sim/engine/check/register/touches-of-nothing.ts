@@ -46,7 +46,7 @@ function isThere(write: RegisterOperation, touch: Operation, removal: Operation 
 function describe(touch: Operation, removal: Operation | null): Counterexample {
   return {
     key: touch.key,
-    summary: `${placed(touch)} says that it found a value in ${quoted(touch.key)}, which can have held none`,
+    summary: `${placed(touch)} says that it found a value in ${quoted(touch.key)}, but the key must have been empty`,
     operations: inTimeOrder(removal === null ? [touch] : [removal, touch]),
   };
 }

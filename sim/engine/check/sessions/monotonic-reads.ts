@@ -13,7 +13,7 @@ import { certainlyBefore, isHit, keySessions, type KeySessions } from "./session
  */
 export const monotonicReads = defineInvariant({
   name: "monotonic-reads",
-  summary: "No client finds a value that is older than one it has found in the key before.",
+  summary: "No client reads a value that is older than one it has already read from the same key.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
   check: ({ history }) => keySessions(history).flatMap((key) => findReversal(key) ?? []),

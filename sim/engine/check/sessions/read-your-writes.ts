@@ -19,7 +19,7 @@ import {
  */
 export const readYourWrites = defineInvariant({
   name: "read-your-writes",
-  summary: "No client finds a value that is older than what it wrote to the key itself.",
+  summary: "No client reads a value that is older than its own write to the key.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
   check: ({ history }) => keySessions(history).flatMap((key) => findStaleRead(key) ?? []),

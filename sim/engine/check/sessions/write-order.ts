@@ -86,7 +86,7 @@ function followedValues(
  */
 export const monotonicWrites = defineInvariant({
   name: "monotonic-writes",
-  summary: "Once the system has settled, no value is there that its own writer has replaced since.",
+  summary: "Once the system has settled, no key holds a value that its own writer later overwrote.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
   check: (run) =>
@@ -105,7 +105,7 @@ export const monotonicWrites = defineInvariant({
  */
 export const writesFollowReads = defineInvariant({
   name: "writes-follow-reads",
-  summary: "Once the system has settled, no value is there that a client found and replaced since.",
+  summary: "Once the system has settled, no key holds a value that a client read and then overwrote.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
   check: (run) =>

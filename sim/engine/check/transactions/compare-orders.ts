@@ -18,7 +18,7 @@ export function compareOrders(
   if (log.beginsUs.length < log.count) {
     throw new HistoryProblem(
       line,
-      `by its time line ${line} is earlier than line ${laterLine}, and some lines have no time; --order lines leaves ` +
+      `line ${line} has an earlier timestamp than line ${laterLine}, and some lines have no time; --order lines leaves ` +
         "times aside",
     );
   }
@@ -29,7 +29,7 @@ export function compareOrders(
   if (byLines === byTimes) return;
   throw new HistoryProblem(
     line,
-    `by its time line ${line} is earlier than line ${laterLine}: in the order of the lines ${expect.name} is ${byLines}, ` +
-      `in that of the times ${byTimes}; say --order lines or --order times`,
+    `line ${line} has an earlier timestamp than line ${laterLine}: in line order ${expect.name} is ${byLines}, ` +
+      `in timestamp order ${byTimes}; say --order lines or --order times`,
   );
 }

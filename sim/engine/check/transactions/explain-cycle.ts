@@ -138,7 +138,7 @@ function replacedReason(
   if (pair !== undefined) {
     return `${after} appended ${shownNumber(log, pair[1])} to ${name} after ${shownNumber(log, pair[0])} of ${before}`;
   }
-  return `${after} appended ${shownNumber(log, first)} to ${name} after all that anybody read, and so after ${before}`;
+  return `${after} appended ${shownNumber(log, first)} to ${name} after every element that was read, and so after ${before}`;
 }
 
 function partsOn({ partsFrom, keys }: Evidence["log"], transaction: number, key: number): number[] {

@@ -66,7 +66,7 @@ export function findListAnomalies(evidence: Evidence, findings: DirectFindings):
         log.numbers.valueOf(value),
       );
       return (
-        `${t1} read ${shownPart(log, part)}, but others found ${JSON.stringify(other)}: neither is the beginning of the ` +
+        `${t1} read ${shownPart(log, part)}, but others found ${JSON.stringify(other)}: neither is a prefix of the ` +
         "other, though a list only grows"
       );
     });
@@ -161,7 +161,7 @@ export function findListAnomalies(evidence: Evidence, findings: DirectFindings):
       const before = earlier === null ? [] : earlier.data.subarray(0, earlier.length);
       const expected = [...before, ...own].map((value) => log.numbers.valueOf(value));
       const ending = earlier === null ? "it ended with" : "it was";
-      return `${t1} read ${shownPart(log, part)}, but by what it had read and appended itself ${ending} ${shownData(expected)}`;
+      return `${t1} read ${shownPart(log, part)}, but according to its own earlier reads and appends ${ending} ${shownData(expected)}`;
     });
   }
 

@@ -49,7 +49,7 @@ export function transactionIn({ f, line, input, output, result }: RecordedOperat
   if (transaction !== null) return transaction;
   throw new HistoryProblem(
     line,
-    `the ${f} is no transaction, but others are: expected reads and writes, as in [[:r 5 nil] [:append 6 1]], got ` +
+    `the ${f} is not a transaction, but other operations are: expected reads and writes, as in [[:r 5 nil] [:append 6 1]], got ` +
       JSON.stringify(value).slice(0, VALUE_LENGTH_MAX),
   );
 }

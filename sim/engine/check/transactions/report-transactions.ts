@@ -73,8 +73,8 @@ const SUMMARIES: Readonly<Record<CycleAnomaly, string>> = {
 
 const ORDERS: Readonly<Record<Order, string>> = {
   none: "",
-  process: ", given what each client did first",
-  realtime: ", given what had ended before other transactions began",
+  process: ", given the order of each client's transactions",
+  realtime: ", given the real-time order of the transactions",
 };
 
 function describe(

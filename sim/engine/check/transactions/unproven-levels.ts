@@ -67,7 +67,7 @@ function withSerialOrder(
     anomaly: "no-realtime-order",
     breaks: strictSerializable.name,
     isForbidden: report.expected === strictSerializable.name,
-    summary: `no order of what had begun when ${names.nameOf(order.transaction)} ended explains all reads until then`,
+    summary: `no order of the transactions that had begun when ${names.nameOf(order.transaction)} ended explains all reads until then`,
     transactions: showTransactions(log, names, new Set(log.keyNames.keys())),
     cycles: [],
     notes: [],

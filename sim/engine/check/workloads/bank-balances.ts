@@ -42,7 +42,7 @@ export function findReadFlaw(
     const stranger = Object.keys(balances).find((account) => !known.has(account));
     return stranger === undefined
       ? flaw("missing-balance", `T1 found no balance of account ${missing}`)
-      : flaw("unexpected-account", `T1 found the account ${stranger}, which there was not before`);
+      : flaw("unexpected-account", `T1 found the account ${stranger}, which did not exist before`);
   }
   const amounts = Object.values(balances);
   const [sum, total] = [sumOf(amounts), sumOf(bank.total)];

@@ -90,7 +90,7 @@ export function orderBank(
   const undecided =
     part === null
       ? `the search for an order of the transfers gave up at the read of line ${stuck.operation.line}; --steps and --memory set its budget`
-      : "no order of the transfers was found that shows this level, and nothing rules it out";
+      : "no order of the transfers was found that proves this isolation level, and nothing rules it out";
   return { keeps: ({ order }) => isSerial && order === "none", flaws, undecided };
 }
 
@@ -175,7 +175,7 @@ function realtimeFlaw(part: RecordedLedger, stuck: Recorded<Read>, budget: Order
     cause === undefined ? "" : `; they would if T${shown.length + 1}, which failed, had taken effect`;
   return {
     anomaly: "no-realtime-order",
-    summary: `the transfers do not explain what T1 and the reads around it found, given what had ended before other operations began${hint}`,
+    summary: `the transfers do not explain what T1 and the reads around it found, given the real-time order of the operations${hint}`,
     shown: cause === undefined ? shown : [...shown, cause.operation],
     breaks: (level) => needsOrder(level) && level.order === "realtime",
   };

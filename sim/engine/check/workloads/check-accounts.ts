@@ -25,7 +25,8 @@ interface CheckedBank {
 }
 
 const NO_READ = "no read of the balances succeeded";
-const TOTAL_NOTE = "the total of the balances is that of the first read; --initial 100 says that it is 100.";
+const TOTAL_NOTE =
+  "the expected total comes from the first read; set it with --initial, as in --initial 100.";
 const ACCOUNTS_SHOWN_MAX = 12;
 
 /**
@@ -113,7 +114,8 @@ function judgeBank(
   return {
     ...order,
     flaws: [],
-    undecided: "the transfers do not explain the reads, but the history may not have all that moved money",
+    undecided:
+      "the transfers do not explain the reads, but the history may lack some operations that moved money",
   };
 }
 

@@ -132,7 +132,7 @@ export function checkLogs(
       const offsets = offsetsOf.get(key) ?? [];
       if (offset <= before.offset) report(`nonmonotonic-${f}`, `${who} went back ${moved}`, shown);
       else if (f === "poll" && (offsets[countUpTo(offsets, before.offset)] as number) < offset) {
-        report("poll-skip", `${who} went ${moved}, and left out what is between them`, shown);
+        report("poll-skip", `${who} went ${moved}, and skipped the messages between them`, shown);
       }
     }
   }

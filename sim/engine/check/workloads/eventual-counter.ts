@@ -57,7 +57,7 @@ export const eventualCounter: Workload = {
       state,
       findings,
     );
-    findings.count("reads of nil, which say nothing", answered.length - reads.length);
+    findings.count("reads of nil, which are ignored", answered.length - reads.length);
     const last = [...finals].at(-1);
     if (last === undefined || last.callAt < lastAddAt) {
       const which = reads.some(({ callAt }) => callAt > lastAddAt) ? "final read" : "read";

@@ -80,6 +80,6 @@ export function logWrittenValues(
     }
     add(operation, { group: null, parts });
   }
-  const note = `values that were read and never written, which count as there before and are not checked: ${unwritten.size}.`;
+  const note = `values that were read and never written, which count as initial values and are not checked: ${unwritten.size}.`;
   return { log, notes: unwritten.size === 0 ? [] : [note] };
 }

@@ -28,7 +28,7 @@ function clockEffect<Fault extends MachineFault>(clockFault: (fault: Fault) => C
 function checkSkewBudget(kind: string, { clockSkewMs }: Setting): readonly FieldProblem[] {
   if (clockSkewMs > 0) return [];
   const message =
-    `${kind} makes a clock wrong, but budget.clockSkew is 0: say there how far clocks may be apart, ` +
+    `${kind} makes a clock wrong, but budget.clockSkew is 0: set it to the largest allowed skew, ` +
     "or leave the fault out";
   return [{ field: "kind", message }];
 }
@@ -71,7 +71,7 @@ export const clockDrift = machineFault({
     ppm: countRangeBetween(1, PPM_MAX)
       .prefault("100..10000")
       .describe(
-        "By how many millionths the rate is wrong: 10000 is a hundredth. Less when the fault lasts so long that " +
+        "The drift in parts per million: 10000 is 1%. Less when the fault lasts so long that " +
           "the clock would leave budget.clockSkew.",
       ),
     direction: z.enum(DRIFT).prefault("either").describe("Which way the rate is wrong."),
@@ -84,7 +84,7 @@ export const clockDrift = machineFault({
     if (setting.clockDriftPpm === 0) {
       const message =
         "clock-drift makes monotonic clocks wrong, by which values expire here (cluster.ttlMode: relative), but " +
-        "budget.clockDrift is 0: say there by how many millionths, or leave the fault out";
+        "budget.clockDrift is 0: set it to the allowed drift in parts per million, or leave the fault out";
       return [{ field: "kind", message }];
     }
     return checkSkewBudget("clock-drift", setting);

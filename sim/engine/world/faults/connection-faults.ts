@@ -68,7 +68,7 @@ export const slowReader = machineFault({
   specShape: {
     bandwidth: bandwidthRange
       .prefault("1KB/s..20KB/s")
-      .describe("How much it reads from each of its connections."),
+      .describe("The rate at which the machine reads from each connection."),
     ...amongShape,
   },
   fields: {

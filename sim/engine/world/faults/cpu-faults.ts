@@ -25,7 +25,7 @@ export const slowCpu = machineFault({
     ...amongShape,
     cost: durationRange
       .prefault("1ms..50ms")
-      .describe("What each message, timer and call costs the machine."),
+      .describe("The CPU time that each message, timer and call takes."),
   },
   fields: {
     /** How long each event on the machine takes: a message, a timer or a call. */

@@ -82,8 +82,10 @@ export const congestion = linkFault({
   summary:
     "Little bandwidth is left. Messages wait in a queue, and are dropped when it is full. Causes: a backup during the day, a neighbour's traffic, a link that fell back to its slowest speed.",
   specShape: {
-    bandwidth: bandwidthRange.prefault("1KB/s..10KB/s").describe("What is left of each link, one direction."),
-    queue: sizeRange.optional().describe("How much may wait in front of each link. Default: the link's own."),
+    bandwidth: bandwidthRange
+      .prefault("1KB/s..10KB/s")
+      .describe("The remaining bandwidth of each link, per direction."),
+    queue: sizeRange.optional().describe("The queue capacity of each link. Default: the link's own."),
   },
   fields: {
     /** The remaining bandwidth of each link, in one direction. */
@@ -161,5 +163,5 @@ function firstLink(machines: readonly string[], matches: (from: string, to: stri
     const to = machines.find((machine) => machine !== from && matches(from, machine));
     if (to !== undefined) return { from, to };
   }
-  throw new RangeError("no link of the cluster is meant");
+  throw new RangeError("this matches no link of the cluster");
 }

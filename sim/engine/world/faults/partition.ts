@@ -289,7 +289,9 @@ export const partition = {
     if (!isRing && right.length === 0) found.push({ field: "right", message: "expected at least 1 machine" });
     if ((shape === "bridge") !== (bridge !== undefined)) {
       const message =
-        shape === "bridge" ? "expected the machine that reaches both sides" : "only a bridge has one";
+        shape === "bridge"
+          ? "expected the machine that reaches both sides"
+          : "only the shape bridge takes this field";
       found.push({ field: bridge === undefined ? "shape" : "bridge", message });
     }
     if (periodMs !== undefined && (endMs - startMs) / periodMs > PERIODS_MAX) {

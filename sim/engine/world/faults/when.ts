@@ -75,14 +75,14 @@ export const whenSpecSchema = z
     ),
     number: countRangeBetween(1, NUMBER_MAX)
       .prefault("1..5")
-      .describe("At which time it happens, counted from the beginning of the wait."),
-    within: durationRange.prefault(WITHIN_USUAL).describe("How long it waits for the step."),
+      .describe("Which occurrence of the step is the trigger, counted from the start of the wait."),
+    within: durationRange.prefault(WITHIN_USUAL).describe("How long to wait for the step."),
   })
   .meta({
     id: "when",
     description:
       "It begins right after a step of the protocol, such as { sends: store-reply }. A fault waits for a step of a " +
-      "machine that it affects, and does not happen without. A change of members waits for a step of any machine, " +
+      "machine that it affects, and is skipped if none occurs. A change of members waits for a step of any machine, " +
       "and begins all the same if none comes.",
   });
 

@@ -126,7 +126,7 @@ test("older reports have the fields of all operations in one, and errors without
 
 test("an operation without a response is refused, and not taken for right", async () => {
   expect(await check(JSON.stringify({ ClientId: 1, Input: range("x"), Call: 1, Return: 2 }))).toBe(
-    "1: no Output, what etcd answered",
+    "1: no Output field (etcd's response)",
   );
 });
 

@@ -31,5 +31,5 @@ test.each([
 });
 
 test.each(["1/0", "2r2", "99r1", "1.2.3", "1E999999999M"])("%s is refused", (text) => {
-  expect(() => parseEdn(text, 1)).toThrow("not a value of EDN");
+  expect(() => parseEdn(text, 1)).toThrow("invalid EDN value");
 });

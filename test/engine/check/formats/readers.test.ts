@@ -231,7 +231,7 @@ describe("EDN", () => {
     const check = async (f: string) => await checkBytes(bytes(text(f)), "h", {});
     expect(await check(":write")).toMatchObject({ ok: true, value: { report: { verdict: "linearizable" } } });
     expect(await check(":read")).toMatchObject({
-      problems: [{ message: expect.stringContaining("Clojure prints") as string }],
+      problems: [{ message: expect.stringContaining("printed Clojure object") as string }],
     });
   });
 
@@ -254,7 +254,7 @@ describe("EDN", () => {
     ["no process", "{:type :invoke :f :read}", "1:1 no :process"],
     ["no f", "{:process 0 :type :invoke}", "1:1 no :f"],
     ["what is no number", "{:process 0 :type :invoke\n :f :add :value 1.2.3}", "2:17 "],
-    ["one key twice", "{:process 0 :process 1 :type :invoke :f :read}", "1:1 a key twice"],
+    ["one key twice", "{:process 0 :process 1 :type :invoke :f :read}", "1:1 duplicate key"],
     ["a key without a value", "{:process 0 :type :invoke :f}", "has no value"],
     [
       "no end of depth",
@@ -262,7 +262,7 @@ describe("EDN", () => {
       "nested",
     ],
     ["a negative time", "{:process 0 :type :invoke :f :read :time -1}", "1:1 :time must be"],
-    ["a value that is none", "{:process 0 :type :invoke :f :add :value 1x}", 'not a value of EDN: "1x"'],
+    ["a value that is none", "{:process 0 :type :invoke :f :add :value 1x}", 'invalid EDN value: "1x"'],
     ["a map that is skipped", "{:process 0 :type :invoke :f :read}\n#_{:process 1}", "2:1 expected a map"],
   ])("is refused for %s, with the line", async (_, text, problem) => {
     expect(await problemOf(text)).toContain(problem);
@@ -308,7 +308,7 @@ describe("events as JSON", () => {
     [
       "another object",
       '{"history":[]}',
-      "1:1 JSON, but no history that is known: expected events with process, type",
+      "1:1 JSON, but not in a known history format: expected events with process, type",
     ],
   ])("are refused for %s", async (_, text, problem) => {
     expect(await problemOf(text)).toContain(problem);
@@ -393,7 +393,7 @@ describe("JSON Lines", () => {
       "1:1 9007199254740993",
     ],
     ["another version", '{"format":"cache-sim/history","version":2}\n', "1:1 version:"],
-    ["no operation", '{"format":"cache-sim/history","version":1}\n', "1:1 there is no operation"],
+    ["no operation", '{"format":"cache-sim/history","version":1}\n', "1:1 the history has no operations"],
   ])("are refused for %s, with the line", async (_, text, problem) => {
     expect(await problemOf(text)).toContain(problem);
   });

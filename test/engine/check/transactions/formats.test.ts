@@ -84,7 +84,7 @@ test("answers alone will do: a transaction may have begun as soon as its client 
     value: {
       report: { operationCount: 3 },
       transactions: { anomalies: { "G2-item": 1 } },
-      notes: [expect.stringMatching(/^3 transactions have an answer and no call/)],
+      notes: [expect.stringMatching(/^3 transactions have a response but no invocation/)],
     },
   });
 });
@@ -96,7 +96,7 @@ test("notes name the fields that are not read, and say that --expect is not for 
     (process, type, value) => `{:process ${process}, :type :${type}, :f :txn, :value ${value}, :table 5}`,
   );
   expect(await check(calls)).toMatchObject({
-    value: { notes: [expect.stringMatching(/^fields that are not read: table/)] },
+    value: { notes: [expect.stringMatching(/^ignored fields: table/)] },
   });
   const single =
     "{:process 0, :type :invoke, :f :write, :value 1}\n{:process 0, :type :ok, :f :write, :value 1}";
@@ -139,7 +139,7 @@ test("a note says that the key of a transaction's event is not read", async () =
   expect(await checkRecording([new TextEncoder().encode(text)], "h", {})).toMatchObject({
     value: {
       report: { verdict: "violation" },
-      notes: [expect.stringMatching(/^the key of an event is not read/)],
+      notes: [expect.stringMatching(/^the key of an event is ignored/)],
     },
   });
 });
