@@ -10,6 +10,7 @@ import type {
   SuspectTrial,
 } from "../../campaign/trials/trials.ts";
 import type { Data } from "../../engine/contract/history.ts";
+import { ruleNotes } from "./rule-reference.ts";
 
 export interface PairResult {
   /** The overlapping orders, or the faults, that were judged. */
@@ -112,7 +113,12 @@ export function trialFinding({ source, notes, repairs, accept, ...rest }: Findin
   return {
     ...rest,
     ...(source && { source: { file: source.file, line: source.line } }),
-    notes: [...notes, `Usual repairs: ${repairs}.`, `To accept it, add to the machine file: ${accept}.`],
+    notes: [
+      ...notes,
+      `Usual repairs: ${repairs}.`,
+      `To accept it, add to the machine file: ${accept}.`,
+      ...ruleNotes(rest.invariant, rest.rule),
+    ],
   };
 }
 

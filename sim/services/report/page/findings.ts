@@ -11,6 +11,7 @@ import { findingCommand, scenarioFileOf } from "../../../campaign/report/campaig
 import { groupOthers, groupSeeds, groupTitle } from "../../../campaign/report/campaign/group-text.ts";
 import { type PageLinks, runLink } from "../../../campaign/report/campaign/run-link.ts";
 import { severityOf } from "../../../campaign/search/severity.ts";
+import { ruleSectionHtml } from "./rule-section.ts";
 
 interface Entry {
   readonly id: string | null;
@@ -119,7 +120,7 @@ function storyHtml(story: FindingStory): string {
   const remarks =
     notes.length === 0
       ? ""
-      : `<ul class="notes">${notes.map((note) => `<li>${textHtml(note)}</li>`).join("")}</ul>`;
+      : `<ul class="notes">${notes.map((note) => `<li>${ruleSectionHtml(note) ?? textHtml(note)}</li>`).join("")}</ul>`;
   return `${cause}<div class="panes">${happened}${codeHtml(story)}</div>${remarks}`;
 }
 

@@ -9,7 +9,7 @@ section.card{position:relative;scroll-margin-top:12px}
 section.card>h2{margin-bottom:10px}
 section.card>p,article p{margin:8px 0;overflow-wrap:anywhere}
 section.card>p:last-child{margin-bottom:0}
-article pre{white-space:pre-wrap;overflow-wrap:anywhere}
+article pre,.rule pre,.rule summary{white-space:pre-wrap;overflow-wrap:anywhere}
 h3.list{margin:18px 0 6px;font-size:14px}
 .filter{position:absolute;top:12px;right:18px}.filter input{width:280px}
 #filtered:empty{display:none}

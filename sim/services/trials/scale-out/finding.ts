@@ -29,7 +29,7 @@ export interface Scene {
 }
 
 const SHARE = "keep this state in the database or in Redis";
-const RULES: Readonly<Record<Difference["rule"], { damage: Damage; repairs: string }>> = {
+export const RULES: Readonly<Record<Difference["rule"], { damage: Damage; repairs: string }>> = {
   "refused-by-replica": {
     damage: "wrong response",
     repairs: `${SHARE}, or route each client to one instance`,
