@@ -65,7 +65,7 @@ test.runIf(isFull)("a stand-in with which the program no longer starts is left o
     });`),
   );
   expect(text).toContain('// "updates.example": http(');
-  expect(notes.join()).toContain("with its made-up answers");
+  expect(notes.join()).toContain("with this stub's made-up responses");
   expect(writes).toMatchObject({ count: 1, workedCount: 1 });
 });
 
@@ -81,7 +81,9 @@ test("the question names unset variables, also if the packages are elsewhere", a
   symlinkSync(packages, join(cwd, "node_modules"));
   const { question, trial } = await init(cwd);
   expect(trial.join()).toContain("not configured");
-  expect(question?.problem).toBe("The program does not start. It has found these variables unset: SHOP_MODE");
+  expect(question?.problem).toBe(
+    "The program does not start. It read these variables, which are unset: SHOP_MODE",
+  );
 });
 
 test.runIf(isFull)("an account in variables with any prefix", async () => {

@@ -66,7 +66,7 @@ test("init adds the database, the migrations, the provider and the login that a 
     "Token *",
   ])
     expect(text).toContain(part);
-  expect(stdout).toContain("checked for loss: what POST /api/notes creates");
+  expect(stdout).toContain("check that data from POST /api/notes survives");
   expect(code).toBe(0);
 });
 
@@ -110,7 +110,9 @@ test("init shows the error behind a 500, also without a stack, and offers a coll
     "server.js": `require("express")().get("/a", () => JSON.parse(""))
       .post("/b/:name", (q, r) => (console.error("the ledger is closed"), r.sendStatus(500))).listen(80);`,
   });
-  expect(stdout).toContain("logged while it was explored: SyntaxError: Unexpected end of JSON input");
+  expect(stdout).toContain(
+    "logged an error while it was explored: SyntaxError: Unexpected end of JSON input",
+  );
   expect(stdout).toMatch(/What blocks: POST \/b.* It logged: the ledger is closed/);
   expect(stdout).toContain("npx cache-sim init --from test/api.json");
   expect(stdout).not.toContain("other.json");
@@ -169,7 +171,7 @@ test("what reaches the database tells an accepted form from a refused one, and a
         .listen(80);`,
   });
   expect(stdout).toMatch(/3 of 4 writing operations work.*\n.*1, redirected.*POST \/refused/);
-  expect(stdout).toContain("no effect was seen before the answer: POST /idle\n");
+  expect(stdout).toContain("no effect was seen before the response: POST /idle\n");
 });
 
 test.runIf(isFull)(

@@ -45,7 +45,7 @@ export function readCopies(file: string, kind: CopyHead["kind"], data: Data = []
     const end = bytes.indexOf("\n");
     const head = headOf(bytes.toString("utf8", 0, end));
     if (head?.kind !== kind)
-      throw new BackendError(`data: ${name} is no copy for ${kind}(): ${RECORD_AGAIN}`);
+      throw new BackendError(`data: ${name} is not a database copy for ${kind}(): ${RECORD_AGAIN}`);
     return { ...head, name, body: bytes.subarray(end + 1) };
   });
 }

@@ -42,7 +42,7 @@ export function pageRace(
       return side === 0 || side === 1 ? { call: call.id, side } : [];
     }),
     crossing: second.id,
-    note: `They cross here: a ${writes(second) ? "write" : "read"} of "${names.join(", ")}" meets the other side's ${writes(first) ? "write" : "read"}.`,
+    note: `The requests conflict here: a ${writes(second) ? "write" : "read"} of "${names.join(", ")}" overlaps the other request's ${writes(first) ? "write" : "read"}.`,
   };
 }
 

@@ -179,7 +179,9 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
         const start = pattern?.exec(line)?.[1];
         if (start === undefined) continue;
         app.commands = { [start]: output, ...app.commands };
-        draft.notes.add(`the output of "${start}" on ${app.name} is made up: see its commands`);
+        draft.notes.add(
+          `the output of "${start}" on ${app.name} is made up: see that machine's commands option`,
+        );
       }
     },
   },

@@ -74,7 +74,7 @@ export function* endingsIn({ working, record, result, seen }: Boot<Api>): Genera
       commands.map((line) => basename(line.split(" ").find((word) => !word.includes("=")) ?? "")),
     );
     if (names.size > 0)
-      yield `left out of ${name}: running ${[...names].join(", ")}, since a machine has no commands. If a fixed output will do, give it in the option commands`;
+      yield `left out of ${name}: running ${[...names].join(", ")}, since a simulated machine cannot run external commands. If a fixed output will do, give it in the option commands`;
   }
 }
 
@@ -85,7 +85,7 @@ export function* notesOn(booted: Boot<Api>): Generator<string> {
     if (leftOut !== undefined)
       yield `${name} is commented out${standsFor === undefined ? "" : ` (${standsFor} cannot be simulated)`}: ${leftOut}`;
     else if (standsFor !== undefined)
-      yield `${name} is a stand-in for ${standsFor}: write the answers that your program needs`;
+      yield `${name} is a stub for ${standsFor}: write the responses that your program needs`;
     if (leftOut !== undefined && !leftOut.includes(NEEDS.pglite.packages[0])) continue;
     // Also if the file has it already: an earlier `init` may have written it where Redis could not run.
     if (runsOnCache(backend))
@@ -111,13 +111,13 @@ export function* notesOn(booted: Boot<Api>): Generator<string> {
   else if (login?.problem !== undefined) yield `no login works: ${login.problem}`;
   const issuer = Object.keys(variablesOf(working.apps[0])).find((name) => /JWKS?_|_JWKS?$/.test(name));
   if (login?.problem !== undefined && issuer !== undefined)
-    yield `${issuer} suggests tokens of another issuer, which no answer can give: serve a key set from an http() machine, and sign tokens in login`;
+    yield `${issuer} suggests that tokens come from an external identity provider, which init cannot set up: serve a key set from an http() machine, and sign tokens in login`;
   // Of those that differ only in numbers, such as the time, one is enough.
   const errors = groupBy(loggedErrorsIn(booted), ([, error]) => error.replaceAll(/\d+/g, ""));
   for (const [[route, error]] of [...errors.values()].slice(0, ERRORS_MAX))
-    yield `logged while it was explored: ${error} (${route})`;
+    yield `the service logged an error while it was explored: ${error} (${route})`;
   if (met(429))
-    yield "a rate limit answered 429, also to another address: if the search meets it too often, raise it with --env";
+    yield "a rate limit answered 429, even to a different client address: if the search hits it too often, raise the limit with --env";
   if (readManifest(working.apps[0].folder).hasSupertest)
     yield "if you have supertest files, their requests can be searched too: cache-sim record -- npm test";
   if (result.count === 0) yield "no route was found: list them in routes()";

@@ -126,7 +126,9 @@ async function bootUntilSettled(
       if (result !== undefined) return explored();
       if (served !== undefined) {
         if (count < BOOTS_MAX && dropNewStandIns(draft, served.draft)) continue;
-        served.draft.notes.add(`later corrections are left out, since with them ${whyDown(name, booted)}`);
+        served.draft.notes.add(
+          `init discarded its later corrections to the machine file, since with them ${whyDown(name, booted)}`,
+        );
         return served;
       }
       if (failed !== undefined) return failed;
@@ -148,7 +150,7 @@ function dropNewStandIns({ backends }: Draft, served: Draft): boolean {
   for (const backend of added)
     Object.assign(backend, {
       isHarmful: true,
-      leftOut: "with its made-up answers, the program does not start",
+      leftOut: "the program does not start with this stub's made-up responses",
     });
   return added.length > 0;
 }

@@ -34,7 +34,7 @@ export async function needsOfNewCheckout(file: string, text: string, proof: Proo
     ...(text.includes(secrets) ? [`${secrets.slice(2)}, which the machine file reads`] : []),
     ...(ignored.length === 0
       ? []
-      : [`perhaps these, which were read here and which git ignores: ${listed(ignored)}`]),
+      : [`possibly these files, which were read here and which git ignores: ${listed(ignored)}`]),
   ];
 }
 
@@ -44,9 +44,7 @@ function lossLines(here: Writes, there: Writes, values: string): string[] {
     causes.flatMap(({ operations }) => operations.map(({ label }) => label));
   const lost = failedIn(there).filter((label) => !failedIn(here).includes(label));
   const which =
-    lost.length === 0
-      ? ""
-      : ` Or put values that may be public into the file of requests, for ${listed(lost)}`;
+    lost.length === 0 ? "" : ` Or put values that may be public into the request file, for ${listed(lost)}`;
   return [
     `${values}: without it ${there.workedCount} of ${counted(here.count, "writing operation")} ${there.workedCount === 1 ? "works" : "work"}, and run fails.${which}`,
   ];

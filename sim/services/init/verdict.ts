@@ -89,7 +89,7 @@ function judge(
   // What is open to everybody may work, but it is not what the user has come for.
   if (isRefused && (login?.isRefused === true || (login?.problem !== undefined && proof.share === 0)))
     return blocked({
-      problem: `No login works: ${login.problem ?? "the guarded routes refuse what it returns"}`,
+      problem: `No login works: ${login.problem ?? "the protected routes reject the credentials that the login returns"}`,
       ways: recorded === undefined ? FOR_LOGIN : FOR_RECORDED_LOGIN,
     });
   const isFew = writes.workedCount < WORKING_SHARE_MIN * writes.count;
@@ -132,7 +132,7 @@ function judge(
     return {
       status,
       question: {
-        problem: `Too few writing operations work, and a recording shows how to call them. ${refused}`,
+        problem: `Too few writing operations work. A recording would show how to call them. ${refused}`,
         ways: before("from"),
       },
     };

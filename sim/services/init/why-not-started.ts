@@ -132,7 +132,7 @@ export function whyNotStarted(draft: Draft, problem: string, unset: readonly str
     (found, cause) => found ?? cause(draft, problem),
     undefined,
   ) ?? {
-    problem: `${START}${isAboutVariables ? `. It has found these variables unset: ${unset.join(", ")}` : ""}`,
+    problem: `${START}${isAboutVariables ? `. It read these variables, which are unset: ${unset.join(", ")}` : ""}`,
     ways: ["env", "build", "setup"],
   };
   const wanted = nodeMajorMin(draft.apps[0]);

@@ -47,8 +47,8 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
     );
     if (leftOut.length === 0) return catalogs;
     const labels = leftOut.map(options.labelOf);
-    const why = "left out to keep --time-budget";
-    const advice = `${wasLate ? "the next command takes others, and " : ""}a larger budget surveys all, once for later commands`;
+    const why = "left out to stay within --time-budget";
+    const advice = `${wasLate ? "the next run picks other operations, and " : ""}a larger budget covers all operations and saves that survey for later runs`;
     return catalogs.map((catalog) => ({
       ...catalog,
       isCut: true,

@@ -11,5 +11,5 @@ export function missingRecording(file: string): string | undefined {
   const remedy = text.includes("recordedTests(")
     ? "runs your tests: npx cache-sim record -- npm test"
     : "starts your service: npx cache-sim record --send -- npm run dev";
-  return `${file}: it starts from a recording, ${folder}, which git ignores and this checkout lacks. Make one, with the command that ${remedy}`;
+  return `${file}: this machine file needs the recording ${folder}, which git ignores and this checkout lacks. Record again, with the command that ${remedy}`;
 }

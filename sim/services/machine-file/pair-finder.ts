@@ -34,7 +34,7 @@ const DRAWS = 4;
 const NOTHING_TO_TRY = {
   [RACES]: "no accepted request was seen to change anything",
   [PARTIAL_FAILURES]: "no accepted request changes anything by a call to a backend or a provider",
-  [SCALE_OUT]: "no operation is a single request that is accepted",
+  [SCALE_OUT]: "no operation consists of a single request that the service accepts",
 };
 
 /** @param services with the hand-written operations only @throws SystemFileError */
@@ -63,7 +63,7 @@ export function withPairFinder(
     isAborted?: () => boolean,
   ): Promise<Catalogs> {
     if ((model ?? isolation) !== undefined)
-      return `its ${model === undefined ? "isolation level" : "model"} judges operations that overlap or fail`;
+      return `its ${model === undefined ? "isolation level" : "model"} already checks operations that overlap or fail`;
     const sources = [...(generated ? [await generated.createSource()] : []), handWritten(services)];
     if (sources.every((source) => source.operations.length === 0))
       return "tests() has no single requests: add routes() in another machine file";

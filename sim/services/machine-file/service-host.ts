@@ -368,6 +368,6 @@ function requireMachines({ file, machines }: Deployment, { cluster }: Plan): voi
   if (names.length === cluster.machines.length && names.every((name) => cluster.machines.includes(name)))
     return;
   throw new RangeError(
-    `${file} has the machines ${names.join(", ")}, and the plan has ${cluster.machines.join(", ")}: draw it anew`,
+    `${file} has the machines ${names.join(", ")}, and the plan has ${cluster.machines.join(", ")}: run the scenario again to generate a new plan`,
   );
 }

@@ -68,7 +68,7 @@ export function locateProgram(
   const found = fileOf(program, resolve(file), resolve(dirname(file), cwd ?? "."));
   if (found === null) {
     const advice = isPath(program)
-      ? `there is no file ${resolve(dirname(file), program)}; paths start at the folder of this file`
+      ? `there is no file ${resolve(dirname(file), program)}; paths are relative to the machine file`
       : `no installed package has a command "${program}": install it, or begin the path of a file with ./`;
     throw new SystemFileError(`${file}: system.machines.${service}: ${advice}`);
   }
@@ -82,7 +82,7 @@ export function locateProgram(
       throw new SystemFileError(`${where}: expected the name of a package, got ${name}`);
     if (resolveInProject(other, resolve(file)) !== null) continue;
     const advice = isPath(other)
-      ? "paths start at the folder of this file"
+      ? "paths are relative to the machine file"
       : `${adviceOnMissing(other, resolve(file))}; the path of a file begins with ./`;
     throw new SystemFileError(`${where}: there is no module ${other}: ${advice}`);
   }

@@ -32,11 +32,11 @@ export function createServicePrograms(
       if (machines.some(({ settings }) => addressingOf(settings) !== undefined))
         return `${file}: forward and expose work only in simulated runs: set the addresses in env`;
       if (machines.some(({ settings }) => (settings.before ?? []).length > 0))
-        return `${file}: before works only in simulated runs: run these programs yourself, or in the setup of the database`;
+        return `${file}: the option before works only in simulated runs: run these programs yourself, or in the setup of the database`;
       if (machines.some(({ settings }) => (settings.setup ?? []).length > 0))
         return `${file}: the setup of a program works only in simulated runs: run these programs yourself`;
       if (machines.some(({ settings }) => settings.files !== undefined))
-        return `${file}: files works only in simulated runs`;
+        return `${file}: the option files works only in simulated runs`;
       const problem = [...backends.values()].find(({ realProblem }) => realProblem)?.realProblem;
       if (problem !== undefined) return `${file}: ${problem}`;
       const folder = machines

@@ -20,14 +20,14 @@ const HOST_NAME = /^(?:[a-z0-9][a-z0-9-]*\.)*[a-z][a-z0-9-]*$/;
 const hostName = z
   .string()
   .max(HOST_LENGTH_MAX, `expected a name of at most ${HOST_LENGTH_MAX} letters`)
-  .regex(HOST_NAME, "expected the name of a host: small letters, digits, '-' and '.'")
-  .refine((name) => !TAKEN.includes(name), `expected another name than ${TAKEN.join(", ")}`);
+  .regex(HOST_NAME, "expected the name of a host: lowercase letters, digits, '-' and '.'")
+  .refine((name) => !TAKEN.includes(name), `expected a name other than ${TAKEN.join(", ")}`);
 
 const variable = z.union([z.string(), z.number(), z.boolean()], {
   error: ({ input }) =>
     input === undefined
       ? "it is undefined: set it where the machine file reads it from. Read an env file with parseEnvFile of cache-sim/node, since parseEnv of Node.js misses variables in UTF-16 or after a byte order mark"
-      : "expected a text, a number or a boolean",
+      : "expected a string, a number or a boolean",
 });
 const environment = z.record(z.string(), variable);
 
@@ -90,7 +90,7 @@ const installed = {
       z.string().regex(/^\w[\w.-]*$/, "expected the name of a setting"),
       z.union(
         [z.string().regex(/^\P{Cc}*$/u, "expected one line"), z.number()],
-        "expected a text or a number",
+        "expected a string or a number",
       ),
     )
     .optional(),
@@ -111,7 +111,7 @@ const trouble = z
     // Binary fractions make a little more than 1 of 0.2 + 0.4 + 0.3 + 0.1.
     const sum = Number((busy + broken + slow + lost).toFixed(12));
     if (sum <= 1) return;
-    const message = `expected at most 1 for busy, broken, slow and lost together, got ${sum}: a request meets only one of them, so lower the shares`;
+    const message = `expected at most 1 for busy, broken, slow and lost together, got ${sum}: a request gets at most one of these faults, so lower the probabilities`;
     context.addIssue({ code: "custom", message });
   });
 
@@ -125,7 +125,7 @@ const bucket = z
   .string()
   .regex(
     /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/,
-    "expected the name of a bucket: 3 to 63 small letters, digits, '-' and '.'",
+    "expected the name of a bucket: 3 to 63 lowercase letters, digits, '-' and '.'",
   );
 
 /** The backends, by what their functions return. */
@@ -170,7 +170,7 @@ const BACKENDS = {
             z.strictObject({ key: pem, cert: pem, ca: pem.optional() }),
             z.strictObject({ ca: pem }),
           ],
-          "expected true, false, { key, cert } or { ca }, with texts in PEM, as readFileSync gives them",
+          "expected true, false, { key, cert } or { ca }, with the contents of PEM files, as readFileSync returns them",
         )
         .optional(),
     })
@@ -180,7 +180,7 @@ const BACKENDS = {
     })
     .refine(
       ({ origin, recorded }) => origin === undefined || recorded !== undefined,
-      "origin needs recorded",
+      "the option origin requires the option recorded",
     ),
   postgres: z
     .strictObject({

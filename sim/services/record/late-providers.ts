@@ -45,8 +45,8 @@ export async function proveWithLateProviders(
   if (second.share >= proof.share)
     return noted(
       second,
-      `A stand-in in ${file} answers with only an id: give it the routes that the service needs`,
+      `A stub in ${file} responds with only an id: give it the routes that the service needs`,
     );
   rewrite(join(root, file), text);
-  return noted(proof, "Add an http() for it: with a made-up answer, fewer operations work");
+  return noted(proof, "Add an http() for it: with a made-up response, fewer operations work");
 }

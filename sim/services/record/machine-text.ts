@@ -131,11 +131,11 @@ function backendsOf(
         ports: new Map([[address, port === 443 ? 443 : 80]]),
       });
       notes.push(
-        `the tests mock ${address}, so its stand-in answers each call with only an id: give it the routes that the service needs`,
+        `the tests mock ${address}, so its stub responds to each call with only an id: give it the routes that the service needs`,
       );
     } else
       notes.push(
-        `the tests mock ${address}, and no machine stands for it: add ${kind}() and forward that address to it`,
+        `the tests mock ${address}, and no machine simulates it: add ${kind}() and forward that address to it`,
       );
   }
   const isKnown = (peer: Peer): boolean =>
@@ -145,7 +145,7 @@ function backendsOf(
     (peer) => peer.protocol === "unknown" && peer.path === undefined && !isKnown(peer),
   );
   notes.push(
-    ...noteOf("no machine stands for these, since their protocol is not known", [
+    ...noteOf("these addresses are not simulated, since their protocol is not known", [
       ...new Set(unknown.map(addressOf)),
     ]),
   );
@@ -267,11 +267,11 @@ export function machineTextOf(recording: Recording, setting: Setting): MachineTe
     notes: [
       ...notes,
       ...noteOf(
-        "the files for git name these hosts, which may have a key or the id of an account in them",
+        "check these host names before you commit the generated files, since they may contain a key or an account id",
         [...new Set(backends.flatMap(({ ports }) => [...ports.keys()]))].filter(isRandom),
       ),
       ...noteOf(
-        "these lie outside of this folder, so another checkout needs them at the same place",
+        "these paths are outside of this folder, so another checkout needs them at the same place",
         outside.map(({ entry }) => entry),
       ),
       ...(named.some(({ entry }) => entry === "next")

@@ -71,7 +71,7 @@ export function readRecording(root: string, file: string): Recording | undefined
     const recording = JSON.parse(readFileSync(`${folder}/${RECORDING}`, "utf8")) as Recording;
     if (recording.version === VERSION) return recording;
   } catch {}
-  throw new InitError(`${folderOf(file)} is damaged, or of a later version: delete it, and record again`);
+  throw new InitError(`${folderOf(file)} is damaged, or from a newer cache-sim: delete it, and record again`);
 }
 
 /** Those of its own programs to the service are a part of the service. */

@@ -79,6 +79,9 @@ export function takeStateFiles(session: string, processes: readonly SeenProcess[
   }
   return {
     files,
-    notes: noteOf("too large to copy, or not readable, so the simulator reads them as they are now", lost),
+    notes: noteOf(
+      "these files are too large to copy, or not readable, so the simulator uses their current contents",
+      lost,
+    ),
   };
 }

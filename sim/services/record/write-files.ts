@@ -160,7 +160,7 @@ export async function writeFiles(
       ...(providers?.notes ?? []),
       ...(requests?.notes ?? []),
       ...noteOf(
-        `this recording has no value for these, so they are empty in ${secretsFileOf(file)}`,
+        `this recording has no value for these variables, so they are empty in ${secretsFileOf(file)}`,
         unknown,
       ),
     ],

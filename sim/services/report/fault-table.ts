@@ -18,7 +18,7 @@ export interface FaultTable {
   readonly rows: readonly { readonly request: string; readonly cells: readonly (FaultCount | undefined)[] }[];
 }
 
-const FAULT_LEGEND = "Faults that held, of those tried; ! marks a failure, ? a warning, - not tried";
+const FAULT_LEGEND = "Faults handled correctly / faults tried; ! marks a failure, ? a warning, - not tried";
 const ROWS_MAX = 12;
 const REQUEST_WIDTH_MAX = 44;
 

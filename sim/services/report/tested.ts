@@ -1,7 +1,7 @@
 /** What a campaign of services has tested, and what not. Every format has it beside its verdict. */
 import { subjectName } from "../../engine/contract/subject.ts";
 import { mergeRoutes, mergeTested } from "../../engine/contract/tested.ts";
-import type { RaceCount } from "../../campaign/trials/trials.ts";
+import { isTrialCheck, isTrialScenario, type RaceCount } from "../../campaign/trials/trials.ts";
 import { groupBy, pushTo } from "../../engine/kernel/collections.ts";
 import { BUG_KINDS } from "../machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../campaign/search/document/document.ts";
@@ -91,9 +91,25 @@ function listedCounts<Counts extends TrialCounts>({
   return { ...counts, ordersInAll: counts.ordersInAll + Math.max(0, counts.orders - ordersExpected) };
 }
 
+/** A user who has run only searches does not need the whole list of what other scenarios check. JSON reports keep it. */
+function withRandomFaultKindsJoined(tested: ListedTested): ListedTested {
+  const joined = tested.notLookedFor.filter((kind) =>
+    BUG_KINDS.some(({ name, checks }) => name === kind && !checks.some(isTrialCheck)),
+  );
+  if (joined.length <= 2) return tested;
+  const summary = `${joined.length} kinds of bugs that need scenarios with random faults (such as ${joined[0]})`;
+  return {
+    ...tested,
+    notLookedFor: [...tested.notLookedFor.filter((kind) => !joined.includes(kind)), summary],
+  };
+}
+
 /** Plain text. A line that is not true of all variants names its own. */
 export function testedLines(rows: readonly CampaignRow[]): string[] {
-  const tested = listedTested(rows);
+  const hasOnlySearches = rows.every(({ scenario }) => isTrialScenario(scenario));
+  const tested = listedTested(rows).map((each) =>
+    hasOnlySearches ? withRandomFaultKindsJoined(each) : each,
+  );
   // A search that its time budget has cut off has judged pairs, though none of its runs has ended.
   return tested.length === 0 ? trialLines(rows) : [...linesOf(PARTS, tested), ...unchangedLines(rows)];
 }
@@ -113,7 +129,7 @@ function unchangedLines(rows: readonly CampaignRow[]): string[] {
     if (unchanged === undefined) return [];
     const what = races ? "pairs of requests" : faults ? "places for faults" : "sequences of requests";
     const subject = rows.every((row) => row.policy === policy) ? "" : ` (${subjectName(policy)})`;
-    return `Not searched again: ${count(unchanged)} of ${count(pairsInAll)} ${what}, which have held with the same code${subject}`;
+    return `Not searched again: ${count(unchanged)} of ${count(pairsInAll)} ${what}, which passed earlier with the same code${subject}`;
   });
 }
 
@@ -189,7 +205,7 @@ export function untestedPairsLine(table: readonly RaceCount[]): string | null {
   const requests = table.filter(({ untested }) => untested > 0).map(({ request }) => request);
   return requests.length === 0
     ? null
-    : `Not tried: pairs with ${some(requests)} that never overlapped, or whose sequential orders fail or do not repeat their answers`;
+    : `Not tried: pairs with ${some(requests)} that never overlapped, or whose sequential orders fail or give different responses when repeated`;
 }
 
 /** Only reads are cut off, since any write may be the one that a pull request has added. */

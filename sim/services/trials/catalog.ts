@@ -220,24 +220,27 @@ export async function findPairs(
       notes: [
         ...noteOf("never accepted, so not tried", refusalsOf(untried, labelOf)),
         ...noteOf(
-          "never accepted, but tried, since the refusal stores something",
+          "never accepted, but tried, since the service stores something when it rejects them",
           refusalsOf(new Map([...refused].filter(([f]) => tried.has(f))), labelOf),
         ),
         ...noteOf(
           scenario === RACES
-            ? "in no pair, since they store nothing that is compared"
+            ? "these requests are not tested for races, since they store nothing that is compared"
             : "tried only for races",
           labelsWhere(
             ({ isOnlyForRaces, request: { f } }) => isOnlyForRaces && !tried.has(f) && !refused.has(f),
           ),
         ),
-        ...noteOf("not one request each, so not tried", survey.composite.map(labelOf)),
+        ...noteOf(
+          "these operations are not searched, since they do not send exactly one request",
+          survey.composite.map(labelOf),
+        ),
         ...noteOf(
           `beyond the limit of ${OPERATIONS_MAX} operations (see exclude)`,
           all.slice(taken.length).map(([, f]) => labelOf(f)),
         ),
         ...noteOf(
-          "without an effect or a call, so no fault is tried",
+          "no faults are injected into these requests, since they have no effect or make no backend call",
           !hasFaults ? [] : writes.filter((label) => !isKnown(label) && !isMessage(label)),
         ),
         ...noteOf(
@@ -257,7 +260,7 @@ export async function findPairs(
           scenario === SCALE_OUT ? [] : accept.filter((entry) => isKnown(entry) && !isStart(entry)),
         ),
         ...noteOf(
-          `in ${field}.accept, but nothing that is tried has this name`,
+          `in ${field}.accept, but nothing that the search tests has this name`,
           accept.filter((entry) => !isKnown(entry) && !isCauseText(entry)),
         ),
         ...noteOf(

@@ -117,7 +117,7 @@ export function leftOutOf(
       why,
       own.filter((log) => log.reason === reason).map(({ table }) => table),
     ]),
-    ["it is the time or the version of a change", bookkeeping],
+    ["the field is a modification time or a row version", bookkeeping],
   ];
   const rest = (names: readonly string[]): string[] =>
     names.filter((name) => !wanted.has(name.toLowerCase())).sort();
@@ -130,7 +130,7 @@ export function leftOutOf(
         noteOf(`not compared, since ${why} (see ${field}.compare)`, rest(names)),
       ),
       ...noteOf(
-        `in ${field}.compare, but nothing that is left out has this name`,
+        `in ${field}.compare, but no table or field that the comparison omits has this name`,
         compare.filter((name) => !known.has(name.toLowerCase())),
       ),
     ],

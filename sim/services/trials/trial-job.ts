@@ -28,7 +28,7 @@ export async function trialJobOf(
   const found =
     failed ??
     (await system?.trials?.findPairs(subject, name, undefined, { tracksCode })) ??
-    "only the services of a machine file have requests";
+    "this scenario needs the services of a machine file: name the file with --system";
   if (typeof found === "string") return found;
   const { story, checks } = TRIAL_SCENARIOS[name];
   const jobOf = (trials: TrialCatalog): Job => {

@@ -50,7 +50,7 @@ export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> 
   const cannotOverlap = own === RACES && orderCount === 0 && !gaps.isUntested;
   runs.tried.push(
     cannotOverlap
-      ? "the saved pair, whose requests have no two steps that the other could come between"
+      ? "the saved pair, whose requests have no point at which they could interleave"
       : `the saved plan: ${counted(orderCount, UNITS[own].trial)}`,
   );
   if (pairs.some(({ isSuspect }) => isSuspect)) {

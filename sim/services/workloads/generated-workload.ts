@@ -232,6 +232,6 @@ export function settingsOf<T>(schema: z.ZodType<T>, given: unknown): T {
   throw new WorkloadError(path.length === 0 ? message : `${path.join(".")}: ${message}`);
 }
 
-/** What the final check covers. @param deleted null if no deletion can be checked */
-export const finalCheckNote = (created: string, deleted: string | null): string =>
-  `checked for loss: ${created}; ${deleted === null ? "no deletion could be checked" : `for undone deletes: ${deleted}`}`;
+/** What the final check covers. An argument is null if no operation of its kind can be checked. */
+export const finalCheckNote = (created: string | null, deleted: string | null): string =>
+  `runs with random faults ${created === null ? "cannot check that created data survives" : `check that ${created} survives`}; they ${deleted === null ? "cannot check that deleted data stays deleted" : `check that deleted data stays deleted (${deleted})`}`;

@@ -96,7 +96,10 @@ test("clients may need a certificate too", async () => {
 
 test.each([
   [{ tls: "yes" }, /payments\.example\.http\.tls: expected true, false, \{ key, cert \} or \{ ca \}/],
-  [{ tls: { key: "server.key", cert: "server.pem" } }, /http\.tls: expected .* with texts in PEM/],
+  [
+    { tls: { key: "server.key", cert: "server.pem" } },
+    /http\.tls: expected .* with the contents of PEM files/,
+  ],
 ])("a setting with a mistake is named with the place: %j", async (settings, problem) => {
   await expect(answersOf(`mistake-${JSON.stringify(settings).length}`, settings, [])).rejects.toThrow(
     problem,

@@ -416,7 +416,7 @@ test("a run is the same whatever the process has run before", async () => {
 
 test.each([
   ["selec", /system\.machines\.db: schema:2: syntax error at or near "selec"/],
-  ["./nowhere.sql", /system\.machines\.db: schema: there is no \/.*nowhere\.sql; paths start at/],
+  ["./nowhere.sql", /system\.machines\.db: schema: there is no \/.*nowhere\.sql; paths are relative to/],
 ])("a schema with a mistake is named with the place: %s", async (schema, problem) => {
   const text = schema.startsWith(".") ? schema : `create table a (b int);\n${schema} 1;`;
   const file = fileOf(

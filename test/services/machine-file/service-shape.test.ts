@@ -12,7 +12,7 @@ const withVariable = (value: unknown) => (): unknown =>
 
 test("says what is wrong with a variable of a program", () => {
   expect(withVariable(undefined)).toThrow(/env\.API_KEY: it is undefined: .*parseEnvFile/);
-  expect(withVariable({})).toThrow(/env\.API_KEY: expected a text, a number or a boolean/);
+  expect(withVariable({})).toThrow(/env\.API_KEY: expected a string, a number or a boolean/);
 });
 
 test.each([

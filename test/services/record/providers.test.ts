@@ -334,9 +334,9 @@ test("a hundred orders give the file of one", () => {
 
 test.each([
   ["- request: /orders", /0\.request: expected a method and a path/],
-  ['- { request: GET /a, json: "{{amount}}" }', /GET \/a: \{\{amount\}\} is no placeholder/],
+  ['- { request: GET /a, json: "{{amount}}" }', /GET \/a: \{\{amount\}\} is not a valid placeholder/],
   ['- { name: create, request: GET /a, json: "{{craete.made.id}}" }', /names no call; did you mean "create"/],
-  ['- { request: GET /a, json: "{{made.id}}" }', /is not in its makes/],
+  ['- { request: GET /a, json: "{{made.id}}" }', /is not listed in the makes field/],
   [
     "- request: GET /a\nhttps://other.example: []",
     /set origin to one of https:\/\/pay.example, https:\/\/other/,

@@ -40,7 +40,7 @@ test("a machine file loads in a checkout whose command lacks its secret argument
   expect(notes).toEqual([expect.stringContaining("SHOP_ARGUMENT_1")]);
 });
 
-test("the user is told of a host that may have a key in its name", async () => {
+test("the user is told of a host that may contain a key in its name", async () => {
   const copies = ["k3jx9qp2lmz8.db.example", "reports.example"].map((host) => ({
     peer: { protocol: "postgres", host, port: 5432, isTls: false } as const,
     file: "postgres.sql",
@@ -52,7 +52,7 @@ test("the user is told of a host that may have a key in its name", async () => {
     {},
   );
   expect(notes.filter((note) => note.includes(".example"))).toEqual([
-    expect.stringMatching(/may have a key.*: k3jx9qp2lmz8\.db\.example:5432$/),
+    expect.stringMatching(/may contain a key.*: k3jx9qp2lmz8\.db\.example:5432$/),
   ]);
 });
 

@@ -32,6 +32,14 @@ test("operations that never worked are named apart from those that were never se
   ]);
 });
 
+test("after a search alone, the kinds of bugs that need random faults are counted instead of listed", () => {
+  const lastLine = (scenario: string) => testedLines([{ ...rowOf([], []), scenario }]).at(-1);
+  expect(lastLine("races")).toBe(
+    "Not looked for: races, partial failures, duplicate effects, scale-out bugs, 10 kinds of bugs that need scenarios with random faults (such as lost writes)",
+  );
+  expect(lastLine("calm")).toMatch(/^Not looked for: lost writes, undone deletes, races, .*leaks/);
+});
+
 test("every write that was never sent is named, however many there are", () => {
   const writes = Array.from({ length: 10 }, (_, at) => `POST /${at}`);
   expect(testedLines([rowOf([], [], ["GET /a", ...writes])])).toContain(

@@ -100,7 +100,10 @@ test("the machine file accepts the findings of a job by its name", async () => {
 });
 
 test.each([
-  [MINUTE, "scheduled, but never seen to store anything, so not tried: job of api on a"],
+  [
+    MINUTE,
+    "these scheduled jobs are not tested, since they were never seen to store anything: job of api on a",
+  ],
   [7 * DAY, "a timer is due after more than a day, so its work is not tried"],
 ])("a job that is not tried is listed: %i", async (periodMs, note) => {
   expect((await catalogOf("races", service(periodMs, overwrite, []))).notes).toContain(note);

@@ -264,7 +264,7 @@ test("what is left out is listed with its reason, and a setting brings it back",
     bookkeeping: [],
     notes: [
       "not compared, since it changes while the service is idle (see partialFailures.compare): jobs",
-      "in partialFailures.compare, but nothing that is left out has this name: slip",
+      "in partialFailures.compare, but no table or field that the comparison omits has this name: slip",
     ],
   });
 });

@@ -46,7 +46,9 @@ test("each step of long work gets faults", async () => {
 
 test("work beyond the limit is listed", async () => {
   const { notes } = await catalogOf("partial-failures", inSteps(HOUR));
-  expect(notes).toContainEqual(expect.stringMatching(/^with later work that gets no faults.*: POST \/a$/));
+  expect(notes).toContainEqual(
+    expect.stringMatching(/^no faults are injected into the background work.*: POST \/a$/),
+  );
 });
 
 test("long work of the setup belongs to no request", async () => {

@@ -281,7 +281,7 @@ describe("what a catalog and a search make of unusual services", () => {
         .filter(({ pair }) => pair.identity === "event" && pair.fault?.kind === "repeat")
         .map(({ pair }) => pair.requests[0]),
     ).toEqual(["POST /a-1"]);
-    expect(notes).toEqual([expect.stringMatching(/^not put in the wrong order.*: POST \/a$/)]);
+    expect(notes).toEqual([expect.stringMatching(/^out-of-order delivery is not tested.*: POST \/a$/)]);
   });
 
   test.each([
@@ -293,7 +293,9 @@ describe("what a catalog and a search make of unusual services", () => {
       "POST /a": ({ post, write, body }) => post("/x", body).then(() => write({ a: body })),
     };
     const { notes } = await catalogOf("partial-failures", routes, { settings: { partialFailures } });
-    expect(notes.filter((note) => note.startsWith("not known to order"))).toHaveLength(count);
+    expect(
+      notes.filter((note) => note.startsWith("these provider calls were not recognized as critical")),
+    ).toHaveLength(count);
   });
 
   test("a refusal that stores something is tried for races, and gets no faults", async () => {
@@ -307,7 +309,7 @@ describe("what a catalog and a search make of unusual services", () => {
     const [races, faults] = [await catalogOf("races", routes), await catalogOf("partial-failures", routes)];
     expect(races.refusals).toEqual({ "POST /b": 401 });
     expect(races.notes).toEqual([
-      "never accepted, but tried, since the refusal stores something: POST /b (HTTP 401)",
+      "never accepted, but tried, since the service stores something when it rejects them: POST /b (HTTP 401)",
     ]);
     expect([...new Set(faults.pairs.map(({ pair }) => pair.requests[0]))]).toEqual(["POST /a-1"]);
   });

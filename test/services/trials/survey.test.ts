@@ -242,8 +242,8 @@ describe("a catalog", () => {
     expect(notes).toEqual(
       [
         /^never accepted, so.*\/b.*\/c/,
-        /^without an effect.*: POST \/d$/,
-        /^not known as webhooks.*partialFailures.webhooks.*: POST \/a$/,
+        /^no faults are injected.*have no effect.*: POST \/d$/,
+        /^these routes were not recognized as webhooks.*partialFailures.webhooks.*: POST \/a$/,
         /^accepted by.*: POST \/a$/,
         /^too broad in partialFailures.accept.*: POST \/a$/,
         /has this name: POST \/z$/,

@@ -13,7 +13,7 @@ describe("a service that serves its description", () => {
     const notes = (await drawn(`${TRACKER}#correct`, "calm")).options.system.notes?.join("\n");
     expect(notes).toContain("21 of 22 operations succeed");
     expect(notes).toContain('not checked for 5xx: GET /report (HTTP 500 {"error":"not implemented"})');
-    expect(notes).toContain("not readable even without faults: GET /codes/{id}");
+    expect(notes).toContain("cannot be read back, even without faults: GET /codes/{id}");
   });
 
   test.each(sampled(["crash-restart", "aimed-faults"], 2))(
@@ -155,7 +155,7 @@ test.each(
     };`,
   );
   const { plan, options } = await drawn(system, scenario);
-  expect(options.system.notes?.join()).toContain("checked for loss: what POST /notes creates");
+  expect(options.system.notes?.join()).toContain("check that data from POST /notes survives");
   expect((await run(plan, options)).violations.map(({ invariant }) => invariant)).toEqual(broken);
 });
 

@@ -28,7 +28,7 @@ test.each([1, 50])("each number is linked to the resource that it needs, or to n
     export const system = defineSystem({ machines: { api: program("./server.cjs") }, operations: recorded("./requests-${id}.yaml") });`,
   );
   const { plan, options } = await drawn(file, "calm");
-  expect(String(options.system.notes)).toContain("checked for loss: what POST /b creates");
+  expect(String(options.system.notes)).toContain("check that data from POST /b survives");
   const { violations, record } = await run(plan, options);
   expect(violations).toEqual([]);
   const sent = (name: string) =>

@@ -93,9 +93,11 @@ test("a visit with a wizard, a login in two steps and strict validation works fr
   const { plan, options } = await drawn(systemOf("wiki.yaml"), "calm");
   const said = String(options.system.notes);
   expect(said).toContain("8 of 8 operations succeed");
-  expect(said).toContain("since they work only once: POST /workspace");
+  expect(said).toContain(
+    "only once, so runs with random faults send them only while signing in: POST /workspace",
+  );
   expect(said).toMatch(
-    /made-up ones are refused: POST \/setup\/create-user, POST \/login, POST \/pages, POST \/sync/,
+    /rejects made-up ones: POST \/setup\/create-user, POST \/login, POST \/pages, POST \/sync/,
   );
   const { violations, record } = await run(plan, options);
   expect(violations).toEqual([]);

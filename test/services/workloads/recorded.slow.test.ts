@@ -31,7 +31,9 @@ describe("a visit that Chromium has recorded", () => {
   test("works against a new database, raises no false alarm, and repeats", async () => {
     const { plan, options } = await drawn(systemWith(VISIT), "crash-restart");
     expect(String(options.system.notes)).toContain("10 of 10 operations succeed");
-    expect(String(options.system.notes)).toContain("for undone deletes: DELETE /api/coupons/{id}");
+    expect(String(options.system.notes)).toContain(
+      "they check that deleted data stays deleted (DELETE /api/coupons/{id}",
+    );
     const { first, mismatch } = await runTwice(plan, options);
     expect(mismatch).toBeNull();
     expect(first.outcome?.violations).toEqual([]);

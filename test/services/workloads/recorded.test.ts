@@ -327,7 +327,7 @@ test("a Postman collection of version 2.0 has its variables, auth and scripts fo
 
 test.each([
   ['{"log":{"entries":[{}, {"password":"Hunter2', "it is cut off after entry 1"],
-  ['{"log":{"entries":[Hunter2]}}', "it is no valid JSON after entry 0"],
+  ['{"log":{"entries":[Hunter2]}}', "it is not valid JSON after entry 0"],
   ['{"log":{"entries":[]}}', "it has no request"],
   ['{"values":[]}', "it is a Postman environment"],
   ["\ncurl http://a/b -d 'Hunter2", "line 2: no valid shell command"],

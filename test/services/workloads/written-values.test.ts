@@ -51,7 +51,7 @@ test("a no-break space or a fence is named", () => {
   expect(() => stepsOf("form:\n  a: 1\n  \u00A0b: 2")).toThrow("line 5: a no-break space");
   expect(() => stepsOf("form:\u00A0{ a: 1 }\nas: b")).toThrow("line 3: a no-break space");
   expect(() => parseScript("```yaml\nrequests:\n  - request: GET /a\n```\n")).toThrow(
-    "line 1: a fence of Markdown",
+    "line 1: a Markdown code fence",
   );
 });
 

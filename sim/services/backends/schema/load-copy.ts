@@ -42,7 +42,8 @@ export function copiesForPglite(copies: readonly Copy[]): Copy[] {
   return copies.map((copy, index) => {
     const { notes = [], locale, restrictedRoles = [] } = copy;
     const own = [
-      index > 0 && "PGlite has one database, so these tables are beside those of the first copy",
+      index > 0 &&
+        "PGlite has one database, so these tables share it with those of the first copied database",
       locale !== undefined && `PGlite sorts texts by their bytes, and not as ${locale}`,
       restrictedRoles.length > 0 &&
         "PGlite logs in each client as a superuser, whom privileges and row-level security do not restrict",

@@ -44,7 +44,7 @@ export function readSchema(file: string, schema: string): Schema {
   if (!existsSync(path)) {
     if (!PATH.test(name))
       return { scripts: [toScript(base, "schema", schema)], isSupabase: false, notes: [] };
-    throw new BackendError(`schema: there is no ${path}; paths start at the folder of this file`);
+    throw new BackendError(`schema: there is no ${path}; paths are relative to the machine file`);
   }
   const { scripts, notes } = statSync(path).isDirectory() ? readFolder(base, name) : readFile(base, name);
   return { scripts, isSupabase: needsSupabase(path, scripts), notes };

@@ -66,7 +66,7 @@ function resolveCommand(base: string, step: SchemaStep, outer: readonly string[]
   if (path === undefined) {
     const problem = `psql's command ${sql.split(/\s/, 1)[0]} is not supported`;
     throw new BackendError(
-      `${file}:${line}: ${problem}: run the file with psql, and give what pg_dump writes then`,
+      `${file}:${line}: ${problem}: run the file with psql, dump the result with pg_dump, and use that dump`,
     );
   }
   // `\i` starts at the folder in which psql runs, which is usually one of these two.

@@ -29,7 +29,8 @@ export interface Existing {
   readonly operations: GivenOperations | undefined;
   /** The arguments of its `recorded()`. */
   readonly recorded?:
-    { readonly source: unknown; readonly host?: string; readonly variables?: object } | undefined;
+    | { readonly source: unknown; readonly host?: string; readonly variables?: object }
+    | undefined;
 }
 
 /**
@@ -51,7 +52,7 @@ export async function readExisting(
   );
   const [first, ...others] = apps;
   if (first === undefined || first.name !== entries[0]?.[0])
-    throw new InitError(`${file}: the first machine is no program(), so there is nothing to explore`);
+    throw new InitError(`${file}: the first machine is not a program(), so there is nothing to explore`);
   const backends = entries.flatMap(([name, machine]) =>
     "program" in machine ? [] : backendOf(name, machine, project),
   );

@@ -65,7 +65,7 @@ export async function findLogin(
     return { ...useless.login, ...facts, isRefused: true };
   }
   if (useless !== undefined && isAnswered)
-    return { problem: `${problem} also with the given header`, ...facts, isRefused: true };
+    return { problem: `${problem} even with the given header`, ...facts, isRefused: true };
   if (search.refused !== undefined) return { ...search.refused, ...facts, isRefused: true };
   return guards.length === 0
     ? undefined

@@ -52,7 +52,7 @@ export function readServices(root: string, answers: Answers, notes: Set<string>)
   const list = (paths: readonly string[]): string => paths.map((each) => relative(root, each)).join(", ");
   if (madeUp.names.size > 0)
     notes.add(
-      `made up, because git ignores the Compose file that sets them: ${[...madeUp.names].join(", ")}. A program that needs a real value can get it through envFile`,
+      `these variables are made up, because git ignores the Compose file that sets them: ${[...madeUp.names].join(", ")}. A program that needs a real value can get it through envFile`,
     );
   if (hidden.size > 0)
     notes.add(
@@ -115,7 +115,7 @@ function startedAmong(
   if (profile !== undefined) {
     profiles.add(profile);
     notes.add(
-      `the profile ${profile} of Compose is taken, since no program runs without one. Choose with --env COMPOSE_PROFILES=NAME`,
+      `the Compose profile ${profile} is used, since no program runs without one. Choose with --env COMPOSE_PROFILES=NAME`,
     );
   }
   return all.filter((service) => {

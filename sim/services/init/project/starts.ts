@@ -187,7 +187,7 @@ function startsIn(search: Search, container: Container, unbuilt: string[], takes
   const starts = startsOf(search, container, way.started);
   if (way !== ways[0] && starts.length > 0)
     notes.add(
-      `"${textOf(way)}" is followed in ${pathFrom(root, folder)}, since "${textOf(ways[0] as typeof way)}" leads to no program: ${ways[0]?.started.leftOut.join(", ") || "it starts none"}`,
+      `"${textOf(way)}" is used as the start command in ${pathFrom(root, folder)}, since "${textOf(ways[0] as typeof way)}" leads to no program: ${ways[0]?.started.leftOut.join(", ") || "it starts none"}`,
     );
   // A script that runs the same source without a build has the right options for it.
   const sources = ways.flatMap(({ started }) => started.launches.filter(({ isBuilt }) => !isBuilt));
@@ -228,7 +228,7 @@ function withoutRepeats({ notes }: Search, starts: readonly Start[]): Start[] {
     else {
       same.repeats.push(service);
       same.count += start.count;
-      notes.add(`${service.name} is the same as ${other.name}, and is counted among its machines`);
+      notes.add(`${service.name} is the same as ${other.name}, and is counted among its replicas`);
     }
   }
   return kept;
@@ -281,7 +281,7 @@ function startsOfRoot(search: Search, chosen: string | undefined, unbuilt: strin
   const rest = startable.filter(({ folder }) => folder !== only).map(({ folder }) => relative(root, folder));
   if (rest.length > 0)
     notes.add(
-      `left out, since no command of the root starts them with ${relative(root, only)}: ${rest.join(", ")}`,
+      `these packages are left out, since no command in the project root starts them with ${relative(root, only)}: ${rest.join(", ")}`,
     );
   return startsIn(search, containerOf(only), unbuilt);
 }

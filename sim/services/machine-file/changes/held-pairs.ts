@@ -132,7 +132,7 @@ export function unchangedPairs(subject: string, catalog: TrialCatalog): Unchange
 
   function changeOfBasis(hash: string): string | null {
     const basis = readEntry(["basis of pairs", hash]) as Basis | undefined;
-    if (basis === undefined) return "a part of what was kept on disk is missing";
+    if (basis === undefined) return "some results that an earlier run saved on disk are missing";
     const id = basis.code.find(hasChanged);
     if (id !== undefined)
       return `${nameOf(fileOf(id))} has changed outside of functions, or in code that all pairs depend on`;

@@ -33,11 +33,12 @@ export function shortfallOf(
 ): string | undefined {
   const { workedCount, causes } = writes;
   if (workedCount >= expected) return undefined;
-  const others = causes.length === 0 ? "The others are gone" : `The others: ${failedWrites(writes)}`;
+  const others =
+    causes.length === 0 ? "The other operations no longer exist" : `The others: ${failedWrites(writes)}`;
   const lower = `set workingWrites: ${workedCount}`;
   const rejected = causes.find(({ cause }) => cause === "body")?.operations.map(({ label }) => label);
   const copy =
-    missing.length > 0 ? `This checkout lacks ${listed(missing)}, which git does not get: copy it here.` : "";
+    missing.length > 0 ? `This checkout lacks ${listed(missing)}, which git ignores: copy it here.` : "";
   const repair =
     rejected === undefined
       ? `If that is intended, ${lower}`

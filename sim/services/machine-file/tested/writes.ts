@@ -12,7 +12,7 @@ const CAUSES = [
   ["no-answer", "no answer", (status) => status === 0],
   ["server-error", "the service fails", (status) => status >= 500],
   ["redirect", "redirected, as to a login page", (status) => status >= 300 && status < 400],
-  ["body", "the request is refused as it is", () => true],
+  ["body", "the service rejects the request as sent", () => true],
   ["no-effect", "accepted, but no effect was seen", () => false],
   ["excluded", "left out by exclude", () => false],
   ["no-request", "not in the recording", () => false],

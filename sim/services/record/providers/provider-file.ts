@@ -133,8 +133,11 @@ export function providerFileOf(calls: readonly RecordedCall[], context: Provider
     values: valuesText(values),
     origins: byOrigin.map(([origin]) => origin),
     notes: [
-      ...noteOf("left out calls that would keep a password, token or address, to", [...unsafe]),
-      ...noteOf("the answers of these are binary, so their stand-ins answer without a body", [...binary]),
+      ...noteOf(
+        "some calls to these providers are left out, since saving them would store a password, token or address",
+        [...unsafe],
+      ),
+      ...noteOf("these calls have binary responses, so their stubs respond without a body", [...binary]),
     ],
   };
 }

@@ -90,7 +90,7 @@ export class Connection {
 
   private listenTo(socket: net.Socket): net.Socket {
     const fail = (why: string): void => {
-      this.failure ??= new Error(`${why}: see that the server runs, and record again`);
+      this.failure ??= new Error(`${why}: check that the server is running, and record again`);
       this.wake();
     };
     return socket

@@ -139,7 +139,7 @@ async function copy(
   if (filtered.length > 0)
     throw new Error(
       `row-level security hides rows of ${titlesOf(filtered)} from this user. ` +
-        `Set ${loginVariable(peer)} to USER:PASSWORD of one who sees all, such as a superuser, or leave these tables out`,
+        `Set ${loginVariable(peer)} to USER:PASSWORD of a user who can see all rows, such as a superuser, or leave these tables out`,
     );
   const { user = "postgres" } = peer;
   const defaults = (await client.select(settingsFor(user))).filter(
@@ -162,7 +162,7 @@ async function copy(
     notes:
       closed.length === 0
         ? []
-        : [`the recorded user may not read ${titlesOf(closed)}, so it has no rows of these`],
+        : [`the recorded user may not read ${titlesOf(closed)}, so these tables are empty in the copy`],
   });
   await writeLines(ROLES);
   const [before = "", after = ""] = await client.pgDump(

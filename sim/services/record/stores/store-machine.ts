@@ -41,7 +41,7 @@ export function storeMachineOf(
     addresses: [...new Set(peers.flatMap((peer) => [addressOf(peer), ...(peer.seeds ?? [])]))],
     notes: peers.some(({ isTls }) => isTls)
       ? [
-          `${NEEDS[protocol].title} has no TLS, which the program has used. URLs in its variables have lost it. Turn off any other setting for it in its env`,
+          `${NEEDS[protocol].title} has no TLS, but the recorded program used it. TLS was removed from the URLs in the program's variables. Turn off any other TLS setting in its env`,
         ]
       : [],
   };

@@ -112,7 +112,7 @@ function findingsPart(document: CampaignDocument, comparison: BaselineComparison
       titled("Known from the baseline", known),
       // The page of their seed would show the run of today.
       titled("Gone since the baseline", vanished, { linkOf: () => null }),
-      titled("Expected: the variant does not promise this", expected),
+      titled("Expected: the variant does not guarantee this", expected),
       withoutPages(findings, links),
       isListed ? `<details><summary>How severity is decided</summary>${severityTable()}</details>` : "",
     ].join("\n"),

@@ -39,7 +39,7 @@ export function propertiesTable(properties: readonly Property[], label: string):
     columns: [
       { title: "property", kind: "text" },
       { title: "verdict", kind: "fact" },
-      { title: "put to the test in", kind: "text" },
+      { title: "exercised in", kind: "text" },
       { title: "findings", kind: "text" },
     ],
     rows: properties.map(({ name, checks, verdict, tests, requires, ids }) => [
@@ -50,23 +50,23 @@ export function propertiesTable(properties: readonly Property[], label: string):
     ]),
   });
   const own = properties.some(({ verdict }) => verdict === "no violation")
-    ? `<p class="quiet">Your own invariants get “no violation”, since only they know whether a run gave them anything to judge.</p>`
+    ? `<p class="quiet">Your own invariants get “no violation”, since cache-sim cannot tell whether a run gave them anything to check.</p>`
     : "";
   return table + own;
 }
 
 const FAULTS: Readonly<Record<TrialFault, string>> = {
   error: "a call fails",
-  reset: "its connection breaks",
-  slow: "its answer is slow",
+  reset: "a call's connection breaks",
+  slow: "a call's response is slow",
   kill: "the process is killed after a call",
   SIGTERM: "the process is asked to stop",
   retry: "the client sends the request again",
   redelivery: "an event or a job comes again, or late",
   read: "the client reads its own write",
   start: "all replicas start at once",
-  away: "a store is away while the programs start",
-  cold: "a call of the first request after a start fails",
+  away: "a data store is unreachable while the programs start",
+  cold: "a call fails during the first request after startup",
 };
 
 export function routesTable({ hasRaces, faults, rows }: RouteTable, label: string): string {
@@ -93,7 +93,7 @@ export function routesTable({ hasRaces, faults, rows }: RouteTable, label: strin
     ...faults.map((fault) => `<b>${fault}</b>: ${FAULTS[fault]}`),
     ...(hasScaleOut ? ["<b>scale-out</b>: sequences on one instance and on two"] : []),
   ];
-  const legend = `<p class="quiet">Trials that held, of those judged. ! marks a failure, ? a warning, and an empty cell was not tried. ${columns.join("; ")}.</p>`;
+  const legend = `<p class="quiet">Each cell shows trials passed / trials checked. ! marks a failure, ? a warning, and an empty cell was not tried. ${columns.join("; ")}.</p>`;
   return `<div class="routes">${table}</div>${columns.length === 0 ? "" : legend}`;
 }
 
@@ -103,7 +103,7 @@ function remarkOf(
   cells: readonly (FaultCount | undefined)[],
 ): string {
   if (races === undefined && !cells.some(Boolean))
-    return `Worked; no race or fault was aimed at it${skipped === null ? "" : `: ${skipped}`}`;
+    return `Worked, but was not tested for races or partial failures${skipped === null ? "" : `: ${skipped}`}`;
   return races === undefined || races.untested === 0
     ? ""
     : `${counted(races.untested, "pair")} could not be judged`;
@@ -119,7 +119,7 @@ function countCell(count: FaultCount | RaceCount | undefined): HtmlCell {
 
 export function catchBlocks(summary: CodeSummary | null): string {
   if (summary === null)
-    return `<p class="quiet">No code was counted. <code>run</code> counts it with <code>--html</code>, <code>--output html</code> or <code>--output lcov</code>, and leaves out node_modules.</p>`;
+    return `<p class="quiet">Code coverage was not measured. <code>run</code> measures it with <code>--html</code>, <code>--output html</code> or <code>--output lcov</code>, and leaves out node_modules.</p>`;
   const { missed, catchCount, shares } = summary;
   const files = [...groupBy(missed, ({ file }) => file)].map(
     ([file, own]) =>

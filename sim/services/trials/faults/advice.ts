@@ -23,23 +23,23 @@ export function repairOf(kind: Kind, protocols: readonly CallProtocol[]): string
       ? "with `SET NX` in the same script as its effect"
       : "under a unique index in the same transaction as its effect";
   const rollback = protocols.includes("postgres")
-    ? " PostgreSQL rolls a transaction back after an error, also if the program has caught it."
+    ? " PostgreSQL rolls a transaction back after an error, even if the program catches the error."
     : "";
   return {
     crash:
-      "catch the error of the call, also in work that nobody awaits, and listen for `error` on pools and their clients",
-    hang: "answer on every path, also in the `catch`, and release the connection in a `finally`",
+      "catch the call's error, including in promises that are not awaited, and listen for `error` on pools and their clients",
+    hang: "send a response on every code path, including the `catch`, and release the connection in a `finally`",
     unreadable: `${atomic}, and release or replace the connection after an error`,
     stale: "a TTL on the cached value",
-    "early-job": "hand work over only after the commit, or store it in the same transaction (an outbox)",
-    unseen: "answer only after the commit",
-    lost: `answer only after the commit, and pass errors on.${rollback} For later work: ${OUTBOX}`,
-    incomplete: `${atomic}, and pass errors on; or ${OUTBOX}`,
+    "early-job": "enqueue the job only after the commit, or store it in the same transaction (an outbox)",
+    unseen: "respond only after the commit",
+    lost: `respond only after the commit, and do not swallow errors.${rollback} For background work: ${OUTBOX}`,
+    incomplete: `${atomic}, and do not swallow errors; or ${OUTBOX}`,
     unfinished:
-      "let a job that runs again take over what it has begun, or give the work a lease, and let a sweep repeat or end it when that is over",
+      "let a retried job resume its unfinished work; or give the work a lease, and let a cleanup job retry or fail it when the lease expires",
     twice: `store the id of the event, job or request ${once}, and send providers the same idempotency key with each attempt`,
     stuck:
-      "take keys and locks in the same transaction as the work, let them expire, or let a retry take over from a failed attempt",
+      "claim idempotency keys and locks in the same transaction as the work, let them expire, or let a retry take over from a failed attempt",
     "half-done": atomic,
     repaired: atomic,
     "wrong-order":

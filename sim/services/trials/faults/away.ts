@@ -170,7 +170,7 @@ export async function tryAway(
     steps: withoutMiddle(stepLines(shown, ({ from }) => from)),
     notes: callers.length === 0 ? [] : [`Called from ${callers.join(", ")}.`],
     repairs:
-      "exit if a step of the start fails, or repeat it until it works. Do not keep the promise of a connection that has failed",
+      "exit if a startup step fails, or retry the step until it works. Do not reuse the promise of a failed connection",
     accept: settingText("partialFailures", cause),
     operations: [],
   });

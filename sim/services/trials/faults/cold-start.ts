@@ -178,7 +178,7 @@ export async function tryColdStart(
     steps: stepLines(calls, () => "fails"),
     notes: [],
     repairs:
-      "forget a rejected promise of an initialization, so that the next request tries again; or initialize before listening",
+      "clear the cached initialization promise when it rejects, so that the next request tries again; or initialize before listening",
     accept: settingText("partialFailures", cause),
     operations: [],
   });

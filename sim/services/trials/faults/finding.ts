@@ -63,7 +63,9 @@ function sharedParts(suspect: Suspect, name: string, calls: readonly Call[], wor
     notes: [
       ...damageOf(suspect, wording),
       ...(suspect.attempt.isReadAfterRestart === true
-        ? ["The reads were sent after a restart. Until then, they answer from memory and hide this."]
+        ? [
+            "The reads were sent after a restart. Before a restart, the service serves them from memory, which hides the damage.",
+          ]
         : []),
     ],
     repairs: repairOf(

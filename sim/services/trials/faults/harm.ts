@@ -55,9 +55,15 @@ export function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { label
           ];
   if (attempt.outlastsDay === true)
     state.push(
-      `${stuckText(stage.diff)}, also a day later. Without the fault, it only passes through that value.`,
+      `${stuckText(stage.diff)}, even a day later. Without the fault, that value is only temporary.`,
     );
   return [...state, ...(isVisible ? [readText(unlikeAll)] : [])];
+}
+
+/** Outcomes have placeholders for times, and for values that differ between runs. */
+function fieldText(name: string, value: string): string {
+  if (value === "new") return `a new value in ${name}`;
+  return value === "a time" ? `a timestamp in ${name}` : `${name} ${value}`;
 }
 
 /** @param counterpart the same row with other values. What both have is left out */
@@ -70,7 +76,7 @@ function rowText({ table, key, before, after, isOutside }: Left, counterpart: Le
       : before.get(name) !== value);
   const fields = [...after]
     .filter(isTelling)
-    .map(([name, value]) => `${name.replace(/^body\./, "")} ${value}`);
+    .map(([name, value]) => fieldText(name.replace(/^body\./, ""), value));
   const row = isOutside
     ? table === "mails"
       ? "a mail"

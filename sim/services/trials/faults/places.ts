@@ -297,17 +297,19 @@ export async function listPlaces(
     places: [...starts, ...byRequest.toSorted((a, b) => b.rank - a.rank).flatMap(({ places }) => places)],
     notes: [
       ...noteOf(
-        `with later work that gets no faults, since it outlasts the setup or ${WORK_MS_MAX / 60_000} minutes`,
+        `no faults are injected into the background work of these requests, since it runs for over ${WORK_MS_MAX / 60_000} minutes or until the test's setup has expired`,
         [...untried.work],
       ),
-      ...noteOf("not known as webhooks, so not delivered twice (see partialFailures.webhooks)", [
-        ...untried.repeats,
-      ]),
-      ...noteOf("not put in the wrong order, since no later event with another effect was found", [
-        ...untried.orders,
-      ]),
       ...noteOf(
-        "not known to order anything, so not required to happen exactly once (see partialFailures.critical)",
+        "these routes were not recognized as webhooks, so duplicate delivery is not tested (see partialFailures.webhooks)",
+        [...untried.repeats],
+      ),
+      ...noteOf(
+        "out-of-order delivery is not tested for these webhooks, since no later event with a different effect was found",
+        [...untried.orders],
+      ),
+      ...noteOf(
+        "these provider calls were not recognized as critical (like a payment), so they are not required to happen exactly once (see partialFailures.critical)",
         [...untried.calls],
       ),
     ],

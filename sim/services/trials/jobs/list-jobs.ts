@@ -161,7 +161,7 @@ export async function listJobs(
     }
   }
   const notes = [
-    ...noteOf("scheduled, but never seen to store anything, so not tried", [...idle]),
+    ...noteOf("these scheduled jobs are not tested, since they were never seen to store anything", [...idle]),
     ...(hasSlowerTimer ? ["a timer is due after more than a day, so its work is not tried"] : []),
   ];
   return { kills: [...kills.values()], overlaps, notes };

@@ -201,7 +201,7 @@ function findingOf(
     steps: withoutMiddle(stepLines(shown, ({ activity }) => (activity === operation ? "A" : "job"))),
     notes: difference === undefined ? [] : [asSent(differenceText(difference), race.aliases)],
     repairs:
-      "repeat the condition of the read in the write, and go on only if that has changed a row; or lock the row from the read to the write",
+      "repeat the read's condition in the write, and continue only if the write changed a row; or lock the row from the read to the write",
     accept: settingText("races", cause),
     operations: [operation],
   });

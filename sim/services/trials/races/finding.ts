@@ -17,6 +17,7 @@ import {
 } from "../observation.ts";
 import { settingText, type TrialFinding, trialFinding } from "../results.ts";
 import { causeOf } from "./cause.ts";
+import { columnName } from "./differences.ts";
 import { differencesIn, harmOf } from "./harm.ts";
 import { impactOf } from "./impact.ts";
 import { repairsOf } from "./repairs.ts";
@@ -64,7 +65,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
   const ignore =
     difference === null || observation.effects.length === 0
       ? ""
-      : `, or { ignore: [${JSON.stringify(difference.table)}] } for the whole table`;
+      : `, or { ignore: [${JSON.stringify(difference.table)}] } for the whole ${difference.table.endsWith("/") ? "folder" : "table"}`;
   const shown = chosenCalls(observation, calls);
   const fields = differencesIn(suspect).flatMap(({ field }) => field || []);
   const waiting = verdict.kind === "hang" ? waitingLinesIn(observation) : [];
@@ -89,6 +90,11 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
     notes: [
       ...(verdict.kind === "hang" ? openTransactionsIn(observation) : []),
       ...harmOf(suspect, wording),
+      ...(difference?.table.endsWith("/") && difference.field
+        ? [
+            `Files are grouped by folder, so "${columnName(difference)}" below refers to the files in ${difference.table}`,
+          ]
+        : []),
       ...(onDisk ? [`The last write is at ${onDisk.file}:${onDisk.line}.`] : []),
     ],
     repairs: repairsOf(suspect, calls),
@@ -178,6 +184,6 @@ function openTransactionsIn(observation: Observation): string[] {
   return idle.length === 0
     ? []
     : [
-        `${counted(idle.length, "transaction")} stayed open without a statement under way, as when each waits for a second connection of the pool.${where}`,
+        `${counted(idle.length, "transaction")} stayed open with no statement running. This happens when each transaction waits for a second connection from the pool.${where}`,
       ];
 }

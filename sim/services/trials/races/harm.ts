@@ -49,12 +49,13 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
     const was = before === undefined ? "" : ` Before, it was ${value(before)}.`;
     const is = `is ${value(got)}; ${when} it is ${values.join(" or ")}.${was}`;
     if ("read" in verdict) return `In ${table}, ${field || "the body"} ${is}`;
-    if (field === "") return `${table} has a mixture of both requests.`;
+    if (field === "") return `${table} has a mixture of the changes of both requests.`;
     if (table.endsWith("/") && key !== "" && field !== null)
-      return `In ${key}, ${field.replace(/^content\./, "")} ${is}`;
-    if (key === "" && field !== null) return `In the new row of ${table}, ${field} ${is}`;
+      return `In the file ${key}, ${field.replace(/^content\./, "")} ${is}`;
+    const [item, place] = table.endsWith("/") ? ["file", `the folder ${table}`] : ["row", table];
+    if (key === "" && field !== null) return `In the new ${item} of ${place}, ${field} ${is}`;
     if (key === "")
-      return `${table} has ${got} new ${got === "1" ? "row" : "rows"}; ${when} it has ${values.join(" or ")}.`;
+      return `${table} has ${got} new ${got === "1" ? item : `${item}s`}; ${when} it has ${values.join(" or ")}.`;
     return `In ${table}, ${field === null ? "" : `${field} of `}row ${value(key)} ${is}`;
   }
 
@@ -85,6 +86,8 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
     );
   }
   if (verdict.kind === "double-grant")
-    own.push(`Both were given ${verdict.field || "a body"}, which each order gives once.`);
+    own.push(
+      `Both responses contain ${verdict.field || "a body"}. When the requests run one after the other, only one response does.`,
+    );
   return [...own, ...(observation.order.kind === "burst" ? [] : sent()), ...refusal()];
 }

@@ -43,7 +43,7 @@ const BY_PROTOCOL: Readonly<Record<string, Means>> = {
       "a conditional update (findOneAndUpdate with the check in its filter, then look at the result)",
     inPlace: "an update operator that changes only what it must ($inc, $push), a version field in the filter",
     unique: "a unique index",
-    counter: "a counter that findOneAndUpdate raises with $inc",
+    counter: "a counter that findOneAndUpdate increments with $inc",
     parent: "a transaction in both requests that writes the parent",
     together: "one transaction",
   },
@@ -63,8 +63,8 @@ const LOCAL: Means = {
   lock: "a lock that is held from the read until the write has ended",
   condition: "a check and a change without an await between them",
   inPlace: "a read and a write without an await between them",
-  unique: "a store that refuses a second entry",
-  counter: "a counter that is raised before the first await",
+  unique: "a store that rejects duplicates",
+  counter: "a counter that is incremented before the first await",
   parent: "a lock on the parent in both requests",
   together: "one atomic step",
 };
@@ -80,26 +80,26 @@ function repairsWith({
   caveat,
 }: Means): Record<RuleName, string> {
   const shared =
-    "keep what belongs to a request in its own object or in AsyncLocalStorage, never in a module or a singleton";
+    "keep per-request state on the request object or in AsyncLocalStorage, never in a module or a singleton";
   const cached = "a version in the key of the cached value, a lease for each refill, or a short TTL";
   return {
-    crash: "catch the error of the call that failed, also in work that nobody awaits",
+    crash: "catch the failed call's error, including in promises that are not awaited",
     hang: "use the transaction's own connection for every query in it, take locks in one order, and give each wait a timeout",
     deadlock: "take locks in one order, such as by id, or retry the transaction",
     leak: shared,
-    "type-error": `expect that a row is gone by the next call; and ${shared}`,
+    "type-error": `handle a row that another request deletes between two queries; and ${shared}`,
     "both-accepted": `${condition}, or ${lock}${caveat === undefined ? "" : `. ${caveat}`}`,
-    "double-grant": `use it up first, and answer only if that has changed something: ${condition}`,
+    "double-grant": `consume the single-use value first, and grant the request only if that write changed something: ${condition}`,
     "duplicate-value": `${lock}; or, for a value that must be unique, ${counter} or ${unique} with a retry`,
     "limit-exceeded": `count first, and compare the result with the limit: ${inPlace}`,
     "stale-read": cached,
     "wrong-read": `delete a cached value instead of changing it, ${cached}`,
-    "write-after-revocation": `check the right in the write itself: ${condition}`,
+    "write-after-revocation": `check the permission in the write itself: ${condition}`,
     "lost-update": `${inPlace}, or ${lock}`,
     "repeated-effect": `${unique}${caveat === undefined ? "" : " with an upsert"}, an idempotency key that is stored before the work, or ${lock}`,
     orphan: parent,
     "other-state": caveat === undefined ? lock : `${together} with ${lock}`,
-    "server-error": "answer a conflict with 409, or retry it",
+    "server-error": "respond to a conflict with 409, or retry the operation",
     "partial-effect": `${together} for all writes of the request`,
   };
 }
@@ -107,11 +107,11 @@ function repairsWith({
 export function repairsOf(suspect: Suspect, calls: readonly Call[]): string {
   const { verdict, race, controls } = suspect;
   if (race.observation.order.kind === "delay")
-    return "hand work over only after the commit, or store it in the same transaction (an outbox)";
+    return "enqueue the job only after the commit, or store it in the same transaction (an outbox)";
   const partial = oneSidedLock(calls, suspect);
   if (partial !== undefined) {
     const [lock, read] = [partial.lock, partial.read].map((call) => placeOf(call) || `"${call.kind}"`);
-    return `take the same lock for the read at ${read}. The lock at ${lock} holds back only requests that take it too`;
+    return `take the same lock for the read at ${read}. The lock at ${lock} blocks only requests that take it too`;
   }
   const means = meansFor(suspect);
   const usual = repairsWith(means)[verdict.kind];

@@ -140,8 +140,8 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
     : [];
   // Unlike a POST, a message need not be meant to write.
   const passing = unseen.filter(({ method }) => isMessage(method));
-  const creations = (routes: readonly Route[]): string =>
-    routes.length === 0 ? "nothing" : `what ${listed(routes.map(({ label }) => label))} creates`;
+  const creations = (routes: readonly Route[]): string | null =>
+    routes.length === 0 ? null : `data from ${listed(routes.map(({ label }) => label))}`;
   return {
     succeeded: new Set(succeeded),
     healthy: new Map(
@@ -171,14 +171,14 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
       ...(cut === undefined
         ? []
         : [
-            `the run without faults was cut after ${cut}, so more may work: test a part of the API, with exclude`,
+            `the run without faults was stopped after ${cut}, so more operations may work: test a part of the API, with exclude`,
           ]),
       ...noteOf(
         "always refused (see login, ids, values and basePath)",
         refused.flatMap((route) => callsOf(route).slice(-1).map(described)),
       ),
       ...noteOf(
-        "accepted and counted, but no effect was seen before the answer",
+        "counted as working writes, although no effect was seen before the response",
         unseen.filter((route) => !passing.includes(route)).map(({ label }) => label),
       ),
       ...noteOf(
@@ -186,15 +186,18 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
         passing.map(({ label }) => label),
       ),
       ...noteOf("failed without faults, so not checked for 5xx", failed.map(described)),
-      ...noteOf("created and not readable even without faults", describedByRoute(created.exceptions)),
-      ...noteOf("deleted and not gone even without faults", describedByRoute(deleted.exceptions)),
+      ...noteOf(
+        "created resources cannot be read back, even without faults",
+        describedByRoute(created.exceptions),
+      ),
+      ...noteOf(
+        "deleted resources are not reported as gone, even without faults",
+        describedByRoute(deleted.exceptions),
+      ),
       ...(secondRefusal === null
         ? []
         : [`a second ${secondRefusal}; exclude operations that change the account`]),
-      finalCheckNote(
-        creations([...durable, ...inLists]),
-        deletable.size === 0 ? null : creations([...deletable]),
-      ),
+      finalCheckNote(creations([...durable, ...inLists]), creations([...deletable])),
     ],
   };
 }

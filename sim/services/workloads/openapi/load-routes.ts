@@ -39,7 +39,7 @@ export async function loadRoutes(
     context.file,
   );
   const notes = [
-    ...noteOf("not fetched, so any value fits", unfollowed),
+    ...noteOf("these schema references are not fetched, so any value fits", unfollowed),
     ...noteOf("ignored beside a $ref, as OpenAPI 3.0 demands (use allOf)", ignored),
   ];
   const procedures: Procedure[] = [];

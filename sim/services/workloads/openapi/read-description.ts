@@ -54,7 +54,7 @@ function readFile(path: string, name: string): unknown {
   } catch (error) {
     const advice = name.startsWith("/")
       ? `to ask the service, write "GET ${name}"`
-      : "paths start at the file that names them";
+      : "paths are relative to the file that names them";
     throw new WorkloadError(`cannot read ${name} (${(error as NodeJS.ErrnoException).code}): ${advice}`);
   }
   return parseBytes(bytes, name);

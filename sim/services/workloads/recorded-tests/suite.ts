@@ -56,6 +56,6 @@ export function readSuite(path: string, name: string): Suite {
     if (suite.version === SUITE_VERSION && Array.isArray(suite.requests)) return suite;
   } catch {}
   throw new WorkloadError(
-    `${name} is missing, damaged, or of a later version. Make it anew: npx cache-sim record -- npm test`,
+    `${name} is missing, damaged, or from a newer cache-sim. Record it again: npx cache-sim record -- npm test`,
   );
 }

@@ -44,7 +44,7 @@ export function summaryOf(requests: readonly TestRequest[], replays: Replays): R
         writes.filter((label) => !worked.includes(label)),
       ),
       ...noteOf(
-        `${counted(others.length, "request")} not replayed, beyond ${REPLAYS_MAX.write} writes or ${REPLAYS_MAX.read} reads with one route and status`,
+        `${counted(others.length, "request")} not replayed, since the limit is ${REPLAYS_MAX.write} writes or ${REPLAYS_MAX.read} reads per route and status`,
         labelsOf(others),
       ),
     ],

@@ -247,7 +247,7 @@ export async function loadRecorded(
           [...baselines].map(([variant, baseline]) => [variant, { notes: notesOn(operations, baseline) }]),
         ),
       ),
-      ...noteOf("taken for subscriptions, since they store nothing", [
+      ...noteOf("treated as subscriptions, since they store nothing", [
         ...new Set(steps.filter(({ isSubscription }) => isSubscription).map(labelOf)),
       ]),
       ...noteOf(

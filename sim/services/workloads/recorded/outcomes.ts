@@ -94,7 +94,10 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
         : "the sign-in fails",
       signIn.map(described),
     ),
-    ...noteOf("the sign-in works without these, which are refused", needless.map(described)),
+    ...noteOf(
+      "these sign-in requests are rejected, but signing in works without them",
+      needless.map(described),
+    ),
     ...noteOf("refused in the replay", failed.map(described)),
     ...noteOf(
       "accepted, but no effect was seen",
@@ -102,17 +105,19 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
         isWithoutEffect ? label : [],
       ),
     ),
-    ...noteOf("got no answer at least once, without any fault", [...new Set(baseline.unanswered)]),
+    ...noteOf("these requests got no response at least once, without any fault", [
+      ...new Set(baseline.unanswered),
+    ]),
     ...noteOf(
-      "outside of searches, sent only with the sign-in, since they work only once",
+      "these requests work only once, so runs with random faults send them only while signing in",
       labelsWhere(({ isSetup }) => isSetup === true),
     ),
     ...noteOf(
-      "sent with recorded values, which git does not get, since made-up ones are refused",
+      "sent with recorded values, which stay out of git, since the service rejects made-up ones",
       labelsWhere((each) => each.isRefused !== true && hasRecorded(each) && each.step.pinned === undefined),
     ),
     ...noteOf(
-      "sent with recorded values, which git does not get, since made-up ones change a response or an effect",
+      "sent with recorded values, which stay out of git, since made-up ones change a response or an effect",
       labelsWhere(({ step }) => step.pinned !== undefined),
     ),
     ...(secondSignIn === undefined
@@ -121,7 +126,7 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
           `a second sign-in fails, so the first session is kept: ${shortened(secondSignIn, 2 * ANSWER_LENGTH_MAX)}`,
         ]),
     finalCheckNote(
-      durable.size === 0 ? "nothing" : `what ${labels(durable.keys())} creates`,
+      durable.size === 0 ? null : `data from ${labels(durable.keys())}`,
       deleting.size === 0 ? null : labels(deleting),
     ),
   ];

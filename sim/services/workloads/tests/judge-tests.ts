@@ -73,7 +73,7 @@ export async function measureBaseline(
       ...(fragile.length === 0
         ? []
         : [
-            `failed on data that interrupted tests left behind, so they only send requests: ${listed(fragile.map(({ name }) => `"${name}"`))}`,
+            `failed on data that interrupted tests left behind, so these tests send requests but need not pass: ${listed(fragile.map(({ name }) => `"${name}"`))}`,
           ]),
       ...remarks,
     ],

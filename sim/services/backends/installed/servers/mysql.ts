@@ -136,13 +136,15 @@ function readSql(file: string, schema: string): string[] {
   if (!/^(?:\S+|\.{1,2}\/.*)$/.test(schema)) return [schema];
   const path = resolve(dirname(file), schema);
   if (!existsSync(path))
-    throw new BackendError(`schema: there is no ${path}; paths start at the folder of this file`);
+    throw new BackendError(`schema: there is no ${path}; paths are relative to the machine file`);
   if (statSync(path).isDirectory()) {
     const read = (name: string): string => readText(join(path, name), join(schema, name));
     const { files } = findMigrations(path, read);
     if (files.length > 0) return files.map((name) => upSection(read(name)));
   } else if (path.endsWith(".sql")) return [readText(path, schema)];
-  throw new BackendError(`schema: ${schema} is no .sql file, or folder of them: run migrations with setup`);
+  throw new BackendError(
+    `schema: ${schema} is neither a .sql file nor a folder of .sql files: run migrations with setup`,
+  );
 }
 
 /** Also without Drizzle's separators, which are no comments, and its redundant `AUTO_INCREMENT`, which MariaDB refuses. */

@@ -25,7 +25,7 @@ export async function readHar(
     try {
       parser.write(piece);
     } catch {
-      throw new WorkloadError(`it is no valid JSON after entry ${count + entries.length}: export it again`);
+      throw new WorkloadError(`it is not valid JSON after entry ${count + entries.length}: export it again`);
     }
     for (const entry of entries.splice(0)) {
       count++;

@@ -123,7 +123,7 @@ export function parsePostman(document: unknown): RecordedRequest[] {
     // The message of the library may quote the collection.
     throw error instanceof WorkloadError
       ? error
-      : new WorkloadError("it is no valid Postman collection: export it again");
+      : new WorkloadError("it is not a valid Postman collection: export it again");
   }
   return requests;
 }

@@ -81,7 +81,7 @@ async function requestsIn(
   if ((hasCurl ? /^[\s[]*\{\s*"/ : /^\s*[[{]/).test(text)) {
     const document = parsedJson(text);
     if (document === undefined)
-      throw new WorkloadError("it is no valid JSON, or it is cut off: export it again");
+      throw new WorkloadError("it is not valid JSON, or it is cut off: export it again");
     return { requests: (await import("./postman.ts")).parsePostman(document) };
   }
   if (hasCurl)

@@ -24,7 +24,7 @@ export const ANY = "*";
 
 const fields = z.record(
   z.string(),
-  z.union([z.string(), z.number(), z.boolean()], "expected a text, a number or a boolean"),
+  z.union([z.string(), z.number(), z.boolean()], "expected a string, a number or a boolean"),
 );
 const entrySchema = z.strictObject({
   name: z
@@ -113,9 +113,9 @@ function problemOf(entry: Entry, names: readonly string[]): string | undefined {
         place?.startsWith("made.") === true &&
         entry.makes?.[place.slice(5)] === undefined
       )
-        return `${whole} is not in its makes`;
+        return `${whole} is not listed in the makes field of its call`;
       if (place === undefined && !NOW.test(inner) && !isMadeUp(inner))
-        return `${whole} is no placeholder: expected one such as {{sent.amount}}, {{made.id}} or {{word}}`;
+        return `${whole} is not a valid placeholder: expected one such as {{sent.amount}}, {{made.id}} or {{word}}`;
       if (missing(name, whole) !== undefined) return missing(name, whole);
     }
   return missing(entry.after, "after");

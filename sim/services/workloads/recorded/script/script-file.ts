@@ -207,7 +207,7 @@ function refusePasted(text: string, document: Document): void {
   });
   if (offset < 0) return;
   const problem =
-    text[offset] === "`" ? "a fence of Markdown: remove it" : "a no-break space: type a plain one";
+    text[offset] === "`" ? "a Markdown code fence: remove it" : "a no-break space: type a plain one";
   throw new WorkloadError(`line ${text.slice(0, offset).split("\n").length}: ${problem}`);
 }
 
@@ -221,7 +221,7 @@ function queryOf(search: string | undefined): Record<string, string | string[]> 
 function problemOf(text: string, earlier: readonly string[]): string | undefined {
   const found = placeholderOf(text);
   if (found === undefined)
-    return `{{${text}}} is no placeholder: expected one such as {{text}}, {{env.NAME}} or {{post-notes.body.id}}`;
+    return `{{${text}}} is not a valid placeholder: expected one such as {{text}}, {{env.NAME}} or {{post-notes.body.id}}`;
   if (found.kind !== "link" || earlier.includes(found.step)) return undefined;
   return `{{${text}}} names no earlier request${didYouMean(found.step, earlier)}`;
 }

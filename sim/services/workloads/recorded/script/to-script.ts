@@ -139,7 +139,7 @@ export function toScript(
     variables: new Map([...writer.variables].filter(([name]) => used.has(`env.${name}`))),
     notes: [
       ...selection.notes,
-      ...noteOf("the binary bodies of these cannot be sent as they were", [
+      ...noteOf("these requests have binary bodies, which cannot be replayed exactly", [
         ...new Set(damaged.map(({ step }) => labelOf(step))),
       ]),
       ...noteOf("left out, since they failed in the recording", missing(refused.map(labelOf))),

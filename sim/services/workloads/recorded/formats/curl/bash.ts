@@ -99,7 +99,7 @@ class Bash {
       if (!this.reached.has(command) && this.mayRunCurl(command, new Set()))
         this.transcript.leaveOut(
           place,
-          "the script does not get there when it has no arguments and no variables",
+          "the script does not reach this line when run without arguments or variables",
         );
   }
 
@@ -468,7 +468,7 @@ class Bash {
     else if (isOpen(name) && args.length > 0 && (hasUnknown(args.join()) || /[-/]/.test(args.join())))
       transcript.leaveOut(
         fullPlace,
-        "a variable without a known value stands for its program: set it in the script",
+        "the command name is a variable without a known value: set it in the script",
       );
     else transcript.other(fullPlace, words);
     // It may change the files that it is given.

@@ -41,7 +41,7 @@ export function formFieldOf(option: Option, read: ReadFile): FormField {
   if (option.name === "form-string") return [name, text];
   const [, sign, quoted, bare, attributes = ""] = CONTENT.exec(text) ?? [];
   if (text.startsWith("(") || (sign === "@" && bare?.includes(",") === true))
-    throw new NotUnderstood(`${option.shown} has parts within a part, which are not supported`);
+    throw new NotUnderstood(`${option.shown} has nested multipart sections, which are not supported`);
   const content = wordOf(quoted, bare) ?? "";
   const [, quotedName, bareName] = FILE_NAME.exec(attributes) ?? [];
   const file = wordOf(quotedName, bareName);

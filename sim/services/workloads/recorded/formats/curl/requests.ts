@@ -129,7 +129,7 @@ function urlOf(
   address: string,
   { query, upload, target }: Readonly<Record<"query" | "upload" | "target", string | undefined>>,
 ): string {
-  if (target?.startsWith("/") === false) throw new NotUnderstood("--request-target is no path");
+  if (target?.startsWith("/") === false) throw new NotUnderstood("--request-target is not a path");
   if (target !== undefined) return new URL(address).origin + target;
   const [base = "", search] = address.split(/\?(.*)/s);
   const lacksName = upload !== undefined && upload !== "-" && new URL(base).pathname.endsWith("/");
@@ -148,7 +148,7 @@ function checked(request: RecordedRequest): RecordedRequest {
   const isSuspect = typeof body === "string" && (hasUnknown(body) || /^\s*(?:'|[[{]+\s*[\\\w])/.test(body));
   if (isSuspect && /[/+]json\b/.test(headers["content-type"] ?? "") && parsedJson(body) === undefined)
     throw new NotUnderstood(
-      "its body is no valid JSON once the shell has read it: check its quotes and variables",
+      "its body is not valid JSON once the shell has read it: check its quotes and variables",
     );
   return request;
 }

@@ -10,7 +10,8 @@ export interface LeftOut {
   readonly problem: string;
 }
 
-const LOST_CONTINUATION = "the next line has its options, but this line does not continue there";
+const LOST_CONTINUATION =
+  "the command's options are on the next line, but this line has no valid line continuation";
 
 export class Transcript {
   readonly requests: RecordedRequest[] = [];
@@ -44,7 +45,7 @@ export class Transcript {
       this.requests.length = this.last.countBefore;
       this.leaveOut(this.last.place, LOST_CONTINUATION);
     } else if (args.some(isCurl) || [name, ...args].some((word) => /\bcurl(?:\.exe)?\s+\S/i.test(word)))
-      this.leaveOut(place, "curl is among the words of another command: call it directly");
+      this.leaveOut(place, "curl is an argument of another command: call it directly");
     else if ([name, ...args].some((word) => /^https?:\/\//i.test(word)))
       this.leaveOut(place, "the command has a URL, but only curl is read");
     this.last = undefined;

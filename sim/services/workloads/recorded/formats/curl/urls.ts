@@ -44,15 +44,17 @@ export function addressOf(word: string, isAlone: boolean): Address {
     /^(\w+:\/\/)?(?:([^/?#]*)@)?([^/?#]*)([^#]*)/s.exec(word) ?? [];
   if (rest === "" && hasUnknown(host.replace(/:\d+$/, "")))
     throw new NotUnderstood(
-      "a variable without a known value stands for its URL or its options: set it in the script",
+      "its URL or options come from a variable without a known value: set it in the script",
     );
   if (rest.split(/[?&]/).slice(1).some(isUnknown))
-    throw new NotUnderstood("a variable without a known value stands for its query: set it in the script");
+    throw new NotUnderstood(
+      "its query string comes from a variable without a known value: set it in the script",
+    );
   const isHost =
     scheme !== "" || isUnknown(host) || /^localhost$|:\d+$/.test(host) || (host.includes(".") && rest !== "");
   if (!isAlone && !isHost)
     throw new NotUnderstood("it has a word that is neither an option nor a URL: are quotes missing?");
-  if (!/^(?:https?|\d+):|^$/i.test(scheme)) throw new NotUnderstood("its URL is not one of HTTP");
+  if (!/^(?:https?|\d+):|^$/i.test(scheme)) throw new NotUnderstood("its URL is not an HTTP or HTTPS URL");
   const url = word === "" ? undefined : absoluteUrl(scheme + host + rest);
   if (url === undefined) throw new NotUnderstood("curl has no valid URL");
   return { url, user: user && unescape(user) };
