@@ -35,8 +35,9 @@ export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "
   const answers = new Set(record.unreachable?.map(({ text }) => `unreachable/${text}`));
   for (const assertion of record.assertions ?? []) answers.add(assertionFeature(assertion));
   for (const operation of record.history) {
-    const { f, error } = operation;
-    // What a subject cannot do at all, it has said.
+    const { f, kind, error } = operation;
+    // An unsupported operation can also fail before it reaches the policy, for example on a crashed node.
+    if (f !== undefined && kind !== "call" && error === REFUSED) answers.add(`unsupported/${f}`);
     if (f === undefined || error === REFUSED || record.plan.trials?.refusals?.[f] !== undefined) continue;
     answers.add(`asked/${f}`);
     if (hasSucceeded(operation)) answers.add(`answered/${f}`);

@@ -14,6 +14,7 @@ import {
   type SeedResults,
   type StoppedBy,
 } from "./ledger.ts";
+import { monotonicProgress } from "./monotonic-progress.ts";
 import { hasFailed } from "./batch-task.ts";
 import { type Schedule, shareBudget } from "./schedule.ts";
 import { tallyError } from "./tally.ts";
@@ -165,14 +166,14 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
   };
   const budget =
     timeBudgetMs === undefined ? undefined : setTimeout(timeUp, Math.min(timeBudgetMs, TIMER_MS_MAX));
+  const monotonic = monotonicProgress();
   const progressTimer = setInterval(() => {
     stopIfTimeUp();
     if (options.mustEnd?.() === true) stopper.stop("time");
     for (const slow of watchdog.look()) options.onSlowRun?.(slow);
     const running = control.allProgress();
     options.onProgress?.({
-      seedsDone: seedsDone(),
-      seedsPartlyDone: partlyDone(control, slotCount),
+      ...monotonic({ seedsDone: seedsDone(), seedsPartlyDone: partlyDone(control, slotCount) }),
       seedsTotal: jobs.reduce((sum, job) => sum + countSeeds(job.seeds ?? slice), 0),
       violatingSeeds:
         ledger.violatingSeeds + running.reduce((total, { violatingCount }) => total + violatingCount, 0),

@@ -52,7 +52,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
     candidatesMax: flags.candidates,
     timeMsMax: flags.timeBudget,
     signal: interrupt.signal,
-    onProgress: (progress) => status.show(shrinkProgressText(progress)),
+    onProgress: (progress) => status.show(shrinkProgressText(progress, plan.faults.length)),
   }).finally(() => {
     status.clear();
     interrupt.release();

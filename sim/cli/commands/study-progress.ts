@@ -1,3 +1,4 @@
+import { monotonicProgress } from "../../campaign/search/monotonic-progress.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import { type Control, partlyDone } from "../../engine/threads/control.ts";
 import { progressBar } from "../progress.ts";
@@ -17,12 +18,16 @@ export function showStudyProgress(
 ): StudyProgress {
   const startedMs = performance.now();
   let runs = { done: 0, planned: 0 };
+  const monotonic = monotonicProgress();
   function refresh(): void {
     if (runs.done === runs.planned) return;
-    const seedsDone = runs.done + sumOf(control.allProgress(), ({ doneCount }) => doneCount);
+    const { seedsDone, seedsPartlyDone } = monotonic({
+      seedsDone: runs.done + sumOf(control.allProgress(), ({ doneCount }) => doneCount),
+      seedsPartlyDone: partlyDone(control, slotCount),
+    });
     const bar = progressBar({
       seedsDone,
-      seedsPartlyDone: partlyDone(control, slotCount),
+      seedsPartlyDone,
       seedsTotal: runs.planned,
       elapsedMs: performance.now() - startedMs,
     });

@@ -22,6 +22,7 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
   const rows = all.filter(({ policy }) => !failed.has(policy));
   const unanswered = [...groupBy(rows, ({ policy }) => policy)].flatMap(([subject, own]) => {
     const answered = namesOf("answered", own);
+    const unsupported = namesOf("unsupported", own);
     const {
       refused = [],
       worked = [],
@@ -29,7 +30,7 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
       backendAccepted = [],
     } = own.map(({ tally }) => tally.tested).reduce(mergeTested) ?? {};
     const names = new Set([
-      ...[...namesOf("asked", own)].filter((name) => !answered.has(name)),
+      ...[...namesOf("asked", own)].filter((name) => !answered.has(name) && !unsupported.has(name)),
       ...refused.filter((name) => !worked.includes(name)),
       ...backendWrites.filter((name) => !backendAccepted.includes(name)),
     ]);
@@ -50,7 +51,7 @@ function assertionWarnings(rows: readonly CampaignRow[]): string[] {
   const lists = rows.map(({ tally }) => tally.behaviour.features.map(([feature]) => feature));
   if (lists.some((list) => isAssertionFeature(list[FEATURES_KEPT - 1] ?? ""))) {
     return [
-      "Too many different assertions to tell which never happened: move what varies from messages to details",
+      "Too many different assertions to tell which never happened: keep their messages constant, and pass varying values as details",
     ];
   }
   return neverHappened(new Set(lists.flat())).map((name) => `Never happened: ${name}`);

@@ -41,7 +41,7 @@ const MINIMAL = "minimal: no single part can be left out or made simpler";
 const ENDED: Readonly<Record<Shrunk["ended"], string | null>> = {
   minimal: null,
   candidates: "NOT MINIMAL: the budget of candidates is used up; --candidates N raises it",
-  time: "NOT MINIMAL: the time budget is used up, so another run may end elsewhere; --time-budget raises it",
+  time: "NOT MINIMAL: the time budget is used up, so the result may vary; --time-budget raises it",
   interrupted: "NOT MINIMAL: interrupted; this is the best so far",
 };
 
@@ -71,14 +71,22 @@ function countsText(counts: AttemptCounts): string {
     [unfair, "too hard for any correct system"],
   ]);
   const ran = [`${counted(tried, "candidate")} run: ${count(kept)} kept`, ...refused].join(", ");
-  return notRun.length === 0 ? ran : `${ran}; refused without a run: ${notRun.join(", ")}`;
+  return notRun.length === 0 ? ran : `${ran}; skipped without a run: ${notRun.join(", ")}`;
 }
 
-/** One line for a terminal. */
-export function shrinkProgressText({ plan, counts, elapsedMs }: ShrinkProgress): string {
+/**
+ * One line for a terminal. Shrinking splits an aimed fault into one fault per hit, so the count can rise above the
+ * original one, which the final table shows.
+ */
+export function shrinkProgressText(
+  { plan, counts, elapsedMs }: ShrinkProgress,
+  originalFaultCount: number,
+): string {
   const { operations, faults, machines } = planSize(plan);
+  const change = faults > originalFaultCount ? "one per hit, split from" : "down from";
+  const before = faults === originalFaultCount ? "" : ` (${change} ${count(originalFaultCount)})`;
   return (
-    `shrinking: ${counted(operations, "operation")}, ${counted(faults, "fault")}, ` +
+    `shrinking: ${counted(operations, "operation")}, ${counted(faults, "fault")}${before}, ` +
     `${counted(machines, "machine")}; ${counted(counts.tried, "candidate")} in ${span(elapsedMs)}`
   );
 }
