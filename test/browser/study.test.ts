@@ -68,7 +68,9 @@ describeInBrowser("the page of a study, from a file", () => {
     const { page } = await browser.open(html);
     const rows = page.locator("#broken tbody tr");
     expect(await rows.count()).toBe(2);
-    expect(await rows.first().textContent()).toMatch(/^naivenear, partitionsnot promised: linearizable in /);
+    expect(await rows.first().textContent()).toMatch(
+      /^naivenear, partitionsnot guaranteed in those runs: linearizable in /,
+    );
     expect(await rows.first().locator("code").textContent()).toMatch(
       /^npx cache-sim replay small\.yaml --policy naive --seed \d+ --under "near, partitions"$/,
     );

@@ -62,9 +62,11 @@ seeds: 2
   );
   const { code, stdout } = await cli(["explore", "s.yaml", "--workers", "1"], { cwd });
   expect(stdout.replaceAll(/\s+/g, " ")).toContain(
-    "./dice.mjs could not finish 2 runs (all), first of seed 1: ",
+    "./dice.mjs could not finish 2 runs (all), first with seed 1: ",
   );
   expect(stdout).toContain("abd is the cheapest that meets all bounds");
-  expect(stdout.replaceAll(/\s+/g, " ")).toContain("./dice.mjs is out: it could not finish 2 runs (all).");
+  expect(stdout.replaceAll(/\s+/g, " ")).toContain(
+    "./dice.mjs is excluded: it could not finish 2 runs (all).",
+  );
   expect(code).toBe(1);
 });

@@ -5,8 +5,8 @@ import { endText, type RunEnding } from "../../engine/trace/determinism.ts";
 
 export const DIFFERENCES = {
   checks: "another invariant is broken, or one of the runs could not end",
-  answers: "clients got other answers",
-  times: "clients got the same answers at other times",
+  answers: "clients got different responses",
+  times: "clients got the same responses at different times",
   inside: "clients notice nothing, but machines sent, wrote or reported something else",
 } as const;
 

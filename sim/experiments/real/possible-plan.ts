@@ -36,7 +36,7 @@ const POSSIBLE: ReadonlySet<string> = new Set([
 /** Only programs have these whose inside the simulator knows. */
 const INSIDE: ReadonlySet<string> = new Set(["crash-point", "kill-process"]);
 
-const ONE_CLOCK = "all processes have the clock of this computer";
+const ONE_CLOCK = "all processes share this computer's clock";
 const ONE_DISK = "only the operating system can do that to a disk";
 
 /** Why there are no others. */
@@ -111,7 +111,7 @@ export function possiblePlan(plan: Plan, programs: Programs): PossiblePlan {
 function whyNot(kind: string, hasInside: boolean): string | null {
   if (kind === "full-disk") return ownDiskProblem();
   if (INSIDE.has(kind)) return hasInside ? null : "it happens inside a program";
-  return POSSIBLE.has(kind) ? null : (REASONS[kind] ?? "it has no counterpart");
+  return POSSIBLE.has(kind) ? null : (REASONS[kind] ?? "it has no equivalent for real processes");
 }
 
 /** What only programs follow whose inside the simulator knows. */

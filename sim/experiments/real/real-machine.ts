@@ -192,7 +192,7 @@ export class RealMachine {
       if (this.perform !== null || this.isOut) return;
       const isHopeless = this.endings >= ENDINGS_MAX;
       if (isHopeless || isLate()) {
-        const problem = isHopeless ? "ends again and again" : "does not answer clients";
+        const problem = isHopeless ? "keeps exiting" : "does not answer clients";
         throw new Error(`${id} ${problem}; it printed: ${this.lastLines.join(" | ") || "nothing"}`);
       }
       await sleep(LOOK_MS);

@@ -32,7 +32,9 @@ export function limitsOf(rows: readonly Row[], { isExact }: OrdersAsked): string
   };
   const [first] = rows;
   const suggestsExact = !isExact && first !== undefined && !isSubjectFile(first.plan.system);
-  const doubt = suggestsExact ? "; other rows may lack orders too, so repeat the search with --exact" : "";
+  const doubt = suggestsExact
+    ? "; interleavings may be missing in other rows too, so repeat the search with --exact"
+    : "";
   return [
     ...inputsOf(rows),
     ...(suggestsExact && isSubjectFile(first.plan.policy)
@@ -48,11 +50,11 @@ export function limitsOf(rows: readonly Row[], { isExact }: OrdersAsked): string
     ...among(
       ({ soFar }) => soFar().unmade > 0,
       (some) =>
-        `In ${some}, a machine was busy, sent without end, or acted differently in what seemed the same state${doubt}`,
+        `In ${some}, a machine was busy, never stopped sending, or acted differently in what seemed the same state${doubt}`,
     ),
     ...among(
       ({ soFar, isOver }) => isOver() && !soFar().isComplete,
-      (some) => `The search gave up ${some} with too many states; a smaller --at-once has fewer`,
+      (some) => `The search gave up ${some} with too many states; lower --at-once to reduce them`,
     ),
   ];
 }

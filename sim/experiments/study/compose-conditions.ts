@@ -20,10 +20,7 @@ export function composeConditions(
     namesOf(axis).map((entry) => [entry, axis?.[entry]] as const);
   for (const axis of ["settings", "clusters", "networks", "faults", "workloads", "sweeps"] as const) {
     if (axes[axis] !== undefined && Object.keys(axes[axis]).length === 0) {
-      findings.set(
-        axis,
-        problem([axis], "expected at least one, or leave it out: of nothing there is no study"),
-      );
+      findings.set(axis, problem([axis], "expected at least one entry: add one, or remove this field"));
     }
   }
   const settings = entries(axes.settings);

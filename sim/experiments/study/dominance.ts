@@ -2,7 +2,7 @@ import { measureByName } from "../../engine/check/measures/index.ts";
 import type { StudyReport } from "./explore.ts";
 import type { StudyRow } from "./study-row.ts";
 import { areWithinError } from "./model-error.ts";
-import { NO_ESTIMATE, withFailures } from "./statistics.ts";
+import { isSignificant, NO_ESTIMATE, withFailures } from "./statistics.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 
 /** One policy dominates another under a condition: it is better in some measure and worse in none. */
@@ -10,7 +10,7 @@ export interface Dominance {
   readonly condition: string;
   readonly better: string;
   readonly worse: string;
-  /** The measures in which it is better. The intervals do not overlap. */
+  /** The measures in which it is better. The intervals do not overlap, and the table shows no "=" for the pair. */
   readonly by: readonly string[];
 }
 
@@ -20,13 +20,21 @@ export interface Dominance {
  * wide. Another worse value, such as a latency, prevents it only beyond the other policy's interval. A policy
  * with unfinished runs dominates no other, nor does one that lacks evidence which the other has. A policy that
  * does not support the workload is left out.
+ *
+ * If one of the two is the baseline, the table shows their paired difference, and the verdict must agree with it:
+ * an insignificant difference is no advantage, and a significant disadvantage prevents dominance.
  */
 export function dominancesOf(report: StudyReport): Dominance[] {
   return report.conditions.flatMap((condition) => {
     const rows = report.rows.filter((row) => row.condition === condition && row.unsupported === undefined);
     return rows.flatMap((better) =>
       rows.flatMap((worse): Dominance[] => {
-        const comparisons = report.measures.map((name, index) => compare(name, better, worse, index));
+        const comparisons = report.measures.map((name, index) => {
+          const unpaired = compare(name, better, worse, index);
+          const paired = comparePaired(report, better, worse, index) ?? unpaired;
+          if (paired === "worse" || unpaired === "worse") return "worse";
+          return paired === unpaired ? paired : "equal";
+        });
         if (better === worse || better.failed.count > 0 || comparisons.includes("worse")) return [];
         const by = report.measures.filter((_, index) => comparisons[index] === "better");
         return by.length === 0 ? [] : [{ condition, better: better.policy, worse: worse.policy, by }];
@@ -35,7 +43,24 @@ export function dominancesOf(report: StudyReport): Dominance[] {
   });
 }
 
-function compare(name: string, a: StudyRow, b: StudyRow, index: number): "better" | "worse" | "equal" {
+type Comparison = "better" | "worse" | "equal";
+
+/** Compares `a` with `b` in one measure by their paired difference. Null if the report has none for this pair. */
+export function comparePaired(
+  { baseline, measures }: StudyReport,
+  a: StudyRow,
+  b: StudyRow,
+  index: number,
+): Comparison | null {
+  if (a.policy !== baseline && b.policy !== baseline) return null;
+  const difference = (a.policy === baseline ? b : a).differences[index];
+  if (difference === undefined || difference.value === null) return null;
+  if (!isSignificant(difference)) return "equal";
+  const isLess = a.policy === baseline ? difference.low > 0 : difference.high < 0;
+  return isLess === (measureByName(measures[index] ?? "")?.better === "less") ? "better" : "worse";
+}
+
+function compare(name: string, a: StudyRow, b: StudyRow, index: number): Comparison {
   const [ours, theirs] = [
     withFailures(a.estimates[index] ?? NO_ESTIMATE),
     withFailures(b.estimates[index] ?? NO_ESTIMATE),

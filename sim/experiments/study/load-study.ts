@@ -183,7 +183,7 @@ function checkMeasures(
 ): ContentProblem[] {
   const check = (path: Path, name: string): ContentProblem[] => checkMeasure(path, name, conditions);
   const isGain = measures.find(({ name }) => name === cost)?.better === "more";
-  const message = `${cost}: more of it is better: expected what a policy costs, such as messages or read-p99`;
+  const message = `${cost}: higher is better, so it is not a cost: expected a measure to minimize, such as messages or read-p99`;
   const wrongCost = isGain ? [problem(["cost"], message)] : check(["cost"], cost);
   return [...checkNames(["measures"], wanted, check), ...wrongCost];
 }

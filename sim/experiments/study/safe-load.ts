@@ -31,7 +31,7 @@ export const safeLoadSchema = z
       .min(1)
       .max(1000)
       .default(3)
-      .describe("A rate passes only if it does with so many seeds."),
+      .describe("The number of seeds with which a rate must pass."),
     under: z
       .array(z.string().min(1).max(400))
       .min(1)

@@ -320,3 +320,8 @@ export function worstShare({ better }: Measure, figures: readonly Figure[]): num
   }
   return worst > 0 ? worst : null;
 }
+
+/** Whether a difference exceeds the error of the CPU model, and its interval excludes zero. */
+export function isSignificant({ low, high, isWithinError }: Estimate): boolean {
+  return isWithinError !== true && (low > 0 || high < 0);
+}

@@ -25,7 +25,7 @@ export const studySchema = z.strictObject({
   story: z.string().trim().min(1).max(10_000).describe("The question that it answers, in a few sentences."),
   scenario: partOfScenario
     .default({})
-    .describe("What all combinations have in common: the fields of a scenario, but for its name and story."),
+    .describe("What all combinations have in common: the fields of a scenario, except its name and story."),
   policies: z
     .array(policyText)
     .min(1, "expected at least one policy")
@@ -34,11 +34,9 @@ export const studySchema = z.strictObject({
   grid: z
     .record(policyText, z.record(z.string().max(64), parameterValues))
     .optional()
-    .describe(
-      "For policies of the list: values of their parameters, of which every combination is compared.",
-    ),
+    .describe("Parameter values for the listed policies. The study compares every combination."),
   settings: axis.describe(
-    "Ways to set the system, to choose from, by name: `timing`, `thresholds`, `cpu`, `disk`, `origin`, `application` and fields of a scenario's `cluster`. Every policy " +
+    "Named configurations to compare: `timing`, `thresholds`, `cpu`, `disk`, `origin`, `application` and fields of a scenario's `cluster`. Every policy " +
       "is compared with each of them.",
   ),
   clusters: axis.describe(
@@ -49,7 +47,7 @@ export const studySchema = z.strictObject({
   faults: axis.describe(
     "Profiles of faults by name, each as a scenario's `faults`. Default: those of `scenario`.",
   ),
-  workloads: axis.describe("Workloads by name; fields that are not there are those of `scenario`."),
+  workloads: axis.describe("Workloads by name; omitted fields come from `scenario`."),
   sweeps: z
     .record(nameSchema, sweepSchema)
     .optional()
@@ -74,7 +72,13 @@ export const studySchema = z.strictObject({
     ])
     .describe("What is measured; `cache-sim explore --measures` lists them all."),
   baseline: policyText.optional().describe("The policy that the others are compared to. Default: the first."),
-  seeds: z.number().int().min(2).max(SEEDS_MAX).default(100).describe("At most so many seeds, from 1 on."),
+  seeds: z
+    .number()
+    .int()
+    .min(2)
+    .max(SEEDS_MAX)
+    .default(100)
+    .describe("The maximum number of seeds, starting at seed 1."),
   precision: share
     .optional()
     .describe(

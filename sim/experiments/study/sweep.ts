@@ -16,7 +16,7 @@ export const sweepSchema = z.strictObject({
   points: z
     .record(z.string().min(1).max(40), changes)
     .refine((points) => Object.keys(points).length > 0, "expected at least one point")
-    .describe("By their names on the axis: what each changes in the scenario."),
+    .describe("The points of the sweep: each axis label, with its changes to the scenario."),
   plots: z
     .array(
       z.union([measure, z.strictObject({ x: measure, y: measure })], {

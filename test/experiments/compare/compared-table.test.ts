@@ -35,7 +35,7 @@ test("the table has rows that differ, and an example shows both answers", () => 
     "scenario  policy  seeds  checks  answers  times  inside",
     "calm      abd         2       -        1      -       -",
     "",
-    "answers  clients got other answers",
+    "answers  clients got different responses",
     "",
     "calm, abd, seed 2",
     "  c1 reads k1 through n1, at 10.000 ms",

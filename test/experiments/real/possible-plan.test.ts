@@ -44,7 +44,7 @@ test("what processes cannot do is left out and named, and the rest stays", () =>
   expect(possible.operations.map(({ f }) => f)).toEqual(["set", "getOrLoad", "delete"]);
   expect(possible.operations[0]?.input).toEqual({ value: "a", ttlMs: 700 });
   expect(leftOut).toEqual([
-    "fault clock-jump (all processes have the clock of this computer)",
+    "fault clock-jump (all processes share this computer's clock)",
     "fault duplicate (connections hide it)",
   ]);
   expect(unchecked).toContain("replicas-converge");

@@ -40,8 +40,8 @@ describe("a table of latencies", () => {
   });
 
   test.each([
-    ["latency\n12\n", {}, 't.csv:2: nothing tells the unit of "12": add --unit us, ms or s'],
-    ["ms\n1,250\n", {}, /t\.csv:2: "1,250" may have decimals or thousands/],
+    ["latency\n12\n", {}, 't.csv:2: cannot tell the unit of "12": add --unit us, ms or s'],
+    ["ms\n1,250\n", {}, /t\.csv:2: "1,250" has a separator that could mark decimals or thousands/],
     ["latency ms\n1\nabout 3\n", {}, 't.csv:3: expected a delay, such as 1.5 or 350us, got "about 3"'],
     ["a ms,b ms\n1.5,2\n", {}, 't.csv: say which column has the delays: --column with one of "a ms", "b ms"'],
     ["a,b\n1.5,2\n", { column: "c" }, 't.csv: no column is called "c"; it has "a", "b"'],

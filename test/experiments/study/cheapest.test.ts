@@ -217,8 +217,8 @@ describe("who dominates whom", () => {
   test("is not decided by a latency that seems a little worse", () => {
     const report = reportOf("read-p99 < 50ms", (policy) => about(policy === "abd" ? 12.2 : 12.3, 0.4));
     expect(sentences(report).at(-1)).toBe(
-      "abd is dominated by quorum, which promises as much: worse by messages, and not significantly better by any " +
-        "measure, under any condition.",
+      "abd is dominated by quorum, which guarantees at least as much: worse in messages, and not significantly better in any " +
+        "measure, under every condition.",
     );
   });
 
@@ -241,8 +241,8 @@ describe("who dominates whom", () => {
       (policy) => (policy === "quorum" ? 2 : 0),
     );
     const reported = sentences(report).join("\n");
-    expect(reported).toContain("quorum could not finish 2 runs (none), first of seed 3: it threw.");
+    expect(reported).toContain("quorum could not finish 2 runs (none), first with seed 3: it threw.");
     expect(reported).toContain("No policy is dominated.");
-    expect(reported).toContain("quorum is out: it could not finish 2 runs (none).");
+    expect(reported).toContain("quorum is excluded: it could not finish 2 runs (none).");
   });
 });

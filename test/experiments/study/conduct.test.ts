@@ -9,6 +9,8 @@ import { renderStudy } from "../../../sim/experiments/report/study/table.ts";
 import { type Conduct, conductsOf, lossesOf } from "../../../sim/experiments/study/conduct.ts";
 import type { StudyReport } from "../../../sim/experiments/study/explore.ts";
 import type { BrokenTally, StudyRow } from "../../../sim/experiments/study/study-row.ts";
+import { dominancesOf } from "../../../sim/experiments/study/dominance.ts";
+import type { Estimate } from "../../../sim/experiments/study/statistics.ts";
 import type { Promised } from "../../../sim/experiments/study/promised.ts";
 
 /** A policy of a study: what it sends, what it promises, and what it broke, each under every condition if not under one. */
@@ -21,9 +23,12 @@ interface Described {
 const always = (promise: Described["promises"][number]): Promised & { readonly within?: string } =>
   typeof promise === "string" ? { invariant: promise, until: [] } : promise;
 
+const around = (value: number, half: number): Estimate => ({ value, low: value - half, high: value + half });
+
 /** Ten seeds under each condition; all policies meet the bound. */
 function reportOf(policies: Readonly<Record<string, Described>>, conditions = ["calm"]): StudyReport {
   const names = Object.keys(policies);
+  const baseMessages = Object.values(policies)[0]?.messages ?? 0;
   const rows = conditions.flatMap((condition) =>
     Object.entries(policies).map(([policy, { messages, promises, broken = [] }]): StudyRow => ({
       condition,
@@ -35,7 +40,7 @@ function reportOf(policies: Readonly<Record<string, Described>>, conditions = ["
         .filter(({ within = condition }) => within === condition)
         .map(({ invariant, until }) => ({ invariant, until })),
       estimates: [{ value: messages, low: messages - 0.1, high: messages + 0.1 }],
-      differences: [{ value: 0, low: 0, high: 0 }],
+      differences: [around(messages - baseMessages, 0.1)],
       broken,
       failed: { count: 0, first: null },
       curves: { hits: [], staleHits: [], called: [], answered: [], found: [], foundStale: [], faulty: [] },
@@ -81,7 +86,7 @@ const textOf = (report: StudyReport): string[] => summaryOf(report, conductsOf(r
 describe("what policies promise", () => {
   test("is told without what follows from it, and what all promise once", () => {
     const { title, lines, remarks } = promiseTexts(conductsOf(REPORT));
-    expect(title).toBe("What they promise, and whether they kept it in 10 runs each");
+    expect(title).toBe("Each policy's guarantees, and whether it kept them in 10 runs each");
     expect(lines.map(({ policy, promises, verdict }) => [policy, promises, verdict])).toEqual([
       ["plain", "nothing", ""],
       ["primary", "linearizable until failed-over", "kept"],
@@ -89,7 +94,7 @@ describe("what policies promise", () => {
       ["majority", "linearizable", "kept"],
     ]);
     expect(lines[0]?.others).toBe("linearizable in 9 runs");
-    expect(remarks[0]).toBe("All but plain also promise bounds.");
+    expect(remarks[0]).toBe("All but plain also guarantee bounds.");
   });
 
   test("is told as broken, with a run that shows it", () => {
@@ -156,14 +161,14 @@ describe("what is given up", () => {
       headline: "plain is the cheapest that meets all bounds: 3 messages.",
       reasons: ["It can return stale values. It also gives up bounds."],
       others: [
-        "primary meets them too, for 5 messages. It can return stale values at a failover.",
-        "quorum meets them too, for 7 messages. It can show concurrent writes in an inconsistent order.",
-        "majority meets them too, for 8 messages.",
+        "primary also meets all bounds, at a cost of 5 messages. It can return stale values at a failover.",
+        "quorum also meets all bounds, at a cost of 7 messages. It can show concurrent writes in an inconsistent order.",
+        "majority also meets all bounds, at a cost of 8 messages.",
       ],
     });
     expect(sentences.slice(0, 1)).toEqual([
-      "plain gives up linearizable and bounds; it is better than primary and majority by messages, and not significantly " +
-        "worse by any measure, under any condition.",
+      "plain gives up linearizable and bounds; it is better than primary and majority in messages, and not significantly " +
+        "worse in any measure, under every condition.",
     ]);
     expect(sentences.join()).not.toContain("dominated");
   });
@@ -173,10 +178,62 @@ describe("what is given up", () => {
       a: { messages: 1, promises: ["regular"] },
       b: { messages: 2, promises: ["regular"] },
     });
-    expect(answerOf(report, conductsOf(report)).others).toEqual(["b meets them too, for 2 messages."]);
+    expect(answerOf(report, conductsOf(report)).others).toEqual([
+      "b also meets all bounds, at a cost of 2 messages.",
+    ]);
     expect(textOf(report)).toEqual([
-      "b is dominated by a, which promises as much: worse by messages, and not significantly better by any measure, under " +
-        "any condition.",
+      "b is dominated by a, which guarantees at least as much: worse in messages, and not significantly better in any measure, under " +
+        "every condition.",
     ]);
   });
+});
+
+describe("conclusions agree with the paired differences in the table", () => {
+  /** The baseline a has a goodput of 10 ± 1, and sends 5 ± 1 messages. */
+  function pairOf(estimates: Estimate[], differences: Estimate[]): StudyReport {
+    const report = reportOf({ a: { messages: 5, promises: [] }, b: { messages: 5, promises: [] } });
+    const rows = report.rows.map((row) =>
+      row.policy === "a"
+        ? { ...row, estimates: [around(10, 1), around(5, 1)] }
+        : { ...row, estimates, differences },
+    );
+    return { ...report, measures: ["goodput", "messages"], rows, search: null };
+  }
+  const tradeOff = pairOf([around(15, 1), around(5.5, 1)], [around(5, 1), around(0.5, 0.1)]);
+
+  test.each([
+    { gain: 5, better: "b" },
+    { gain: -5, better: "a" },
+  ])("$better dominates only if the difference excludes zero", ({ gain, better }) => {
+    const dominances = (half: number) =>
+      dominancesOf(pairOf([around(10 + gain, 1), around(5, 1)], [around(gain, half), around(0, 1)]));
+    expect(dominances(4)).toMatchObject([{ better, by: ["goodput"] }]);
+    expect(dominances(6)).toEqual([]);
+  });
+
+  test("a significant disadvantage prevents dominance, even if the intervals overlap", () => {
+    expect(dominancesOf(tradeOff)).toEqual([]);
+  });
+
+  test("a study without bounds begins with the differences from the baseline", () => {
+    expect(answerOf(tradeOff, conductsOf(tradeOff))).toMatchObject({
+      headline: "Compared with a over 10 seeds:",
+      reasons: ["b is better in goodput; worse in messages."],
+    });
+  });
+});
+
+test("the table distinguishes a waived guarantee from one that the policy never gave", () => {
+  const broken = ["regular", "linearizable"].map((invariant) => ({
+    invariant,
+    isPromised: false,
+    seedCount: 1,
+    firstSeed: 4,
+  }));
+  const report = reportOf({ a: { messages: 1, promises: ["regular"], broken } });
+  const lines = renderStudy(report, "s.yaml", { width: 200, style: plainStyle });
+  expect(lines).toContain("  a violates regular (seed 4) in runs where the guarantee was waived");
+  expect(lines).toContain(
+    "  a violates linearizable (seed 4), which it does not guarantee under this condition",
+  );
 });

@@ -163,7 +163,9 @@ bounds: ["availability > 95%"]
     expect(partial).toMatchObject({ seeds: 2, isInterrupted: true });
     expect(partial.rows).toEqual(report.rows);
     expect(report.isInterrupted).toBe(false);
-    expect(studyMarkdown(partial, "s.yaml")).toContain("Interrupted: this is what 2 seeds gave");
+    expect(studyMarkdown(partial, "s.yaml")).toContain(
+      "Interrupted: these results are from the 2 seeds that finished",
+    );
     await expect(explore(study(), { pool, signal: AbortSignal.abort() })).rejects.toThrow(
       NothingToReportError,
     );

@@ -169,7 +169,7 @@ describe("a study", () => {
     [
       "baseline: abd",
       "cost: hit-ratio",
-      /^s\.yaml:16:7 cost: hit-ratio: more of it is better: expected what a policy costs/,
+      /^s\.yaml:16:7 cost: hit-ratio: higher is better, so it is not a cost: expected a measure to minimize/,
     ],
     [
       "read-p99 < 20ms in far",

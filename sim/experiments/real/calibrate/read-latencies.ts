@@ -58,9 +58,7 @@ export function readLatencies(file: string, bytes: Uint8Array, options: TableOpt
     }
     const found = own === undefined ? unit : UNIT_WORDS[own.toLowerCase()];
     if (found === undefined) {
-      throw new TableError(
-        `${file}:${line}: nothing tells the unit of ${shown(text)}: add --unit us, ms or s`,
-      );
+      throw new TableError(`${file}:${line}: cannot tell the unit of ${shown(text)}: add --unit us, ms or s`);
     }
     return number * MS_PER_UNIT[found] * scale;
   };
@@ -118,7 +116,7 @@ function decimalOf(file: string, { cells }: Column): Decimal {
   if (doubtful === undefined) return ".";
   const { line, text } = doubtful;
   throw new TableError(
-    `${file}:${line}: ${shown(text)} may have decimals or thousands behind its last mark: add --decimal . or --decimal ,`,
+    `${file}:${line}: ${shown(text)} has a separator that could mark decimals or thousands: add --decimal . or --decimal ,`,
   );
 }
 

@@ -3,6 +3,7 @@ import { listed } from "../../../engine/check/wording.ts";
 import type { BoundVerdict, Elimination, JudgedBound, JudgedCandidate, Tie } from "../../study/cheapest.ts";
 import { type Conduct, risksOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
+import { baselineComparisonText, endlessTexts } from "./baseline-comparison.ts";
 import { endlessText, measured, valueText, withInterval } from "./figures.ts";
 import { riskText } from "./risks.ts";
 
@@ -17,7 +18,7 @@ export interface StudyConclusion {
 
 export function answerOf(report: StudyReport, conducts: readonly Conduct[]): StudyConclusion {
   const { search, seeds } = report;
-  if (search === null) return withoutBounds(report);
+  if (search === null) return withoutBounds(report, conducts);
   const { cheapest, candidates, cost, ties = [] } = search;
   const risks = (policy: string): string => riskText(risksOf(report, conducts, policy));
   const others = candidates
@@ -27,7 +28,7 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
       if (eliminatedBy !== null) return eliminatedText(candidate, eliminatedBy, seeds);
       if (candidate.cost === null)
         return `${policy} cannot be ranked: its ${cost} has no finite value in some condition.`;
-      return `${policy} meets them too, for ${measured(cost, candidate.cost)} ${cost}. ${risks(policy)}`.trimEnd();
+      return `${policy} also meets all bounds, at a cost of ${measured(cost, candidate.cost)} ${cost}. ${risks(policy)}`.trimEnd();
     });
   const chosen = candidates.find(({ policy }) => policy === cheapest);
   if (chosen === undefined) return { headline: noWinnerText(search), reasons: [], others };
@@ -48,14 +49,26 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
   };
 }
 
-function withoutBounds({ policies, rows }: StudyReport): StudyConclusion {
+const NO_BOUNDS = 'The study has no bounds, so it recommends no policy. Add some, such as "lost-writes = 0".';
+
+/** Without bounds there is no winner, so the answer is how each policy differs from the baseline. */
+function withoutBounds(report: StudyReport, conducts: readonly Conduct[]): StudyConclusion {
+  const { policies, rows, baseline, seeds } = report;
   const others = policies.flatMap((policy) => {
     const row = rows.find((each) => each.policy === policy && each.unsupported !== undefined);
     return row?.unsupported === undefined ? [] : [unsupportedText(policy, row.unsupported, row.condition)];
   });
-  const headline =
-    'The study has no bounds, so it recommends no policy. Add some, such as "lost-writes = 0".';
-  return { headline, reasons: [], others };
+  const comparisons = policies.flatMap((policy) => {
+    const text = policy === baseline ? null : baselineComparisonText(report, policy);
+    return text === null ? [] : [`${text} ${riskText(risksOf(report, conducts, policy))}`.trimEnd()];
+  });
+  const reasons = [...comparisons, ...endlessTexts(report)];
+  if (comparisons.length === 0) return { headline: NO_BOUNDS, reasons, others };
+  return {
+    headline: `Compared with ${baseline} over ${counted(seeds, "seed")}:`,
+    reasons,
+    others: [...others, NO_BOUNDS],
+  };
 }
 
 function isUndecided({ eliminatedBy, bounds = [] }: JudgedCandidate): boolean {
@@ -113,7 +126,7 @@ function eliminatedText(
 ): string {
   if (unsupported !== undefined) return unsupportedText(policy, unsupported, condition);
   if (bound === null)
-    return `${policy} is out: it could not finish ${counted(value ?? 0, "run")} (${condition}).`;
+    return `${policy} is excluded: it could not finish ${counted(value ?? 0, "run")} (${condition}).`;
   const { verdict, estimate, seedsNeeded = null } = bounds.find((each) => each.bound === bound) ?? {};
   if (verdict === "no-evidence")
     return `${policy} has no evidence for "${bound}": its runs gave nothing to measure (${condition}).`;

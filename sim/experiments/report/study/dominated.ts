@@ -39,20 +39,23 @@ export function dominatedTexts(report: StudyReport, conducts: readonly Conduct[]
   const sentences = [all.filter(isOutright), others]
     .flatMap((part) => merged(pairsOf(withoutFollowing(part, lossOf), lossOf)))
     .map((beaten) => {
-      const where = isEverywhere(beaten) ? "under any condition" : `under ${beaten.conditions.join("; ")}`;
+      const where = isEverywhere(beaten) ? "under every condition" : `under ${beaten.conditions.join("; ")}`;
       return beatenText(beaten, measuresText(report.measures, beaten), where);
     });
   if (all.some((each) => lossOf(each) === "")) return sentences;
-  return [`No policy is dominated${all.length === 0 ? "" : " by one that promises as much"}.`, ...sentences];
+  return [
+    `No policy is dominated${all.length === 0 ? "" : " by one with the same or stronger guarantees"}.`,
+    ...sentences,
+  ];
 }
 
 function beatenText({ better, worse, loss }: Beaten, by: string, where: string): string {
   const isOne = better.length === 1;
   return loss === ""
-    ? `${listed(worse)} ${worse.length === 1 ? "is" : "are"} dominated by ${listed(better)}, which ${isOne ? "promises" : "promise"} ` +
-        `as much: worse by ${by}, and not significantly better by any measure, ${where}.`
-    : `${listed(better)} ${isOne ? "gives" : "give"} up ${loss}; ${isOne ? "it is" : "they are"} better than ${listed(worse)} by ` +
-        `${by}, and not significantly worse by any measure, ${where}.`;
+    ? `${listed(worse)} ${worse.length === 1 ? "is" : "are"} dominated by ${listed(better)}, which ${isOne ? "guarantees" : "guarantee"} ` +
+        `at least as much: worse in ${by}, and not significantly better in any measure, ${where}.`
+    : `${listed(better)} ${isOne ? "gives" : "give"} up ${loss}; ${isOne ? "it is" : "they are"} better than ${listed(worse)} in ` +
+        `${by}, and not significantly worse in any measure, ${where}.`;
 }
 
 /** Without those that follow from others: who is dominated need not be named as better where whoever dominates it is. */

@@ -1,5 +1,5 @@
 import { measureByName } from "../../../engine/check/measures/index.ts";
-import { type Estimate, withFailures } from "../../study/statistics.ts";
+import { type Estimate, isSignificant, withFailures } from "../../study/statistics.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 
 /** A value of a measure with its unit, to three digits; "-" for what was not measured. */
@@ -63,9 +63,9 @@ export function endlessText(runCount: number): string {
 }
 
 /** A difference, with its sign; "=" where its interval includes zero, or the model's error does. */
-export function difference(name: string, { value, low, high, isWithinError }: Estimate): string {
-  if (value === null) return "-";
-  return isWithinError === true || !(low > 0 || high < 0) ? "=" : signed(name, value);
+export function difference(name: string, estimate: Estimate): string {
+  if (estimate.value === null) return "-";
+  return isSignificant(estimate) ? signed(name, estimate.value) : "=";
 }
 
 /** The same with its interval: `+1.2ms [0.8ms, 1.6ms]`. */

@@ -145,7 +145,9 @@ function tableRow(report: StudyReport, row: StudyRow): HtmlCell[] {
     };
   });
   const broken = brokenTexts(row).map(({ text, isPromised }) =>
-    isPromised ? `<strong>${escapeHtml(text)}</strong>` : '<a href="#broken">what it does not promise</a>',
+    isPromised
+      ? `<strong>${escapeHtml(text)}</strong>`
+      : '<a href="#broken">invariants that were not guaranteed</a>',
   );
   return [{ html: nameHtml(row.policy) }, ...cells, { html: broken.join("<br>") }];
 }

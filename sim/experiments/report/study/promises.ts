@@ -5,7 +5,7 @@ import type { Broken, Commitment, Conduct, Loss } from "../../study/conduct.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
 
 /** The title of what a policy broke where no promise of it held. */
-export const OUTSIDE = "broken outside its promises";
+export const OUTSIDE = "violated where not guaranteed";
 
 /** What a study says first: what each policy promises, whether it kept it, and what it broke besides. */
 export interface PromiseTexts {
@@ -37,7 +37,7 @@ export function promiseTexts(conducts: readonly Conduct[]): PromiseTexts {
   const runCounts = [...new Set(conducts.map(({ runCount }) => runCount))];
   return {
     title:
-      "What they promise, and whether they kept it" +
+      "Each policy's guarantees, and whether it kept them" +
       (runCounts.length === 1 ? ` in ${counted(runCounts[0] ?? 0, "run")} each` : ""),
     lines: conducts.map((conduct) => ({
       policy: conduct.policy,
@@ -50,11 +50,11 @@ export function promiseTexts(conducts: readonly Conduct[]): PromiseTexts {
       others: brokenText(conduct.others),
     })),
     remarks: [
-      ...(shared.length === 0 ? [] : [`${who}${hasOwn ? " also" : ""} promise ${promisesText(shared)}.`]),
+      ...(shared.length === 0 ? [] : [`${who}${hasOwn ? " also" : ""} guarantee ${promisesText(shared)}.`]),
       ...(conducts.every((conduct) => conduct.others.length === 0)
         ? []
         : [
-            "Outside its promises: where it made none, after one had ended, or under faults beyond its budget.",
+            "Not guaranteed: the policy never gives that guarantee, or it was waived after an event such as a failover, or for faults beyond the budget.",
           ]),
       "`npx cache-sim list --full` says what the names mean.",
     ],

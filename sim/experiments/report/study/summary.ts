@@ -78,7 +78,7 @@ export function summaryOf(report: StudyReport, conducts: readonly Conduct[]): st
 
 function interruptedText({ isInterrupted, seeds }: StudyReport): string[] {
   return isInterrupted
-    ? [`Interrupted: this is what ${counted(seeds, "seed")} gave, fewer than were asked for.`]
+    ? [`Interrupted: these results are from the ${counted(seeds, "seed")} that finished.`]
     : [];
 }
 
@@ -113,7 +113,7 @@ function unfinished({ rows }: StudyReport): string[] {
     first === null
       ? []
       : [
-          `${policy} could not finish ${counted(runCount, "run")} (${condition}), first of seed ${first.seed}: ${first.why}. Its ` +
+          `${policy} could not finish ${counted(runCount, "run")} (${condition}), first with seed ${first.seed}: ${first.why}. Its ` +
             "figures are those of the other runs.",
         ],
   );

@@ -185,23 +185,33 @@ function differenceText(name: string, row: StudyRow, index: number): string {
   return estimate === undefined || estimate.value === null ? "" : difference(name, estimate);
 }
 
-/** What it promises and does not hold first. */
-function brokenNotes({ policy, broken }: StudyRow): string[] {
+/** Broken guarantees come first, then those that were waived in their runs, then invariants that are not guaranteed. */
+function brokenNotes({ policy, broken, promises }: StudyRow): string[] {
   const promised = broken
     .filter(({ isPromised }) => isPromised)
-    .map(({ invariant, seedCount, firstSeed }) => `${invariant} in ${seedCount} (seed ${firstSeed})`);
-  const others = broken
-    .filter(({ isPromised }) => !isPromised)
-    .map(({ invariant, firstSeed }) => `${invariant} (seed ${firstSeed})`);
+    .map(
+      ({ invariant, seedCount, firstSeed }) =>
+        `${invariant} in ${counted(seedCount, "run")} (seed ${firstSeed})`,
+    );
+  const others = broken.filter(({ isPromised }) => !isPromised);
+  const waived = others.filter(({ invariant }) => promises.some((each) => each.invariant === invariant));
+  const note = (own: StudyRow["broken"], remark: string): string[] => {
+    const names = own.map(({ invariant, firstSeed }) => `${invariant} (seed ${firstSeed})`);
+    return own.length === 0 ? [] : [`${policy} violates ${names.join(", ")}${remark}`];
+  };
   return [
     ...(promised.length === 0 ? [] : [`${policy} breaks ${promised.join(", ")}`]),
-    ...(others.length === 0 ? [] : [`${policy} does not hold, nor promise, ${others.join(", ")}`]),
+    ...note(waived, " in runs where the guarantee was waived"),
+    ...note(
+      others.filter((each) => !waived.includes(each)),
+      ", which it does not guarantee under this condition",
+    ),
   ];
 }
 
 function failedNotes({ policy, failed: { count, first } }: StudyRow): string[] {
   if (first === null) return [];
-  return [`${policy} could not finish ${counted(count, "run")}, first of seed ${first.seed}: ${first.why}`];
+  return [`${policy} could not finish ${counted(count, "run")}, first with seed ${first.seed}: ${first.why}`];
 }
 
 export function legend(report: StudyReport): string {
@@ -214,13 +224,13 @@ export function legend(report: StudyReport): string {
   );
   const withinError = hasTies ? " or it is within the error of the CPU costs" : "";
   return [
-    `Seeds 1 to ${seeds}, the same for all. Values with 95% intervals (bootstrap over seeds); behind ` +
-      `each the paired difference to ${baseline}, "=" where its interval includes zero${withinError}; "-" where nothing was measured.`,
+    `Every policy ran seeds 1 to ${seeds}. Brackets show 95% confidence intervals (bootstrap over seeds). After ` +
+      `each value comes its paired difference from ${baseline}, or "=" if the interval of that difference includes zero${withinError}. "-" means that nothing was measured.`,
     ...extremesTexts(report),
     ...(hasFailures
       ? ['"failed": the percentile falls among the failed operations, which rank above every latency.']
       : []),
-    "Broken: invariants, with the first seed that shows it.",
+    "Violated invariants are listed with the first seed that shows them.",
   ].join(" ");
 }
 

@@ -55,7 +55,9 @@ export function brokenTexts({ broken, failed }: StudyRow): { text: string; isPro
   if (first !== null) promised.unshift(`not finished in ${count}, first in seed ${first.seed}: ${first.why}`);
   return [
     ...promised.map((text) => ({ text, isPromised: true })),
-    ...(others.length === 0 ? [] : [{ text: `not promised: ${others.join(", ")}`, isPromised: false }]),
+    ...(others.length === 0
+      ? []
+      : [{ text: `not guaranteed in those runs: ${others.join(", ")}`, isPromised: false }]),
   ];
 }
 
