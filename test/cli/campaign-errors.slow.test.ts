@@ -33,7 +33,7 @@ test.each([
   ["run calm --baseline none.json", /^none\.json: no such file: expected the report of a campaign/],
   [
     "run calm --baseline version.json",
-    /^version\.json: a report of version 2, .* reads version 1; write it anew$/,
+    /^version\.json: a report of version 2, .* reads version 1; run the campaign again to write a new report$/,
   ],
   [
     "run calm --baseline half.json",
@@ -45,7 +45,7 @@ test.each([
   ],
   [
     "merge one.json other.json",
-    /^other\.json: of another campaign than one\.json: seeds 1\.\.6, not 1\.\.4; /,
+    /^other\.json: belongs to a different campaign than one\.json: seeds 1\.\.6, not 1\.\.4; /,
   ],
   ["merge one.json plan.json", /^plan\.json: not the report of a campaign; /],
   ["merge half.json", /^half\.json:\d+:\d+: the file ends in the middle of the report of a campaign/],

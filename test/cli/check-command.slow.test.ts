@@ -183,7 +183,9 @@ describe("cache-sim check", () => {
     writeFileSync(join(cwd, "all", "verdicts.tsv"), table(false));
     const asTold = await cli(["check", "all"], { cwd });
     expect(asTold.code).toBe(0);
-    expect(asTold.stdout).toContain("2 histories: 1 linearizable, 1 violation, 0 unknown\nall as the table");
+    expect(asTold.stdout).toContain(
+      "2 histories: 1 linearizable, 1 violation, 0 unknown\nall match the expected verdicts",
+    );
     writeFileSync(join(cwd, "all", "verdicts.tsv"), table(true));
     const otherwise = await cli(["check", "all"], { cwd });
     expect(otherwise.code).toBe(1);

@@ -67,7 +67,7 @@ test("a replay says which of the choices set by hand were of no use", async () =
   writeFileSync(join(cwd, "my.plan.json"), JSON.stringify(edited));
   const { code, stdout } = await cli(["replay", "my.plan.json", "--log", "none"], { cwd });
   expect(code).toBe(0);
-  expect(stdout).toMatch(/^choices +3 made by hand$/m);
+  expect(stdout).toMatch(/^choices +3 set in the plan$/m);
   expect(stdout).toMatch(/^2 of 3 hand-set choices applied; not applied:\n {2}"net\/n1>n2\/dealy c1#1 0"$/m);
 });
 

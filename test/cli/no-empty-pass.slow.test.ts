@@ -122,7 +122,7 @@ test("a time budget leaves room for one run", async () => {
   const { code, stdout } = await cli(["run", "calm", "--seeds", "1..1000", "--time-budget", "1ms"]);
   expect(code).toBe(0);
   expect(linesOf(stdout).at(-1)).toMatch(
-    /^PARTIAL, its time was up; OK: no unexpected violation; [1-9]\d* runs?,/,
+    /^PARTIAL, the time budget ran out; OK: no unexpected violation; [1-9]\d* runs?,/,
   );
 });
 

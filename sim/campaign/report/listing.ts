@@ -105,8 +105,8 @@ export function renderListing(
   ];
   return [
     ...sections.flatMap(([title, entries]) => ["", ...section(title, entries, page)]).slice(1),
-    ...names("Messages (steps for which a fault can wait)", messages, page),
-    ...names("States (steps for which a fault can wait, as for probes)", states, page),
+    ...names("Messages (each can trigger a fault)", messages, page),
+    ...names("States (each can trigger a fault, as probes can)", states, page),
   ];
 }
 

@@ -11,10 +11,10 @@ export const codeSchema = z
 export const findingStorySchema = z.strictObject({
   source: sourceSchema.nullable().describe("The line of the user's code that is nearest to the bug."),
   code: codeSchema.optional(),
-  rule: z.string().optional().describe("Of a trial: the rule of its judge that it breaks."),
+  rule: z.string().optional().describe("The detection rule that the trial violates."),
   steps: z.array(z.string()).describe("The calls, faults and output that show it, one line each."),
   explanation: z.string().nullable().describe("Why it happens, if that is known."),
-  isCertain: z.boolean().describe("False if the explanation and the line only fit the calls."),
+  isCertain: z.boolean().describe("False if the explanation and the line are a guess from the calls."),
   kind: z
     .enum(["repeat", "race", "lost-write", "throw"])
     .optional()
@@ -24,7 +24,7 @@ export const findingStorySchema = z.strictObject({
 
 export const toldStorySchema = findingStorySchema
   .extend({ summary: z.string() })
-  .describe("Of the warning of a trial, as its search has seen it.");
+  .describe("The diagnosis of a trial's warning, recorded during the search.");
 
 export const diagnosisSchema = z.strictObject({
   scenario: z.string(),
@@ -36,7 +36,7 @@ export const diagnosisSchema = z.strictObject({
     .optional()
     .describe("The summary of the finding, since a run may have several of one name."),
   ...findingStorySchema.shape,
-  summary: z.string().describe("As the run of `plan` says it."),
+  summary: z.string().describe("The summary of the violation in the run of `plan`."),
   shrunk: z
     .strictObject({ operationCount: z.int(), faultCount: z.int() })
     .nullable()

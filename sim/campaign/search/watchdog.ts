@@ -118,5 +118,5 @@ function tooLong(overrun: Overrun, limitMs: number, share: number): TooLong {
 /** Says what to do about runs that need this much CPU time. */
 export function adviceFor(neededMs: number): string {
   const minutes = Math.ceil(Math.min(neededMs * 1.5, DURATION_MS_MAX) / 60_000);
-  return `--run-limit ${minutes}m is long enough, or take fewer machines, fewer operations or shorter phases`;
+  return `--run-limit ${minutes}m is long enough, or use fewer machines, fewer operations or shorter phases`;
 }

@@ -79,7 +79,9 @@ const WARNINGS = "node_modules/.cache/cache-sim-warnings";
 function subjectOf({ policy, system, variant }: CheckScenarioOptions): string {
   if (system === undefined) {
     if (variant === undefined) return policy ?? "abd";
-    throw new RangeError(`variant: ${shown(variant)} is one of a system: add system, the path of its file`);
+    throw new RangeError(
+      `variant: ${shown(variant)} needs a system: set the option system to the path of its file`,
+    );
   }
   if (policy !== undefined) {
     throw new RangeError("policy: the system is one of your own: leave out policy, or write variant instead");

@@ -12,7 +12,7 @@ export function seedsOf(seeds: number | SeedRange): SeedRange {
   const isRange = [first, last].every((seed) => Number.isSafeInteger(seed) && Number(seed) >= 0);
   if (isRange && Number(first) <= Number(last)) return range;
   const got = first === undefined || last === undefined ? shown(seeds) : `${first}..${last}`;
-  throw new RangeError(`seeds: expected how many, or a range { first, last }, got ${got}`);
+  throw new RangeError(`seeds: expected a count, or a range { first, last }, got ${got}`);
 }
 
 export const SEEDS_USUAL = 20;

@@ -101,7 +101,7 @@ export function createSimTesting(registry: Registry): SimTesting {
         pass,
         message: () =>
           pass
-            ? `${plan.scenario} with seed ${plan.seed} keeps what ${plan.policy} promises, and was expected not to`
+            ? `${plan.scenario} with seed ${plan.seed} violates no guarantee of ${plan.policy}, but a violation was expected`
             : failureText(outcome, unexpected, replayLine),
       };
     },

@@ -113,7 +113,7 @@ describe("why a plan fails", () => {
       jump: null,
     };
     expect(explanationOf({ ...explanation, noReturn: creeping }, describeCacheEvent).decision).toBe(
-      "No single moment decides it: the odds change little by little.",
+      "No single moment causes the failure: its probability changes gradually.",
     );
   });
 });

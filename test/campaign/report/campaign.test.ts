@@ -85,8 +85,8 @@ describe("the table of a campaign", () => {
       const operations = { ...tally.operations, quietRuns };
       return tableText([{ ...sound, tally: { ...tally, operations } }], 200).join("\n");
     };
-    expect(textOf(tally.seedCount)).toContain("    Nobody asked for anything before the final reads.");
-    expect(textOf(1)).toContain("    In 1 of 200 runs nobody asked for anything");
+    expect(textOf(tally.seedCount)).toContain("    No client sent a request before the final reads,");
+    expect(textOf(1)).toContain("    In 1 of 200 runs no client sent a request");
     expect(tableText([sound], 200).join("\n")).not.toContain("nobody");
   });
 

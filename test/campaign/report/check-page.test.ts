@@ -30,13 +30,13 @@ test("a history is drawn with an order in which all answers are right", async ()
   expect(bars(page, "ok")).toEqual(["line 1, 0: write 1 (ok)", "line 2, 1: read → 1 (ok)"]);
   expect(bars(page, "indeterminate")).toHaveLength(1);
   expect(texts(page).slice(0, 2)).toEqual(["1. write 1", expect.stringMatching(/^2\. /)]);
-  expect(page).toContain("The numbers are an order in which all answers are right.");
+  expect(page).toContain("The numbers give a sequential order that explains every response.");
 });
 
 test("what has no place in any order is set off", async () => {
   const page = await pageOf(edn("0 invoke write 1", "0 ok write 1", "1 invoke read", "1 ok read 2"));
   expect(bars(page, "wrong")).toContain("line 3, 1: read → 2 (ok)");
-  expect(page).toContain("In red: what cannot be right together.");
+  expect(page).toContain("The operations in red contradict each other.");
 });
 
 test("transactions that go around in a circle are drawn as one, and names from a file stay text", async () => {

@@ -45,11 +45,11 @@ test.each([
   ["net/n1>n2/jitter", "how much longer than others a message from n1 to n2 takes"],
   ["net/n1>n2/cut", "in which pieces n2 reads what n1 has written"],
   ["net/n1>n2/break", "whether the connection from n1 to n2 breaks"],
-  ["name/n1/delay", "how long n1 looks for a name"],
+  ["name/n1/delay", "how long a DNS lookup by n1 takes"],
   ["name/n1/failure", "whether n1 finds a name"],
   ["port/n1", "from which port n1 connects"],
   ["disk/n1/tree", "what a crash leaves on the disk of n1"],
-  ["disk/n1/parts", "how much of a new file the disk of n1 takes at once"],
+  ["disk/n1/parts", "how much of a new file the disk of n1 writes at once"],
 ])("the choice %s is told in words", (site, words) => {
   const choice = {
     identity: `${site} c1#1 0`,

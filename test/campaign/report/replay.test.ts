@@ -132,18 +132,18 @@ describe("a plan in short", () => {
       { kind: "clock-offset", startMs: 0, endMs: 100, machine: "n2", offsetMs: -80 },
     ];
     expect(renderPlan(toyPlan({ faults, clockSkewMs: 80 }), plainPage)).toContain(
-      "clocks   wrong within a band of 80 ms",
+      "clocks   skewed within a range of 80 ms",
     );
     const beyond = renderPlan(toyPlan({ faults, clockSkewMs: 79 }), { ...plainPage, width: 200 });
     expect(beyond).toContain(
-      "clocks   NOT OWED is what depends on clocks: " +
+      "clocks   guarantees that depend on clocks are WAIVED: " +
         "clocks are further apart than the plan says (a band of 80 ms, clockSkewMs 79)",
     );
     expect(renderPlan(toyPlan(), plainPage).join("\n")).not.toContain("clocks");
     const { cluster } = toyPlan();
     const relative = toyPlan({ cluster: { ...cluster, ttlMode: "relative" }, clockDriftPpm: 50 });
     expect(renderPlan(relative, plainPage)).toContain(
-      "clocks   values expire by monotonic ones, of rates wrong by 50 ppm at most",
+      "clocks   values expire by monotonic clocks, which drift by 50 ppm at most",
     );
   });
 
@@ -170,7 +170,7 @@ describe("an event in words", () => {
     expect(words("machine.crash", { incarnation: 2 })).toBe("CRASHES");
     expect(words("machine.boot", { incarnation: 1 })).toBe("boots");
     expect(words("machine.boot", { incarnation: 2, release: "old" })).toBe("restarts, release old");
-    expect(words("machine.resume", { waitedUs: 812_500 })).toBe("takes up what has waited 812.500 ms");
+    expect(words("machine.resume", { waitedUs: 812_500 })).toBe("resumes work that has waited 812.500 ms");
     expect(words("process.kill", { process: "repair" })).toBe("background process repair FAILS");
     expect(words("journal", { type: "cache.get.hit", operation: "x", source: "local" })).toBe(
       "journal cache.get.hit source=local",
@@ -322,7 +322,7 @@ describe("a replay", () => {
     const replayed = await replay({ ...toyPlan(), faults }, options);
     expect(
       renderReplay(replayed, replayed.outcome.digest, () => null, "none", plainPage).join("\n"),
-    ).toContain("1 of 1 fault with a step did not happen:\n  pause from 100 ms");
+    ).toContain("1 of 1 fault waiting for a protocol step did not happen:\n  pause from 100 ms");
   });
 
   test("says when recording changed the run", async () => {

@@ -199,7 +199,7 @@ test("a run that is too large is told early, and how long it would take; one tha
     {
       summary,
       advice:
-        "it had done 1% of its virtual time; --run-limit 150m is long enough, or take fewer machines, " +
+        "it had done 1% of its virtual time; --run-limit 150m is long enough, or use fewer machines, " +
         "fewer operations or shorter phases",
     },
     {

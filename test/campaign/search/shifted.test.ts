@@ -88,7 +88,7 @@ test("a campaign names the clearest changes of each policy", () => {
   const lines = renderComparison(comparison, { style: plainStyle, width: 120 });
   expect(lines.slice(0, 5)).toEqual([
     "",
-    "Typical runs now have more or less of this:",
+    "These counts per run have changed since the baseline:",
     "  abd",
     "    bytes sent: 57,000, before 1,200 (calm)",
     "    message store: 3, before 0.25 (calm)",

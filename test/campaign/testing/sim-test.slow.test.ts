@@ -127,8 +127,8 @@ describe("a scenario with many seeds", () => {
   test.each([
     ["a scenario that is not there", "no-such", { policy: "abd" }, /scenarios\/no-such\.yaml: no such file/],
     ["a policy that nobody has", "calm", { policy: "no-such" }, /no policy is called "no-such"/],
-    ["seeds that are none", "calm", { policy: "abd", seeds: 0 }, /seeds: expected how many.* got 1\.\.0/],
-    ["seeds that are no numbers", "calm", { policy: "abd", seeds: Number.NaN }, /seeds: expected how many/],
+    ["seeds that are none", "calm", { policy: "abd", seeds: 0 }, /seeds: expected a count.* got 1\.\.0/],
+    ["seeds that are no numbers", "calm", { policy: "abd", seeds: Number.NaN }, /seeds: expected a count/],
   ] as const)("refuses %s", async (_, scenario, options, message) => {
     await expect(checkScenario(registry, folder, scenario, options)).rejects.toThrow(message);
   });
@@ -185,7 +185,7 @@ describe("expect(outcome).toSatisfyInvariants()", () => {
     const { message } = toSatisfyInvariants(outcome, { isStrict: true, isKept: false });
     expect(message()).not.toContain("replay");
     expect(() => expect(outcome).not.toSatisfyInvariants()).toThrow(
-      "keeps what naive promises, and was expected not to",
+      "violates no guarantee of naive, but a violation was expected",
     );
   });
 });

@@ -251,5 +251,7 @@ test("other faults wait for steps, and a campaign warns of one that never comes"
   ];
   const { stdout, stderr } = await cli(["run", ...words, "--workers", "1"]);
   expect(stdout.match(/Never happened.*/g), stderr).toEqual(['Never happened: step "POST /chrages"']);
-  expect((await cli(["replay", ...words])).stdout).toContain("1 of 2 faults with a step did not happen");
+  expect((await cli(["replay", ...words])).stdout).toContain(
+    "1 of 2 faults waiting for a protocol step did not happen",
+  );
 });

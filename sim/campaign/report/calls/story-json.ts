@@ -16,7 +16,7 @@ const call = z.looseObject({
   kind: text.describe("The route or statement, without its values."),
   request: message,
   answer: message.nullable(),
-  fate: text.describe("What came of it for its caller, such as answered, late or reset."),
+  fate: text.describe("The outcome for the caller, such as answered, late or reset."),
   operation: text.nullable(),
   source,
 });
@@ -35,9 +35,9 @@ export const storySchema = z
       z.strictObject({
         invariant: text,
         summary: text,
-        operations: z.array(text).describe("The ids of those that cannot all be right."),
+        operations: z.array(text).describe("The ids of the operations that contradict each other."),
         isExpected: z.boolean().describe("True if the subject does not promise the invariant."),
-        steps: z.array(text).optional().describe("Of a race or a partial failure: its calls in order."),
+        steps: z.array(text).optional().describe("The calls of a race or partial failure, in order."),
         notes: z.array(text),
         callStory: z
           .looseObject({
@@ -61,7 +61,7 @@ export const storySchema = z
     notTested: z
       .array(text)
       .optional()
-      .describe("Of a regression: what it aims at, and the run no longer has."),
+      .describe("The targets of a regression that no longer occur in the run."),
     calls: z.array(call).optional().describe("All calls, with --print calls."),
   })
   .describe("One run, as cache-sim replay --json prints it.");

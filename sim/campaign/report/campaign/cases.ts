@@ -46,7 +46,7 @@ const TESTS = "the runs test something";
 export const SKIPPED: Partial<Readonly<Record<Case["status"], string>>> = {
   partial: "stopped before the end",
   untested: "no run tested it",
-  unchanged: "it has held with the same code",
+  unchanged: "passed earlier, and the code has not changed",
   outside: "an installed server answered differently",
 };
 

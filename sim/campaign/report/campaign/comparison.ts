@@ -52,7 +52,7 @@ function renderShifts(shifts: readonly Shift[], { style }: Page): string[] {
   const subjects = [...new Set(shifts.map(({ policy }) => policy))].sort();
   return [
     "",
-    style.notable("Typical runs now have more or less of this:"),
+    style.notable("These counts per run have changed since the baseline:"),
     ...subjects.flatMap((subject) => {
       const all = shifts.filter((each) => each.policy === subject);
       const lines = all.slice(0, SHIFTS_SHOWN).map(({ name, scenario, before, now }) => {

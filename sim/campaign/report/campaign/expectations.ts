@@ -52,7 +52,7 @@ function measuredText(
 ): string {
   if (measuredCount === 0) return "nothing";
   return value === null
-    ? `beyond it in ${count(beyondCount)} of ${count(measuredCount)} runs`
+    ? `bound violated in ${count(beyondCount)} of ${count(measuredCount)} runs`
     : figureText(value, unit, bound);
 }
 

@@ -170,7 +170,7 @@ function divergenceLines({ divergence }: Finding, page: Page): string[] {
 
 const STOPPED: Readonly<Record<StoppedBy, string>> = {
   signal: "stopped before the end",
-  time: "its time was up",
+  time: "the time budget ran out",
   failures: "stopped early by --max-failures or --fail-fast",
 };
 

@@ -155,7 +155,7 @@ export function coverageSection({ rows, campaign }: CampaignDocument): string {
     ]),
   });
   return `<section class="card"><h2>Coverage</h2>
-<p class="quiet">Covered, of what these scenarios can reach. New: state transitions that only the last tenth of the seeds reached. Growth: transitions covered after each tenth of the seeds.</p>
+<p class="quiet">Coverage is relative to what these scenarios can reach. New: state transitions that only the last tenth of the seeds reached. Growth: transitions covered after each tenth of the seeds.</p>
 ${table}
 ${coverage.map(names).join("\n")}</section>`;
 }

@@ -174,7 +174,7 @@ function gateTable({ rows, campaign }: CampaignDocument, rowsMax: number): strin
 }
 
 function andMore(count: number, shown: number): string[] {
-  return count > shown ? ["", `and ${count - shown} more, which the JSON and HTML reports have`, ""] : [];
+  return count > shown ? ["", `and ${count - shown} more; see the JSON or HTML report`, ""] : [];
 }
 
 function tableRow(row: DocumentRow, findings: readonly Finding[]): string {

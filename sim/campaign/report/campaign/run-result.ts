@@ -20,7 +20,7 @@ const problemSchema = z.strictObject({
   subject: text.describe("The machine file with its variant, or the policy."),
   summary: text,
   ...findingStorySchema.omit({ kind: true }).shape,
-  replay: text.describe("The command that shows all of its run."),
+  replay: text.describe("The command that replays the whole run."),
 });
 
 export const runResultSchema = z
@@ -31,7 +31,7 @@ export const runResultSchema = z
       .enum(["ok", "failed", "partial"])
       .describe("partial: it was stopped before its end, and nothing had failed."),
     summary: text,
-    tested: z.array(text).describe("Of services: what worked, and which kinds of bugs were looked for."),
+    tested: z.array(text).describe("For services: what worked, and which kinds of bugs were looked for."),
     notTested: z.array(text).describe("What the verdict says nothing about."),
     findings: z.array(
       z.strictObject({

@@ -34,8 +34,11 @@ const PROBLEMS = new Map([
   ["untested", "The runs test something."],
   ["regressions", "A saved regression has the result that it expects."],
   ["corpus", "The plans of the corpus pass."],
-  ["race-warning", "Overlapping requests leave no state or error that their sequential orders do not."],
-  ["partial-failure-warning", "A request that meets a fault leaves no part of its effect."],
+  [
+    "race-warning",
+    "Concurrent requests cause only states and errors that they could also cause one after the other.",
+  ],
+  ["partial-failure-warning", "A request that is hit by a fault is not left half done."],
 ]);
 
 const HELP =

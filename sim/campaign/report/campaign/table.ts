@@ -145,7 +145,7 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   if (unasked > 0 && trialCountsOf(tally) === undefined) {
     texts.push(
       `${count(unasked)} of ${count(total + unasked)} planned operations were never issued, because the runs ended ` +
-        "first. The checks saw less: make the phases longer",
+        "first. Make the phases longer to test them",
     );
   }
   if (sampledKeys > 0) {
@@ -160,9 +160,9 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
     );
   if (quietRuns > 0) {
     const where = quietRuns === seedCount ? "" : `In ${count(quietRuns)} of ${counted(seedCount, "run")} `;
-    const nobody = where === "" ? "Nobody" : "nobody";
+    const nobody = where === "" ? "No client" : "no client";
     texts.push(
-      `${where}${nobody} asked for anything before the final reads. The checks saw what machines do among themselves`,
+      `${where}${nobody} sent a request before the final reads, so the checks saw only background activity`,
     );
   }
   return texts.flatMap((text) => indented(wrap(text, width - INDENT.length), INDENT).map(style.notable));
@@ -183,8 +183,8 @@ export function campaignLegend(isPartial: boolean, { width, style }: Page, hasFi
       ? [["virtual", "time that was simulated; events/s: simulated events per second of one worker"]]
       : []),
     ["clean", "nothing was broken"],
-    ["expected", "only invariants that are not promised for that run were broken: not a failure"],
-    ["FAILED", "a promise was broken, a run could not end, or it was not deterministic"],
+    ["expected", "not a failure: the violated invariants are not guaranteed for that run"],
+    ["FAILED", "a guarantee was violated, or a run did not finish or was not deterministic"],
     ["untested", "the runs say nothing about the policy; the line below the row says why"],
     ...(isPartial ? [["partial", "stopped before the last seed, with nothing unexpected until then"]] : []),
   ] as const;

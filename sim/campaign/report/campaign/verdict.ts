@@ -8,7 +8,7 @@ import { visible } from "../text/visible.ts";
 const STOPPED = {
   signal: "interrupted",
   time: "stopped by its time budget",
-  failures: "stopped at the last failure allowed",
+  failures: "stopped by --max-failures or --fail-fast",
 } as const;
 
 /** Whether its time has ended before anything was tested. */

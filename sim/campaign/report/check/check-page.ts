@@ -52,9 +52,9 @@ function drawn(drawing: Drawing): string {
   const isWrong = operations.some((operation) => operation.isWrong);
   const isOrdered = operations.some(({ place }) => place !== null);
   const says = isWrong
-    ? "In red: what cannot be right together."
+    ? "The operations in red contradict each other."
     : isOrdered
-      ? "The numbers are an order in which all answers are right."
+      ? "The numbers give a sequential order that explains every response."
       : "";
   const hidden = hiddenCount === 0 ? "" : ` ${counted(hiddenCount, "more operation")} not shown.`;
   const heading = title === null ? "History" : `Key ${visible(title)}`;

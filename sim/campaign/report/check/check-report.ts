@@ -96,8 +96,8 @@ export function renderChecks(files: readonly CheckedFile[], page: Page): string[
     ...(isTabled
       ? [
           wrong.length === 0
-            ? style.good("all as the table of verdicts says")
-            : style.bad(`${count(wrong.length)} not as the table of verdicts says:`),
+            ? style.good("all match the expected verdicts")
+            : style.bad(`${count(wrong.length)} with an unexpected verdict:`),
           ...wrong.map(
             ({ file, expected, checked }) =>
               `${INDENT}${visible(file)}: ${checked?.report.verdict ?? "not read"}, expected ${expected ?? ""}`,
@@ -125,10 +125,8 @@ function historyText({ report, reading }: CheckedRecording): string {
   const { operationCount, keyCount, silentCount } = report;
   const { clientCount, keys, nemesisEventCount } = reading;
   const left = [
-    nemesisEventCount === 0 ? null : `${counted(nemesisEventCount, "event")} of the nemesis left out`,
-    silentCount === 0
-      ? null
-      : `${counted(silentCount, "answer")} of nil ${silentCount === 1 ? "says" : "say"} nothing`,
+    nemesisEventCount === 0 ? null : `${counted(nemesisEventCount, "nemesis event")} ignored`,
+    silentCount === 0 ? null : `${counted(silentCount, "nil response")} treated as unknown`,
   ].filter((part) => part !== null);
   const read = [
     counted(operationCount, "operation"),
@@ -180,13 +178,14 @@ function renderFinding(finding: HistoryFinding, page: Page): string[] {
 function remedyText(remedy: Remedy): string {
   if ("initial" in remedy) {
     const value = JSON.stringify(remedy.initial);
-    return `It would be right if ${value} had been there in the beginning: ${commandLine(["--initial", value])}`;
+    return `The history would pass if the initial value were ${value}: ${commandLine(["--initial", value])}`;
   }
-  if ("model" in remedy) return `It would be right if entries came out in any order: --model ${remedy.model}`;
+  if ("model" in remedy)
+    return `The history would pass if entries could be dequeued in any order: --model ${remedy.model}`;
   if ("nilRead" in remedy) {
-    return "It would be right if a read of nil said nothing, as Knossos has it: --nil unknown";
+    return "The history would pass if reads of nil were ignored, as in Knossos: --nil unknown";
   }
-  return "It would be right if a failed cas said nothing, as Knossos has it: --failed-cas ignored";
+  return "The history would pass if a failed cas were ignored, as in Knossos: --failed-cas ignored";
 }
 
 function dataText(value: Data): string {

@@ -36,9 +36,7 @@ export function renderTransactions(
   const none = (known: string): string =>
     `no isolation level${named("unknown").length === 0 ? "" : ` ${known}`}`;
   const left =
-    reading.nemesisEventCount === 0
-      ? ""
-      : `; ${counted(reading.nemesisEventCount, "event")} of the nemesis left out`;
+    reading.nemesisEventCount === 0 ? "" : `; ${counted(reading.nemesisEventCount, "nemesis event")} ignored`;
   const facts = [
     ["format", format + (isFormatGuessed ? " (guessed)" : "")],
     ...(checked.model === "transactions" ? [] : [["judged", `as ${checked.model}`]]),

@@ -88,7 +88,7 @@ function stateParts(model: RunModel, states: StateHistory, machine: number, even
   const name = model.payload.machines[machine] ?? "";
   const found = states.after(machine, event);
   if (found === null) {
-    return [element("h3", {}, `State of ${name}`), quiet("none: it is down, or shows no state")];
+    return [element("h3", {}, `State of ${name}`), quiet("none: the machine is down, or reports no state")];
   }
   const { every } = model.payload.states;
   const isThis = found.event === event;
@@ -98,7 +98,7 @@ function stateParts(model: RunModel, states: StateHistory, machine: number, even
     changeList(found.changes),
     element("h3", {}, `State of ${name} after it`),
     ...(every > 1
-      ? [quiet(`Every ${every}th state is in this report; this one is of event #${found.event}.`)]
+      ? [quiet(`Every ${every}th state is in this report; this one is from event #${found.event}.`)]
       : []),
     element("pre", { id: "detail-state" }, JSON.stringify(found.state, null, 2)),
   ];

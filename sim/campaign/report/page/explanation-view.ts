@@ -99,8 +99,8 @@ function partList(
       return [actionButton(() => select(event), { "aria-label": label }, operation?.id ?? ""), text];
     }),
   ];
-  const nothing = "Nothing by itself: without any one part it still fails.";
-  const others = `Without any one of the other ${otherParts} parts it still fails.`;
+  const nothing = "No single part is required: the run still fails if any one is removed.";
+  const others = `The run still fails if any one of the other ${otherParts} parts is removed.`;
   return element(
     "ul",
     { class: "parts", id: "parts" },

@@ -31,9 +31,7 @@ export function showLegend({ payload, marks }: RunModel): void {
           [box({ fill: "var(--change)" }), "change of the cluster"] as const,
           [box({ fill: "var(--absent)" }), "no member"] as const,
         ]),
-    ...(isMarked
-      ? [[diamond, "what happens to a machine in a moment: its disk, a process, a detour"] as const]
-      : []),
+    ...(isMarked ? [[diamond, "a disk, process or detour event on a machine"] as const] : []),
     [box({ fill: "none", stroke: "var(--bad)", "stroke-width": 2 }), "in the counterexample"],
     [line("M1 12 L10 4 L21 4", "accent", 2.5), "what led to the selected event"],
   ];

@@ -57,11 +57,11 @@ function verdictText(history: KeyHistory, operations: readonly PageOperation[]):
     case "order":
       return `Linearizable: each operation can be given one moment (the dot) at which it happened; their order is numbered.`;
     case "stuck":
-      return `Not linearizable: the longest order${isOfProof ? " of the operations of the counterexample" : ""} has ${points.length} operations. ${names} cannot follow: no answer left fits what the key holds then.`;
+      return `Not linearizable: the longest order${isOfProof ? " of the operations of the counterexample" : ""} has ${points.length} operations. ${names} cannot follow: no remaining response matches the key's value at that point.`;
     case "unknown":
-      return `Too many orders to try them all; as far as ${points.length} operations the numbered order is right.`;
+      return `Too many orders to try them all; the numbered order is valid for the first ${points.length} operations.`;
     case "none":
-      return "What these operations mean is known to the system's model alone: no order is shown.";
+      return "No order is shown, because only the system's own model can interpret these operations.";
   }
 }
 

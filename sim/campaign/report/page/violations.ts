@@ -59,7 +59,7 @@ export function createViolationsView(
         ? []
         : [certificateItem(operation, () => actions.select(operation, violation))];
     });
-    const badge = expected === null ? "a promise was broken" : `expected: ${expected}`;
+    const badge = expected === null ? "a guarantee was violated" : `expected: ${expected}`;
     const certificate = [
       element("ul", { class: "certificate", "aria-label": "Operations that cannot all be right" }, ...items),
       ...(rest > 0 ? [quiet(`and ${rest} more operations`)] : []),

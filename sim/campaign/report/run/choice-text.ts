@@ -15,7 +15,7 @@ const CHOICES: readonly (readonly [place: RegExp, words: string])[] = [
   [/^net\/(.+)>(.+)\/cut$/, "in which pieces $2 reads what $1 has written"],
   [/^net\/(.+)>(.+)\/break$/, "whether the connection from $1 to $2 breaks"],
   [/^net\/near$/, "which machine is near"],
-  [/^name\/(.+)\/delay$/, "how long $1 looks for a name"],
+  [/^name\/(.+)\/delay$/, "how long a DNS lookup by $1 takes"],
   [/^name\/(.+)\/failure$/, "whether $1 finds a name"],
   [/^port\/(.+)$/, "from which port $1 connects"],
   [/^random\/(.+)$/, "a random number that $1 draws for itself"],
@@ -24,7 +24,7 @@ const CHOICES: readonly (readonly [place: RegExp, words: string])[] = [
   [/^disk\/(.+)\/latency$/, "how long the disk of $1 takes"],
   [/^disk\/(.+)\/failure$/, "whether the disk of $1 fails"],
   [/^disk\/(.+)\/(?:loss|tree|replaced|power)$/, "what a crash leaves on the disk of $1"],
-  [/^disk\/(.+)\/parts$/, "how much of a new file the disk of $1 takes at once"],
+  [/^disk\/(.+)\/parts$/, "how much of a new file the disk of $1 writes at once"],
   [/^disk\/(.+)\/rot$/, "which bit on the disk of $1 flips"],
 ];
 

@@ -34,13 +34,13 @@ const WORDS: Readonly<Record<string, (data: Data) => string>> = {
   "machine.boot": ({ incarnation, release }) =>
     `${incarnation === 1 ? "boots" : "restarts"}${release === undefined ? "" : `, release ${text(release)}`}`,
   "machine.crash": () => "CRASHES",
-  "machine.resume": ({ waitedUs }) => `takes up what has waited ${time(Number(waitedUs))}`,
+  "machine.resume": ({ waitedUs }) => `resumes work that has waited ${time(Number(waitedUs))}`,
   "origin.query": ({ id, queued }) => `the origin receives query ${text(id)}, with ${text(queued)} waiting`,
   "origin.response": ({ id, failure }) =>
     failure === null ? `the origin completes query ${text(id)}` : `query ${text(id)} FAILS: ${text(failure)}`,
   "process.kill": ({ process }) => `background process ${text(process)} FAILS`,
   "hook.detour": ({ detour }) => `takes the detour ${text(detour)}`,
-  "hook.crashpoint": ({ point }) => `is to die at ${text(point)}`,
+  "hook.crashpoint": ({ point }) => `will crash at ${text(point)}`,
   "operator.call": (change) => `is asked by the operator to ${changeText(change)}`,
   "operator.return": ({ isDone, problem, ...change }) =>
     isDone === true
@@ -52,7 +52,7 @@ const WORDS: Readonly<Record<string, (data: Data) => string>> = {
   "net.drop": ({ from, reason, message }) =>
     `LOST from ${text(from)} (${text(reason)}): ${dataText(message)}`,
   "disk.append": ({ bytes }) => `writes ${String(bytes)} bytes to its disk`,
-  "disk.sync": ({ bytes }) => `has ${String(bytes)} bytes safe on its disk`,
+  "disk.sync": ({ bytes }) => `has ${String(bytes)} bytes synced to its disk`,
   "disk.replace": ({ bytes }) => `has replaced its file by ${String(bytes)} bytes`,
   "disk.full": () => "DISK FULL, nothing written",
   "disk.failure": ({ what }) => `DISK FAILS: ${text(what)}`,
@@ -71,7 +71,7 @@ const WORDS: Readonly<Record<string, (data: Data) => string>> = {
     problem === null ? `is connected to ${text(to)}` : `CANNOT CONNECT to ${text(to)} (${text(problem)})`,
   "socket.accept": ({ from }) => `accepts a connection from ${text(from)}`,
   "socket.forgotten": ({ peer }) =>
-    `sends to ${text(peer)} what NOBODY PASSES ON: the connection was idle for too long`,
+    `sends to ${text(peer)} data that is DROPPED: the connection was idle for too long`,
   "socket.lost": ({ peer, problem }) => `LOSES its connection with ${text(peer)} (${text(problem)})`,
   "machine.exit": () => "stops: its program has ended",
   journal({ operation: _operation, ...note }) {

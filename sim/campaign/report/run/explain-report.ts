@@ -45,7 +45,7 @@ export function renderExplanation(
       page,
     ),
     "",
-    style.strong("When it was decided: how often it fails if all later choices are redrawn"),
+    style.strong("When it was decided: the failure rate if all later random choices are redrawn"),
     ...noReturnLines(explanation, describe, page),
     "",
     style.strong("What it needs"),
@@ -102,10 +102,12 @@ function partLines({ parts, plan }: FailureExplanation, { style }: Page): string
   const shown = necessary.slice(0, PARTS_SHOWN_MAX).map((part) => `  ${visible(partText(part, plan))}`);
   const hidden = necessary.length - shown.length;
   return [
-    ...(necessary.length === 0 ? ["  nothing by itself: without any one part it still fails"] : shown),
+    ...(necessary.length === 0
+      ? ["  no single part is required: the run still fails if any one is removed"]
+      : shown),
     ...(hidden === 0 ? [] : [style.faint(`  … and ${count(hidden)} more`)]),
     ...(others === 0
       ? []
-      : [style.faint(`  without any one of the other ${counted(others, "part")} it still fails`)]),
+      : [style.faint(`  the run still fails without any one of the other ${counted(others, "part")}`)]),
   ];
 }

@@ -52,10 +52,10 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
         ...(protocol === CALLS ? [] : [`they speak ${visible(protocol)} to a server on their machine;`]),
         ...(isQuiet(plan)
           ? [
-              `nobody asks for anything before ${plan.progress?.keepMs === undefined ? "the final reads" : "the faults end"};`,
+              `no client sends requests before ${plan.progress?.keepMs === undefined ? "the final reads" : "the faults end"};`,
             ]
           : []),
-        `each is answered within ${exactSpan(deadlineMs)}${impatient === 0 ? "" : ","}`,
+        `each has a deadline of ${exactSpan(deadlineMs)}${impatient === 0 ? "" : ","}`,
         ...(impatient === 0 ? [] : [`${count(impatient)} of them sooner`]),
       ],
     ],
@@ -71,7 +71,7 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
     ...clockFacts(plan),
     ...settingFacts(plan),
     ["checked", plan.invariants.join(", ").split(" ")],
-    ...(choiceCount > 0 ? [["choices", [`${count(choiceCount)} made by hand`]] as const] : []),
+    ...(choiceCount > 0 ? [["choices", [`${count(choiceCount)} set in the plan`]] as const] : []),
   ];
   return [
     page.style.strong(visible(runName(plan))),
@@ -92,17 +92,17 @@ function phasesText({ phases, progress }: Plan, ran: Ran | undefined): string[] 
       faults,
       ...(keepMs === undefined
         ? []
-        : [`progress of a quorum while the last fault is kept for ${exactSpan(keepMs)} or more,`]),
+        : [`a quorum must keep working while the last fault lasts ${exactSpan(keepMs)} or more,`]),
       `${exactSpan(phases.settleMs - phases.healMs)} or more to recover,`,
       "final reads;",
-      `each may take ${exactSpan(limitMs)}`,
+      `each phase may take ${exactSpan(limitMs)}`,
     ];
   }
   const { healMs, settleMs, endMs } = ran?.plan.phases ?? phases;
   const quorum = ran?.progress?.quorum;
   return [
     faults,
-    ...(quorum === undefined ? [] : [`progress of ${names(quorum)} demanded until ${exactSpan(healMs)},`]),
+    ...(quorum === undefined ? [] : [`${names(quorum)} must make progress until ${exactSpan(healMs)},`]),
     `${progress === undefined ? "recovered by" : "final reads from"} ${exactSpan(settleMs)},`,
     `end at ${exactSpan(endMs)}`,
   ];
@@ -140,13 +140,11 @@ function clockFacts(plan: Plan): Facts {
   const isRelative = plan.cluster.ttlMode === "relative";
   const beyond = clocksBeyondSkew(plan);
   if (beyond !== null) {
-    return [["clocks", `NOT OWED is what depends on clocks: ${beyond}`.split(" ")]];
+    return [["clocks", `guarantees that depend on clocks are WAIVED: ${beyond}`.split(" ")]];
   }
   const words = [
-    ...(clockSkewMs > 0 ? [`wrong within a band of ${exactSpan(clockSkewMs)}`] : []),
-    ...(isRelative
-      ? [`values expire by monotonic ones, of rates wrong by ${clockDriftPpm} ppm at most`]
-      : []),
+    ...(clockSkewMs > 0 ? [`skewed within a range of ${exactSpan(clockSkewMs)}`] : []),
+    ...(isRelative ? [`values expire by monotonic clocks, which drift by ${clockDriftPpm} ppm at most`] : []),
   ];
   return words.length === 0 ? [] : [["clocks", [words.join("; ")]]];
 }

@@ -32,11 +32,12 @@ export function describeDecision(
         : atCall(jump, callStory.calls),
       explained.jumpEffect,
     );
-  if (odds.length <= 1) return "The run takes no choices: its operations and faults alone decide it.";
+  if (odds.length <= 1)
+    return "The run makes no random choices: its operations and faults alone cause the failure.";
   const shares = odds.map(shareOf);
   return Math.max(...shares) - Math.min(...shares) > 0.2
-    ? "No single moment decides it: the odds change little by little."
-    : "No single choice decides it: whatever is drawn, the odds stay about the same.";
+    ? "No single moment causes the failure: its probability changes gradually."
+    : "No single random choice causes the failure: its probability stays about the same.";
 }
 
 function atEvent(event: StoryStep | null, plan: Plan, describe: DescribeEvent): string {
@@ -61,7 +62,7 @@ function jumpText(
   where: string,
   effect?: ChoiceEffect,
 ): string {
-  const odds = `The odds go from ${percent(shareOf(before))} to ${percent(shareOf(after))} at ${instant(atUs)} ms`;
+  const odds = `The failure rate goes from ${percent(shareOf(before))} to ${percent(shareOf(after))} at ${instant(atUs)} ms`;
   if (decisive === null) {
     const shown = choices.slice(0, CHOICES_SHOWN_MAX).map(({ identity }) => identity);
     const more = choices.length - shown.length;

@@ -116,7 +116,7 @@ function waitedLines({ outcome, events }: Replay, { style, width }: Page): strin
   const waiting = outcome.plan.faults.filter(waitsForStep);
   const inVain = waiting.filter((fault) => faultTimes(fault, events) === null);
   if (inVain.length === 0) return [];
-  const text = `${count(inVain.length)} of ${counted(waiting.length, "fault")} with a step did not happen:`;
+  const text = `${count(inVain.length)} of ${counted(waiting.length, "fault")} waiting for a protocol step did not happen:`;
   const names = inVain.map(({ kind, startMs }) => `${kind} from ${exactSpan(startMs)}`);
   return [style.faint(text), ...indented(wrapList(names, width - 2), "  ")];
 }
@@ -226,7 +226,7 @@ function statisticsFacts(statistics: RunStatistics, { trials }: Plan): [string, 
 }
 
 function unaskedText({ unasked = 0 }: RunStatistics["operations"]): string {
-  return unasked === 0 ? "" : `; ${count(unasked)} more were planned, and the run ended before`;
+  return unasked === 0 ? "" : `; ${count(unasked)} more were planned, but the run ended first`;
 }
 
 function diskText(disk: DiskStatistics): string {

@@ -76,9 +76,9 @@ export function renderState(
   const changes = diffJson(before?.describe(), state);
   const changed =
     before === null
-      ? ["it had none before"]
+      ? ["the machine had no state before"]
       : changes.length === 0
-        ? ["nothing: this event did not touch it"]
+        ? ["nothing: the state is unchanged"]
         : changeLines(changes, inner);
   return [
     title,

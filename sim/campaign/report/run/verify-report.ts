@@ -36,7 +36,7 @@ export const verifyResultSchema = z
   .strictObject({
     kind: z.literal("cache-sim-verify"),
     version: z.literal(1),
-    verdict: z.enum(VERDICTS).describe("The worst of the findings. The exit code is 1, 3 or 0."),
+    verdict: z.enum(VERDICTS).describe("The worst verdict among the findings. The exit code is 1, 3 or 0."),
     findings: z.array(findingSchema),
   })
   .describe("Whether a change has repaired findings.");
@@ -83,7 +83,7 @@ export function renderVerified(finding: VerifiedFinding, page: Page): string[] {
     ...(hiddenCount > 0
       ? [page.style.faint(`${INDENT}… and ${counted(hiddenCount, "more note")}: see --json`)]
       : []),
-    ...(regression === null ? [] : paragraph(`Kept as ${regression}, which run replays.`, page)),
+    ...(regression === null ? [] : paragraph(`Kept as ${regression}, which cache-sim run replays.`, page)),
     "",
   ];
 }

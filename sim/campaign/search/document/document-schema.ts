@@ -39,25 +39,25 @@ const violation = z.strictObject({
   key: text.nullable(),
   summary: text.describe("One sentence that says what is wrong."),
   operations: z.array(operation).describe("The few operations that cannot all be right."),
-  steps: z.array(text).optional().describe("Of a trial: its calls in their order."),
-  cause: text.optional().describe("What tells this bug from others."),
+  steps: z.array(text).optional().describe("The calls of a trial, in order."),
+  cause: text.optional().describe("Distinguishes this bug from others."),
   formerCause: text
     .optional()
-    .describe("Of a trial: its cause in older reports, which identify findings by route."),
+    .describe("The cause of a trial's finding in older reports, which identify findings by route."),
   source: z
     .strictObject({ file: text, line: count })
     .optional()
     .describe("The line that is nearest to the bug."),
   code: codeSchema.optional(),
-  damage: z.enum(DAMAGES).optional().describe("Of a trial: what it has done to the service or its users."),
+  damage: z.enum(DAMAGES).optional().describe("The damage that a trial did to the service or its users."),
   impact: z
     .enum(IMPACTS)
     .optional()
-    .describe("Of a trial: an observation that decides its severity in place of `damage`."),
-  rule: name.optional().describe("Of a trial: the rule of its judge that it breaks."),
-  suspect: suspectSchema.optional().describe("Of a trial: the order or the fault that its plan tries first."),
+    .describe("An observation that decides a trial's severity in place of `damage`."),
+  rule: name.optional().describe("The detection rule that the trial violates."),
+  suspect: suspectSchema.optional().describe("The interleaving or fault that the trial's plan tries first."),
   error: text.optional().describe("The error that nobody has caught, or that has ended a program."),
-  isLater: z.boolean().optional().describe("Its run has another violation before it."),
+  isLater: z.boolean().optional().describe("True if the same run has an earlier violation."),
   notes: z.array(text),
   endedBy: name.optional().describe("What ended the policy's promise in that run."),
 });
@@ -69,7 +69,7 @@ const trialCounts = {
   ordersInAll: count,
   unchanged: count
     .optional()
-    .describe("The pairs that --changed has skipped, since they have held with the same code."),
+    .describe("The pairs that --changed skipped, because they passed with the same code."),
   skipped: z
     .array(z.strictObject({ request: text, why: text }))
     .optional()
@@ -97,9 +97,9 @@ const problem = <Example extends z.ZodType>(example: Example) =>
     shape: z
       .array(text)
       .optional()
-      .describe("Of a failure: what its fingerprint has besides the name and the policy."),
-    seedCount: count.describe("In how many seeds."),
-    seed: seed.describe("The lowest of them."),
+      .describe("The parts of a failure's fingerprint other than the name and the policy."),
+    seedCount: count.describe("The number of seeds that show the problem."),
+    seed: seed.describe("The lowest seed that shows the problem."),
     example,
   });
 const problems = <Example extends z.ZodType>(example: Example) => z.array(problem(example));
@@ -108,14 +108,16 @@ const bars = z.array(z.tuple([count, count]));
 
 const expectation = z.strictObject({
   bound: text.refine((bound) => !("problem" in parseBound(bound)), "expected a bound of a known measure"),
-  measuredCount: count.describe("Runs that say something of the measure."),
-  beyondCount: count.describe("Those that are beyond the bound by themselves."),
-  part: z.number().describe("Of a share or a mean: so much of so much."),
+  measuredCount: count.describe("The number of runs with a value for the measure."),
+  beyondCount: count.describe("The number of runs whose own value violates the bound."),
+  part: z.number().describe("The numerator of a ratio or mean."),
   whole: z.number(),
-  valueCount: count.describe("Of a quantile: single values, those below the limit, and those not above it."),
+  valueCount: count.describe(
+    "The number of samples of a quantile. The next fields count those below the limit, and those not above it.",
+  ),
   lessCount: count,
   atMostCount: count,
-  bars: bars.describe("Histogram of the values, 64 bars an octave; milliseconds in microseconds."),
+  bars: bars.describe("Histogram of the values, with 64 buckets per doubling. Times are in microseconds."),
   worst: z.strictObject({ seed, value: z.union([z.number(), z.literal("never")]) }).nullable(),
 });
 
@@ -127,17 +129,19 @@ const tally = z.strictObject({
     ok: count,
     fail: count,
     indeterminate: count,
-    unasked: count
-      .optional()
-      .describe("Further ones of the plans, which the clients did not come to before the runs ended."),
+    unasked: count.optional().describe("Planned operations that were not issued before the runs ended."),
     progressRuns: count.optional().describe("Runs in which some operation had to succeed after the faults."),
-    keptFaultRuns: count.optional().describe("Those of them in which a fault lasted outside the quorum."),
+    keptFaultRuns: count
+      .optional()
+      .describe("Runs in which operations had to succeed during a fault outside the quorum."),
     sampledKeys: count
       .optional()
       .describe("Keys that were checked, added up over the runs that checked only a sample."),
-    uncheckedKeys: count.optional().describe("The other keys of those runs."),
+    uncheckedKeys: count
+      .optional()
+      .describe("Keys that were not checked, in runs that checked only a sample."),
     longRuns: count.optional().describe("Long measurements, which had only the basic monitors."),
-    quietRuns: count.optional().describe("Runs in which nobody asked for anything before the final reads."),
+    quietRuns: count.optional().describe("Runs in which no client sent a request before the final reads."),
   }),
   eventCount: count,
   virtualUs: count,
@@ -159,7 +163,7 @@ const tally = z.strictObject({
     .array(z.tuple([name, count, count]))
     .optional()
     .describe(
-      "How much there was of what happened, and what it cost: sums over the runs of the logarithm in eighths of an octave, and of its square.",
+      "Event counts and costs. Each has the sum over all runs of its logarithm (8 steps per doubling), and the sum of the squared logarithms.",
     ),
   recoveries: z
     .array(
@@ -175,9 +179,11 @@ const tally = z.strictObject({
   gates: z
     .array(expectation)
     .optional()
-    .describe("What the runs say of each bound that the scenario has for the policy."),
-  violations: problems(violation).describe("By invariant, failures by their fingerprint as well."),
-  excused: problems(violation).describe("Of runs in which the policy's promise had ended."),
+    .describe("The measurements for each bound that the scenario has for the policy."),
+  violations: problems(violation).describe(
+    "Violations, grouped by invariant. Failures are also grouped by fingerprint.",
+  ),
+  excused: problems(violation).describe("Violations in runs where the policy's guarantee was waived."),
   errors: problems(text).describe("Runs that could not be finished, by kind of error."),
   rerunCount: count.describe("Seeds that were run twice."),
   mismatches: problems(z.strictObject({ summary: text, divergence: z.json() })).describe(
@@ -194,16 +200,18 @@ const tally = z.strictObject({
   faults: z
     .strictObject({ ...trialCounts, ordersExpected: count, table: faultTable })
     .optional()
-    .describe("Of the search for partial failures: a pair is a place for faults, and an order is one fault."),
+    .describe(
+      "Counts of the partial-failure search. Here a pair means a fault injection point, and an order means one fault.",
+    ),
   scaleOut: z
     .strictObject({ ...trialCounts, watchedMs: count.optional(), ordersExpected: count, table: raceTable })
     .optional()
-    .describe("Of scale-out: a pair is a sequence of requests, and has one order."),
+    .describe("Counts of the scale-out search. Here a pair means a sequence of requests, and has one order."),
   races: z
     .strictObject({ ...trialCounts, ordersExpected: count, table: raceTable })
     .optional()
     .describe(
-      "Of the search for races: the pairs of requests and the overlapping orders that it has tried, and how many there are.",
+      "Counts of the race search: how many request pairs and interleavings it tried, and how many exist.",
     ),
   tested: z
     .strictObject({
@@ -220,7 +228,7 @@ const tally = z.strictObject({
         .describe("The kinds of bugs that a backend such as PGlite cannot show."),
     })
     .optional()
-    .describe("Of services: what the runs with the built-in checks have tested."),
+    .describe("For services: what the runs with the built-in checks have tested."),
   routes: z
     .array(
       z.strictObject({
@@ -230,12 +238,12 @@ const tally = z.strictObject({
       }),
     )
     .optional()
-    .describe("Of services: which requests worked, and what the others got."),
+    .describe("For services: which requests worked, and what the others got."),
   judged: z
     .array(z.tuple([name, count]))
     .optional()
     .describe(
-      "Of services: in how many runs each kind of bug was looked for, and each own invariant checked.",
+      "For services: in how many runs each kind of bug was looked for, and each own invariant checked.",
     ),
   code: z
     .array(
@@ -264,7 +272,9 @@ const row = z.strictObject({
   tally,
   isComplete: z.boolean(),
   file: text,
-  mustHold: z.array(name).describe("Breaking one of these is a failure, anything else a measurement."),
+  mustHold: z
+    .array(name)
+    .describe("The invariants whose violation fails the campaign. Other violations are only counted."),
   reachable: z.array(name).optional().describe("What the runs could exercise, as kind/name."),
 });
 
@@ -284,24 +294,27 @@ export const documentSchema = z
     }),
     isComplete: z.boolean(),
     stoppedBy: z.enum(["signal", "time", "failures"]).nullable(),
-    missingShards: z.array(count).optional().describe("Of a merged report: those that left none."),
+    missingShards: z
+      .array(count)
+      .optional()
+      .describe("The shards whose reports are missing from a merged report."),
     regressions: z.strictObject({ replayed: count, wrong: z.array(name) }),
     keptPlans: z
       .array(z.strictObject({ from: z.enum(["regressions", "corpus"]), file: text, summary: text }))
       .optional()
-      .describe("Plans of earlier failures that did not end as they have to."),
+      .describe("Plans of earlier failures whose replay had an unexpected result."),
     rows: z.array(row),
     findings: z
       .array(
         z.strictObject({
-          id: name.describe("Of the defect: the same in every campaign that finds it."),
+          id: name.describe("The id of the bug, which is the same in every campaign that finds it."),
           kind: z.enum(FINDING_KINDS),
           name,
           policy: name,
           shape: z.array(text).nullable(),
-          seedCount: count.describe("In how many seeds, of all scenarios."),
+          seedCount: count.describe("The number of seeds that show the bug, over all scenarios."),
           scenarios: z.array(name),
-          scenario: name.describe("The one to look at, with the seed."),
+          scenario: name.describe("The scenario of the example run."),
           seed,
           summary: text,
           isKnown: z.boolean().describe("Whether the baseline has it."),
@@ -322,7 +335,7 @@ export const documentSchema = z
             )
             .optional()
             .describe(
-              "The ways in which it shows: what is broken, and the kinds of operations that prove it.",
+              "The symptoms of the bug: the violated invariant, and the kinds of operations that prove it.",
             ),
         }),
       )
@@ -368,13 +381,13 @@ export const documentSchema = z
         }),
       )
       .optional()
-      .describe("Of services: what was tested of each variant; made from the rows."),
+      .describe("For services: what was tested of each variant; made from the rows."),
     diagnoses: z
       .array(diagnosisSchema)
       .optional()
-      .describe("Of services: the story and the line of each finding. They depend on the machine."),
+      .describe("For services: the story and the line of each finding. They depend on the machine."),
     timings: z
       .strictObject({ workers: count, elapsedMs: z.number(), busyMs: z.array(z.number()) })
-      .describe("All that depends on the machine."),
+      .describe("The figures that depend on the computer that ran the campaign."),
   })
   .describe("A campaign of cache-sim, or a part of one.");

@@ -42,7 +42,7 @@ export function readDocument(file: string): CampaignDocument {
     );
   if (version !== DOCUMENT_VERSION)
     throw new DocumentError(
-      `${file}: a report of version ${JSON.stringify(version)}, and this cache-sim reads version ${DOCUMENT_VERSION}; write it anew`,
+      `${file}: a report of version ${JSON.stringify(version)}, and this cache-sim reads version ${DOCUMENT_VERSION}; run the campaign again to write a new report`,
     );
   const checked = documentSchema.safeParse(source.value);
   if (!checked.success) {
@@ -65,7 +65,7 @@ function wrongRegressions({ regressions }: CampaignDocument): KeptPlan[] {
   return regressions.wrong.map((name) => ({
     from: "regressions",
     file: `scenarios/regressions/${name}.json`,
-    summary: "did not end as it has to",
+    summary: "had an unexpected result",
   }));
 }
 

@@ -64,7 +64,7 @@ function indexOf({ file, document }: NamedDocument, first: NamedDocument, fileCo
   const expected = first.document.campaign;
   if (campaign.identity !== expected.identity) {
     const difference = differenceOf(expected, campaign);
-    throw new DocumentError(`${file}: of another campaign than ${first.file}: ${difference}`);
+    throw new DocumentError(`${file}: belongs to a different campaign than ${first.file}: ${difference}`);
   }
   const whole = campaign.shard === null ? file : first.file;
   if (campaign.shard === null || expected.shard === null) {

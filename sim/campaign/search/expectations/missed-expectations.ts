@@ -45,7 +45,7 @@ function sentence(
   const runs = `${measuredCount} ${measuredCount === 1 ? "run" : "runs"}`;
   const measured =
     value === null
-      ? `beyond it in ${beyondCount} of ${runs}`
+      ? `bound violated in ${beyondCount} of ${runs}`
       : `measured ${figureText(value, measure.unit, bound)} over ${runs}`;
   return `expected ${bound}, ${measured}; the worst is seed ${worst.seed} with ${figureText(worst.value, measure.unit, bound)}`;
 }

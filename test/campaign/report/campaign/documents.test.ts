@@ -169,7 +169,7 @@ describe("the reports of all shards", () => {
     for (const [change, difference] of mistakes) {
       const other = { file: "other", document: { ...two.document, campaign: { ...campaign, ...change } } };
       expect(() => shardsOf([one, other, three])).toThrow(
-        new DocumentError(`other: of another campaign than 1.json: ${difference}`),
+        new DocumentError(`other: belongs to a different campaign than 1.json: ${difference}`),
       );
     }
     const part = { file: "whole", document: whole };

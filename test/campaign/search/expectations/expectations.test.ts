@@ -122,7 +122,7 @@ describe("a bound on each run", () => {
         name: "recovery <= 3s",
         seedCount: 1,
         seed: 2,
-        example: "expected recovery <= 3s, beyond it in 1 of 2 runs; the worst is seed 2 with 3.1 s",
+        example: "expected recovery <= 3s, bound violated in 1 of 2 runs; the worst is seed 2 with 3.1 s",
       },
     ]);
   });

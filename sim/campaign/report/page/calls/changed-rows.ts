@@ -39,7 +39,7 @@ export function changedRowsView(
     element("h3", {}, "Rows that changed"),
     quiet(
       rows.length === 0
-        ? "None, of the tables that the trial compares."
+        ? "No rows changed in the tables that the trial compares."
         : "Read from the stores, before and after all of these steps.",
     ),
     element("ul", { id: "changed-rows", class: "changes" }, ...items),
