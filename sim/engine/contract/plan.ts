@@ -132,6 +132,8 @@ export function hasRule({ rules }: Pick<Plan, "rules">, rule: Rule): boolean {
   return rules?.includes(rule) === true;
 }
 
+const opaqueTrials: z.ZodType<Opaque<"plan">, Opaque<"plan">> = z.any();
+
 export const planSchema = z.strictObject({
   format: z.literal(PLAN_FORMAT),
   version: z.literal(PLAN_VERSION),
@@ -197,7 +199,7 @@ export const planSchema = z.strictObject({
   /** Consistency is checked only on these keys, out of `of`. Default: on all. */
   keySample: z.strictObject({ keys: z.array(text).min(1).max(KEYS_MAX), of: z.int().min(1) }).optional(),
   /** With this, operations have no times, and the system drives the run. `SystemLoader.planSchema` validates it. */
-  trials: z.any().optional() as z.ZodOptional<z.ZodType<Opaque<"plan">, Opaque<"plan">>>,
+  trials: opaqueTrials.optional(),
   faults: z.array(faultSchema).max(100_000),
   /**
    * The most machines that may be missing acknowledged data at one time. A fault with `when` ignores its trigger if
