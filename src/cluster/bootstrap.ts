@@ -6,6 +6,7 @@
  * those who see each other offers to begin with all of them. Each who sees the same accepts, and accepts nothing else until the
  * offer is taken back, or whoever made it is gone. When all have accepted, it begins, and notifies the others.
  */
+import { includes } from "../base/configuration.ts";
 import type { Acceptance, NodeIncarnation, Notice, Offer } from "./notice.ts";
 
 /** For so long nothing must have changed. Whoever knows this node, and runs, has called it by then: see `RETRY_MS_MAX`. */
@@ -32,6 +33,12 @@ export interface Founding {
    * @returns the founders, once it is this node's turn to begin
    */
   step(nowMs: number, around: Surroundings): readonly NodeIncarnation[] | null;
+  /**
+   * The founders of the cluster that a running node announces. A proposer that crashes before its announcement finds the cluster on
+   * its disk, but not the founders. The others would then take themselves for members with lost disks, and wait for each other.
+   * So they recognize the first configuration of the offer that they have accepted.
+   */
+  foundersOf(notice: Pick<Notice, "configuration" | "founders">): readonly NodeIncarnation[];
 }
 
 /** @param expected how many must be there */
@@ -44,6 +51,8 @@ class Founder implements Founding {
   accepted: Acceptance | null = null;
   private readonly self: NodeIncarnation;
   private readonly expected: number;
+  /** The founders of the last accepted offer. They are kept when its proposer is gone. */
+  private acceptedFounders: readonly NodeIncarnation[] = [];
   private offers = 0;
   private offeredMs = 0;
   private seen = "";
@@ -77,14 +86,28 @@ class Founder implements Founding {
     const [first] = founders as [NodeIncarnation];
     if (first.name !== this.self.name) {
       const offer = linked.get(first.name)?.notice?.offer ?? null;
-      if (offer !== null && textOf(offer.founders) === seen)
+      if (offer !== null && textOf(offer.founders) === seen) {
         this.accepted = { ...first, number: offer.number };
+        this.acceptedFounders = founders;
+      }
       return null;
     }
     if (founders.length < this.expected || nowMs - this.sinceMs < SETTLE_MS) return null;
     this.offer = { number: ++this.offers, founders };
     this.offeredMs = nowMs;
     return this.step(nowMs, around);
+  }
+
+  foundersOf({
+    configuration,
+    founders,
+  }: Pick<Notice, "configuration" | "founders">): readonly NodeIncarnation[] {
+    if (founders.length > 0 || configuration?.epoch !== 1) return founders;
+    const { members } = configuration;
+    const accepted = this.acceptedFounders;
+    const isSame =
+      members.length === accepted.length && accepted.every(({ name }) => includes(members, name));
+    return isSame ? accepted : [];
   }
 
   /** All who look for a cluster, this node too, by name; null while somebody may belong to one. */

@@ -147,7 +147,7 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
       if (notice === null || notice.configuration === null) continue;
       const difference = differenceOf(terms, notice.terms, options.usualParameters);
       if (difference === null) {
-        return { configuration: notice.configuration, founders: notice.founders, isFirst: false };
+        return { configuration: notice.configuration, founders: founding.foundersOf(notice), isFirst: false };
       }
       throw otherOptions(name, difference);
     }
