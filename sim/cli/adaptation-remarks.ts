@@ -48,5 +48,5 @@ function dataLossRemark({ name, survives, machines }: System, scenarios: readonl
   );
   if (losses.length === 0) return [];
   const listed = losses.map((loss) => `"${loss}"`).join(", ");
-  return [`crashes keep synced data, since ${name} does not say survives: [${listed}]`];
+  return [`simulated crashes leave synced data intact, since ${name} does not declare survives: [${listed}]`];
 }

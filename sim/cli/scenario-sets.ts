@@ -12,7 +12,7 @@ export interface SetFacts {
 /** What `list` says of each set of shipped scenarios. */
 export const SET_FACTS: Readonly<Record<keyof typeof SCENARIO_SETS, SetFacts>> = {
   core: { purpose: "A short tour of the common faults", cpuSeconds: 17 },
-  general: { purpose: "core, and all others that fit any system", cpuSeconds: 48 },
+  general: { purpose: "core, plus all scenarios for any system", cpuSeconds: 48 },
   dense: { purpose: "Many faults in short runs, for Node.js services", cpuSeconds: 9 },
   replicas: { purpose: "Elections and leases of replicated services", cpuSeconds: 5 },
   protocol: { purpose: "Faults aimed at the messages of a policy", cpuSeconds: 15 },

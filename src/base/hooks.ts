@@ -102,7 +102,8 @@ export const PROBES = {
   "forgotten-together": "a record past its grace period was dropped, since every replica had held it",
   "forgotten-early":
     "capacity was low, so a record that every replica had held was dropped before its grace period was over",
-  fenced: "stubs of evicted values piled up, so the present nodes fenced the absent ones",
+  fenced:
+    "too many markers of evicted values piled up, so the reachable nodes fenced off the unreachable ones",
   "settled-late": "a replica took over a record past its grace period that it had missed",
   "write-unclear": "a write ended with an unknown outcome",
 } as const;

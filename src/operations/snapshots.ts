@@ -109,7 +109,7 @@ export function createSnapshots(
         requirePath(file);
         if (policy.fill !== undefined) return;
         throw new NotSupportedError(
-          `the policy ${policyName} cannot tell whether a key was written since; set each`,
+          `the policy ${policyName} cannot tell whether a key was written since the snapshot; write each key with set instead`,
         );
       });
       // The whole file is looked at before anything of it is believed.

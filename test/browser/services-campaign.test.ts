@@ -44,7 +44,7 @@ describeInBrowser("the page of a campaign of services", () => {
     expect(await race.textContent()).toContain(`cache-sim verify ${await race.locator(".id").textContent()}`);
 
     expect(await rowOf(page, "#properties", "No races")).toMatch(/broken\s+\d+ overlapping order/);
-    expect(await rowOf(page, "#properties", "No leaks")).toMatch(/not tested\s+Needs a run/);
+    expect(await rowOf(page, "#properties", "No leaks")).toMatch(/not tested\s+This check needs a run/);
     expect(await rowOf(page, "#routes", "POST /redeem")).toMatch(/^POST \/redeem\s+0\/1 !/);
     expect(await rowOf(page, "#routes", "POST /refunds")).toMatch(/Never worked: .*403/);
     expect(await page.innerText("#catch-blocks li")).toMatch(/^server\.mjs: lines? 18\b/);

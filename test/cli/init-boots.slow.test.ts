@@ -280,7 +280,7 @@ test("interrupted after it has written the file, init says so", async () => {
   const { code, stderr } = await cli(["init"], { cwd, env: { NODE_OPTIONS: "--require ./.interrupt.cjs" } });
   expect({ code, stderr }).toEqual({
     code: 130,
-    stderr: "interrupted: ./shop.sim.ts is written: run init again to try it\n",
+    stderr: "interrupted: ./shop.sim.ts is written but not yet tested: run init again to try it\n",
   });
   expect(readFileSync(join(cwd, "shop.sim.ts"), "utf8")).toContain("defineSystem");
 });

@@ -85,7 +85,7 @@ describe("a disk that cannot be written to", () => {
     const refused = linesOf(full.stderr);
     expect(refused.length).toBeGreaterThan(1);
     // The corpus and the reports come first, and leave no room for the plans.
-    const advice = "the commands above work without them; --reports DIR writes them elsewhere";
+    const advice = "the commands above work without the report files; --reports DIR writes them elsewhere";
     const others = refused.filter((line) => line !== `cannot write disk/plans: the disk is full; ${advice}`);
     expect(others).toHaveLength(refused.length - 1);
     for (const line of others) expect(line).toMatch(/^cannot write disk\/.*: the disk is full$/);

@@ -66,7 +66,7 @@ export async function inheritedFrom(
   }
 
   for (const group of open().filter(({ finding }) => isFirstTest(finding, folder)))
-    inherit(group, "the base has the code, but no machine file to test it with");
+    inherit(group, "the base commit has the code, but no machine file to test it with");
   if (!existsSync(folder)) return inherited;
 
   for (const [group, ran] of await replayIn(folder, open(), budgetMs))

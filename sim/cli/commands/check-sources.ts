@@ -134,7 +134,7 @@ function clientReports(folder: string, files: readonly string[]): CheckSource[] 
       expected: null,
       bytes: own.reduce((sum, file) => sum + statSync(file).size, 0),
       open: () => oneAfterTheOther(inOrder),
-      note: "the files of all clients are one history: its lines count as in `cat client-*/operations.json client-*/watch.json`.",
+      note: "the files of all clients are one history: line numbers refer to the output of `cat client-*/operations.json client-*/watch.json`.",
     };
   });
 }

@@ -100,7 +100,11 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
     ...targets.flatMap(targetLines),
     ...setup.debianPackages.map((name) => `The jobs need the Debian package ${name}.`),
     ...setup.condaPackages.map((name) => `The jobs need the conda-forge package ${name}.`),
-    ...(hasCheckout ? [`The jobs begin with: ${setup.steps.map(({ command }) => command).join(", ")}`] : []),
+    ...(hasCheckout
+      ? [
+          `Each job first sets up the project by running: ${setup.steps.map(({ command }) => command).join(", ")}`,
+        ]
+      : []),
     ...(state?.remarks ?? []),
     "",
     ...files.map(({ file }) => `written: ${file}`),

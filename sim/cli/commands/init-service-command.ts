@@ -92,7 +92,7 @@ async function initService(
     const state =
       written === undefined || !existsSync(resolve(context.process.cwd(), written))
         ? "no machine file was written"
-        : `${written} is written: run init again to try it`;
+        : `${written} is written but not yet tested: run init again to try it`;
     printLines(context.process.stderr, [shown(`interrupted: ${state}`)]);
     context.process.exit(interrupt.exitCode);
   });

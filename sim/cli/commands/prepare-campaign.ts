@@ -167,7 +167,7 @@ export async function prepareCampaign(
     throw new UsageError(`${searches[0]}: name the machine file of a service with --system`);
   if (searches.length === 0 && flags.changed === true)
     throw new UsageError(
-      "--changed skips pairs of races and partial-failures: name one of them, or name no scenario and a service with --system",
+      "--changed applies only to the scenarios races and partial-failures: name one of them, or name no scenario and a service with --system",
     );
   if (invariantFiles.length > 0 && jobs.length === 0 && searches.length > 0)
     throw new UsageError(

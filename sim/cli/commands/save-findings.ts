@@ -85,7 +85,7 @@ export async function saveFindings(
   const saving = { stderr: process.stderr, store: reportStore(reports), plans };
   const { findings } = plans;
   const lines: string[] = [];
-  const advice = "the commands above work without them; --reports DIR writes them elsewhere";
+  const advice = "the commands above work without the report files; --reports DIR writes them elsewhere";
   const { count } = keepPlans(
     saving,
     findings.filter(({ isExpected }) => wantsAll || html || !isExpected),
@@ -167,7 +167,7 @@ export async function keepCauses(
     findingCommand(finding, plans.fileOf(finding), invariantFiles);
   printLines(stdout, renderFailures(fresh, commandOf, pageFor(stdout, env)));
   const examples = fresh.map(({ finding }) => finding);
-  if (!keepPlans(saving, examples, "the hunt goes on and tries again later").isComplete) return;
+  if (!keepPlans(saving, examples, "the hunt continues, and tries to save again later").isComplete) return;
   for (const { id } of fresh) done.add(id);
 
   const withoutPage = groups

@@ -82,7 +82,9 @@ export function toRegression(
     throw new RangeError(`toRegression: expected "fails" or "passes", got ${shown(expected)}`);
   }
   if (typeof story === "string") return regressionOf(found, expected, story);
-  throw new RangeError(`toRegression: expected a story, why the plan is kept, got ${shown(story)}`);
+  throw new RangeError(
+    `toRegression: expected a story (a sentence on why the plan is kept), got ${shown(story)}`,
+  );
 }
 
 const FINGERPRINT = "expected a fingerprint, as fingerprintOf gives it";

@@ -80,7 +80,10 @@ export function createUser(
       ];
       if (yes || names.length === 0) dialog.say(lines);
       else if (
-        await dialog.confirm(lines, "Copy it without the rows of these? Say no if this may be production.")
+        await dialog.confirm(
+          lines,
+          "Copy the database without the rows of these tables? Say no if this may be production.",
+        )
       )
         return [...without, ...names];
       const flags = commandLine(names.flatMap((name) => ["--without", name]));

@@ -51,7 +51,7 @@ function parseOperationCount(input: string): number {
   if (count < 1 || count > OPERATIONS_MAX) {
     const reason =
       Number(input) > OPERATIONS_MAX
-        ? `: a row has ${OPERATIONS_MAX} at most, because more have too many orders`
+        ? `: at most ${OPERATIONS_MAX} operations can be combined, because more have too many message orders`
         : "";
     throw new Error(`expected 1 to ${OPERATIONS_MAX} operations${reason}`);
   }

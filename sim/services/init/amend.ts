@@ -75,7 +75,7 @@ function dataFolders(app: App): string[] {
 /** `envBefore` is the program's `env` as JSON, before any rule. */
 const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[] = [
   {
-    name: "a launcher gives way to the program that it starts",
+    name: "replace a launcher script with the program that it starts",
     apply({ draft, boot, app, seen }) {
       const [, path, args = ""] =
         /^\S*node\S* (?:-\S+ )*(.+?\.[cm]?[jt]s)(?: (.*))?$/.exec(seen.commands.at(-1) ?? "") ?? [];
@@ -119,7 +119,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     },
   },
   {
-    name: "the variables of a container are given after one of them may have been undefined",
+    name: "set the container's environment variables if the program may have failed because one was undefined",
     apply({ boot, app, seen }) {
       if (
         !/undefined \(reading '(?:split|replace|includes)'\)|"paths?(?:\[\d\])?" argument/.test(
@@ -132,7 +132,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     },
   },
   {
-    name: "a program that lacks a login gets a first account, and one that refuses an origin its public URL",
+    name: "configure a first account if no login works, and the public URL if the program rejects the request's origin",
     apply({ draft, boot: { result }, app, seen }) {
       if (app !== draft.apps[0] || result === undefined) return;
       if (result.login?.problem !== undefined) fillFirstAccount(app, true);
@@ -144,7 +144,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     apply: ({ draft, boot, app, seen }) => fillVariables(app, seen, boot, app === draft.apps[0]),
   },
   {
-    name: "a folder is made if the program has failed for want of it",
+    name: "create a folder if the program failed because it was missing",
     apply({ boot, app }) {
       const trouble = troubleOf(boot, app);
       const [, call, path] =
@@ -170,7 +170,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     },
   },
   {
-    name: "commands that only ask for something get an output, if the program may have failed for want of one",
+    name: "stub the output of read-only shell commands if the program may have failed without it",
     apply({ draft, boot, app, seen }) {
       const isDown = app === draft.apps[0] && seen.listening.size === 0;
       if (!isDown && !/child_process\.spawn cannot|spawn\w* .*ENOENT/.test(troubleOf(boot, app))) return;
@@ -186,7 +186,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     },
   },
   {
-    name: "rate limits are raised, since another address does not help against one for a user",
+    name: "raise rate limits, since changing the client address does not avoid a per-user limit",
     apply({ app, seen }) {
       for (const name of [...Object.keys(variablesOf(app)), ...seen.unset.keys()])
         if (RATE_LIMIT.test(name)) app.env[name] = "1000000";
@@ -201,7 +201,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     },
   },
   {
-    name: "each address that it connects to gets a machine",
+    name: "add a machine for each address that the program connects to",
     apply({ draft, app, seen, envBefore }) {
       // With new variables, it may use other addresses.
       const isSettled = JSON.stringify(app.env) === envBefore;
@@ -229,7 +229,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     },
   },
   {
-    name: "so does one that the code names, if it sounds like a mail host",
+    name: "add a machine for a host in the source code whose name suggests a mail server",
     apply({ draft, boot: { record }, app, seen }) {
       const connected = new Set([...seen.targets.values()].map(({ host }) => host));
       for (const { text } of record.unreachable ?? []) {
@@ -245,7 +245,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
 const SYSTEM_RULES: readonly Rule<object>[] = [
   { name: "variables point at the machines", apply: ({ draft }) => connectVariables(draft) },
   {
-    name: "a seed script that was refused at localhost is led to the server with that port",
+    name: "forward a seed script's refused localhost connection to the server with that port",
     apply({ draft: { apps, backends }, boot }) {
       for (const [, port] of [...boot.working.notes]
         .join()
@@ -257,7 +257,7 @@ const SYSTEM_RULES: readonly Rule<object>[] = [
     },
   },
   {
-    name: "a seed script gets the switch that it asks for, which protects real databases",
+    name: "set the confirmation variable that a seed script requires before it changes a database",
     apply({ draft, boot }) {
       for (const [, name = "", value = ""] of [...boot.working.notes]
         .join()
@@ -273,7 +273,7 @@ const hasError = (calls: readonly Call[], pattern: RegExp): boolean =>
 /** `calls` are those to the backend. */
 const BACKEND_RULES: readonly Rule<{ backend: Backend; calls: readonly Call[] }>[] = [
   {
-    name: "a stand-in gets the routes that it has lacked",
+    name: "add the missing routes that the program called to a provider's stub",
     apply({ backend: { kind, routes, isGiven }, calls }) {
       for (const call of kind === "http" ? calls : []) {
         if (
@@ -289,7 +289,7 @@ const BACKEND_RULES: readonly Rule<{ backend: Backend; calls: readonly Call[] }>
     },
   },
   {
-    name: "its answers get the fields that a failing program has missed",
+    name: "add the fields that a failing program expected to a stub's responses",
     apply({ boot: { missed, record, result }, backend }) {
       const hasFailed =
         (record.endings ?? []).length > 0 || result?.refusals.some(({ status }) => status >= 500) !== false;
@@ -309,7 +309,7 @@ const BACKEND_RULES: readonly Rule<{ backend: Backend; calls: readonly Call[] }>
     },
   },
   {
-    name: "a program that migrates by itself needs no migrations",
+    name: "do not apply migrations in advance if the program runs them itself",
     apply({ backend, calls }) {
       const creations = calls.filter(({ request }) => /\bcreate\s/i.test(request.body ?? request.summary));
       if (hasError(creations, /already exists/)) Object.assign(backend, { migrations: [], seeds: [] });

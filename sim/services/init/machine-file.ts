@@ -137,11 +137,15 @@ function operationsText(
         requests.length > 0 && { routes: new Code(block(requests)) }),
     }),
     ...explained(
-      "The service refuses the bodies of the description, and accepts these.",
+      "The service rejects the bodies from its API description, and accepts these.",
       "bodies",
       linesOf(api?.bodies),
     ),
-    ...explained("The requests whose answers have the ids that these need.", "ids", linesOf(api?.ids)),
+    ...explained(
+      "For each operation, the request whose response supplies its ids.",
+      "ids",
+      linesOf(api?.ids),
+    ),
     ...(loginText === undefined
       ? []
       : [login?.problem === undefined ? loginText : `${comment(LOGIN_TODO)}\n${commentedOut(loginText)}`]),

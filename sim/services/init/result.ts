@@ -15,7 +15,9 @@ export const initResultSchema = z
       .describe("The machine file. Null if init is blocked before there is anything to write."),
     status: z.enum(STATUSES).describe("Of the file as it is now."),
     isWritten: z.boolean().describe("Whether this command has created or changed the file."),
-    summary: z.array(text).describe("What was read, and which machines there are."),
+    summary: z
+      .array(text)
+      .describe("A summary of the project files that init read, and of the machines that it found."),
     changes: z
       .array(
         z.strictObject({
@@ -26,7 +28,7 @@ export const initResultSchema = z
           code: text,
         }),
       )
-      .describe("To a file that was there before. They are only proposed unless isWritten."),
+      .describe("Changes to an existing machine file. They are only proposed unless isWritten."),
     notes: z.array(text).describe("What the user should check."),
     trial: z.array(text).describe("What a run without faults has shown."),
     writes: z
@@ -51,7 +53,7 @@ export const initResultSchema = z
         problem: text,
         ways: z
           .array(z.strictObject({ flag: text, command: text, meaning: text }))
-          .describe("Any one may answer it. The likeliest is first."),
+          .describe("Alternative answers to the question, the most likely first."),
         choices: z.array(text).describe("Likely values for the first way."),
       })
       .nullable()

@@ -75,23 +75,23 @@ function longSecret(complaint: string): string {
 /** The first that applies gives the value. */
 const RULES: readonly VariableRule[] = [
   {
-    name: "the first account, if no login works",
+    name: "set the variables of the first account, if no login works",
     applies: ({ name, lacksLogin, isPaired }) =>
       lacksLogin && (FIRST_ACCOUNT.test(name) || isPaired) && !OF_OTHERS.test(name),
     value: accountValue,
   },
   {
-    name: "the password of a server for one user, if no login works",
+    name: "set the password variable of a single-user server, if no login works",
     applies: ({ name, lacksLogin, isWanted, readAt }) =>
       lacksLogin && isWanted && isPassword(name) && !OF_OTHERS.test(name) && !hasDefault(name, readAt),
     value: accountValue,
   },
   {
-    name: "the key for clients, if no login works",
+    name: "set the API key variable, if no login works",
     applies: ({ name, lacksLogin, isWanted }) => lacksLogin && isWanted && KEY_VARIABLE.test(name),
   },
   {
-    name: "the switch for TLS, which a simulated database has refused",
+    name: "turn off the TLS variable, if a simulated database rejected TLS",
     applies: ({ name, kind, said }) =>
       isServer(kind) &&
       /(?:SSL|TLS)(?:_ENABLED?|_?MODE)?$/.test(name) &&
@@ -100,16 +100,16 @@ const RULES: readonly VariableRule[] = [
   },
   { name: "an error names it", applies: ({ isNamed }) => isNamed },
   {
-    name: "the home folder, after a path was undefined",
+    name: "set the home folder variable, if a path was undefined",
     applies: ({ name, isDown, said }) =>
       name === "HOME" && isDown && /"paths?(?:\[\d\])?" argument/.test(said),
   },
   {
-    name: "the address of a server that was not reached",
+    name: "set the address variable of a server that the program did not reach",
     applies: (signs) => isOfLostServer(signs) && (isAddress(signs.name) || signs.name.endsWith("PORT")),
   },
   {
-    name: "the name of a database that was not reached",
+    name: "set the name variable of a database that the program did not reach",
     applies: (signs) =>
       isOfLostServer(signs) &&
       signs.kind !== "redis" &&
@@ -117,7 +117,7 @@ const RULES: readonly VariableRule[] = [
       !signs.name.includes("USER"),
   },
   {
-    name: "the login of an SQL database that was not reached",
+    name: "set the login variables of an SQL database that the program did not reach",
     applies: (signs) =>
       isOfLostServer(signs) &&
       signs.kind !== "redis" &&
@@ -125,7 +125,7 @@ const RULES: readonly VariableRule[] = [
       /USER|PASS/.test(signs.name),
   },
   {
-    name: "a secret or the mail account, after a failure",
+    name: "set the variable of a secret or mail account, if the program failed",
     applies: (signs) =>
       (SECRET_VARIABLE.test(signs.name) || /(?:MAIL|SMTP).*USER/.test(signs.name)) && mayHaveFailedFor(signs),
   },
@@ -145,7 +145,7 @@ const RULES: readonly VariableRule[] = [
       /Invalid URL|parse URL|ENOTFOUND undefined/.test(signs.said),
   },
   {
-    name: "the port of a program that does not listen",
+    name: "set the port variable, if the program does not listen",
     applies: ({ name, kind, isWanted, isDown }) =>
       isWanted && isDown && name.endsWith("PORT") && kind === undefined,
   },

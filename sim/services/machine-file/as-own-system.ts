@@ -44,7 +44,7 @@ export function ownSystemFrom(services: ServiceSystem): OwnSystem {
       ]),
     ),
     start() {
-      throw new Error("the machines of services are started by their host");
+      throw new Error("a service's machines must be started by the service host, not directly");
     },
   };
 }

@@ -66,7 +66,7 @@ export function withPairFinder(
       return `its ${model === undefined ? "isolation level" : "model"} already checks operations that overlap or fail`;
     const sources = [...(generated ? [await generated.createSource()] : []), handWritten(services)];
     if (sources.every((source) => source.operations.length === 0))
-      return "tests() has no single requests: add routes() in another machine file";
+      return "tests() runs whole tests, but this search needs single requests: add routes() in another machine file";
     const { NotReadyError } = await import("../trials/trial-runner.ts");
     const firstReadyMs = (await system.startupMs?.(subject, isAborted)) ?? 0;
     const after = await system.firstStart?.(subject, isAborted);

@@ -80,7 +80,9 @@ export function propertiesOf(rows: readonly DocumentRow[], groups: readonly Find
     (name) => !kinds.some(({ checks }) => checks.includes(name)),
   );
   return [
-    ...[...new Set(others)].map((name) => propertyOf(name, [name], true, "a run in which clients succeed")),
+    ...[...new Set(others)].map((name) =>
+      propertyOf(name, [name], true, "This check needs a run in which clients succeed"),
+    ),
     ...kinds.map(({ name, checks, requires }) => propertyOf(name, checks, false, requires)),
   ].sort((a, b) => VERDICTS.indexOf(a.verdict) - VERDICTS.indexOf(b.verdict));
 }

@@ -155,7 +155,7 @@ const HEADLINE_PARTS: readonly Part<Searched>[] = [
   ({ searchedWriteCount, notSearched = [] }) =>
     searchedWriteCount === undefined
       ? null
-      : `Writes searched: ${count(searchedWriteCount)} of ${count(searchedWriteCount + notSearched.length)}`,
+      : `Writes searched: ${count(searchedWriteCount)} of ${count(searchedWriteCount + notSearched.length)} (sign-ups, logins and account deletions are usually not counted)`,
   ({ notSearched = [] }) => (notSearched.length === 0 ? null : `Not searched: ${notSearched.join(", ")}`),
 ];
 

@@ -29,8 +29,8 @@ import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 import type { PairResult } from "../trials/results.ts";
 import { searchPlan } from "../trials/trial-plan.ts";
 
-const NOT_CONFIRMED = "A trial is suspect, but the campaign was stopped before it was confirmed.";
-const NOT_REPEATABLE = "No race was tried, since the write is rejected or does not repeat its response";
+const NOT_CONFIRMED = "A trial found a possible bug, but the campaign was stopped before it was confirmed.";
+const NOT_REPEATABLE = "No race was tried, since the write is rejected or responds differently when repeated";
 const REFUSED_ALONE =
   "Nothing was compared, since a single instance refuses the requests, or they have no data for jobs";
 

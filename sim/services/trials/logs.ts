@@ -21,8 +21,8 @@ export interface Usage {
 }
 
 export const LOG_REASONS = {
-  log: "many operations add to it as a side effect, and no write depends on it",
-  counter: "requests only increment it, and none is seen to read it",
+  log: "many operations append to this data as a side effect, and no write depends on it",
+  counter: "requests only increment this counter, and none is seen to read it",
   unread: "requests log their actions there, and none is seen to read it",
   unawaited: "requests call it as a side effect, and do not wait for its answer",
   grant: "it gives an OAuth token",

@@ -144,7 +144,7 @@ async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<
     const pairs = waiting.slice(0, PAIRS_PER_RUN).flatMap((seed) => catalog.pairs[seed - 1] ?? []);
     const plan = searchPlan(subject, { ...catalog, pairs }, 1, pairs.length);
     const { record } = await runs.run(plan, ({ isSuspect }) => !isSuspect);
-    if (record.pairs?.[0] === undefined) throw new Error("a search has tried none of its pairs");
+    if (record.pairs?.[0] === undefined) throw new Error("a search has tried none of its request pairs");
     for (const result of record.pairs) end ??= await judge(waiting.shift() as number, result);
   }
   const share = `${tested.length} of ${counted(count, UNITS[scenario].pair)}`;

@@ -72,7 +72,9 @@ export function createLocks(
       );
     }
     if (eviction === "refuse") return;
-    throw new NotSupportedError("a cache that evicts values cannot keep locks; use another one for them");
+    throw new NotSupportedError(
+      "a cache that evicts values cannot keep locks; use a separate cache without eviction for locks",
+    );
   }
 
   /** Changes the lock in one step. */

@@ -102,7 +102,7 @@ class Reader {
     if (first !== PACKED) return textOf(this.take(this.length(first)));
     const [packed, length] = [this.length(), this.length()];
     const unpacked = unpackLzf(this.take(packed), length);
-    if (unpacked === null) throw new RangeError("the payload is packed in a wrong way");
+    if (unpacked === null) throw new RangeError("the payload's encoding is invalid");
     return textOf(unpacked);
   }
 }
@@ -128,7 +128,8 @@ const READERS: Readonly<Record<number, (reader: Reader) => Text | Collection>> =
 };
 
 export type Restored =
-  { readonly value: Text | Collection } | { readonly problem: "checksum" | "type" | "format" };
+  | { readonly value: Text | Collection }
+  | { readonly problem: "checksum" | "type" | "format" };
 
 export function restoredFrom(payload: Text): Restored {
   const bytes = bufferOf(bytesOf(payload));

@@ -271,7 +271,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     const handle = await openExisting();
     if (handle === null) return NO_BYTES;
     if (length === 0 && !isMade) {
-      throw new DiskError("disk-failed", `${path} is empty, and was not: something has emptied it`);
+      throw new DiskError("disk-failed", `${path} had data but is now empty: something else truncated it`);
     }
     const buffer = new Uint8Array(Math.max(0, Math.min(bytesMax, length - offset)));
     let filled = 0;

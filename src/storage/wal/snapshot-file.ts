@@ -41,7 +41,7 @@ async function write(
 ): Promise<void> {
   let made: string | null = null;
   let file: OpenFile | null = null;
-  let outcome = "the snapshot was not written, and what was there is as it was";
+  let outcome = "the snapshot was not written, and any previous file is unchanged";
   try {
     const target = await targetOf(computer, path);
     const name = target + suffix;
@@ -55,7 +55,7 @@ async function write(
     file = null;
     await computer.rename(name, target);
     made = null;
-    outcome = "the snapshot was written, but a power cut may bring back what was there; export it again";
+    outcome = "the snapshot was written, but a power cut may bring back the previous file; export it again";
     await syncFolder(computer, dirname(target));
   } catch (error) {
     await file?.close().catch(() => {});

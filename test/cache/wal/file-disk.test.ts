@@ -157,7 +157,7 @@ describe("a disk that is a file", () => {
     await disk.close();
     writeFileSync(join(folder, "log"), "");
     const emptied = createFileDisk(folder);
-    expect((await failure(emptied.read(0, 10))).message).toMatch(/log is empty, and was not/);
+    expect((await failure(emptied.read(0, 10))).message).toMatch(/log had data but is now empty/);
     await emptied.replace([bytes("two")]);
     expect(await text(emptied)).toBe("two");
     await emptied.close();

@@ -75,7 +75,7 @@ describe("a shipped scenario under a user's system", () => {
       );
     expect(remarksUnder(policy)).toEqual([
       "skipped, because these apply only to the cache: invariants regular, no-contradiction; faults kill-process",
-      'crashes keep synced data, since ./mine.ts does not say survives: ["disk-loss"]',
+      'simulated crashes leave synced data intact, since ./mine.ts does not declare survives: ["disk-loss"]',
     ]);
     expect(remarksUnder("abd")).toEqual([]);
   });

@@ -124,7 +124,7 @@ describe.each([
     const database = await load(FIXTURES, "pg-dump-18.sql");
     await expectShop(database);
     expect(database.notes).toEqual([
-      "pg-dump-18.sql:22: skipped DROP DATABASE, CREATE DATABASE: the machine has one database, which answers to any name",
+      "pg-dump-18.sql:22: skipped DROP DATABASE, CREATE DATABASE: the simulated server has one database, which clients reach under any database name",
       "created roles that the schema uses: shopper, clerk",
     ]);
   });

@@ -120,7 +120,7 @@ describe("folders", () => {
       "meta/_journal.json": journal,
     });
     expect(scripts.map(({ name }) => name)).toEqual(["1_b.sql", "1_a.sql"]);
-    expect(notes[0]).toBe("skipped in .: 2.sql (not in the journal or plan of the folder)");
+    expect(notes[0]).toBe("skipped in .: 2.sql (not listed in the migration tool's journal or plan file)");
   });
 
   test("Sqitch's plan decides", () => {

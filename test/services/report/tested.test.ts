@@ -61,5 +61,8 @@ test("the headline counts a write once if any search has judged it, and names th
     { races: { ...counts, searched: ["POST /a"] } },
     { faults: { ...counts, searched: ["POST /a", "POST /c"] } },
   ].map((tally) => ({ policy: "a.sim.ts", tally }) as unknown as CampaignRow);
-  expect(testedLines(rows).slice(0, 2)).toEqual(["Writes searched: 2 of 3", "Not searched: POST /b"]);
+  expect(testedLines(rows).slice(0, 2)).toEqual([
+    "Writes searched: 2 of 3 (sign-ups, logins and account deletions are usually not counted)",
+    "Not searched: POST /b",
+  ]);
 });

@@ -29,7 +29,7 @@ async function search(variant: string) {
 const SAMPLE = [
   /^32 POST \/reports at once block each other/,
   /^GET \/products\/ID and PUT \/products\/ID overlap, and reads still show the old state/,
-  /^POST \/folders\/ID\/uploads and DELETE \/folders\/ID both got 200, and left a row behind/,
+  /^POST \/folders\/ID\/uploads and DELETE \/folders\/ID both got 200, and left an orphaned row/,
   /^POST \/orders with one slow call got 200, but a part of its work is lost/,
   /^Two GET \/notes of different users overlap, and one user gets the data of the other/,
   /^Two POST \/cards\/ID\/payouts both got 200. One after the other, the second gets 409/,
@@ -38,7 +38,7 @@ const SAMPLE = [
 /** These differ from the sample only in their verdicts, which `race-verdicts.test.ts` has too. */
 const OTHERS = [
   /^Two POST \/invoices both got the same number/,
-  /^Two POST \/labels both got 200, and did twice/,
+  /^Two POST \/labels both got 200, and an effect happened twice/,
   /^Two POST \/seats\/ID\/hold both got 200. One after the other, the second gets 409/,
   /^Two POST \/threads\/ID\/tags both got 200, but an acknowledged change is lost/,
   /^Two POST \/tips deadlock in the database/,

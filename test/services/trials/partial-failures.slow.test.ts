@@ -44,7 +44,7 @@ test.runIf(isFull)(
     expect(findings).toEqual(
       [
         "^2 replicas of api start together for the first time, and each inserts the first rows of plans",
-        "^POST /exports hands work over before its commit, and loses it \\(exports\\)",
+        "^POST /exports triggers background work before its transaction commits, so that work is lost \\(exports\\)",
         `^When the answer to POST /charges to provider \\(${lineOf('post("/charges"')}\\) is lost, POST /tips takes effect twice`,
         `^When the answer to the insert into users \\(${lineOf("into users")}\\) is lost, POST /users leaves only a part .* retry gets 409`,
         `^When the insert into drafts \\(${lineOf("into drafts")}\\) is slow, POST /drafts .* does not see its own write`,

@@ -74,7 +74,7 @@ test.each<[string, Observation, Case]>([
     counts,
   ],
   [
-    "failure: Two POST /a both got 200, and did twice what they do once when one follows the other.",
+    "failure: Two POST /a both got 200, and an effect happened twice. One after the other, it happens once.",
     seen([200, 200], [label(1), label(2)]),
     findsOrCreates,
   ],
@@ -84,7 +84,7 @@ test.each<[string, Observation, Case]>([
     { orders: [numbered(1, 2), numbered(2, 1)] },
   ],
   [
-    "failure: Two POST /a both got 200, and left a row behind that neither order does.",
+    "failure: Two POST /a both got 200, and left an orphaned row. One after the other, in either order, they do not.",
     seen([200, 200], [noFolder, added("files", { id: 1 })], shows([{ id: 1 }])),
     { orders: [seen([200, 200], [noFolder], shows([])), seen([404, 200], [noFolder], shows([]))] },
   ],

@@ -78,7 +78,9 @@ async function runScript(progress: Progress, script: Script): Promise<void> {
     progress.notes.push(`${name} may be cut off: it lacks the comment with which pg_dump ends`);
   const storage = steps.filter(isAboutStorage);
   if (storage.length > 0)
-    progress.notes.push(skipped(storage, "the machine has one database, which answers to any name"));
+    progress.notes.push(
+      skipped(storage, "the simulated server has one database, which clients reach under any database name"),
+    );
   for (const step of steps) {
     if (step.sql === CONNECT) {
       if (isWrapped) await commit(session, step);

@@ -26,7 +26,7 @@ const REASONS: Readonly<Record<Reason, string>> = {
   code: `migrations that are not SQL; if the database needs them, ${DUMP_THEM}`,
   down: "down migrations",
   baseline: "replaced by a later baseline",
-  unlisted: "not in the journal or plan of the folder",
+  unlisted: "not listed in the migration tool's journal or plan file",
   callback: "callbacks of Flyway",
   subfolder: "in a subfolder",
   other: "not SQL",

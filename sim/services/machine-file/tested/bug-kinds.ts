@@ -17,7 +17,7 @@ interface BugKind {
   /** Invariants or built-in checks, of which one must have run. */
   readonly checks: readonly string[];
   readonly needs: readonly Circumstance[];
-  /** Both, in words. */
+  /** Both, as a sentence. */
   readonly requires: string;
 }
 
@@ -29,71 +29,86 @@ export const BUG_KINDS: readonly BugKind[] = [
     name: "lost writes",
     checks: ["created-stays-readable"],
     needs: ["write", "final-check"],
-    requires: "a created resource that a route can read back after the faults",
+    requires: "This check needs a created resource that a route can read back after the faults",
   },
   {
     name: "undone deletes",
     checks: ["deleted-stays-deleted"],
     needs: ["write", "final-check"],
-    requires: "a deleted resource that a route can read back after the faults",
+    requires: "This check needs a deleted resource that a route can read back after the faults",
   },
   {
     name: "races",
     checks: [NO_RACES, "linearizable", ...isolationLevels.map(({ name }) => name)],
     needs: [],
-    requires: "the scenario races, a model, or an isolation level",
+    requires: "This check needs the scenario races, a model, or an isolation level",
   },
-  { name: "partial failures", checks: [ALL_OR_NONE], needs: [], requires: "the scenario partial-failures" },
+  {
+    name: "partial failures",
+    checks: [ALL_OR_NONE],
+    needs: [],
+    requires: "This check needs the scenario partial-failures",
+  },
   {
     name: "failure to recover",
     checks: [AUDIT, "no-lasting-5xx", "tests-pass-again"],
     needs: ["call-after-faults"],
-    requires: "a run with requests after its faults are over",
+    requires: "This check needs a run with requests after its faults are over",
   },
   {
     name: "uncaught errors",
     checks: ["no-unhandled-rejection"],
     needs: [],
-    requires: "a run of a scenario with random faults",
+    requires: "This check needs a run of a scenario with random faults",
   },
   {
     name: "failed assertions",
     checks: ["assertions-hold"],
     needs: ["assertion"],
-    requires: "an assertion of cache-sim/assert that is reached",
+    requires: "This check needs an assertion of cache-sim/assert that is reached",
   },
   {
     name: "schema violations",
     checks: ["responses-fit-schema"],
     needs: [],
-    requires: "an OpenAPI description with schemas of responses",
+    requires: "This check needs an OpenAPI description with schemas of responses",
   },
   {
     name: "duplicate effects",
     checks: [NO_DUPLICATE_EFFECTS],
     needs: ["backend-call"],
-    requires: "the scenario partial-failures, and a call to a backend",
+    requires: "This check needs the scenario partial-failures, and a call to a backend",
   },
   {
     name: "hanging calls",
     checks: ["no-hanging-calls"],
     needs: ["backend-call"],
-    requires: "a call to a backend, in a scenario with random faults",
+    requires: "This check needs a call to a backend, in a scenario with random faults",
   },
   {
     name: "missing reconnects",
     checks: ["reconnects"],
     needs: ["lost-connection"],
-    requires: "a connection to a backend that breaks, in a scenario with random faults",
+    requires: "This check needs a connection to a backend that breaks, in a scenario with random faults",
   },
-  { name: "leaks", checks: ["no-leaks"], needs: [], requires: "a run of a scenario with random faults" },
+  {
+    name: "leaks",
+    checks: ["no-leaks"],
+    needs: [],
+    requires: "This check needs a run of a scenario with random faults",
+  },
   {
     name: "requests dropped at shutdown",
     checks: ["graceful-shutdown"],
     needs: ["shutdown"],
-    requires: "a SIGTERM, in a scenario with random faults",
+    requires: "This check needs a SIGTERM, in a scenario with random faults",
   },
-  { name: "scale-out bugs", checks: [SCALES_OUT], needs: [], requires: "the scenario scale-out" },
+  {
+    name: "scale-out bugs",
+    checks: [SCALES_OUT],
+    needs: [],
+    requires: "This check needs the scenario scale-out",
+  },
 ];
 
 export function bugKindsOf(

@@ -45,7 +45,7 @@ export function propertiesTable(properties: readonly Property[], label: string):
     rows: properties.map(({ name, checks, verdict, tests, requires, ids }) => [
       `${textHtml(name)} <code>${textHtml(checks.join(", "))}</code>`,
       { html: verdict, means: MEANINGS[verdict] },
-      verdict === "not tested" ? { html: `Needs ${requires}`, means: "faint" } : tests,
+      verdict === "not tested" ? { html: requires, means: "faint" } : tests,
       ids.map((id) => `<a class="mono" href="#finding-${id}">${id}</a>`).join(" "),
     ]),
   });
@@ -62,7 +62,7 @@ const FAULTS: Readonly<Record<TrialFault, string>> = {
   kill: "the process is killed after a call",
   SIGTERM: "the process is asked to stop",
   retry: "the client sends the request again",
-  redelivery: "an event or a job comes again, or late",
+  redelivery: "an event or a job is delivered twice, or late",
   read: "the client reads its own write",
   start: "all replicas start at once",
   away: "a data store is unreachable while the programs start",

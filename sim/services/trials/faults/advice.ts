@@ -16,7 +16,7 @@ export function repairOf(kind: Kind, protocols: readonly CallProtocol[]): string
     sql: "one transaction for all writes",
     mongodb: "one document or one `session.withTransaction` for all writes",
     redis: "one script or one `MULTI` for all writes",
-    other: "one transaction for all writes, or one file that a rename replaces",
+    other: "one transaction for all writes, or a single file that is replaced atomically by a rename",
   }[store ?? "other"];
   const once =
     store === "redis"

@@ -54,7 +54,7 @@ function callText({ from, to, request }: Pick<LiveCall, "from" | "to" | "request
   return table === undefined ? `the ${verb}` : `the ${verb === "with" ? "statement" : verb} ${link} ${table}`;
 }
 
-/** Without the call, so that it is the same for all places of a request. */
+/** Without the call, so that it is the same for all places of a request. Rewording it changes the warning's id. */
 export function warningText(suspect: Suspect, wording: Wording): string {
   const { fault } = suspect.attempt;
   const route = missingRouteIn(suspect.verdict.stage.seen);
@@ -90,7 +90,9 @@ function summaryOf(
     case "stale":
       return `${when}reads do not show what ${name} has stored.`;
     case "early-job":
-      return `${name} hands work over before its commit, and loses it (${tablesOf([...missing, ...extra])}).${when.startsWith("When") ? ` It is done only w${when.slice(1, -2)}.` : ""}`;
+      return when.startsWith("When")
+        ? `${name} triggers background work before its transaction commits, so that work is lost (${tablesOf([...missing, ...extra])}). The work succeeds only w${when.slice(1, -2)}.`
+        : `${name} hands work over before its commit, and loses it (${tablesOf([...missing, ...extra])}).`;
     case "unseen":
       return `${when}${name} answers ${answer.status} first, and its client does not see its own write.`;
     case "lost":

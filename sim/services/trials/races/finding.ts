@@ -136,23 +136,23 @@ function summaryOf({ verdict, race, controls }: Suspect, nameOf: (answer: TrialR
       return `${both} ${got}. One after the other, the second gets ${[...statuses].join(" or ")}.`;
     }
     case "limit-exceeded":
-      return `${overlap} and count as one, so ${verdict.countWithOverlap} requests get through before the limit applies. One after the other, ${verdict.countInSequence} do.`;
+      return `${overlap} and are counted as one request, so ${verdict.countWithOverlap} requests get through before the limit applies. One after the other, ${verdict.countInSequence} do.`;
     case "lost-update":
       return `${both} ${got}, but ${order.kind === "delay" ? "a part of its work is" : "an acknowledged change is"} lost.`;
     case "repeated-effect":
-      return `${both} ${got}, and did twice what they do once when one follows the other.`;
+      return `${both} ${got}, and an effect happened twice. One after the other, it happens once.`;
     case "duplicate-value":
       if (verdict.table !== undefined)
         return `${both} ${got}, and gave two rows of ${verdict.table} the same ${verdict.field}, ${shortened(verdict.value, VALUE_LENGTH_MAX)}. One after the other, each gets its own.`;
       return `${both} both got the same ${verdict.field}, ${shortened(verdict.value, VALUE_LENGTH_MAX)}. One after the other, each gets its own.`;
     case "orphan":
-      return `${both} ${got}, and left a row behind that neither order does.`;
+      return `${both} ${got}, and left an orphaned row. One after the other, in either order, they do not.`;
     case "stale-read":
       return `${overlap}, and reads still show the old state ${LONG_SETTLE_MS / 1000} s later.`;
     case "wrong-read":
-      return `${overlap}, and ${LONG_SETTLE_MS / 1000} s later a read shows what it does after neither order.`;
+      return `${overlap}, and ${LONG_SETTLE_MS / 1000} s later a read returns data that neither sequential order produces.`;
     case "type-error":
-      return `${overlap}, and ${failures} after a TypeError that neither order throws: ${verdict.message}.`;
+      return `${overlap}, and ${failures} after a TypeError that neither sequential order throws: ${verdict.message}.`;
     case "leak":
       return `${both} of different users overlap, and one user gets the data of the other.`;
     case "deadlock":

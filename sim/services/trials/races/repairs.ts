@@ -29,7 +29,7 @@ const SQL: Means = {
     "one statement that changes only what it must (SET n = n + 1), a version column that the update checks",
   unique: "a unique index",
   counter: "a sequence",
-  parent: "a foreign key, or a lock on the parent in both requests",
+  parent: "a foreign key, or a lock on the parent record in both requests",
   together: "one transaction",
   caveat: "A transaction alone is not enough below SERIALIZABLE",
 };
@@ -44,7 +44,7 @@ const BY_PROTOCOL: Readonly<Record<string, Means>> = {
     inPlace: "an update operator that changes only what it must ($inc, $push), a version field in the filter",
     unique: "a unique index",
     counter: "a counter that findOneAndUpdate increments with $inc",
-    parent: "a transaction in both requests that writes the parent",
+    parent: "a transaction in both requests that writes the parent document",
     together: "one transaction",
   },
   redis: {
@@ -53,7 +53,7 @@ const BY_PROTOCOL: Readonly<Record<string, Means>> = {
     inPlace: "one command that changes only what it must (INCR, HSET, RPUSH), a script",
     unique: "a key that is set with NX",
     counter: "INCR",
-    parent: "a script that checks the parent and writes",
+    parent: "a Lua script that checks that the parent key exists and writes in the same step",
     together: "one MULTI or script",
   },
 };
@@ -65,7 +65,7 @@ const LOCAL: Means = {
   inPlace: "a read and a write without an await between them",
   unique: "a store that rejects duplicates",
   counter: "a counter that is incremented before the first await",
-  parent: "a lock on the parent in both requests",
+  parent: "a lock on the parent record in both requests",
   together: "one atomic step",
 };
 
@@ -91,7 +91,7 @@ function repairsWith({
     "both-accepted": `${condition}, or ${lock}${caveat === undefined ? "" : `. ${caveat}`}`,
     "double-grant": `consume the single-use value first, and grant the request only if that write changed something: ${condition}`,
     "duplicate-value": `${lock}; or, for a value that must be unique, ${counter} or ${unique} with a retry`,
-    "limit-exceeded": `count first, and compare the result with the limit: ${inPlace}`,
+    "limit-exceeded": `increment the counter first, and compare the result with the limit: ${inPlace}`,
     "stale-read": cached,
     "wrong-read": `delete a cached value instead of changing it, ${cached}`,
     "write-after-revocation": `check the permission in the write itself: ${condition}`,

@@ -96,7 +96,7 @@ export function schemaProblems({ route, status, mismatch }: Exchange, { mismatch
       summary: `The ${status} response of ${route.label} does not fit its schema: ${mismatch}`,
       note: mismatched.has(route.label)
         ? 'This operation breaks its schema without faults too. Correct the service or the description, or set skip: ["responses-fit-schema"].'
-        : "Its responses fit in the run without faults, which had other inputs.",
+        : "The operation's responses matched the schema in the run without faults, which had other inputs.",
       operations: [],
     },
   ];

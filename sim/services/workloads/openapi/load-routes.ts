@@ -58,7 +58,9 @@ export async function loadRoutes(
     const watch = watchRouter();
     const found = await askService(context, "trpc", (ask) => trpcProcedures(ask, trpc, watch), watch);
     procedures.push(...found.procedures);
-    notes.push(...noteOf("called with {}, since their validators cannot be read", found.unread));
+    notes.push(
+      ...noteOf("these routes are called with {}, since their validators cannot be read", found.unread),
+    );
   }
   const names = new Set([FINAL_CHECK]);
   const described = routesOf(document, names).map((route) => ({

@@ -194,7 +194,7 @@ function only(name: string, real: object, methods: readonly string[]): Readonly<
     if (NEEDLESS.test(method)) return () => {};
     return unsupported(
       `${name}.${method}`,
-      "the service runs on another machine than its tests, with its own modules and clock",
+      "the service and its tests run on separate simulated machines, each with its own modules and clock",
     );
   }
   return new Proxy({}, { get: (_, method) => methodOf(String(method)) });
