@@ -17,7 +17,7 @@ async function output(fields: string, command: string, ...flags: string[]): Prom
 
 test("a campaign counts the runs from which the fault budget removed a crash", async () => {
   expect(await output(SCENARIO, "run", "--policy", "abd", "--seeds", "1..3")).toContain(
-    "Left out of 3 of 3 runs (such as a crash in two, seed 1): faults beyond budget.forgetting",
+    "In 3 of 3 runs (such as two, seed 1: crash), the simulator skipped faults beyond budget.forgetting",
   );
 });
 
@@ -25,5 +25,5 @@ test("a study injects both crashes, and says so along with its arrival model", a
   const text = await output(`policies: [abd], seeds: 2, scenario: { ${SCENARIO} }`, "explore");
   expect(text).toContain("2 of 2 runs had faults beyond the fault budget");
   expect(text).toContain("Open loop: ");
-  expect(text).not.toContain("Left out");
+  expect(text).not.toContain("skipped faults");
 });

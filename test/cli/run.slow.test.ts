@@ -27,7 +27,7 @@ describe("a campaign", () => {
     const command = /npx cache-sim (replay \S+ --policy naive --seed \d+)/.exec(stdout)?.[1] ?? "";
     const replayed = await cli(command.split(" "), { cwd });
     expect(replayed.code).toBe(0);
-    expect(replayed.stdout).toMatch(/expected: the policy does not promise this/);
+    expect(replayed.stdout).toMatch(/expected: the policy does not guarantee this/);
   });
 
   test.runIf(isFull)(

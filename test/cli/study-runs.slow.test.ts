@@ -31,10 +31,10 @@ test("settings belong to the name of a run, and one that is alone needs none", a
   writeFileSync(join(cwd, "set.yaml"), `${study}settings: { two: { replication: 2 }, three: {} }\n`);
   const flags = ["--policy", "abd", "--seed", "1", "--log", "none"];
   const one = await cli(["replay", "one.yaml", ...flags], { cwd });
-  expect(one.stdout).toContain("each key on 3");
+  expect(one.stdout).toContain("replication factor 3");
   expect(one.code).toBe(0);
   const two = await cli(["replay", "set.yaml", "--under", "two", ...flags], { cwd });
-  expect(two.stdout).toContain("each key on 2");
+  expect(two.stdout).toContain("replication factor 2");
   const none = await cli(["replay", "set.yaml", ...flags], { cwd });
   expect(none.stderr).toContain("add --under CONDITION");
 });

@@ -21,73 +21,79 @@ export const TIMINGS = {
   retryMs: "After how long a silent replica is asked again.",
   expiryMs: "How often expired records are cleared away.",
   graceMs: "How long deleted and expired records are kept.",
-  healthMs: "How often peers are asked whether they are there.",
+  healthMs: "How often a node pings its peers.",
   statisticsMs: "How often statistics are written down.",
   repairMs: "How often replicas are compared.",
 } satisfies Partial<Record<keyof typeof DEFAULT_TIMING, string>>;
 
 const HEALTH = {
-  degradedAfter: "Pings without an answer that make a healthy node degraded.",
-  unhealthyAfter: "Pings without an answer that make a node unhealthy.",
-  suspectedAfter: "Pings without an answer after which another node leads what a node led.",
-  healthyAfter: "Answers in a row that make a node healthy again.",
+  degradedAfter: "How many unanswered pings mark a healthy node as degraded.",
+  unhealthyAfter: "How many unanswered pings mark a node as unhealthy.",
+  suspectedAfter: "How many pings a leader may miss before another node takes over its keys.",
+  healthyAfter: "How many answered pings in a row mark a node as healthy again.",
 } satisfies Record<keyof HealthThresholds, string>;
 
 const SIZE_TEXTS = {
-  versionsPerPull: "Versions that a request for what was missed names.",
-  charactersPerPage: "Characters after which a page of records ends. A short record has about 75.",
+  versionsPerPull: "How many record versions a node lists in one catch-up request.",
+  charactersPerPage:
+    "The size of one page of transferred records, in characters. A short record has about 75.",
   rangesPerComparison: "Ranges of keys that one request compares.",
-  keysPerRange: "Keys in a range that are named and not compared further.",
+  keysPerRange:
+    "During repair, a key range with at most this many keys is listed instead of being split further.",
   keysPerFetch: "Records that one request fetches.",
-  recordsPerSettling: "Deletions that owners agree about at a time.",
-  hintsPerRound: "Records that are handed over to an owner at a time.",
+  recordsPerSettling: "How many tombstones the replicas agree to drop in one batch.",
+  hintsPerRound: "How many missed writes (hints) are delivered to a replica in one batch.",
   changesPerView: "No effect. Saved plans name it.",
   changesPerTree: "No effect. Saved plans name it.",
-  recordsPerStep: "Records that one step of long work looks at. Nodes with more catch up by Merkle trees.",
-  recordsPerLeaf: "Records that an owner sums up together to compare what it holds.",
-  lateAnswers: "Writes whose late answers are awaited.",
-  writesUnderWay: "Keys whose writes a primary sends to other owners.",
-  promisedKeys: "Keys for which an owner remembers a promise.",
-  ownRecords: "Records of others that a node may change without asking first.",
-  ownVersions: "Its own records that a node may change without asking first.",
-  ownCharacters: "Characters of a value of others that a node may change without asking first.",
-  ledKeys: "Keys above which a primary forgets whom it led.",
-  writesPerRound: "Writes that a primary sends again at a time.",
-  requestsWaiting: "Requests that wait until a node may answer them. Others are asked again.",
+  recordsPerStep:
+    "How many records a long background task scans per step. Nodes with more records catch up by Merkle trees.",
+  recordsPerLeaf: "How many records are hashed into one leaf of the Merkle tree that replicas compare.",
+  lateAnswers: "For how many writes a node keeps waiting for late responses.",
+  writesUnderWay: "For how many keys a primary replicates writes at the same time.",
+  promisedKeys: "For how many keys a replica remembers its Paxos promise.",
+  ownRecords:
+    "How many records of other replicas a node remembers, to update them without a Paxos prepare round.",
+  ownVersions: "How many of its own records a node may update without a Paxos prepare round.",
+  ownCharacters: "The longest value, in characters, that a node remembers under ownRecords.",
+  ledKeys: "How many keys a primary tracks as their leader before it starts to forget some.",
+  writesPerRound: "How many unacknowledged writes a primary resends in one batch.",
+  requestsWaiting:
+    "How many requests a node queues until it may serve them. Senders must retry further ones.",
   callSlots:
-    "Places for requests that wait for an answer, 16 at least. There are others, which take longer to find.",
-  answerTimes: "Answer times after which earlier ones count half.",
+    "The size of the fast lookup table for pending requests, at least 16. Further requests use a slower lookup.",
+  answerTimes: "After this many response time samples, the weight of older samples is halved.",
   ownersKnown: "Keys whose owners a node remembers.",
-  recordsPerLook: "Records that are looked at in one step, for those that are past their use.",
-  dropsPerStep: "Records past their use that are dropped in one step.",
-  dropsTogether: "Records past their use that are dropped at a time.",
-  replacedPerStep: "Records that were replaced, and are passed over at a time.",
-  placesPerTrim: "Places of dropped records that are given up together.",
-  changesTold: "Changes that a node remembers for programs that follow them.",
-  changesPerAnswer: "Changes that a program which follows them is told at a time.",
-  nearSlots: "Near copies for which there is room at first.",
+  recordsPerLook: "How many records one cleanup step scans for obsolete ones.",
+  dropsPerStep: "How many obsolete records one cleanup step drops.",
+  dropsTogether: "How many obsolete records are dropped in one batch.",
+  replacedPerStep: "How many already overwritten records one cleanup step skips.",
+  placesPerTrim: "How many slots of dropped records are freed in one batch.",
+  changesTold: "How many recent changes a node keeps for its subscribers.",
+  changesPerAnswer: "How many changes a subscriber receives in one response.",
+  nearSlots: "The initial capacity of a node's near cache, in entries.",
   watcherSilenceMs:
     "Milliseconds after which a silent node is not told any more that its near copies are outdated.",
   strangerMs: "Milliseconds after which a node that is gone, and is no member, is forgotten.",
-  callersNotLetIn: "Callers that a node hears out at a time before it lets them in. It hangs up on others.",
+  callersNotLetIn:
+    "How many incoming connections may be in their handshake at once. The node closes further ones.",
   failedLoads: "Keys whose failed loads a node remembers.",
-  bytesPerKeyPage: "Bytes of keys after which a page of a listing ends.",
+  bytesPerKeyPage: "The size of one page of a key listing, in bytes.",
   listingsBegun: "No effect. Saved plans name it.",
-  locksSeen: "Locks of others that a node has seen.",
+  locksSeen: "How many locks of other holders a node remembers.",
   journalBytesPerRead: "Bytes of its journal that a node reads at a time when it starts.",
   journalBytesPerPart:
     "Bytes that a node writes at a time when it writes its journal anew. The journal is then a file in a folder, with a lock.",
   snapshotBytesPerPart: "Bytes of a snapshot that a node writes or reads at a time.",
   shortPercent:
-    "Room is short, and what is past its use is forgotten early, when less than this share is left.",
+    "When less than this percentage of its capacity is free, a node drops obsolete records early.",
 } satisfies Record<keyof typeof SIZES, string>;
 
 const LIMITS = {
   recordsMax: "Records that a node keeps. A full one refuses new keys.",
   bytesMax: "Bytes of all values with their keys. A full node refuses more.",
   stubsMax:
-    "Versions that a node keeps of deleted and evicted values. A full node then evicts values, and refuses nothing.",
-  hintsMax: "Records that a node keeps for owners that did not confirm them.",
+    "How many versions of deleted and evicted values a node keeps. If set, a full node evicts values instead of rejecting writes.",
+  hintsMax: "How many writes (hints) a node keeps for replicas that did not acknowledge them.",
   loadsMax: "Loaders that a node runs at a time. Further loads are queued or shed.",
   queuedLoadsMax: "Loads that may wait because of loadsMax. By default, none may.",
   logSlackBytes: "Bytes by which a journal may exceed twice its size after the last rewrite.",
@@ -96,16 +102,15 @@ const LIMITS = {
 /** How the program that has the cache is made. */
 const PROGRAM = {
   workPerTurn:
-    "Pieces of work after which a node lets timers and messages have their turn. It then has the clock of a process.",
-  serializer:
-    "The program turns values into text by itself: into short texts (1), longer ones (2), or such as fill several pages (3).",
+    "How many tasks a node runs before it yields to timers and messages. If set, the node uses the clock code of a real process.",
+  serializer: "Uses a custom serializer, whose output is short (1), longer (2), or several pages long (3).",
   toldNew:
-    "Any number: a node is told that it has never stored anything, and does not ask others whether that is so.",
+    "If set to any number, a new node is told that it never stored data, and skips asking its peers about that.",
   announces:
     "Any number: nodes announce expired and evicted values, as for keyspace notifications. A false announcement breaks no-contradiction.",
   pipelineOrder: "The server for Redis clients runs with --pipeline-order batched (1) or node (2).",
   laterMessages:
-    "Machines after each that speaks a later version of messages too, as a release to come will. They do not.",
+    "Simulates mixed releases: with the value n, one machine in every n + 1 also supports a future wire format.",
 };
 
 /** See `large-store.ts`. */
@@ -120,7 +125,7 @@ const LARGE_STORE = {
 /** Parameters of policies. Those that a plan names itself count more, and policies without them ignore them. */
 const PARAMETERS = {
   [HEDGE.name]: "Percentile of answer times after which a read asks more owners than it needs.",
-  read: "Owners that must answer a read. A write needs all others and one more, and at least a majority.",
+  read: "The read quorum R. With N replicas, a write then needs N - R + 1 of them, and at least a majority.",
 };
 
 export const THRESHOLDS: Readonly<Record<string, string>> = {

@@ -30,7 +30,9 @@ export const cachePrograms: Programs = {
     const name = subjectBaseName(policy);
     if (!SERVED.includes(presentNameOf(name)))
       return `the server has no policy "${name}": it has ${SERVED.join(", ")}`;
-    return cluster.release === undefined ? null : "only the present release has a server for this";
+    return cluster.release === undefined
+      ? null
+      : "real processes can run only the current release: remove cluster.release";
   },
   limits: ({ protocol }) =>
     protocol === "many"

@@ -23,6 +23,9 @@ export const excuses = defineInvariant({
       .filter(({ atUs }) => atUs < firstUs && atUs >= startingUs(plan))
       .map(({ probe, atUs }) => ({
         summary: `${plan.policy} gave up promises at ${time(atUs)} ("${probe}"), and nothing had gone wrong before`,
+        notes: [
+          "The policy reported an event that waives its guarantees, although no fault had been injected yet.",
+        ],
       }));
   },
 });

@@ -110,7 +110,7 @@ function visible(
       interval: quantileInterval(sorted, QUANTILE),
       by: "cache",
       verdict: "shown",
-      remark: "the published value is not an estimate of it, but the first of a grid that looks right",
+      remark: "the published value is the first acceptable point of a grid, not an estimate of this quantile",
     },
   ];
 }

@@ -12,14 +12,16 @@ export const findingStorySchema = z.strictObject({
   source: sourceSchema.nullable().describe("The line of the user's code that is nearest to the bug."),
   code: codeSchema.optional(),
   rule: z.string().optional().describe("The detection rule that the trial violates."),
-  steps: z.array(z.string()).describe("The calls, faults and output that show it, one line each."),
+  steps: z.array(z.string()).describe("The calls, faults and output that show the bug, one line each."),
   explanation: z.string().nullable().describe("Why it happens, if that is known."),
   isCertain: z.boolean().describe("False if the explanation and the line are a guess from the calls."),
   kind: z
     .enum(["repeat", "race", "lost-write", "throw"])
     .optional()
     .describe("What happens at that line, if the calls or a stack show it."),
-  notes: z.array(z.string()).describe("The damage, the usual repairs, and how to accept it."),
+  notes: z
+    .array(z.string())
+    .describe("The damage, the usual fixes, and how to mark the finding as accepted."),
 });
 
 export const toldStorySchema = findingStorySchema
@@ -40,8 +42,8 @@ export const diagnosisSchema = z.strictObject({
   shrunk: z
     .strictObject({ operationCount: z.int(), faultCount: z.int() })
     .nullable()
-    .describe("Null if there was no time to shrink it, or no need."),
-  plan: z.string().optional().describe("The file of its plan, with the invariant that it breaks."),
+    .describe("Null if the failing plan was not shrunk, for lack of time or need."),
+  plan: z.string().optional().describe("The file of the finding's plan, with the invariant that it breaks."),
   page: z.string().optional().describe("The file of its HTML report."),
 });
 

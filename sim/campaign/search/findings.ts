@@ -85,12 +85,13 @@ export function reasonOf(
   const beyondSkew = isStrict ? null : clocksBeyondSkew(plan);
   return ({ invariant, endedBy }) => {
     if (isExpected(plan.policy, invariant, plan.cluster.replication, endedBy !== undefined)) {
-      if (endedBy === undefined) return "the policy does not promise this";
-      if (endedBy === REAL_TIME) return "in real time it also depends on what else this computer does";
+      if (endedBy === undefined) return "the policy does not guarantee this";
+      if (endedBy === REAL_TIME)
+        return "with real processes, other load on this computer can violate this invariant";
       if (endedBy === OVER_BUDGET) return "the faults exceed the budget on which this guarantee relies";
       return endedBy === LOSSY_NETWORK
         ? lossText(registry, plan)
-        : `the policy promises this until "${endedBy}", and that happened`;
+        : `the policy guarantees this only until "${endedBy}", and that happened`;
     }
     return registry.invariants.find(({ name }) => name === invariant)?.dependsOnClocks ? beyondSkew : null;
   };
@@ -99,7 +100,7 @@ export function reasonOf(
 function lossText({ systems }: Registry, plan: Plan): string {
   const { lossMax = 1 } = findSubject(systems, plan.policy)?.guarantees.faultBudget ?? {};
   const percent = (share: number): string => `${Number((share * 100).toPrecision(3))} %`;
-  return `the policy promises this where at most ${percent(lossMax)} of messages are lost for good, and here it is ${percent(steadyLoss(plan))}`;
+  return `the policy guarantees this only if at most ${percent(lossMax)} of messages are lost for good, and here it is ${percent(steadyLoss(plan))}`;
 }
 
 /** The findings of a campaign: what tested nothing, then row by row errors, violations by invariant, and missed bounds. */

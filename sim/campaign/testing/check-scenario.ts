@@ -61,7 +61,7 @@ export interface CheckScenarioOptions {
   readonly invariants?: readonly GivenInvariant[] | undefined;
   /** The folder of each other release that the scenario names, such as `{ old: "../old-release" }`. */
   readonly releases?: ReleasePaths | undefined;
-  /** Whether any violation is a failure, even if the policy does not promise the invariant. Default: false. */
+  /** Whether any violation is a failure, even if the policy does not guarantee the invariant. Default: false. */
   readonly isStrict?: boolean | undefined;
   /**
    * What to do with failing plans. `keep` (the default) writes them to `failing-plans/` beside the test, and

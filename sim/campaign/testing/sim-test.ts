@@ -40,7 +40,7 @@ export interface SimTesting {
 }
 
 export interface SatisfyOptions {
-  /** Whether any violation is a failure, even if the policy does not promise the invariant. Default: false. */
+  /** Whether any violation is a failure, even if the policy does not guarantee the invariant. Default: false. */
   readonly isStrict?: boolean | undefined;
   /** Whether to keep a failing plan beside the test, so that it can be replayed. Default: true. */
   readonly isKept?: boolean | undefined;

@@ -83,8 +83,8 @@ export async function dealOut(
   if (keysIn === "either") {
     throw new HistoryProblem(
       firstLine,
-      "each value is a pair, perhaps of a key and a value: a history of this size is checked key by key, so say " +
-        "--keys pairs or --keys none",
+      "every value has two elements, and a history this large must be split by key. If the first element is the key, pass " +
+        "--keys pairs, otherwise --keys none",
     );
   }
   // Operations that turned out to be about one thing were dealt out all the same.
@@ -102,8 +102,10 @@ export async function dealOut(
 
 function tooLarge(key: string | null, { partBytesMax }: Spill): string {
   const what =
-    key === null ? "its operations are all about one thing" : `the operations on ${JSON.stringify(key)}`;
-  return `${what}, or on few keys: more than ${Math.floor(partBytesMax / 1_048_576)} MiB of them cannot be checked at once`;
+    key === null
+      ? "the history cannot be split by key, since its operations are on one object"
+      : `too many operations are on ${JSON.stringify(key)}`;
+  return `${what} or on a few keys: more than ${Math.floor(partBytesMax / 1_048_576)} MiB of operations cannot be checked at once`;
 }
 
 /** FNV-1a of the key's characters. */

@@ -7,7 +7,12 @@ import { programTroubles } from "./invariants/program-troubles.ts";
 import { counted } from "./wording.ts";
 
 export type UntestedReason =
-  "never-listened" | "only-4xx" | "no-success" | "skipped" | "policy-unused" | Blocked["reason"];
+  | "never-listened"
+  | "only-4xx"
+  | "no-success"
+  | "skipped"
+  | "policy-unused"
+  | Blocked["reason"];
 
 export interface Untested {
   readonly reason: UntestedReason;
@@ -34,7 +39,7 @@ export function untestedIn(run: RunRecord): Untested | null {
   if (early.length > 0 && early.every(({ f = "" }) => standalone.includes(f))) {
     return {
       reason: "policy-unused",
-      summary: "The policy was not used: each operation opens nodes of its own",
+      summary: "The policy was not used: each operation starts a separate test cluster",
     };
   }
   if (history.length === 0) return { reason: "skipped", summary: "No operation was called" };

@@ -2,14 +2,14 @@
 import { compareTexts, groupBy, sumOf } from "../kernel/collections.ts";
 
 export const TESTED_LISTS = {
-  operations: "All that clients may call. For existing tests, the kinds of their requests.",
+  operations: "All operations that clients may call. For existing tests, the kinds of their requests.",
   worked: "The operations that succeeded at least once.",
   writes: "The operations that should change something. Generated ones count once for each route.",
   refused: "The operations that returned a result although the service had refused their request.",
   successes:
     "Which of read, sign-up and write succeeded. A health check is none of them, and signing in is a read.",
   backendWrites: "The kinds of writes that external services answered.",
-  backendAccepted: "Those that they accepted at least once.",
+  backendAccepted: "The kinds of writes that external services accepted at least once.",
   bugKinds: "The kinds of bugs that checks looked for.",
   invariants: "The user's own invariants that were checked.",
 } as const;

@@ -77,7 +77,8 @@ export function skipReason(given: Scenario, policy: Declarations): string | null
   const scenario = scenarioForPolicy(given, policy);
   const { tags, cluster, changes, faults } = scenario;
   if (tags.includes(SCENARIO_SETS.fuzz)) return "fuzzers use the built-in policies";
-  if (lengthMs(scenario) > LONG_RUN_MS) return "hours of virtual time are too slow with short timers";
+  if (lengthMs(scenario) > LONG_RUN_MS)
+    return "it simulates hours, which is too slow for a policy with short timers";
   if (policy.supports?.membershipChanges === false && (changes.length > 0 || cluster.discovery === true))
     return "supports.membershipChanges is false";
   if (cluster.durability === "journal" && !hasJournal(policy) && faults.some(crashes))

@@ -37,7 +37,7 @@ const POSSIBLE: ReadonlySet<string> = new Set([
 const INSIDE: ReadonlySet<string> = new Set(["crash-point", "kill-process"]);
 
 const ONE_CLOCK = "all processes share this computer's clock";
-const ONE_DISK = "only the operating system can do that to a disk";
+const ONE_DISK = "this fault cannot be injected into a real disk";
 
 /** Why there are no others. */
 const REASONS: Readonly<Record<string, string>> = {

@@ -80,5 +80,5 @@ export function summaryOf(rows: readonly Row[], { atOnce, isInterrupted }: Order
     return `All orders of ${complete === 1 ? "the row" : `all ${complete} rows`} have run: ${done}`;
   const reason = isInterrupted ? "; interrupted" : "; a longer --time-budget gets further";
   const advice = rows.every(({ isOver }) => isOver()) ? "" : reason;
-  return `All orders of ${complete} of ${counted(rows.length, "row")} have run, and a part of the others: ${done}${advice}`;
+  return `All orders of ${complete} of ${counted(rows.length, "row")} have run, and some orders of the remaining rows: ${done}${advice}`;
 }

@@ -22,7 +22,12 @@ const parameterValues = z.array(z.number().int().min(0).max(1_000_000)).min(1).m
 
 export const studySchema = z.strictObject({
   name: nameSchema.describe("What the study is called in reports."),
-  story: z.string().trim().min(1).max(10_000).describe("The question that it answers, in a few sentences."),
+  story: z
+    .string()
+    .trim()
+    .min(1)
+    .max(10_000)
+    .describe("The question that the study answers, in a few sentences."),
   scenario: partOfScenario
     .default({})
     .describe("What all combinations have in common: the fields of a scenario, except its name and story."),

@@ -70,7 +70,7 @@ describe("changes of the cluster", () => {
 
   test("stand in the summary of the plan, and its spares", () => {
     const lines = renderPlan(plan, plainPage);
-    expect(lines).toContain("cluster  n1 n2 n3; each key on 3");
+    expect(lines).toContain("cluster  n1 n2 n3; replication factor 3");
     expect(lines).toContain("spares   s1");
     expect(lines.slice(-2)).toEqual(["changes  at 1000 ms: add s1", "         at 1500 ms: drain n3"]);
     expect(payload.facts).toContainEqual(["spares", "s1"]);

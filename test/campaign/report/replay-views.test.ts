@@ -84,7 +84,9 @@ describe("the difference of two traces", () => {
     const call = replayed.events.findIndex(({ kind }) => kind === "client.call");
     expect(lines.join("\n")).toContain(`event #${call} is the first that differs`);
     expect(lines.join("\n")).toContain("the plans are not the same");
-    expect(lines.find((line) => /^In a [\d,]+ events followed/.test(line))).toBeDefined();
+    expect(
+      lines.find((line) => /^In the trace "a", event #[\d,]+ led to [\d,]+ later events/.test(line)),
+    ).toBeDefined();
     const same = renderTraceDifference(side("a", replayed), side("b", replayed), plainPage);
     expect(same.at(-1)).toContain("the traces are identical");
   });

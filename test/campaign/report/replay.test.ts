@@ -86,11 +86,11 @@ describe("a certificate", () => {
   test("says when it was expected, and needs neither key nor operations", () => {
     const lines = renderViolation(
       violation([], { key: null, notes: [] }),
-      "the policy does not promise this",
+      "the policy does not guarantee this",
       plainPage,
     );
     expect(lines).toEqual([
-      "linearizable  expected: the policy does not promise this",
+      "linearizable  expected: the policy does not guarantee this",
       "  One of these is wrong.",
     ]);
   });
@@ -179,12 +179,15 @@ describe("an event in words", () => {
     expect(words("journal", { type: "stdout", text: coloured })).toBe("prints: up | on 80");
     expect(words("journal", { type: "ended", code: 1 })).toBe("ends with code 1");
     expect(words("journal", { type: "ended", signal: "SIGTERM" })).toBe("ends by SIGTERM");
+    expect(words("fault.step", { kind: "rolling-restart", what: "has no more patience with n1" })).toBe(
+      "fault goes on: rolling-restart kills n1 if it has not exited since SIGTERM",
+    );
     expect(
       eventText(
         { kind: "client.return", data: { id: "c1#1", result: "ok", value: null, error: null } },
         "get",
       ),
-    ).toBe("c1#1 has its answer: ok, a miss");
+    ).toBe("c1#1 gets a response: ok, a miss");
   });
 
   test("is something readable for any other", () => {

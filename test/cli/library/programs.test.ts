@@ -135,7 +135,7 @@ test("a page knows what the program's own system and invariants promise", async 
   expect(await reasons(plan, { system, invariants: [neverHolds] })).toEqual([null]);
   expect(await reasons(plan, { invariants: [neverHolds] })).toEqual([null]);
   expect(await reasons(plan, { invariants: [{ ...neverHolds, isUnconditional: false }] })).toEqual([
-    "the policy does not promise this",
+    "the policy does not guarantee this",
   ]);
 });
 

@@ -78,7 +78,7 @@ test.each([
   ["crash, when: { sends: store, number: 0 }", "when.number: expected at least 1, got 0"],
   [
     "crash, lasts: 2s, when: { sends: store, within: 9s }",
-    "when.within: expected at most 8s, got 9s: the fault may happen in 10s, and lasts up to 2s",
+    "when.within: expected at most 8s, got 9s: the wait and the fault must both fit into 10s, and the fault lasts up to 2s",
   ],
   [
     "clock-jump, when: { sends: store }",

@@ -334,7 +334,7 @@ describe("what does not fit together", () => {
     [
       "too little time for a drawn cluster",
       "workload: { deadline: 1s, mix: { model: 1 } }\n",
-      "s.yaml:3:23 workload.deadline: the operation model needs at least 300s, got 1s: raise the deadline, or take model out of the mix",
+      's.yaml:3:23 workload.deadline: the operation "model" needs at least 300s, got 1s: raise the deadline, or take model out of the mix',
     ],
     [
       "clients that begin when all is over",

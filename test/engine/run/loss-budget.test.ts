@@ -52,7 +52,7 @@ describe("copies that are not equal in time", () => {
     expect(violations).toMatchObject([{ invariant: "replicas-converge", endedBy: LOSSY_NETWORK }]);
     const reason = reasonOf(registry, lossy, false);
     expect(violations.map(reason)).toEqual([
-      "the policy promises this where at most 2 % of messages are lost for good, and here it is 10 %",
+      "the policy guarantees this only if at most 2 % of messages are lost for good, and here it is 10 %",
     ]);
     expect(reasonOf(registry, lossy, true)(violations[0] as (typeof violations)[number])).toBeNull();
   });

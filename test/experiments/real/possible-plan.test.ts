@@ -68,7 +68,7 @@ test("the cache's server has what happens inside, and other programs have not", 
   const own = prepare(inside);
   expect(own.plan.faults).toEqual(inside.faults.slice(0, 4));
   expect(own.plan).toMatchObject({ timing: inside.timing, changes: inside.changes });
-  const unslowed = "faults slow-disk and sync-failure (only the operating system can do that to a disk)";
+  const unslowed = "faults slow-disk and sync-failure (this fault cannot be injected into a real disk)";
   expect(own.leftOut).toEqual([unslowed]);
   const others = prepare(inside, redis);
   expect(others.plan.faults).toEqual([]);

@@ -58,7 +58,7 @@ test.each([
   ["operation: 1ms", "operation: 2", /:11:.*unit/],
   ["y: read-p50", "y: read-p5", /:13:.*did you mean "read-p50"/],
   ["[availability]", "[cpu-skew]", /:17:.*no CPU costs/],
-  [", eu: { asia: 200ms }", "", /:16:.*no time between "eu" and "asia"/],
+  [", eu: { asia: 200ms }", "", /:16:.*no round-trip time between "eu" and "asia"/],
   ["wide: {", "wide: { cluster: { machines: 2 },", /:16:.*3 regions need as many machines/],
   ["wide: {", "wide: { cluster: { zones: 3 },", /:16:.*cluster.zones has z1, z2, z3/],
 ])("%s changed to %s is reported at its line", (from, to, problem) => {

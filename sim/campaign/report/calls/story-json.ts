@@ -36,7 +36,7 @@ export const storySchema = z
         invariant: text,
         summary: text,
         operations: z.array(text).describe("The ids of the operations that contradict each other."),
-        isExpected: z.boolean().describe("True if the subject does not promise the invariant."),
+        isExpected: z.boolean().describe("True if the policy or variant does not guarantee the invariant."),
         steps: z.array(text).optional().describe("The calls of a race or partial failure, in order."),
         notes: z.array(text),
         callStory: z

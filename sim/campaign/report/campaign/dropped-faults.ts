@@ -20,6 +20,6 @@ export function droppedFaultTexts(rows: readonly CampaignRow[]): string[] {
       each.seedCount > most.seedCount ? each : most,
     );
     const share = `${count(sumOf(own, ({ seedCount }) => seedCount))} of ${counted(runCount, "run")}`;
-    return `Left out of ${share} (such as a ${example} in ${scenario}, seed ${seed}): faults ${dropReasonText(reason)}.`;
+    return `In ${share} (such as ${scenario}, seed ${seed}: ${example}), the simulator skipped faults ${dropReasonText(reason)}.`;
   });
 }

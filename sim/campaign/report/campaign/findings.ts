@@ -42,7 +42,9 @@ export function renderFindings(
   return [
     ...failures,
     "",
-    style.strong(`${counted(expected.length, "expected violation")}: the policy does not promise these`),
+    style.strong(
+      `${counted(expected.length, "expected violation")}: the policy does not guarantee these invariants`,
+    ),
     "",
     ...expected.flatMap((group) => {
       const [title, seeds] = [visible(groupTitle(group)), `  ${groupSeeds(group)}`];
@@ -56,7 +58,7 @@ export function renderFindings(
       : [
           "",
           ...wrap(
-            "One counterexample (--full has a command for each; --open shows the run in a browser):",
+            "One counterexample (--open shows it in a browser; --full prints each violation's replay command):",
             width,
           ),
           ...indented(counterexampleOf(shortest, innerPage(page)), INDENT),

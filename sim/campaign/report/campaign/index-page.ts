@@ -54,7 +54,7 @@ ${listed.map((group) => article(group, document, options)).join("\n")}</details>
       gatesSection(document),
       coverageSection(document),
       recoveriesSection(document),
-      list("Broken, but not promised", measured, false),
+      list("Violated, but not guaranteed", measured, false),
     ].join("\n"),
   });
 }

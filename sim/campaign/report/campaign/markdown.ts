@@ -115,7 +115,7 @@ function summaryOf(
       .slice(0, listedMax)
       .flatMap((text) => [`> ${cell(text)}`, ""]),
     ...(details?.markdownTables(document.rows, listedMax) ?? []),
-    `| scenario | ${title} | seeds | virtual time | operations | verdict | broken, but not promised |`,
+    `| scenario | ${title} | seeds | virtual time | operations | verdict | violated, but not guaranteed |`,
     "| --- | --- | ---: | ---: | ---: | --- | --- |",
     ...document.rows.slice(0, rowsMax).map((row) => tableRow(row, findings)),
     ...andMore(document.rows.length, rowsMax),

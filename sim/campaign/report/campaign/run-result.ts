@@ -29,7 +29,7 @@ export const runResultSchema = z
     version: z.literal(1),
     verdict: z
       .enum(["ok", "failed", "partial"])
-      .describe("partial: it was stopped before its end, and nothing had failed."),
+      .describe("partial: the campaign was stopped early, and nothing had failed."),
     summary: text,
     tested: z.array(text).describe("For services: what worked, and which kinds of bugs were looked for."),
     notTested: z.array(text).describe("What the verdict says nothing about."),
@@ -37,14 +37,16 @@ export const runResultSchema = z
       z.strictObject({
         id: text,
         kind: z.enum(FINDING_KINDS),
-        isKnown: z.boolean().describe("The baseline has it, so it does not fail the campaign."),
+        isKnown: z.boolean().describe("The finding is in the baseline, so it does not fail the campaign."),
         ...problemSchema.shape,
         verify: text
           .nullable()
           .describe("The command that checks a repair. Null if no plan was saved for it."),
       }),
     ),
-    warnings: z.array(problemSchema).describe(`The first ${WARNINGS_MAX}. They do not fail the campaign.`),
+    warnings: z
+      .array(problemSchema)
+      .describe(`The first ${WARNINGS_MAX} warnings. They do not fail the campaign.`),
     keptPlans: z
       .array(z.strictObject({ file: text, summary: text, replay: text }))
       .describe("The regressions and plans of the corpus that fail the campaign."),

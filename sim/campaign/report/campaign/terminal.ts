@@ -91,7 +91,7 @@ function progressLines(rows: readonly CampaignRow[], { width, style }: Page): st
   const demanded = sumOf(tallies, ({ operations }) => operations.progressRuns ?? 0);
   const kept = sumOf(tallies, ({ operations }) => operations.keptFaultRuns ?? 0);
   if (demanded === 0) return [];
-  const lasting = kept === 0 ? "" : `, in ${count(kept)} with a lasting fault outside the quorum`;
+  const lasting = kept === 0 ? "" : `; in ${count(kept)} of them, a fault stayed active outside the quorum`;
   const text = `Liveness (operations must succeed again) was checked in ${count(demanded)} of ${counted(runs, "run")}${lasting}.`;
   return wrap(text, width).map(style.faint);
 }

@@ -19,18 +19,23 @@ export function eventText(
 ): string {
   const fields: Data = typeof data === "object" && data !== null ? (data as Data) : { data };
   if (kind === "client.return") {
-    const happens = fields["error"] === "deadline" ? "gives up" : "has its answer";
+    const happens = fields["error"] === "deadline" ? "gives up" : "gets a response";
     return `${text(fields["id"])} ${happens}: ${answerText(fields, asked)}`;
   }
   const words = WORDS[kind];
   return words === undefined ? `${visible(kind)} ${dataText(data)}` : words(fields);
 }
 
+/** Step labels are part of trace hashes, so they are reworded only for display. */
+function faultStepText(label: string): string {
+  return label.replace(/^has no more patience with (.+)/, "kills $1 if it has not exited since SIGTERM");
+}
+
 const WORDS: Readonly<Record<string, (data: Data) => string>> = {
   "fault.wait": (data) => `fault waits: ${faultText(data as { kind: string } & Data)}`,
   "fault.start": (data) => `fault begins: ${faultText(data as { kind: string } & Data)}`,
   "fault.stop": (data) => `fault ends: ${faultText(data as { kind: string } & Data)}`,
-  "fault.step": ({ kind, what }) => `fault goes on: ${text(kind)} ${text(what)}`,
+  "fault.step": ({ kind, what }) => `fault goes on: ${text(kind)} ${faultStepText(text(what))}`,
   "machine.boot": ({ incarnation, release }) =>
     `${incarnation === 1 ? "boots" : "restarts"}${release === undefined ? "" : `, release ${text(release)}`}`,
   "machine.crash": () => "CRASHES",

@@ -49,7 +49,7 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
         ...(plan.keySample === undefined
           ? []
           : [`${count(plan.keySample.keys.length)} of ${count(plan.keySample.of)} keys are checked;`]),
-        ...(protocol === CALLS ? [] : [`they speak ${visible(protocol)} to a server on their machine;`]),
+        ...(protocol === CALLS ? [] : [`clients speak ${visible(protocol)} to a server on their machine;`]),
         ...(isQuiet(plan)
           ? [
               `no client sends requests before ${plan.progress?.keepMs === undefined ? "the final reads" : "the faults end"};`,
@@ -118,7 +118,7 @@ function clusterFacts(plan: Plan): Facts {
         `${names(membersAtFirst(plan))};`,
         ...zonesText(cluster),
         ...(cluster.transport === "connections" ? ["over connections;"] : []),
-        `each key on ${count(cluster.replication)}`,
+        `replication factor ${count(cluster.replication)}`,
       ],
     ],
     ...(spares.length > 0 ? [["spares", [names(spares)]] as const] : []),
@@ -171,7 +171,8 @@ function faultLines(faults: readonly Fault[], kept?: Fault | null): string[] {
     inOrder.map(({ startMs, endMs }) => ({ fromUs: startMs * 1000, toUs: endMs * 1000 })),
   );
   return inOrder.map(
-    (fault, index) => `${times[index]} ms  ${faultText(fault)}${fault === kept ? " (kept)" : ""}`,
+    (fault, index) =>
+      `${times[index]} ms  ${faultText(fault)}${fault === kept ? "; stays active during the liveness check" : ""}`,
   );
 }
 

@@ -211,7 +211,7 @@ function dataOf({ data }: StoryStep): Readonly<Record<string, unknown>> {
 function answerText(step: StoryStep, requests: Requests): string {
   const text = eventText(step, requests.get(step.activity));
   const [by, on] = step.machine === null ? ["", ""] : [` by ${step.machine}`, ` on ${step.machine}`];
-  return text.replace(" has its answer:", ` is answered${by}:`).replace(" gives up:", `${on} gives up:`);
+  return text.replace(" gets a response:", ` is answered${by}:`).replace(" gives up:", `${on} gives up:`);
 }
 
 /** For example "bit 0 flipped" or "bits 0, 17 flipped". */

@@ -71,7 +71,7 @@ export function renderTraceCheck(
   const [was, is] = [trace, here].map(({ code, node }) => `cache-sim ${code} on Node ${node}`);
   const why =
     was === is
-      ? "it was written by the same versions, so the code of the system has changed since"
+      ? "the saved trace is from the same cache-sim and Node versions, so the tested code has changed"
       : `it was written by ${was}, and this is ${is}`;
   return [
     ...wrap(`NOT THE SAME TRACE as in ${visible(name)}: ${visible(why)}`, width).map(style.bad),
@@ -97,7 +97,7 @@ function followUp({ name, trace: { events, plan } }: NamedTrace, index: number, 
   if (events[index] === undefined) return [];
   const followed = consequences(events, index);
   const shown = followed.slice(0, CONSEQUENCES_MAX);
-  const title = `In ${visible(name)} ${counted(followed.length, "event")} followed from #${count(index)}`;
+  const title = `In the trace "${visible(name)}", event #${count(index)} led to ${counted(followed.length, "later event")}`;
   const hidden = followed.length - shown.length;
   const inner = innerPage(page);
   return [

@@ -16,16 +16,18 @@ const findingSchema = z.strictObject({
   id: text.describe("The id of the finding, or the name of the plan's file."),
   plan: text.describe("The file of its plan."),
   verdict: z.enum(VERDICTS),
-  tried: z.array(text).describe("What has run. The verdict claims no more."),
+  tried: z.array(text).describe("The runs that verify made. The verdict covers only these."),
   notes: z.array(text).describe("Warnings, and what was left out."),
   reason: text.nullable().describe("Why it was not tested."),
   failure: z
     .strictObject({
       invariant: text,
       summary: text,
-      isSame: z.boolean().describe("False for a failure of another kind, which the change may have brought."),
+      isSame: z
+        .boolean()
+        .describe("False if this failure differs from the original finding: the fix may have introduced it."),
       ...findingStorySchema.omit({ kind: true }).shape,
-      plan: text.describe("The plan that shows it: the saved one, or a new one."),
+      plan: text.describe("The plan that reproduces the failure: the saved one, or a new one."),
       replay: text.describe("The command that replays it."),
     })
     .nullable(),

@@ -38,7 +38,9 @@ const violation = z.strictObject({
   invariant: name,
   key: text.nullable(),
   summary: text.describe("One sentence that says what is wrong."),
-  operations: z.array(operation).describe("The few operations that cannot all be right."),
+  operations: z
+    .array(operation)
+    .describe("The counterexample: a few operations whose results contradict each other."),
   steps: z.array(text).optional().describe("The calls of a trial, in order."),
   cause: text.optional().describe("Distinguishes this bug from others."),
   formerCause: text
@@ -59,7 +61,7 @@ const violation = z.strictObject({
   error: text.optional().describe("The error that nobody has caught, or that has ended a program."),
   isLater: z.boolean().optional().describe("True if the same run has an earlier violation."),
   notes: z.array(text),
-  endedBy: name.optional().describe("What ended the policy's promise in that run."),
+  endedBy: name.optional().describe("The event that waived the policy's guarantee in that run."),
 });
 
 const trialCounts = {
@@ -75,7 +77,10 @@ const trialCounts = {
     .optional()
     .describe("The requests that are in no trial."),
   writes: z.array(text).optional().describe("All known writes."),
-  searched: z.array(text).optional().describe("The writes that were in a judged trial."),
+  searched: z
+    .array(text)
+    .optional()
+    .describe("The write requests that were part of a trial that reached a verdict."),
   unreached: z
     .array(text)
     .optional()
@@ -84,7 +89,7 @@ const trialCounts = {
 const raceTable = z
   .array(z.strictObject({ request: text, held: count, warned: count, failed: count, untested: count }))
   .optional()
-  .describe("How the pairs with each request have ended.");
+  .describe("For each request, the outcomes of racing it against other requests.");
 const faultTable = z
   .array(
     z.strictObject({ request: text, fault: z.enum(TRIAL_FAULTS), held: count, warned: count, failed: count }),
@@ -140,17 +145,21 @@ const tally = z.strictObject({
     uncheckedKeys: count
       .optional()
       .describe("Keys that were not checked, in runs that checked only a sample."),
-    longRuns: count.optional().describe("Long measurements, which had only the basic monitors."),
+    longRuns: count
+      .optional()
+      .describe("The number of long measurement runs, which had only the basic monitors."),
     quietRuns: count.optional().describe("Runs in which no client sent a request before the final reads."),
   }),
   eventCount: count,
   virtualUs: count,
-  probes: z.array(name).describe("What happened in the system's code at least once."),
+  probes: z
+    .array(name)
+    .describe("The probes (marked points in the system's code) that were reached at least once."),
   behaviour: z
     .strictObject({
       features: z
         .array(z.tuple([name, count]))
-        .describe("What happened, as kind/name, and in how many runs."),
+        .describe("Each observed behaviour, as kind/name, with the number of runs that showed it."),
       transitions: z
         .array(z.tuple([count, seed]))
         .describe(
@@ -268,7 +277,7 @@ const row = z.strictObject({
   releases: z
     .record(name, text)
     .optional()
-    .describe("Where the releases were that some machines ran, by name."),
+    .describe("The paths of the other releases that some machines ran, by release name."),
   tally,
   isComplete: z.boolean(),
   file: text,
@@ -364,11 +373,15 @@ export const documentSchema = z
           workedCount: count.describe("Operations that succeeded at least once."),
           neverWorked: z.array(name).optional().describe("Operations that were sent, and always failed."),
           neverSent: z.array(name).optional().describe("Operations that no run sent."),
-          writeCount: count.describe("Operations that write. Generated ones count as in init."),
+          writeCount: count.describe(
+            "Operations that write. Generated operations are counted as cache-sim init counts them.",
+          ),
           workedWriteCount: count,
           searchedWriteCount: count
             .optional()
-            .describe("Writes that were in a judged trial of races, partial-failures or scale-out."),
+            .describe(
+              "Write requests that were part of a races, partial-failures or scale-out trial that reached a verdict.",
+            ),
           notSearched: z.array(text).optional().describe("The other writes."),
           races: z.strictObject({ ...trialCounts, table: raceTable }).optional(),
           faults: z.strictObject({ ...trialCounts, table: faultTable }).optional(),
@@ -377,7 +390,7 @@ export const documentSchema = z
             .optional(),
           lookedFor: z.array(name).describe("Kinds of bugs."),
           notLookedFor: z.array(name),
-          invariants: z.array(name).describe("The user's own, which may look for any kind."),
+          invariants: z.array(name).describe("The user's own invariants, which may detect any kind of bug."),
         }),
       )
       .optional()

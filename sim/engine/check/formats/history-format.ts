@@ -69,13 +69,13 @@ export const historyFormats: readonly HistoryFormat[] = [
   }),
   formatOf({
     name: "edn",
-    summary: "EDN of Knossos and Jepsen; a read of nil says nothing, nor does a failed cas.",
+    summary: "EDN of Knossos and Jepsen; reads of nil and failed cas operations are ignored.",
     dialect: { nilRead: "unknown", failedCas: "ignored", initial: {} },
     stream: (text, options) => pairedEvents(splitForms(text, EDN_EXAMPLE), ednEvents(), options),
   }),
   formatOf({
     name: "json",
-    summary: "The same as JSON, in a list or one event a line.",
+    summary: "Jepsen's events as JSON, in a list or one event a line.",
     dialect: { nilRead: "unknown", failedCas: "ignored", initial: {} },
     stream: (text, options) => pairedEvents(splitForms(text, JSON_EXAMPLE), jsonEvents(), options),
   }),

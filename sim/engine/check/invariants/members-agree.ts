@@ -29,7 +29,16 @@ export const membersAgree = defineInvariant({
     if (latest === null) return [];
     const wrong = machines.flatMap((machine) => {
       const problem = latest.members.includes(machine.machine) ? problemOf(machine, latest) : null;
-      return problem === null ? [] : [{ summary: `${machine.machine} ${problem} when the run ends` }];
+      return problem === null
+        ? []
+        : [
+            {
+              summary: `${machine.machine} ${problem} when the run ends`,
+              notes: [
+                `Every member should have finished switching to the latest membership: ${listed(latest.members)}.`,
+              ],
+            },
+          ];
     });
     const expected = withoutStandbys(plan, latest);
     if (wrong.length > 0 || mayResult(expected, latest.members)) return wrong;

@@ -89,10 +89,10 @@ function problemOf(
       `event, or each value as a pair of key and value; --model ${model} ignores it`,
     refusal: `the ${f} returned false: if it did not happen, its type is :fail, not :ok; --model ${model} treats it as successful`,
     number: `the ${f} returned ${answer}: ${MORE}; --model ${model} ignores it`,
-    answers: `the ${f} returned ${answer}, and another one something else: ${MORE}; --model ${model} ignores it`,
+    answers: `the ${f} returned ${answer}, and another ${f} returned a different value: ${MORE}; --model ${model} ignores it`,
     rows:
-      `the ${f} returned rows, and nobody adds any: several values of each change together, which is not judged here; ` +
-      `--model ${model} takes them as members`,
+      `the ${f} returned rows that no operation adds, and rows whose columns change together cannot be checked; ` +
+      `--model ${model} treats each row as a set member`,
   };
   return new HistoryProblem(line, texts[oddity]);
 }

@@ -67,7 +67,7 @@ export function logWrittenValues(
       if (isSet && found.size < output.length) {
         throw new HistoryProblem(
           line,
-          "the read lists something twice: without --expect it is judged as a set",
+          "the read returned a duplicate element: leave out --expect to check the history as a set",
         );
       }
       for (const value of output.filter((each) => !written.has(canonicalText(each)))) {

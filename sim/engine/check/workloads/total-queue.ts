@@ -79,7 +79,9 @@ export const totalQueue: Workload = {
       }
     } else if (missingCount > 0) {
       const why =
-        lost.length > 0 ? "an operation without an answer may have taken them" : "no drain began after them";
+        lost.length > 0
+          ? "an operation that got no response may have dequeued them"
+          : "no drain began after them";
       findings.leaveUndecided(`${counted(missingCount, "acknowledged value")} never came out, but ${why}`);
     } else if (acknowledgedCount === 0) findings.leaveUndecided("no enqueue succeeded");
   },

@@ -58,8 +58,8 @@ export function checkWhenSpec(
   const roomMs = windowMs - lasts.max;
   if (roomMs >= 0 && when.within.max > roomMs) {
     const message =
-      `expected at most ${durationText(roomMs)}, got ${durationText(when.within.max)}: the fault may happen in ` +
-      `${durationText(windowMs)}, and lasts up to ${durationText(lasts.max)}`;
+      `expected at most ${durationText(roomMs)}, got ${durationText(when.within.max)}: the wait and the fault must both fit into ` +
+      `${durationText(windowMs)}, and the fault lasts up to ${durationText(lasts.max)}`;
     found.push(problem([...here, "within"], message));
   }
   return found;

@@ -117,7 +117,7 @@ function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
     at(["deadline"], `expected at least 1ms, got ${durationText(deadlineMs)}`);
   }
   if ((mix.model ?? 0) > 0 && deadlineMs < MODEL_DEADLINE_MS) {
-    const message = `the operation model needs at least ${durationText(MODEL_DEADLINE_MS)}, got ${durationText(deadlineMs)}: raise the deadline, or take model out of the mix`;
+    const message = `the operation "model" needs at least ${durationText(MODEL_DEADLINE_MS)}, got ${durationText(deadlineMs)}: raise the deadline, or take model out of the mix`;
     at(["deadline"], message);
   }
   if (ttl?.lasts.min === 0) {
@@ -197,7 +197,12 @@ function checkLocations(scenario: Scenario): ContentProblem[] {
     if (names === undefined || unknown.length > 0) return unknown;
     const machines = machinesAt(createPlaces(cluster.machines, cluster.zones), names);
     return machines.every((machine) => cluster.spares.includes(machine))
-      ? [problem(path, "only spare machines are there: name a place with a member of the cluster")]
+      ? [
+          problem(
+            path,
+            "this selects only spare machines: name a cluster member, or a zone or region that has one",
+          ),
+        ]
       : [];
   };
   return [
@@ -425,7 +430,8 @@ function regionsProblem({ cluster, network: { regions, crossZone, links = [] } }
   if (names.length < 2 || names.length > most) return `expected 2 to ${most} regions, got ${names.length}`;
   for (const from of names) {
     const to = names.find((name) => name !== from && roundTripMs(regions, from, name) === undefined);
-    if (to !== undefined) return `no time between "${from}" and "${to}": add it, or check their spelling`;
+    if (to !== undefined)
+      return `no round-trip time between "${from}" and "${to}": add it, or check their spelling`;
   }
   if (names.length > cluster.machines.length) {
     return `${names.length} regions need as many machines, got ${cluster.machines.length}: raise cluster.machines`;

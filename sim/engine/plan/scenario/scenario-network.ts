@@ -65,7 +65,9 @@ export const scenarioNetwork = z
           .min(2)
           .max(1000)
           .describe("The machines from which each operation's nearby machine is chosen."),
-        away: exactDuration.describe("How much longer messages to and from the others take."),
+        away: exactDuration.describe(
+          "The extra delay of messages to and from the machines that are not chosen as near.",
+        ),
       })
       .optional()
       .describe("For each operation, chosen anew, one of these machines is near, and the others are far."),

@@ -25,7 +25,7 @@ const zipf = z.strictObject({
     .min(0)
     .max(10)
     .describe(
-      "The n-th key of the list is chosen in proportion to n to the power of minus this; 0 is uniform.",
+      "The n-th key of the list is chosen in proportion to 1 / n^s, where s is this exponent; 0 is uniform.",
     ),
 });
 
@@ -96,7 +96,11 @@ const mix = z.strictObject({
   outside: weight
     .default(0)
     .describe("Reads near copies, which a client keeps in its own memory until they are invalidated."),
-  near: weight.default(0).describe("Reads near copies. Other operations offer them as well."),
+  near: weight
+    .default(0)
+    .describe(
+      "Reads near copies, which a node keeps of other nodes' values. Some other operation kinds read them too.",
+    ),
   several: weight
     .default(0)
     .describe(
@@ -111,15 +115,19 @@ const mix = z.strictObject({
   // A default would change the digest of every scenario, and hunts of earlier releases could not go on.
   own: weight
     .optional()
-    .describe("Starts a small private cluster, and partitions, slows or stops part of it."),
+    .describe(
+      "Each such operation starts a small cluster, separate from the scenario's, and partitions, slows or stops part of it.",
+    ),
   model: weight
     .optional()
     .describe(
-      "Generates a private cluster, and compares every response with a model. Needs a deadline of five minutes, and no faults.",
+      "Each such operation starts a random cluster, separate from the scenario's, and compares its responses with a reference model. Needs a workload.deadline of at least 5m, and a scenario without faults.",
     ),
   edge: weight
     .optional()
-    .describe("Starts private nodes, and tests one guarantee at a limit or at one exact moment."),
+    .describe(
+      "Each such operation starts nodes outside the scenario's cluster, and tests one edge case, such as a size limit or an exact moment.",
+    ),
   pipeline: weight
     .optional()
     .describe("Sends a pipeline of writes to several keys, or reads those. Needs the protocol redis."),

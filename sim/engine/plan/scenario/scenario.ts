@@ -27,7 +27,9 @@ const disk = z
       .prefault({ kind: "constant", delay: "1ms" })
       .describe("How long a disk takes to make written data durable (fsync)."),
   })
-  .describe("The machines' disks, of which only a journal makes use.");
+  .describe(
+    "The machines' disks. Policies use them only for the write-ahead log (cluster.durability: journal).",
+  );
 
 const budget = z
   .strictObject({
@@ -63,7 +65,11 @@ const budget = z
 
 const detours = z
   .strictObject({
-    share: share.prefault("25%").describe("Share of the detours that are switched on, by seed."),
+    share: share
+      .prefault("25%")
+      .describe(
+        "Share of the detours (rare code paths that the simulator can force) that each seed enables.",
+      ),
     taken: shareRange
       .prefault("1%..25%")
       .describe("How often a detour that is switched on is taken; each has a probability of its own."),

@@ -30,7 +30,9 @@ export function readAnswer(answered: unknown): OperationAnswer | { readonly prob
     return { problem: `result: expected "ok", "fail" or "indeterminate", got ${kindOf(result)}` };
   }
   if (typeof error === "string" && error !== "") return { result, error };
-  return { problem: `error: expected why it did not end ok, in a few words, got ${kindOf(error)}` };
+  return {
+    problem: `error: expected a short text that says why the operation did not succeed, got ${kindOf(error)}`,
+  };
 }
 
 function kindOf(value: unknown): string {

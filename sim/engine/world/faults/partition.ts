@@ -284,7 +284,10 @@ export const partition = {
       found.push({ field: "left", message: `expected a ring of 4 machines or more, got ${left.length}` });
     }
     if (isRing && right.length > 0) {
-      found.push({ field: "right", message: "expected no machine: all of a majority-ring are in `left`" });
+      found.push({
+        field: "right",
+        message: "expected an empty list: a majority-ring lists all its machines in `left`",
+      });
     }
     if (!isRing && right.length === 0) found.push({ field: "right", message: "expected at least 1 machine" });
     if ((shape === "bridge") !== (bridge !== undefined)) {

@@ -60,7 +60,7 @@ function faultTexts({ rows, seeds }: StudyReport): string[] {
         ]),
     ...[...dropped].map(
       ([reason, own]) =>
-        `Left out of ${ofAll(sumOf(own, ({ runCount }) => runCount))}: faults ${dropReasonText(reason)}.`,
+        `In ${ofAll(sumOf(own, ({ runCount }) => runCount))}, the simulator skipped faults ${dropReasonText(reason)}.`,
     ),
   ];
 }

@@ -97,10 +97,12 @@ test("one key that is too large to be held is refused with a word", async () => 
   const lines = Array.from({ length: 100 }, (_, index) => line(index, "a"));
   expect(await problemOf(lines, spillInMemory(3))).toBe("none");
   expect(await problemOf(lines, spillInMemory(3, 5000))).toMatch(
-    /^\d+: the operations on "a", or on few keys: more than/,
+    /^\d+: too many operations are on "a" or on a few keys: more than/,
   );
   const keyless = lines.map((each) => each.replace('"a"', "null"));
-  expect(await problemOf(keyless, spillInMemory(3, 5000))).toMatch(/its operations are all about one thing/);
+  expect(await problemOf(keyless, spillInMemory(3, 5000))).toMatch(
+    /the history cannot be split by key, since its operations are on one object/,
+  );
 });
 
 test("operations of one process out of order are refused with a word", async () => {
@@ -115,7 +117,9 @@ test("a register whose values are pairs is not judged as if each had a key", asy
   expect(await checkBytes(inPieces(stale), "a", {})).toMatchObject({
     value: { report: { verdict: "violation" } },
   });
-  expect(await problemOf([stale], spillInMemory(2))).toMatch(/its operations are all about one thing/);
+  expect(await problemOf([stale], spillInMemory(2))).toMatch(
+    /the history cannot be split by key, since its operations are on one object/,
+  );
 });
 
 test("who only does what no model knows, and gets no answer, is left out in parts as at once", async () => {
