@@ -1,6 +1,6 @@
 /** Calls and their patterns in words. Each sentence says only what the bytes and their times show. */
 import { isRemote } from "../../campaign/report/calls/call-outcome.ts";
-import { basename } from "node:path";
+import { basename } from "../nodejs/host/paths.ts";
 import type { Call, LostWrite, SourceLine } from "../../engine/contract/call.ts";
 import type { Pattern } from "../../campaign/explain/story-of-calls.ts";
 import { actorOf, idempotencyKeyOf } from "./patterns.ts";
