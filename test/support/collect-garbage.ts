@@ -1,10 +1,13 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-export function collectGarbage(): void {
+/** The flag belongs to the whole process, so another test thread can switch it off before the new context exists. */
+function exposeCollector(): () => void {
   setFlagsFromString("--expose-gc");
-  const collect = runInNewContext("gc") as () => void;
-  // The flag is that of the process: later threads and contexts would have a global `gc`.
+  const collect = runInNewContext("globalThis.gc") as (() => void) | undefined;
+  // Otherwise later threads and contexts would have a global `gc`.
   setFlagsFromString("--no-expose-gc");
-  collect();
+  return collect ?? exposeCollector();
 }
+
+export const collectGarbage = (): void => exposeCollector()();
