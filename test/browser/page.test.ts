@@ -64,7 +64,7 @@ describeInBrowser("the page, from a file", () => {
   test("shows the violation with its certificate, and complains of nothing", async () => {
     const { page, complaints } = await browser.open(html);
     expect(await page.locator("#verdict").textContent()).toMatch(/\d+ violations? of guarantees/);
-    expect(await page.locator("#certificate h2").textContent()).toContain("linearizable k");
+    expect(await page.locator("#certificate h2").textContent()).toContain("linearizable (key k");
     expect(await page.locator("#certificate .certificate button").count()).toBeGreaterThanOrEqual(2);
     expect(await page.locator("#command").textContent()).toBe("npx cache-sim replay split.plan.json");
     expect(await page.locator("#order-verdict").textContent()).toContain("Not linearizable");

@@ -191,7 +191,7 @@ export async function replayPlan(
   if (flags.open && html !== undefined) {
     const isOpen = await openInBrowser(html, context.process);
     printLines(stdout, [visible(isOpen ? `${html} opens in your browser` : `open ${html} in a browser`)]);
-  }
+  } else if (html !== undefined) printLines(notes, [visible(`diagram written to ${html}`)]);
   const { violations, digest } = replayed.outcome;
   const isSame =
     digest === (plainDigest ?? digest) &&

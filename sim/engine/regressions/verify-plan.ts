@@ -117,7 +117,7 @@ class NearbySearch {
     }
     if (this.failure === null && count < all.length)
       this.runs.notes.add(
-        `${counted(all.length - count, "plan")} with larger changes not tried: --runs allows more than ${options.runsMax} runs`,
+        `${counted(all.length - count, "plan")} not tried (those least like the original): the limit is ${counted(options.runsMax, "run")}; raise it with --runs`,
       );
   }
 

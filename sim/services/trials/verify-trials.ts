@@ -29,9 +29,19 @@ const ACCEPTED: Conclusion = {
 
 /** What a scenario calls its trials, and its pairs. */
 const UNITS = {
-  [RACES]: { trial: "order", within: "in", pair: "pair" },
-  [PARTIAL_FAILURES]: { trial: "fault", within: "at", pair: "place" },
-  [SCALE_OUT]: { trial: "comparison", within: "of", pair: "sequence" },
+  [RACES]: { trial: "order", within: "in", pair: "pair", scope: "of requests with the finding's operations" },
+  [PARTIAL_FAILURES]: {
+    trial: "fault",
+    within: "at",
+    pair: "place",
+    scope: "where the finding's operations can fail",
+  },
+  [SCALE_OUT]: {
+    trial: "comparison",
+    within: "of",
+    pair: "sequence",
+    scope: "with the finding's operations",
+  },
 };
 
 interface Search {
@@ -150,7 +160,7 @@ async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<
   const share = `${tested.length} of ${counted(count, UNITS[scenario].pair)}`;
   if (count > 0)
     tried.push(
-      `${title}: ${counted(orderCount, UNITS[scenario].trial)}, ${UNITS[scenario].within} ${share} with these operations`,
+      `${title}: ${counted(orderCount, UNITS[scenario].trial)}, ${UNITS[scenario].within} ${share} ${UNITS[scenario].scope}${end !== null && tested.length < count ? "; stopped at the first failure" : ""}`,
     );
   const plan = trialPlan(subject, catalog, saved.seed, { setup: catalog.setup, pairs: tested });
   return { end, plan: tested.length === 0 ? null : plan };

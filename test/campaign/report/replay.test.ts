@@ -127,6 +127,16 @@ describe("a plan in short", () => {
     expect(renderPlan(toyPlan(), plainPage)).toContain("faults   none");
   });
 
+  test("tells longer deadlines from shorter ones", () => {
+    const plan = toyPlan({ deadlineMs: 1000 });
+    const operations = [10, 1000, 5000, 90_000].flatMap((deadlineMs) =>
+      plan.operations.slice(0, 1).map((first) => ({ ...first, deadlineMs })),
+    );
+    expect(renderPlan({ ...plan, operations }, { ...plainPage, width: 200 }).join("\n")).toContain(
+      "time out after 1000 ms (1 sooner, 2 later)",
+    );
+  });
+
   test("says of clocks what they may be wrong by, or that they are wrong by more", () => {
     const faults: Plan["faults"] = [
       { kind: "clock-offset", startMs: 0, endMs: 100, machine: "n2", offsetMs: -80 },

@@ -91,7 +91,10 @@ function progressLines(rows: readonly CampaignRow[], { width, style }: Page): st
   const demanded = sumOf(tallies, ({ operations }) => operations.progressRuns ?? 0);
   const kept = sumOf(tallies, ({ operations }) => operations.keptFaultRuns ?? 0);
   if (demanded === 0) return [];
-  const lasting = kept === 0 ? "" : `; in ${count(kept)} of them, a fault stayed active outside the quorum`;
+  const lasting =
+    kept === 0
+      ? ""
+      : `; in ${count(kept)} of them, the simulator kept a fault active on machines that the quorum can do without`;
   const text = `Liveness (operations must succeed again) was checked in ${count(demanded)} of ${counted(runs, "run")}${lasting}.`;
   return wrap(text, width).map(style.faint);
 }

@@ -183,7 +183,7 @@ function showHead({ payload }: RunModel): void {
   verdict.className = `verdict ${broken > 0 ? "bad" : violationCount > 0 ? "notable" : "good"}`;
   verdict.textContent =
     broken > 0
-      ? `${many(broken)} of guarantees`
+      ? `${many(broken)} of guarantees${violationCount > broken ? `, and ${violationCount - broken} expected` : ""}`
       : violationCount > 0
         ? `${many(violationCount)}, all expected`
         : "No violation";

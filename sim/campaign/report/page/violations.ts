@@ -77,7 +77,7 @@ export function createViolationsView(
 }
 
 function nameOf({ invariant, key }: PageViolation): string {
-  return key === null ? invariant : `${invariant} ${key}`;
+  return key === null ? invariant : `${invariant} (key ${key})`;
 }
 
 function certificateItem(operation: PageOperation, select: () => void): Node {

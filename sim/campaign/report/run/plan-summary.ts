@@ -20,7 +20,7 @@ import { type Awaited, stepOf } from "../../../engine/world/faults/when.ts";
 import { bytesText } from "../../../engine/world/quantities/byte-quantity.ts";
 import type { LatencyModel } from "../../../engine/world/network/latency.ts";
 import type { Page } from "../text/page.ts";
-import { count, counted, exactSpan, intervals, percent } from "../text/units.ts";
+import { amountTexts, count, counted, exactSpan, intervals, percent } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
 import { hanging, wrapPhrases } from "../text/wrap.ts";
 import { planOperationCount } from "../../../engine/plan/arrivals.ts";
@@ -36,8 +36,7 @@ type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
  * @param ran a run of the plan, which knows when the phases ended and which fault was kept
  */
 export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
-  const { clients, operations, network, deadlineMs, protocol = CALLS } = plan;
-  const impatient = operations.filter((operation) => operation.deadlineMs !== undefined).length;
+  const { clients, network, protocol = CALLS } = plan;
   const choiceCount = Object.keys(plan.choices ?? {}).length;
   const facts: Facts = [
     ...(runsPrograms(plan) ? programFacts(plan) : clusterFacts(plan)),
@@ -45,7 +44,7 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
     [
       "clients",
       [
-        `${count(clients.length)} with ${plan.traffic === undefined ? "" : "about "}${counted(planOperationCount(plan), "operation")};`,
+        `${counted(clients.length, "client")} with ${plan.traffic === undefined ? "" : "about "}${counted(planOperationCount(plan), "operation")} in total;`,
         ...(plan.keySample === undefined
           ? []
           : [`${count(plan.keySample.keys.length)} of ${count(plan.keySample.of)} keys are checked;`]),
@@ -55,8 +54,7 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
               `no client sends requests before ${plan.progress?.keepMs === undefined ? "the final reads" : "the faults end"};`,
             ]
           : []),
-        `each has a deadline of ${exactSpan(deadlineMs)}${impatient === 0 ? "" : ","}`,
-        ...(impatient === 0 ? [] : [`${count(impatient)} of them sooner`]),
+        ...deadlinePhrases(plan),
       ],
     ],
     plan.trials === undefined
@@ -67,7 +65,12 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
             ...phasesText(plan, ran),
           ],
         ]
-      : ["trials", `the requests ${TRIAL_SCENARIOS[scenarioOfTrials(plan)].method}`.split(" ")],
+      : [
+          "trials",
+          `the operations are repeated, to try the requests ${TRIAL_SCENARIOS[scenarioOfTrials(plan)].method}`.split(
+            " ",
+          ),
+        ],
     ...clockFacts(plan),
     ...settingFacts(plan),
     ["checked", plan.invariants.join(", ").split(" ")],
@@ -81,6 +84,18 @@ export function renderPlan(plan: Plan, page: Page, ran?: Ran): string[] {
       ? factLines("faults", faultLines((ran?.plan ?? plan).faults, ran?.progress?.kept), page)
       : []),
     ...(plan.changes === undefined ? [] : factLines("changes", changesText(plan.changes), page)),
+  ];
+}
+
+function deadlinePhrases({ operations, deadlineMs }: Plan): string[] {
+  const limits = operations.map((operation) => operation.deadlineMs ?? deadlineMs);
+  const exceptions = amountTexts([
+    [limits.filter((ms) => ms < deadlineMs).length, "sooner"],
+    [limits.filter((ms) => ms > deadlineMs).length, "later"],
+  ]);
+  return [
+    `operations time out after ${exactSpan(deadlineMs)}`,
+    ...(exceptions.length === 0 ? [] : [`(${exceptions.join(", ")})`]),
   ];
 }
 

@@ -208,7 +208,7 @@ function statisticsFacts(statistics: RunStatistics, { trials }: Plan): [string, 
   const crashes =
     crashCount === 0 || trials !== undefined
       ? ""
-      : `, ${count(crashCount)} crash${crashCount === 1 ? "" : "es"}`;
+      : `, ${count(crashCount)} machine crash${crashCount === 1 ? "" : "es"}`;
   const ghosts =
     ghostCount === 0 || trials !== undefined
       ? ""

@@ -50,9 +50,9 @@ function sizeLines(before: Shrunk["original"], after: Shrunk["plan"], page: Page
   const rows = (["operations", "faults", "changes", "machines", "clients", "detours"] as const)
     .filter((part) => from[part] > 0)
     .map((part) => [part, count(from[part]), count(to[part])] as const);
-  const choices = (size: typeof from): string => (size.choices === null ? "drawn" : count(size.choices));
+  const choices = (size: typeof from): string => (size.choices === null ? "random" : count(size.choices));
   const others = [
-    ["end", exactSpan(from.endMs), exactSpan(to.endMs)],
+    ["planned end", exactSpan(from.endMs), exactSpan(to.endMs)],
     ["network choices", choices(from), choices(to)],
   ];
   return titledLines(["", "before", "after"], [...rows, ...others], page, ["left", "right", "right"]);
@@ -61,7 +61,7 @@ function sizeLines(before: Shrunk["original"], after: Shrunk["plan"], page: Page
 function countsText(counts: AttemptCounts): string {
   const { tried, kept, passed, failedOtherwise, unfinished, broken, firstError, invalid, unfair } = counts;
   const refused = amountTexts([
-    [passed, "passed"],
+    [passed, "no longer failed"],
     [failedOtherwise, "failed in another way"],
     [unfinished, "did not end"],
     [broken, `ended with an error (first: ${firstError ?? ""})`],
@@ -70,7 +70,10 @@ function countsText(counts: AttemptCounts): string {
     [invalid, "invalid"],
     [unfair, "too hard for any correct system"],
   ]);
-  const ran = [`${counted(tried, "candidate")} run: ${count(kept)} kept`, ...refused].join(", ");
+  const ran = [
+    `${counted(tried, "simpler plan")} tried: ${count(kept)} kept for failing in the same way`,
+    ...refused,
+  ].join(", ");
   return notRun.length === 0 ? ran : `${ran}; skipped without a run: ${notRun.join(", ")}`;
 }
 

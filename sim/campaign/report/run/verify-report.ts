@@ -64,7 +64,7 @@ export function renderVerified(finding: VerifiedFinding, page: Page): string[] {
   const [title, colour] = TITLES[verdict];
   const how =
     failure?.isSame === false
-      ? ", in another way"
+      ? ", but the failure differs from the original one"
       : failure && failure.plan !== finding.plan
         ? ", with another plan"
         : "";

@@ -90,7 +90,7 @@ function winnerText(
   const price = `${measured(cost, chosen.cost)} ${cost}${conditions.length > 1 ? ", the mean over the conditions" : ""}`;
   if (ties.length === 0) return `${chosen.policy} is the cheapest that meets all bounds: ${price}.`;
   const tied = listed(ties.map(({ policy }) => policy));
-  return `${chosen.policy} meets all bounds for ${price}, but ${counted(seeds, "seed")} cannot separate it from ${tied}.`;
+  return `${chosen.policy} meets all bounds at a cost of ${price}, but ${counted(seeds, "seed")} cannot separate it from ${tied}.`;
 }
 
 function tieText(

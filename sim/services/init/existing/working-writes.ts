@@ -3,8 +3,10 @@ import { type Change, merge } from "./merge.ts";
 import { Source } from "./source.ts";
 
 const COMMENTS = {
-  workingWrites: "A run fails if fewer writing operations work, as when a checkout lacks a file.",
-  searchedWrites: "A search fails if it can try fewer writes.",
+  workingWrites:
+    "At least this many writing operations must succeed without faults, so a broken setup cannot pass.",
+  searchedWrites:
+    "Searches such as the one for races must be able to test at least this many writing operations.",
 };
 
 type Guard = keyof typeof COMMENTS;

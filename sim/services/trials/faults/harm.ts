@@ -1,6 +1,7 @@
 /** Shows the harm of a partial failure: the rows that are left or missing, and what a read shows. */
 import { shortened } from "../../../engine/text/shortened.ts";
 import { asSent } from "../aliases.ts";
+import { textOf } from "../outcome.ts";
 import { withoutSharedItems } from "../steps.ts";
 import type { Wording } from "../trial-context.ts";
 import type { Left, ReadDifference } from "./effect-diff.ts";
@@ -68,7 +69,13 @@ function fieldText(name: string, value: string): string {
 
 /** @param counterpart the same row with other values. What both have is left out */
 function rowText({ table, key, before, after, isOutside }: Left, counterpart: Left | undefined): string {
-  if (after === null) return `the deletion of row ${key} of ${table}`;
+  // Without a primary key, a row is identified by its earlier values.
+  const earlier =
+    before !== null && key === textOf(before)
+      ? `(before: ${[...before].map(([name, value]) => fieldText(name, value)).join(", ")})`
+      : null;
+  if (after === null)
+    return `the deletion of ${earlier === null ? `row ${key} of ${table}` : `a row of ${table} ${earlier}`}`;
   const isTelling = ([name, value]: readonly [string, string]): boolean =>
     counterpart?.after?.get(name) !== value &&
     (before === null
@@ -77,6 +84,8 @@ function rowText({ table, key, before, after, isOutside }: Left, counterpart: Le
   const fields = [...after]
     .filter(isTelling)
     .map(([name, value]) => fieldText(name.replace(/^body\./, ""), value));
+  if (earlier !== null && !isOutside)
+    return `a row of ${table}${fields.length === 0 ? "" : ` that now has ${fields.join(", ")}`} ${earlier}`;
   const row = isOutside
     ? table === "mails"
       ? "a mail"
