@@ -10,7 +10,7 @@ const retriesSchema = z.strictObject({
   /** The pause before the first retry. It doubles with each further one, up to `backoffMsMax`. */
   backoffMs: millis,
   backoffMsMax: millis,
-  /** The largest share of a pause that is left out at random. */
+  /** Each retry delay is shortened at random, by up to this share. */
   jitter: probability,
   /** The retries that a client earns with each request. Default: no limit. */
   budget: probability.optional(),

@@ -49,7 +49,7 @@ test.each([
   ["name/n1/failure", "whether n1 finds a name"],
   ["port/n1", "from which port n1 connects"],
   ["disk/n1/tree", "what a crash leaves on the disk of n1"],
-  ["disk/n1/parts", "how much of a new file the disk of n1 writes at once"],
+  ["disk/n1/parts", "how much of a replacement file the disk of n1 writes immediately"],
 ])("the choice %s is told in words", (site, words) => {
   const choice = {
     identity: `${site} c1#1 0`,

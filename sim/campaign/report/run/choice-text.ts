@@ -24,7 +24,7 @@ const CHOICES: readonly (readonly [place: RegExp, words: string])[] = [
   [/^disk\/(.+)\/latency$/, "how long the disk of $1 takes"],
   [/^disk\/(.+)\/failure$/, "whether the disk of $1 fails"],
   [/^disk\/(.+)\/(?:loss|tree|replaced|power)$/, "what a crash leaves on the disk of $1"],
-  [/^disk\/(.+)\/parts$/, "how much of a new file the disk of $1 writes at once"],
+  [/^disk\/(.+)\/parts$/, "how much of a replacement file the disk of $1 writes immediately"],
   [/^disk\/(.+)\/rot$/, "which bit on the disk of $1 flips"],
 ];
 

@@ -40,7 +40,7 @@ const retries = z
     backoffMax: duration
       .optional()
       .describe("The longest pause. Default: 10s, or `backoff` if that is longer."),
-    jitter: share.prefault("0%").describe("The largest share of a pause that is left out at random."),
+    jitter: share.prefault("0%").describe("Each retry delay is shortened at random, by up to this share."),
     budget: share
       .optional()
       .describe(

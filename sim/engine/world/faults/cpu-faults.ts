@@ -56,7 +56,7 @@ export const killProcess = machineFault({
     process: processName
       .prefault(ANY)
       .describe(
-        'The name of a background process, such as "repair". Default: any, a different one each time.',
+        'The name of a background process, such as "repair". Default: one chosen at random each time.',
       ),
   },
   fields: {
