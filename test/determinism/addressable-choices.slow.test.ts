@@ -5,7 +5,10 @@ import { cacheSystem } from "../../sim/cache/cache.ts";
 import { recordedChoices } from "../support/recorded-choices.ts";
 import { loadedScenario, sampledPairs } from "../support/scenario-files.ts";
 
-test.each(sampledPairs(33))(
+/** One aimed fault hits the same node several times in this run. */
+const REPEATED_HITS = { scenario: "protocol-crashes", policy: "paxos" };
+
+test.each([...sampledPairs(33), REPEATED_HITS])(
   "of the cache ($scenario, $policy) each choice can be addressed by itself",
   async ({ scenario, policy }) => {
     const registry = { systems: [cacheSystem], invariants };

@@ -110,6 +110,8 @@ const ruleSchema = z.enum([
   "file-steps",
   // The background threads of an idle MongoDB, and the polls of `fs.watchFile`, are not woken while nobody could see their work.
   "idle-sleep",
+  // Repeated hits of an aimed fault make their own choices, such as the latency of a connection reset.
+  "independent-hits",
   // A policy's messages also go by their own kinds, and aimed faults hit the messages between nodes.
   "message-kinds",
   // After a 429, the clients of generated operations take another address and ask again.

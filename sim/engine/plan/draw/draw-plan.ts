@@ -85,7 +85,10 @@ export function drawPlan(scenario: Scenario, choice: PlanChoice): Plan {
       (rule) =>
         !(rule === "await-startup" || rule === "after-first-start") || scenario.phases.begin !== "at-boot",
     );
-  if (usesMessageKinds(scenario, choice)) return { ...plan, rules: [...(rules ?? []), "message-kinds"] };
+  if (usesMessageKinds(scenario, choice)) {
+    const forHits = plan.faults.some(({ kind }) => kind === "aimed") ? (["independent-hits"] as const) : [];
+    return { ...plan, rules: [...(rules ?? []), "message-kinds", ...forHits] };
+  }
   return rules === undefined ? plan : { ...plan, rules };
 }
 

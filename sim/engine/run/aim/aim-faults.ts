@@ -7,7 +7,8 @@ import {
   type StepKind,
   watchFeature,
 } from "../../contract/program-steps.ts";
-import { countEach } from "../../kernel/collections.ts";
+import { backgroundCause, type Cause } from "../../kernel/cause.ts";
+import { countEach, memoized } from "../../kernel/collections.ts";
 import { hasRule } from "../../contract/plan.ts";
 import { stepNamesOf } from "../../contract/system.ts";
 import type { Outgoing } from "../../world/moments.ts";
@@ -38,6 +39,11 @@ export function aimFaults(simulation: Simulation): void {
   const nameOf = system.createMessageNamer?.();
   const mayCrash = nameOf && createCrashPermit(simulation);
   const senders: string[] = [];
+  // A cause numbers its choices, so hits that share one never repeat a choice's name.
+  const causes = new Map<string, Cause>();
+  const causeOf = hasRule(plan, "independent-hits")
+    ? (label: string) => memoized(causes, label, () => backgroundCause(label))
+    : backgroundCause;
   const builtIn = new Set(Object.values(stepNamesOf([system])).flat());
   // No list of names can tell a misspelt one, so the campaign reports those that never came.
   for (const name of [...named, ...awaited.flatMap(({ names }) => names)])
@@ -111,7 +117,7 @@ export function aimFaults(simulation: Simulation): void {
       behaviour.happened(`${HIT_FEATURE}${fault.effect}/${name}`);
       if (isOfNode || named.has(name))
         behaviour.happened(watchFeature("step", isOfNode ? fault.target : name, true));
-      carryOut(simulation, { ...fault, target: name }, injection);
+      carryOut(simulation, { ...fault, target: name }, injection, causeOf);
     }
   }
 }

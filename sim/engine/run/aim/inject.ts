@@ -1,16 +1,21 @@
 /** What a fault does to the step that it hits. Aimed faults and trials differ only in how they choose the step. */
-import { backgroundCause } from "../../kernel/cause.ts";
+import { backgroundCause, type Cause } from "../../kernel/cause.ts";
 import { WORLD_LANE } from "../../kernel/kernel.ts";
 import { type AimedFault, type FaultEffect, ON_MESSAGE } from "../../world/faults/aimed.ts";
 import type { Injection, Outgoing } from "../../world/moments.ts";
 import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 
-export function carryOut(simulation: Simulation, fault: AimedFault, injection: Injection): void {
+export function carryOut(
+  simulation: Simulation,
+  fault: AimedFault,
+  injection: Injection,
+  causeOf: (label: string) => Cause = backgroundCause,
+): void {
   const { kernel, observed } = simulation;
   const victims = victimsOf(simulation, fault, injection);
   const actions = victims.map((machine) => inject(simulation, fault.effect, { ...injection, machine }));
-  const cause = backgroundCause(`fault/aimed/${fault.effect}/${fault.target}`);
+  const cause = causeOf(`fault/aimed/${fault.effect}/${fault.target}`);
   const traced = { ...fault, machine: fault.on === "receiver" ? victims[0] : injection.machine };
   function begin(): void {
     kernel.trace("fault.start", null, traced);
