@@ -33,7 +33,7 @@ function cacheOnlyRemark(system: System, scenarios: readonly Scenario[]): string
     const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
     return [`${part} ${names.slice(0, NAMES_MAX).join(", ")}${more}`];
   });
-  return parts.length === 0 ? [] : [`skipped, because these apply only to the cache: ${parts.join("; ")}`];
+  return parts.length === 0 ? [] : [`left out, because these apply only to the cache: ${parts.join("; ")}`];
 }
 
 /** For services, a crash keeps the disk whatever a scenario says, as it does in a deployment. That needs no remark. */

@@ -102,7 +102,7 @@ describe("a disk that cannot be written to", () => {
     expect(readOnly.code).toBe(1);
     expect(linesOf(readOnly.stderr)).toEqual([
       expect.stringMatching(
-        /^cannot write disk: the disk is read-only; the commands above work without them/,
+        /^cannot write disk: the disk is read-only; the commands above work without the report files/,
       ),
       "cannot write disk/out.tap: the disk is read-only",
     ]);

@@ -141,7 +141,7 @@ describe("cache-sim shrink", () => {
     [["calm", "--policy", "abd", "--seed", "1"], /nothing to shrink, it passes/],
     [[...FAILURE, "--invariant", "lineal"], /--invariant: expected one of the \d+ invariants, got "lineal"/],
     [[...FAILURE, "--candidates", "0"], /--candidates "0": expected a whole number from 1/],
-    [[...FAILURE, "--time-budget", "0s"], /--time-budget "0s": expected more than 0/],
+    [[...FAILURE, "--time-budget", "0s"], /--time-budget "0s": expected a duration greater than 0/],
     [[...FAILURE, "--save", "../x"], /--save "\.\.\/x": expected a name/],
     [[...FAILURE, "--expect", "fails"], /add --save NAME/],
   ])("%j is refused with one line", async (args, message) => {

@@ -74,7 +74,7 @@ describe("a shipped scenario under a user's system", () => {
         scenarios.map((scenario) => ({ scenario, policy: tested })),
       );
     expect(remarksUnder(policy)).toEqual([
-      "skipped, because these apply only to the cache: invariants regular, no-contradiction; faults kill-process",
+      "left out, because these apply only to the cache: invariants regular, no-contradiction; faults kill-process",
       'simulated crashes leave synced data intact, since ./mine.ts does not declare survives: ["disk-loss"]',
     ]);
     expect(remarksUnder("abd")).toEqual([]);

@@ -60,9 +60,9 @@ test.runIf(isFull)(
       /Left after 360 s: a new row of users with name "\w+"\.\n {2}Missing: a new row of profiles\./,
     );
     expect(stdout).toMatch(
-      /^request +error +reset +slow +kill +SIGTERM +retry +redelivery +read +start +away$/m,
+      /^request +error +reset +slow +kill +SIGTERM +retry +redelivery +read +start +away +cold$/m,
     );
-    expect(stdout).toMatch(/^POST \/notes +1\/2 ! +3\/3 +1\/1 +1\/1 +1\/1 +3\/3 +- +- +- +-$/m);
+    expect(stdout).toMatch(/^POST \/notes +1\/2 ! +3\/3 +1\/1 +1\/1 +1\/1 +3\/3 +- +- +- +- +-$/m);
     expect(code).toBe(1);
   },
 );
