@@ -42,9 +42,10 @@ export function renderFindings(
   return [
     ...failures,
     "",
-    style.strong(
+    ...wrap(
       `${counted(expected.length, "expected violation")}: the policy does not guarantee these invariants`,
-    ),
+      width,
+    ).map((line) => style.strong(line)),
     "",
     ...expected.flatMap((group) => {
       const [title, seeds] = [visible(groupTitle(group)), `  ${groupSeeds(group)}`];
