@@ -238,7 +238,9 @@ describe("a snapshot", () => {
     const before = readFileSync(file, "utf8");
     // A folder stands where the file is to be made.
     writeFileSync(join(folder, "taken"), "");
-    await expect(cache.exportTo(join(folder, "taken", "file"))).rejects.toThrow("as it was");
+    await expect(cache.exportTo(join(folder, "taken", "file"))).rejects.toThrow(
+      "any previous file is unchanged",
+    );
     expect(readFileSync(file, "utf8")).toBe(before);
     await expect(cache.importFrom(join(folder, "missing"))).rejects.toThrow("no such file");
     await expect(cache.exportTo("")).rejects.toMatchObject({ code: "invalid-snapshot" });
