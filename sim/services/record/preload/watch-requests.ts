@@ -12,6 +12,10 @@ const BODY_BYTES_MAX = 2_000_000;
 const UPLOAD_BYTES_MAX = 50_000_000;
 /** Nothing in them is replayed or linked. */
 const MEDIA = /^content-type: *(?:(?:image|font|audio|video)\/|\S*(?:script|css|wasm))/im;
+const CONTENT_LENGTH = /^content-length: *(\d+)/im;
+
+/** Unlike `getHeaders()`, this includes the headers that were given to `writeHead`. */
+const headOf = (response: ServerResponse): string => String(Reflect.get(response, "_header"));
 
 /** Called before the service sees a request of a test. @param port 0 without a socket */
 export type BeginRequest = (
@@ -48,6 +52,28 @@ function hold(server: Server, ready: Promise<void>): void {
   };
 }
 
+/**
+ * Calls `record` once, before the client can have the whole response. The event "finish" comes later than that, and a script that
+ * stops the service after its last response would lose the last request. "finish" is still used if the request's body is incomplete.
+ */
+function beforeLastByte(response: ServerResponse, written: Body, hooks: Hooks, record: () => void): void {
+  const { req: request } = response;
+  const hasBody = "transfer-encoding" in request.headers || Number(request.headers["content-length"]) > 0;
+  let [isEnding, isRecorded] = [false, false];
+  function recordOnce(): void {
+    if (isRecorded) return;
+    isRecorded = true;
+    record();
+  }
+  hooks.before(response, "end", () => (isEnding = true));
+  // Node.js passes all bytes to the socket through this method, after it has fixed the headers.
+  hooks.before(response, "_send", () => {
+    const isLast = isEnding || written.length >= Number(CONTENT_LENGTH.exec(headOf(response))?.[1]);
+    if (isLast && !response.destroyed && (request.complete || !hasBody)) recordOnce();
+  });
+  response.prependOnceListener("finish", () => hooks.safely(recordOnce));
+}
+
 /** @param ofTests undefined unless the command runs tests */
 export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginRequest | undefined): void {
   const now = Date.now;
@@ -79,8 +105,7 @@ export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginR
       hooks.before(response, name, ([chunk, encoding]) => answer.add(chunk, encoding));
 
     function finished(): void {
-      // Only this has the headers that were given to `writeHead`.
-      const head = String(Reflect.get(response, "_header"));
+      const head = headOf(response);
       const answerHeaders = [...head.matchAll(/\r\n([^:\r]+): *([^\r]*)/g)].map(
         ([, name = "", value = ""]): [string, string] => [name.toLowerCase(), value],
       );
@@ -92,8 +117,9 @@ export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginR
       if (server)
         log.note({ type: "served", port, exchange: ofTest ? { ...exchange, answer: "" } : exchange });
     }
+    if (ofTest === undefined) return beforeLastByte(response, answer, hooks, finished);
     response.prependOnceListener("finish", () => hooks.safely(finished));
-    if (ofTest) response.once("close", () => ofTest.end());
+    response.once("close", () => ofTest.end());
   }
 
   subscribe("http.server.request.start", (message) => {

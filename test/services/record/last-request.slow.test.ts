@@ -1,0 +1,50 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { Session } from "../../../sim/services/record/session.ts";
+import { projectOf } from "../../support/user-project.ts";
+
+/** Each handler sends a complete response. The process dies before Node.js emits "finish", as it can with Ctrl-C. */
+const HANDLERS = {
+  "one call of end": `response.end('{"id":7}')`,
+  "chunked encoding": `response.write('{"id"'); response.end(':7}')`,
+  "a stream of known length": `response.setHeader("content-length", 8).write('{"id"'); response.write(':7}'); request.socket.uncork()`,
+};
+
+const serverWith = (handler: string) => `
+  const server = require("node:http").createServer((request, response) => request.resume().on("end", () => {
+    response.setHeader("content-type", "application/json");
+    ${handler};
+    if (request.url === "/last") process.kill(process.pid, "SIGKILL");
+  })).listen(0, "127.0.0.1", () => console.log(String(server.address().port)));`;
+
+test.for(Object.entries(HANDLERS))(
+  "record keeps a request whose response was sent with %s just before the service was killed",
+  async ([, handler]) => {
+    const cwd = projectOf({ "server.cjs": serverWith(handler) });
+    const session = new Session(join(cwd, ".cache-sim"), {}, { allow: async () => [], tell() {} });
+    session.release();
+    const child = spawn(process.execPath, ["server.cjs"], {
+      cwd,
+      env: { NODE_OPTIONS: session.nodeOptions() },
+    });
+    onTestFinished(() => void child.kill());
+    const exited = once(child, "exit");
+    const port = Number(await once(child.stdout, "data"));
+    const headers = { "content-type": "application/json", connection: "close" };
+    for (const path of ["/first", "/last"]) {
+      const response = await fetch(`http://127.0.0.1:${port}${path}`, {
+        method: "POST",
+        headers,
+        body: '{"text":"milk"}',
+      });
+      expect(await response.json()).toEqual({ id: 7 });
+    }
+    await exited;
+    session.read();
+    const served = session.processes.all.flatMap((each) => each.served);
+    expect(served.map(({ label }) => label)).toEqual(["POST /first", "POST /last"]);
+    expect(JSON.stringify(served[1]?.request)).toMatch(/milk.*id\W+7/);
+  },
+);
