@@ -105,12 +105,13 @@ async function runLine(line: string, options: CliOptions): Promise<Ended> {
   return execute("sh", ["-c", `${npx}; ${line}`], options);
 }
 
-async function paste(command: string, cwd: string, columns: number): Promise<Ended> {
+async function paste(command: string, cwd: string, columns: number, isOutputShown: boolean): Promise<Ended> {
   const bare = command.replace(/\s+# .*$/, "").replace(/^cache-sim/, "npx cache-sim");
   const line = bare.replace(...OLD_RELEASE);
   const ended = await runLine(line, { cwd, env: { COLUMNS: String(columns), NO_COLOR: "1" } });
-  // 1 is a finding, as many pages want to show one.
-  if (ended.code !== 0 && (ended.code !== 1 || !line.startsWith("npx cache-sim"))) {
+  // 1 is a finding, as many pages want to show one. A test runner may fail only if its output is compared.
+  const mayFail = line.startsWith("npx cache-sim") || isOutputShown;
+  if (ended.code !== 0 && (ended.code !== 1 || !mayFail)) {
     throw new Error(`${command} ended with ${ended.code}: ${ended.stderr || ended.stdout}`);
   }
   if (!command.includes(" > ")) expect(`${ended.stdout}${ended.stderr}`).not.toBe("");
@@ -157,7 +158,7 @@ describe.each(pages)("%s", (page) => {
 
   test.runIf(isFull || !COSTLY.has(page))("prints what it shows", async () => {
     let last: Ended | "real" | null = null;
-    for (const step of steps) {
+    for (const [index, step] of steps.entries()) {
       if (step.kind === "file") writeFileSync(join(cwd, step.name), step.text);
       else if (step.kind === "edit") {
         const text = readFileSync(join(cwd, step.name), "utf8");
@@ -168,7 +169,7 @@ describe.each(pages)("%s", (page) => {
         );
       } else if (step.kind === "command" && isReal(step.text)) last = "real";
       else if (step.kind === "command" && !isTriedElsewhere(step.text))
-        last = await paste(step.text, cwd, columns);
+        last = await paste(step.text, cwd, columns, steps[index + 1]?.kind === "output");
       else if (step.kind === "output" && last !== "real") {
         if (last === null) throw new Error(`no command prints what the page shows: ${step.lines[0]}`);
         expectShown(step.lines, last);
