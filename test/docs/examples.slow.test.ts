@@ -1,5 +1,7 @@
 import {
   copyFileSync,
+  cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -9,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { transformSync } from "@swc/wasm-typescript";
 import { afterAll, describe, expect, test } from "vitest";
@@ -35,9 +37,23 @@ const pages = [
 /** The commands of these pages cost most, so only a full run pastes them. */
 const COSTLY = new Set([
   "docs/cache-tutorial.md",
-  ...["ci", "debugging", "init", "policy-kit", "races", "recorded", "running", "studies"].map(
-    (name) => `docs/simulator/${name}.md`,
-  ),
+  ...[
+    "ci",
+    "debugging",
+    "existing-tests",
+    "graphql-and-trpc",
+    "init",
+    "policy-kit",
+    "races",
+    "recorded",
+    "reports",
+    "running",
+    "services",
+    "sockets",
+    "studies",
+    "test-runners",
+    "troubleshooting",
+  ].map((name) => `docs/simulator/${name}.md`),
 ]);
 
 /** The reader's release in production; any will do. Other commands run as they stand, so keep examples cheap. */
@@ -52,6 +68,10 @@ afterAll(() => {
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });
 }, 900_000);
 
+function addPackages(folder: string, names: readonly string[]): void {
+  for (const name of names) symlinkSync(join(root, "node_modules", name), join(folder, "node_modules", name));
+}
+
 /** As after `npm init -y` and `npm install cache-sim`, with the packages that the examples use. */
 function newProject(): string {
   const folder = mkdtempSync(join(tmpdir(), "docs-"));
@@ -59,9 +79,7 @@ function newProject(): string {
   writeFileSync(join(folder, "package.json"), '{ "type": "commonjs" }');
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(root, join(folder, "node_modules", "cache-sim"));
-  for (const name of ["express", "ioredis", "redis", "@redis", "pg", "@electric-sql", "fast-check"]) {
-    symlinkSync(join(root, "node_modules", name), join(folder, "node_modules", name));
-  }
+  addPackages(folder, ["express", "ioredis", "redis", "@redis", "pg", "@electric-sql", "fast-check"]);
   // What a reader has recorded, with the columns that the scenario reference names.
   const rows = Array.from(
     { length: 500 },
@@ -72,11 +90,35 @@ function newProject(): string {
   return folder;
 }
 
-/** The README is read in the root of a backend, such as the tutorial's last one. */
+/** Adds the tutorial's last backend, before its fix. */
 function addBackend(folder: string): void {
   for (const step of stepsOf("docs/tutorial.md")) {
     if (step.kind === "file" && ["coupons.mjs", "compose.yaml"].includes(step.name))
       writeFileSync(join(folder, step.name), step.text);
+  }
+}
+
+/** Saves the page's first program as a Vitest test of the example shop. */
+function addShopTest(folder: string, page: string): void {
+  const [first = ""] = stepsOf(page).flatMap((step) => (step.kind === "program" ? [step.text] : []));
+  writeFileSync(join(folder, "shop.test.ts"), first);
+  cpSync(join(root, "examples/services"), join(folder, "examples/services"), { recursive: true });
+  addPackages(folder, ["vitest"]);
+  // Vitest would transform the linked package, which it does not do to an installed one.
+  writeFileSync(
+    join(folder, "vitest.config.mjs"),
+    "export default { test: { server: { deps: { external: [/dist.bundle/] } } } };",
+  );
+}
+
+/** Adds the reader's own files, which a page describes but does not list. */
+function addReaderFiles(folder: string, page: string): void {
+  if (page === "README.md" || page === "docs/simulator/reports.md") addBackend(folder);
+  if (page === "docs/simulator/test-runners.md") addShopTest(folder, page);
+  const service = join(root, "test/docs/projects", basename(page, ".md"));
+  if (page.startsWith("docs/simulator/") && existsSync(service)) {
+    cpSync(service, folder, { recursive: true });
+    addPackages(folder, ["graphql", "ws"]);
   }
 }
 
@@ -101,13 +143,22 @@ async function runLine(line: string, options: CliOptions): Promise<Ended> {
     const { stdout } = await execute("sh", ["-ec", `printf '%s\\0' ${line}`], options);
     return cli(stdout.split("\0").slice(2, -1), options);
   }
+  if (line.startsWith("npx vitest ")) {
+    // Vitest prints failures to stderr.
+    const vitest = `"${process.execPath}" node_modules/vitest/vitest.mjs`;
+    return execute("sh", ["-c", `${line.replace("npx vitest", vitest)} 2>&1`], options);
+  }
   const npx = `node() { "${process.execPath}" "$@"; }; npx() { shift; node "${bin}" "$@"; }`;
   return execute("sh", ["-c", `${npx}; ${line}`], options);
 }
 
 async function paste(command: string, cwd: string, columns: number, isOutputShown: boolean): Promise<Ended> {
   const bare = command.replace(/\s+# .*$/, "").replace(/^cache-sim/, "npx cache-sim");
-  const line = bare.replace(...OLD_RELEASE);
+  // In a terminal, `record` would ask for permission, and Node.js would choose this reporter.
+  const line = bare
+    .replace(...OLD_RELEASE)
+    .replace(" record -- ", " record --yes -- ")
+    .replace(/^node --test$/, "$& --test-reporter=spec");
   const ended = await runLine(line, { cwd, env: { COLUMNS: String(columns), NO_COLOR: "1" } });
   // 1 is a finding, as many pages want to show one. A test runner may fail only if its output is compared.
   const mayFail = line.startsWith("npx cache-sim") || isOutputShown;
@@ -152,12 +203,14 @@ function scenariosOf(steps: readonly Step[]): string[] {
 describe.each(pages)("%s", (page) => {
   const steps = stepsOf(page);
   const cwd = newProject();
-  if (page === "README.md") addBackend(cwd);
+  addReaderFiles(cwd, page);
   const shown = steps.flatMap((step) => (step.kind === "output" ? step.lines : []));
   const columns = shown.some((line) => line.length > 100) ? 120 : 100;
 
   test.runIf(isFull || !COSTLY.has(page))("prints what it shows", async () => {
     let last: Ended | "real" | null = null;
+    // Only this page's project has tests to record.
+    const runsEverything = page === "docs/simulator/existing-tests.md";
     for (const [index, step] of steps.entries()) {
       if (step.kind === "file") writeFileSync(join(cwd, step.name), step.text);
       else if (step.kind === "edit") {
@@ -168,7 +221,7 @@ describe.each(pages)("%s", (page) => {
           text.replace(step.before, () => step.after),
         );
       } else if (step.kind === "command" && isReal(step.text)) last = "real";
-      else if (step.kind === "command" && !isTriedElsewhere(step.text))
+      else if (step.kind === "command" && (runsEverything || !isTriedElsewhere(step.text)))
         last = await paste(step.text, cwd, columns, steps[index + 1]?.kind === "output");
       else if (step.kind === "output" && last !== "real") {
         if (last === null) throw new Error(`no command prints what the page shows: ${step.lines[0]}`);

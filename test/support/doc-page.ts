@@ -21,7 +21,8 @@ export type Step =
   | { readonly kind: "history"; readonly text: string };
 
 const BLOCK = /^( *)```(\w*)\n([\s\S]*?)^\1```$/gm;
-const COMMAND = /^(?:\$ )?((?:npx )?cache-sim .*|npx phyxius-cache\b.*|redis-cli .*|npm .*|node --test)$/;
+const COMMAND =
+  /^(?:\$ )?((?:npx )?cache-sim .*|npx phyxius-cache\b.*|redis-cli .*|npm .*|node --test|npx vitest .*)$/;
 const FILE_NAME = /^(?:\/\/|#) ([\w.-]+\.(?:ts|mjs|yaml))$/;
 /** Blocks that are not run: pictures, settings of other programs, code fragments, and the log of an interactive session. */
 const NOT_OUTPUT = new Set(["mermaid", "jsonc", "javascript", "log"]);
@@ -76,12 +77,14 @@ function linesIn(lines: readonly string[]): Step[] {
   return shown.length > 0 ? [...steps, { kind: "output", lines: shown }] : steps;
 }
 
-/** Spaces, how fast it went, and where the package is differ from machine to machine. */
+/** Spaces, how fast it went, where the package is, and the disk cache differ from machine to machine. */
 export function comparable(line: string): string {
   return line
     .replace(/\S+\/(?=scenarios\/)/, "")
     .replace(/[\d,]+(?=\s+(?:expected|clean|FAILED)\b)/, "#")
     .replace(/ in (?:\d+ m )?[\d.]+ m?s(?: \(.*|$)/, "")
+    .replace(/^([✔✖] .*) \([\d.]+ms\)$/, "$1")
+    .replace(/^.*(\/cache-sim\/entries: )[\d,]+/, "$1#")
     .replaceAll(/\s+/g, " ")
     .trim();
 }
