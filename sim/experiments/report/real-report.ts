@@ -111,7 +111,7 @@ function figureLines(outcomes: readonly Outcome[], page: Page): string[] {
     ["answered", answered === null ? "-" : percent(answered)],
     ...SHOWN.map((name) => {
       const ms = figure(name);
-      return [name.replace("-", " "), ms === null ? "-" : `${ms.toFixed(1)} ms`];
+      return [name.replace("-", " "), ms === null ? "-" : ms === Infinity ? "failed" : `${ms.toFixed(1)} ms`];
     }),
   ];
   return namedLines(rows, page, ["left", "right"]);

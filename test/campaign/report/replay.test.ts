@@ -391,3 +391,10 @@ test("the summary of real runs shows a broken promise, though an earlier run had
   const text = renderRealSummary(results, ({ endedBy }) => endedBy ?? null, plainPage).join("\n");
   expect(text).toContain("linearizable, key k  UNEXPECTED  in 2 of 2 runs");
 });
+
+test('the summary of real runs prints "failed" for a percentile that falls among failed operations', async () => {
+  const { outcome } = await replay(toyPlan(), { system: toySystem, invariants: [] });
+  const history = outcome.record.history.map((each) => ({ ...each, result: "fail" as const }));
+  const results = [{ outcome: { ...outcome, record: { ...outcome.record, history } } }];
+  expect(renderRealSummary(results, () => null, plainPage).join("\n")).toMatch(/p50 +failed/);
+});
