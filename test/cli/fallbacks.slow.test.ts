@@ -27,6 +27,7 @@ test.runIf(isFull)(
     const text = stdout.replaceAll(/\s+/g, " ");
     expect(text).toContain("change it to redis(). Where that cannot run, add --container");
     expect(text).toMatch(/Not looked for: .*bugs in job queues/);
+    expect(text).toMatch(/Not looked for: .*wrong values in `cache\(\)` that no response shows/);
   },
 );
 

@@ -72,6 +72,7 @@ export const BACKEND_NAMES = Object.keys(NEEDS) as readonly BackendName[];
 export const HIDDEN_BY = {
   pglite: "races between transactions (PGlite runs one at a time)",
   "cache()": "bugs in job queues (`cache()` has no lists or streams, and cannot run BullMQ)",
+  cacheKeys: "wrong values in `cache()` that no response shows (use `redis()` to have its keys compared)",
 } as const;
 
 /** The advice for a machine that runs in place of this server. */

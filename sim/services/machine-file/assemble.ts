@@ -111,5 +111,7 @@ export function assemble(
 function hiddenBy([service, machine]: readonly [string, Machine]): string[] {
   if ("named" in machine) return hiddenBy([service, machine.named(service)]);
   if ("postgres" in machine && machine.postgres.server !== "installed") return [HIDDEN_BY.pglite];
-  return "program" in machine && machine.program === "phyxius-cache" ? [HIDDEN_BY["cache()"]] : [];
+  return "program" in machine && machine.program === "phyxius-cache"
+    ? [HIDDEN_BY["cache()"], HIDDEN_BY.cacheKeys]
+    : [];
 }
