@@ -40,7 +40,7 @@ export function failureText(
   page: string | null = null,
   stories: ReadonlyMap<string, FindingStory> = new Map(),
 ): string {
-  const count = unexpected.length === 1 ? "1 promise" : `${unexpected.length} promises`;
+  const count = unexpected.length === 1 ? "1 guarantee" : `${unexpected.length} guarantees`;
   return message([
     `${plan.scenario} with seed ${plan.seed} breaks ${count} of ${plan.policy}:`,
     ...unexpected.flatMap((violation) => {

@@ -58,7 +58,7 @@ function lastRecording(root: string, file: string | undefined): Recorded {
 }
 
 const wroteLines = ({ files, machines }: Pick<Written, "files" | "machines">): string[] => [
-  `Wrote ${files.join(", ")}. ${files.length === 1 ? "It is for git: read it" : "They are for git: read them"} before you commit.`,
+  `Wrote ${files.join(", ")}. Review and commit ${files.length === 1 ? "this file" : "these files"}.`,
   `Machines: ${machines.join(", ")}.`,
 ];
 
