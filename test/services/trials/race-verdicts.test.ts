@@ -487,3 +487,23 @@ test.each([
     expect(ruleOf(race, { orders })).toBe(rule);
   },
 );
+
+test.each([
+  ["stale-read", "old"],
+  ["other-state", "current"],
+])(
+  "an old value cached without a TTL breaks the rule %s if later reads return the %s value",
+  (rule, shown) => {
+    const showing = (name: string) => ({
+      reads: [answer(200, { name })],
+      calls: [call("B#1", "GET /a", { from: "clients", protocol: "http" }), WRITE],
+    });
+    const rename = changed({ name: "old" }, { name: "current" });
+    const caching = (value: string) => [...rename, added("item:*", { id: "item:1", value })];
+    const suspect = suspectOf(seen([200, 200], caching("old"), showing(shown)), {
+      orders: [rename, caching("current")].map((effects) => seen([200, 200], effects, showing("current"))),
+      untouched: seen([], [], showing("old")),
+    });
+    expect(suspect?.verdict.kind).toBe(rule);
+  },
+);

@@ -1,4 +1,5 @@
 /** The race detection rules, in the order in which they are tried. docs/reference/races.md lists them. */
+import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { Damage } from "../../../campaign/trials/trials.ts";
 import { type TrialResponse, answersOf, hasFailed, hasHung, onlyReads, type Order } from "../observation.ts";
 import { patternOf } from "../orders.ts";
@@ -135,13 +136,17 @@ function limitExceeded(_race: Outcome, { limit }: Controls): LimitCounts | null 
   return limit !== undefined && limit.countWithOverlap > limit.countInSequence ? limit : null;
 }
 
-/** Where the stored state is right: the fields of reads that are like those of no order with that state, and whether they are as before. */
+/**
+ * The fields of reads that match none of `orders`, and whether each still has its old value.
+ *
+ * @param orders by default, the sequential orders that leave the same stored state as the race
+ */
 function readDifferences(
   race: Outcome,
   controls: Controls,
+  orders: readonly Outcome[] = controls.orders.filter(({ state }) => state === race.state),
 ): (NonNullable<InRead> & { readonly isOld: boolean })[] {
   const { parts } = controls;
-  const orders = controls.orders.filter(({ state }) => state === race.state);
   return (orders.length === 0 ? [] : race.reads).flatMap((fields, at) => {
     const read = race.observation.reads[at] as TrialResponse;
     const expected = orders.flatMap(({ reads }) => reads.slice(at, at + 1));
@@ -153,8 +158,21 @@ function readDifferences(
   });
 }
 
+/** A cache without a TTL counts as stored state. If a read fills it with an old value, only the content of new rows differs. */
+function mayHaveFilledCache(race: Outcome, controls: Controls): boolean {
+  return (
+    race.observation.calls.some(
+      ({ from, request }) => from === CLIENTS && request.access?.writes.length === 0,
+    ) &&
+    !endsAsAnOrder(race, controls) &&
+    differencesOf(race, controls.orders).length === 0 &&
+    lostUpdate(race, controls) === null
+  );
+}
+
 function staleRead(race: Outcome, controls: Controls): InRead {
-  return readDifferences(race, controls).find(({ isOld }) => isOld) ?? null;
+  const orders = mayHaveFilledCache(race, controls) ? controls.orders : undefined;
+  return readDifferences(race, controls, orders).find(({ isOld }) => isOld) ?? null;
 }
 
 /** A read may show what is not compared: a log, a generated value, the time. */
