@@ -91,5 +91,7 @@ test("without a compiler, init keeps the migration script, and says what its fal
   expect(text).toMatch(/db is PGlite, which cannot show races between transactions.*?a C compiler/);
   expect(text).toMatch(/queue is cache\(\), .*cannot run BullMQ/);
   expect(text).toContain("1 of 1 writing operation works");
-  expect(readFileSync(join(cwd, "notes.sim.ts"), "utf8")).toMatch(/postgres\(\{\s*setup: .*migrate\.mjs/s);
+  expect(readFileSync(join(cwd, "notes.sim.ts"), "utf8")).toMatch(
+    /postgres\(\{\s*server: "installed",\s*fallback: true,\s*setup: .*migrate\.mjs/s,
+  );
 });
