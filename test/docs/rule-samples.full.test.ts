@@ -53,9 +53,8 @@ describe.each([
   describe.each(Object.entries(services))("%s", (rule, serviceOf) => {
     const { bug = "", fix = "" } = samples.find((sample) => sample.rule === rule) ?? {};
     const buggy = serviceOf(bug, false);
-    const canBeFound = buggy.limit === undefined || buggy.limit.avoidedBy !== undefined;
 
-    test.runIf(canBeFound)("the bug breaks this rule", async () => {
+    test("the bug breaks this rule", async () => {
       const { code, findings, stdout } = await search(scenario, avoidingLimit(buggy));
       expect(rulesOf(findings), stdout).toEqual([rule, ...(buggy.alsoBreaks ?? [])].sort());
       expect(code).toBe(1);

@@ -122,6 +122,8 @@ const ruleSchema = z.enum([
   "recorded-time",
   // The random numbers of machines come from the seed even if other choices are the mildest. Otherwise all UUIDs would be equal.
   "seeded-randomness",
+  // An idle Redis does its periodic work only every ten seconds, so that a run can last for days.
+  "slow-idle-ticks",
   // A sync covers only its own file or folder. A blocking one takes time, and meets the faults of the disk.
   "strict-syncs",
   // While no machine is up, clients keep their operations for later.

@@ -13,6 +13,8 @@ export interface BackendRun extends TroubleSource {
   readonly names: () => Names;
   /** Whether the plan has the rule `idle-sleep`. */
   readonly sleepsWhenIdle: boolean;
+  /** Whether the plan has the rule `slow-idle-ticks`. */
+  readonly hasSlowTicks?: boolean;
   /** Ends the run with an error, for a failure that is no bug of the system under test. */
   readonly abort: (error: Error) => void;
   /** A route of `http()` is about to handle a POST or PATCH. @returns what to call when it has */

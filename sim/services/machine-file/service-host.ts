@@ -114,6 +114,7 @@ export function createServiceHost(
   const backendRun: BackendRun = {
     isTroubled,
     sleepsWhenIdle,
+    hasSlowTicks: hasRule(plan, "slow-idle-ticks"),
     names: () => begun.world.sockets.names,
     watchRoute: (...route) => watch?.observer?.watchRoute(...route),
     abort(error) {

@@ -111,6 +111,7 @@ export function trialPlan(
       "other-addresses",
       ...(system.withoutRecordedTime !== undefined ? ["recorded-time" as const] : []),
       "seeded-randomness",
+      ...(scenario === SCALE_OUT ? ["slow-idle-ticks" as const] : []),
       "strict-syncs",
     ],
   };

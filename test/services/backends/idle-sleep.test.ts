@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { IdleSleep } from "../../../sim/services/backends/installed/idle-sleep.ts";
+import { createSlowTicks } from "../../../sim/services/backends/installed/slow-ticks.ts";
 
 const [HEARTBEAT, QUERY] = [Buffer.from("hello"), Buffer.from("find")];
 const SERVING_US = 60_000_000;
@@ -46,4 +47,18 @@ test("a request does not shorten a longer time awake", () => {
   sleep.requested(1, QUERY);
   sleep.settled(1);
   expect(wakeAfter(10_000_000)).toBe(10_100_000);
+});
+
+test("Redis ticks ten times a second for a minute after each request, and then every ten seconds", () => {
+  const process = { monoUs: 0, deadlineUs: 100_000 };
+  const sleep = createSlowTicks(process);
+  for (const endUs of [3600e6, 7200e6]) {
+    sleep.requested(1, QUERY);
+    let tickCount = 0;
+    for (; process.monoUs < endUs; tickCount++) {
+      process.monoUs = sleep.wakeUs;
+      process.deadlineUs = process.monoUs + 100_000;
+    }
+    expect(tickCount).toBe(60 * 10 + 59 * 6);
+  }
 });

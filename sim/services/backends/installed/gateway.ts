@@ -1,6 +1,6 @@
 /** Joins a server to the network and the clock of a machine: each event of either is followed by one step of the server. */
 import type * as net from "node:net";
-import type { IdleSleep } from "./idle-sleep.ts";
+import type { SleepSchedule } from "./idle-sleep.ts";
 import type { Peer, ServerProcess } from "./server-process.ts";
 import type { Transcript } from "./transcript.ts";
 
@@ -18,7 +18,7 @@ export interface GatewayOptions {
   readonly address?: net.ListenOptions;
   readonly transcript?: Transcript;
   /** Without it, the server wakes at each of its deadlines. */
-  readonly sleep?: IdleSleep | undefined;
+  readonly sleep?: SleepSchedule | undefined;
   /** Called before the server gets bytes. */
   readonly beforeData?: (connection: object, bytes: Buffer) => void;
   readonly exited: (code: number) => void;

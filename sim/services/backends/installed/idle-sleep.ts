@@ -15,6 +15,8 @@ const BRIEF_US = 20_000;
 
 type Deadlines = Pick<ServerProcess, "monoUs" | "deadlineUs" | "servingDeadlineUs">;
 
+export type SleepSchedule = Pick<IdleSleep, keyof IdleSleep>;
+
 export class IdleSleep {
   private readonly process: Deadlines;
   private readonly isHeartbeat: (request: Buffer) => boolean;

@@ -6,7 +6,7 @@ import { cachedResult } from "../../nodejs/files/cached-result.ts";
 import { noteUnknownInput } from "../../nodejs/files/inputs.ts";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
 import { BackendError } from "../backend-error.ts";
-import type { KeptDatabase, BackendMachine } from "../backend-machine.ts";
+import type { KeptDatabase, BackendMachine, BackendRun } from "../backend-machine.ts";
 import type { ServerAccess } from "../store-access.ts";
 import { inServersFolder } from "./controller.ts";
 import {
@@ -18,11 +18,12 @@ import {
 } from "./data-folder.ts";
 import { type Pair, watchPrimary } from "./failover.ts";
 import { Gateway, type Surroundings } from "./gateway.ts";
-import { IdleSleep } from "./idle-sleep.ts";
+import { IdleSleep, type SleepSchedule } from "./idle-sleep.ts";
 import type { InstalledServer } from "./installed-server.ts";
 import { createOwnConnection, type RunningServer } from "./own-connection.ts";
 import { prepareFiles, type SetupStep } from "./prepare-files.ts";
 import { ServerProcess } from "./server-process.ts";
+import { createSlowTicks } from "./slow-ticks.ts";
 import { findProgram, versionOf } from "./software.ts";
 import { serverProgram } from "./surroundings.ts";
 import { Transcript } from "./transcript.ts";
@@ -189,8 +190,7 @@ function createMachine(
         store.beforeClient?.();
         store.beforeBytes?.(connection, bytes);
       }
-      const { isHeartbeat } = server;
-      const sleep = run.sleepsWhenIdle && isHeartbeat ? new IdleSleep(process, isHeartbeat) : undefined;
+      const sleep = sleepScheduleOf(process, run);
       if (!isFork) sleep?.stayAwake(AWAKE_AFTER_START_US);
       const gateway = new Gateway(process, surroundings, {
         isRestart,
@@ -248,6 +248,12 @@ function createMachine(
     return { ...program, keep, store };
   };
   return Object.assign(backendMachine, { snapshot: () => processesOf().snapshot.path });
+}
+
+function sleepScheduleOf(process: ServerProcess, run: BackendRun): SleepSchedule | undefined {
+  const { isHeartbeat, allowsSlowTicks } = process.server;
+  if (run.sleepsWhenIdle && isHeartbeat) return new IdleSleep(process, isHeartbeat);
+  return run.hasSlowTicks === true && allowsSlowTicks === true ? createSlowTicks(process) : undefined;
 }
 
 /** Does to the real files what has happened to the machine's disk since its last incarnation. */

@@ -45,6 +45,8 @@ export interface InstalledServer {
    * `idle-sleep.ts`. It must time a request out on the thread that has read it.
    */
   readonly isHeartbeat?: (request: Buffer) => boolean;
+  /** Whether the server's periodic work may be delayed while it is idle: see `slow-ticks.ts`. */
+  readonly allowsSlowTicks?: boolean;
   /** Whether a power loss cuts off what has been appended to this file since its last sync. Other files lose nothing. */
   readonly isAppendOnly?: (path: string) => boolean;
 }

@@ -57,6 +57,8 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
     port: PORT,
     readyLine: /ready to accept connections/i,
     stopSignal: "SIGTERM",
+    // Replication needs punctual heartbeats.
+    allowsSlowTicks: !replica,
     env: {
       // In /proc it finds its resident memory, and on x86-64 whether it can take its time from the CPU's counter.
       CACHE_SIM_EMPTY_PROC: "1",
