@@ -14,6 +14,9 @@ if (folder === undefined) throw new Error("expected a tarball of the package, an
 const isInstalled = existsSync(join(folder, "node_modules"));
 mkdirSync(folder, { recursive: true });
 
+/** The page shows the verdict for an installed PostgreSQL, and then quotes this addition. */
+const ON_PGLITE = ", but unable to find races between transactions (PGlite runs one at a time)";
+
 /** @returns the lines that it has printed, with the slashes of the page */
 function paste(command) {
   const line = command.replace(/\S+\.tgz/, () => `"${tarball}"`);
@@ -24,7 +27,7 @@ function paste(command) {
   // 1 is a finding.
   if (status !== 0 && (status !== 1 || !line.startsWith("npx cache-sim")))
     throw new Error(`${line} ended with ${status}`);
-  return stdout.replaceAll("\\", "/").split("\n").map(comparable);
+  return stdout.replace(ON_PGLITE, "").replaceAll("\\", "/").split("\n").map(comparable);
 }
 
 let printed = [];
