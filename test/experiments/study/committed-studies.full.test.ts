@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
 import { registry, knownNames } from "../../../sim/cli/known.ts";
 import { createRecordingReader } from "../../../sim/engine/files/recordings.ts";
@@ -39,7 +40,6 @@ test.each(names.map((name, index) => ({ name, index })))(
       scenarios.set(setting, await createRecordingReader().complete(scenario, `${root}studies/${name}.yaml`));
     const part = {
       ...study,
-      candidates: [candidate],
       baseline: policy,
       conditions: [{ ...last, scenarios }],
     };
@@ -48,11 +48,16 @@ test.each(names.map((name, index) => ({ name, index })))(
       perform: (task: CellTask) => runCell(task, registry),
       close: async () => undefined,
     };
-    const { rows } = await explore(part, { pool });
-    const row = committed.rows.find(
-      (each) => each.policy === policy && each.condition === rows[0]?.condition,
+    async function measure(candidates: readonly Candidate[]): Promise<StudyRow> {
+      const { rows } = await explore({ ...part, candidates }, { pool });
+      return JSON.parse(JSON.stringify(rows.find((each) => each.policy === policy))) as StudyRow;
+    }
+    const alone = await measure([candidate]);
+    const expected = ownFigures(
+      defined(committed.rows.find((each) => each.policy === policy && each.condition === alone.condition)),
     );
-    const again = JSON.parse(JSON.stringify(rows[0])) as StudyRow;
-    expect(ownFigures(again)).toEqual(ownFigures(row as StudyRow));
+    // The interval of a rare event depends on the worst run of any policy, so such a row needs the other policies too.
+    const again = isDeepStrictEqual(ownFigures(alone), expected) ? alone : await measure(study.candidates);
+    expect(ownFigures(again)).toEqual(expected);
   },
 );
