@@ -19,6 +19,7 @@ export interface JsonSchema {
   readonly items?: JsonSchema | readonly JsonSchema[];
   readonly properties?: Readonly<Record<string, JsonSchema>>;
   readonly required?: readonly string[];
+  readonly dependencies?: Readonly<Record<string, readonly string[]>>;
   readonly additionalProperties?: boolean | JsonSchema;
   readonly propertyNames?: JsonSchema;
   readonly anyOf?: readonly JsonSchema[];
@@ -54,7 +55,12 @@ export function trials(root: JsonSchema): Generator<Trial> {
     for (const choice of choicesOf(schema)) yield* of(choice, path, place);
     const { properties = {}, additionalProperties, propertyNames = {} } = schema;
     for (const [name, part] of Object.entries(properties)) {
-      const others = sampleOf(schema) as object;
+      const needed = (schema.dependencies?.[name] ?? []).map((other) => [
+        other,
+        sampleOf(properties[other] ?? {}),
+      ]);
+      if (needed.length > 0) yield { path, value: name, document: place({ [name]: sampleOf(part) }) };
+      const others = { ...(sampleOf(schema) as object), ...Object.fromEntries(needed) } as object;
       yield* of(part, `${path}.${name}`, (value) => place({ ...others, [name]: value }));
     }
     if (typeof additionalProperties === "object") {

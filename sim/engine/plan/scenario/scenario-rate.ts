@@ -14,14 +14,30 @@ function perSecondOf(given: number | string): number {
   return Number(digits) * (thousands === "k" ? 1000 : 1);
 }
 
+// The metadata in this file tells editors what the transform below checks with better messages.
+const POSITIVE_NUMBER = { type: "number", exclusiveMinimum: 0 };
+const POSITIVE_TEXT = { type: "string", pattern: `^(?=.*[1-9])${RATE.source.slice(1)}` };
+
 const step = z.strictObject({
   at: duration.optional().describe("When the rate begins to change, from the start of the run. Default: 0s."),
-  rate: z.union([z.number(), z.string()]).describe("The new rate. 0 pauses the arrivals."),
+  rate: z
+    .union([z.number().meta({ minimum: 0 }), z.string().meta({ pattern: RATE.source })])
+    .meta({ examples: ["200/s"] })
+    .describe("The new rate. 0 pauses the arrivals."),
   ramp: duration.optional().describe("How long the linear change takes. Default: 0s."),
 });
 
+const steps = z
+  .array(step)
+  .min(1)
+  .max(RATE_CHANGES_MAX)
+  .meta({
+    contains: { properties: { rate: { anyOf: [POSITIVE_NUMBER, POSITIVE_TEXT] } } },
+    allOf: [{ items: [{}], additionalItems: { required: ["at"] } }],
+  });
+
 export const scenarioRate = z
-  .union([z.number(), z.string(), z.array(step).min(1).max(RATE_CHANGES_MAX)], {
+  .union([z.number().meta(POSITIVE_NUMBER), z.string().meta(POSITIVE_TEXT), steps], {
     error: ({ input }) => (typeof input === "object" && input !== null ? EXPECTED_STEPS : EXPECTED),
   })
   .transform((given, context): Omit<Rate, "arrivals"> => {

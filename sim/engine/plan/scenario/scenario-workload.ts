@@ -246,7 +246,8 @@ export const scenarioWorkload = z
   .refine((given) => given.arrivals === undefined || given.rate !== undefined, {
     path: ["arrivals"],
     error: "arrivals need a rate: add workload.rate, or take arrivals out",
-  });
+  })
+  .meta({ dependencies: { arrivals: ["rate"] } });
 
 /** Converts the workload from a file to the form that code uses. */
 export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurement: boolean) {
