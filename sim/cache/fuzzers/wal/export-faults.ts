@@ -66,7 +66,7 @@ async function exportWithMishap(pick: RandomInt, machine: UnluckyComputer, open:
   const isReported =
     machine.met === null ? error === null : error instanceof DiskError && error.code === code;
   must(isReported, `it ended with ${String(error)}`);
-  await requireWhole(String(error).includes("as it was") ? 1 : 2);
+  await requireWhole(String(error).includes("was not written") ? 1 : 2);
   await fill(3);
   await Promise.all([cache.exportTo(FILE), cache.exportTo(FILE)]);
   must(!machine.mayLoseName(), "it ended while a power cut could bring the old file back");
