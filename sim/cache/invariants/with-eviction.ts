@@ -59,6 +59,7 @@ function without(
 ): Invariant {
   return {
     ...invariant,
+    exemptOperations: ({ plan, history }) => (concerns(plan) ? history.filter(leftOutOf(plan)) : []),
     check(run) {
       if (!concerns(run.plan)) return invariant.check(run);
       const isLeftOut = leftOutOf(run.plan);

@@ -16,6 +16,8 @@ export interface Replay extends RecordedCalls {
   readonly events: readonly TraceEvent[];
   /** The state of every machine after every event. */
   readonly states: States;
+  /** The ids of the operations that the linearizability check leaves out. */
+  readonly exemptIds?: readonly string[];
 }
 
 /** Runs a plan again and records everything. */
@@ -32,8 +34,11 @@ export async function replay(
   const outcome = await run(plan, { warns: true, ...options, trace, calls, states: recorder.watch }, driver);
   recorder.finish();
   const reporter = await reporterFor<object>(options.system);
+  const linearizable = options.invariants.find(({ name }) => name === "linearizable");
+  const exempt = linearizable?.exemptOperations?.(outcome.record) ?? [];
   return {
     outcome,
+    ...(exempt.length > 0 && { exemptIds: exempt.map(({ id }) => id) }),
     traceHash: hash.digest(),
     events: recording.events,
     states: recorder.states,

@@ -14,10 +14,12 @@ const KEYS_MAX = 500;
  * with a violation come first, and those that are no registers last.
  *
  * @param placesOf returns the indices of operations in the history
+ * @param exemptIds operations that need no place in the order, unless a counterexample has them
  */
 export function keyHistories(
   { record, violations }: Outcome,
   placesOf: (operations: readonly Operation[]) => number[],
+  exemptIds: ReadonlySet<string>,
 ): KeyHistory[] {
   const isBroken = new Set(violations.map(({ key }) => key));
   const allowanceUs = expiryAllowanceUs(record);
@@ -27,7 +29,10 @@ export function keyHistories(
   );
   const histories = keys.slice(0, KEYS_MAX).map(([key, operations]): KeyHistory => {
     const proof = violations.find((each) => each.key === key && each.invariant === "linearizable");
-    const { found, isOfProof } = search(operations, proof?.operations ?? [], allowanceUs);
+    const judged = operations.filter(
+      ({ id }) => !exemptIds.has(id) || proof?.operations.some((each) => each.id === id) === true,
+    );
+    const { found, isOfProof } = search(judged, proof?.operations ?? [], allowanceUs);
     const blocked = new Set(placesOf(found.blocked));
     // A compareAndSet that wrote is a read and, directly after it, a set: it is shown once, where it wrote.
     const points = new Map(
@@ -38,6 +43,7 @@ export function keyHistories(
       operations: [...new Set(placesOf(operations))],
       verdict: found.verdict,
       isOfProof,
+      ...(judged.length < operations.length && { hasExemptOperations: true }),
       points: [...points].filter(([place]) => !blocked.has(place)),
       blocked: [...blocked],
     };

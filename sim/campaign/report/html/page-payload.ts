@@ -100,7 +100,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     brokenCount: violations.filter((violation) => options.whyExpected(violation) === null).length,
     programs,
     incarnations: incarnationNames(events),
-    keys: hasKeys ? keyHistories(outcome, places) : [],
+    keys: hasKeys ? keyHistories(outcome, places, new Set(replay.exemptIds)) : [],
     states: statePatches(machines, states),
     explanation:
       options.explanation === undefined ? null : pageExplanation(options.explanation, plan, shown, placeOf),

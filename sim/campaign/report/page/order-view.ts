@@ -42,6 +42,8 @@ export function createOrderView(
     fill(
       room,
       element("p", { id: "order-verdict" }, verdictText(history, operations)),
+      history.hasExemptOperations === true &&
+        quiet("The order leaves out misses that an eviction could explain."),
       orderChart(history, operations, proof, orderGeometry(drawnWidth), select),
       history.operations.length > OPERATIONS_MAX &&
         quiet(`The first ${OPERATIONS_MAX} of ${history.operations.length} operations.`),

@@ -147,6 +147,8 @@ export interface KeyHistory {
   readonly verdict: "order" | "stuck" | "unknown" | "none";
   /** Whether only the operations of the certificate were ordered, since of all there are too many orders. */
   readonly isOfProof: boolean;
+  /** Whether the order leaves out operations that the check does not judge. */
+  readonly hasExemptOperations?: boolean;
   /** An operation, and the moment at which it happened in that order. */
   readonly points: readonly (readonly [operation: number, atUs: number])[];
   readonly blocked: readonly number[];
