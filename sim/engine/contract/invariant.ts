@@ -302,7 +302,7 @@ export interface Invariant {
   readonly needsTrials?: boolean;
   /** True if it needs what only the simulator knows of machines, such as what they store. */
   readonly looksInside?: boolean;
-  /** The operations that the check leaves out, such as misses in a cache that evicts. Reports use this to agree with the check. */
+  /** The operations that the check leaves out, such as misses in a system that evicts. Reports use this to agree with the check. */
   readonly exemptOperations?: (run: RunRecord) => readonly Operation[];
   /** True if a busy computer can break it in a run with processes. */
   readonly dependsOnSpeed?: boolean;

@@ -158,7 +158,7 @@ function readDifferences(
   });
 }
 
-/** A cache without a TTL counts as stored state. If a read fills it with an old value, only the content of new rows differs. */
+/** A copy that never expires counts as stored state. If a read stores an old value in it, only the content of new rows differs. */
 function mayHaveFilledCache(race: Outcome, controls: Controls): boolean {
   return (
     race.observation.calls.some(
