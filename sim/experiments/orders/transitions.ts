@@ -105,8 +105,8 @@ export function createTransitions(machines: readonly string[]): Transitions {
     const isCrash = input.kind === "crash";
     if (isCrash && before.parts !== null) return emptied[machine] as MachineState;
     if (isCrash || memory === null) return before.next.get(input)?.state ?? blank(machine, isCrash);
-    const calls = [...before.calls, ...(input.kind === "call" ? [{ input, isOpen: true }] : [])].map((each) =>
-      answers.has(each.input.call ?? "") ? { ...each, isOpen: false } : each,
+    const calls = [...before.calls, ...(input.kind === "call" ? [{ input, isOpen: true }] : [])].map(
+      (each) => (answers.has(each.input.call ?? "") ? { ...each, isOpen: false } : each),
     );
     const callsText = calls.map((each) => `${nameOf(each.input)} ${each.isOpen}`).join();
     const kept = memoized(kepts, `${machine} ${memory.kept}`, () => ({ served: new Map() }));
