@@ -30,6 +30,8 @@ export interface Replica extends Pick<Operations, "atOnce"> {
   readonly transactions: Transactions | null;
   /** What the keys of a namespace begin with in its present generation. @throws UnavailableError */
   prefixOf(namespace: string): Promise<string>;
+  /** Whether this node knows any other node. One that is not a member can read and write as well. */
+  hasPeers(): boolean;
   /** See `PolicyNode.groupsLed`. */
   groupsLed(): number;
   /** Of the value that this node holds of a key outside of namespaces; 0 for none. */
@@ -86,6 +88,7 @@ export function createReplica(
       const generation = await generations.now(generationKeyOf(namespace), resolved.timing.deadlineMs);
       return prefixOf(namespace, generation === null ? "" : formatVersion(generation));
     },
+    hasPeers: () => state.deref().nodes.size > 0,
     groupsLed: () => node.policy.groupsLed?.() ?? 0,
     lengthOf: (key) => recordsOf(state).get(key)?.value?.length ?? 0,
     bytes: () => recordsOf(state).bytes,

@@ -53,6 +53,7 @@ export function createOverlapOf(
   /** The queues order only the commands of this node's clients. */
   function isOrderedByQueues(): boolean {
     if (pipelineOrder === "node") return true;
+    if (host.replica?.hasPeers() === true) return false;
     const { members, previous } = cache.members();
     return members.length === 1 && previous === null && members[0]?.id === cache.self;
   }
