@@ -45,9 +45,9 @@ export function createRights({ self, catchUp, membership, handover, hooks }: Pol
     const isCompleted =
       previous !== null &&
       (isJoint ? beginsAfter(finalOf(membership.configuration), next) : next.epoch === epoch + 1);
-    const hasAll = isCompleted && handover.missing().length === 0;
-    isWhole = hasAll && catchUp.isFirst();
-    if (!hasAll) hooks.sometimes("took-over-part");
+    isWhole = isCompleted && handover.missing().length === 0 && catchUp.isFirst();
+    // A member that was still catching up has handed over all that it acknowledged, or else has reported "memory-lost".
+    if (!isCompleted || handover.unheard().length > 0) hooks.sometimes("took-over-part");
   }
 
   membership.onLeave(leave);

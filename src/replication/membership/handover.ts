@@ -50,6 +50,8 @@ export interface HandoverWatch {
   readonly fencesWanted: () => number;
   /** Old members from which this node, a new member, has yet to pull; empty while no change is under way. */
   missing(): readonly string[];
+  /** Those of them that have not handed over their records at all. The rest did so while they were still catching up. */
+  unheard(): readonly string[];
 }
 
 const NONE: readonly string[] = [];
@@ -115,6 +117,7 @@ export function createHandover(
     },
     canSpare,
     missing: () => missingWith(false),
+    unheard: () => missingWith(true),
     hasTakenOver() {
       const { members, previous } = membership.configuration;
       if (previous === null || !includes(members, self)) return false;

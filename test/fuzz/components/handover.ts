@@ -92,12 +92,14 @@ export function checkHandover(pick: RandomInt): string | null {
   const found = {
     takers: watch.takersNeeded(),
     missing: watch.missing(),
+    unheard: watch.unheard(),
     hasTakenOver: watch.hasTakenOver(),
     canBegin: watch.canBegin(standings),
   };
   const wanted = {
     takers: takersNeeded + 1,
     missing: isMember ? lacking : [],
+    unheard: isMember ? silent : [],
     hasTakenOver: isMember && isEnoughWithout(left.length, givers, left),
     canBegin: isEnoughWithout(away.length, givers, away),
   };
