@@ -186,6 +186,16 @@ describe("the requests of trials", () => {
         )["body"],
       );
   }
+
+  test("create the accounts that a transfer names, although no route reads them", async () => {
+    const table = {
+      "POST /accounts": {},
+      "POST /transfers": { fromAccountId: "string", toAccountId: "string" },
+    } as const;
+    const bodyOf = await prepared(table, { "post-accounts": { id: "a1" } });
+    expect(bodyOf("post-transfers")).toEqual({ fromAccountId: "a1", toAccountId: "a1" });
+  });
+
   const seeds = [
     { id: "p1", name: "Tea", variants: [{ id: "v1" }] },
     { id: "p2", name: "Cup" },

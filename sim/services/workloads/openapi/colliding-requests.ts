@@ -287,13 +287,13 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     return made;
   }
 
-  /** A POST that no `:id` follows creates something too, if there is a list of it or a write names it. */
+  /** A POST that no `:id` follows creates something too, if there is a list of it or a write names it, as `fromAccountId` does. */
   const isCreation = (route: Route): boolean =>
     route.creates !== undefined ||
     (route.method === "POST" &&
       route.slots.length === 0 &&
       (routes.some(({ method, path }) => method === "GET" && path === route.path) ||
-        [...nouns].some((noun) => stemOf(noun) === route.kind)));
+        [...nouns].some((noun) => kindsOf(noun).slice(0, 2).includes(route.kind))));
 
   async function prepare(keep: Parameters<RequestSource["prepare"]>[0]): Promise<number> {
     const answers: (readonly [TrialRequest, Accepted])[] = [];
