@@ -245,6 +245,12 @@ server.listen(0, "127.0.0.1", async () => { console.log(await (await fetch("http
   expect(existsSync(join(cwd, "service.sim.ts"))).toBe(false);
 });
 
+test("a command that fails before it starts Node.js is reported with its exit code", async () => {
+  const { code, stderr } = await spawnCli(["record", "--yes", "--", "exit 127"], { cwd: projectOf({}) });
+  expect(stderr).toContain("the command failed with exit code 127");
+  expect(code).toBe(127);
+});
+
 test.runIf(isFull)("a provider that only a late job calls gets a stand-in, which stays", async () => {
   const [cwd, env] = [shop(ACCOUNT), await environment()];
   const { port } = new URL((await environment()).BANK_URL);

@@ -117,21 +117,26 @@ async function senderOf(
   };
 }
 
+/** @param exitCode 0 unless the command failed by itself */
+function whyEmpty({ processes: { all } }: Session, exitCode: number): string {
+  if (exitCode !== 0)
+    return `the command failed with exit code ${exitCode}. Its output above should say why. Check that it works without cache-sim`;
+  if (all.length === 0)
+    return "the command has started no Node.js process on this computer. Run the service itself outside of Docker, and let the command keep NODE_OPTIONS";
+  return all.some(({ ports }) => ports.size > 0)
+    ? "the service got no HTTP request. Use it while the command runs"
+    : "no Node.js process of the command has listened on a port. A script that sets NODE_OPTIONS must append to its existing value";
+}
+
 /** @throws UsageError unless the session has seen all that a machine file needs */
-function requireWhole(session: Session, chosen: readonly Starts[]): void {
+function requireWhole(session: Session, chosen: readonly Starts[], exitCode: number): void {
   const { all } = session.processes;
   if (session.isDamaged)
     throw new UsageError(
       "nothing is kept, since the recording could not be written whole: is the disk full?",
     );
   if (!session.runsTests && (chosen.length === 0 || session.begunMs === undefined))
-    throw new UsageError(
-      all.length === 0
-        ? "nothing was recorded: the command has started no Node.js process on this computer. Run the service itself outside of Docker, and let the command keep NODE_OPTIONS"
-        : all.some(({ ports }) => ports.size > 0)
-          ? "nothing was recorded: the service got no HTTP request. Use it while the command runs"
-          : "nothing was recorded: no Node.js process of the command has listened on a port. A script that sets NODE_OPTIONS must append to its existing value",
-    );
+    throw new UsageError(`nothing was recorded: ${whyEmpty(session, exitCode)}`);
   const stores = new Map(
     (session.runsTests ? all : chosen.flat()).flatMap(({ peers }) =>
       peers.filter(isStore).map((peer) => [storeKey(peer), peer] as const),
@@ -216,14 +221,19 @@ export async function recordSession({ process }: CliContext, task: Task): Promis
     const watched = { session, command, stop, isSending: send !== undefined };
     const sending = send?.(watched).finally(() => stop.abort());
     sending?.catch(() => {});
-    await watchCommand(watched, () => hasGotSignal, task.onEnd);
+    let exitCode = 0;
+    await watchCommand(
+      watched,
+      () => hasGotSignal,
+      (code) => task.onEnd((exitCode = code)),
+    );
     if (send !== undefined && (!stop.signal.aborted || typeof stop.signal.reason === "string"))
       throw new UsageError(
         `--send: ${stop.signal.aborted ? "interrupted" : "the command has ended"} before all requests were sent`,
       );
     const sent = await sending;
     const chosen = session.runsTests ? [] : choosePrograms(session.processes.all);
-    requireWhole(session, chosen);
+    requireWhole(session, chosen, exitCode);
     if (session.runsTests) return keepTests(session, task, testRecordingOf(session, words, project));
     const now = recordingOf(session, chosen, words, project);
     const file = task.fileFor(false) ?? newFileOf(root, now);
