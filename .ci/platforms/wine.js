@@ -3,7 +3,7 @@
 //
 //   node .ci/platforms/wine.js [tutorial] [hashes] [interrupt] [record]
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
   cpSync,
@@ -244,4 +244,6 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys
     process.exitCode = 1;
   }
 }
+// Wine 8's taskkill cannot end a tree of processes, so `node --watch` outlives `record`. This ends only the processes of our own prefix.
+spawnSync("wineserver", ["-k"], { env });
 if (process.exitCode !== 1) rmSync(scratch, { recursive: true, force: true });
