@@ -48,7 +48,8 @@ function outcomeOf({ self, from, to, rival, rivalTo, isAsked }: Story): [readonl
   const hasPart = from.includes(self) || (rival === "under way" && rivalTo.includes(self));
   if (!isAsked) return [hasPart || rival === "under way" ? rivalTo : from, false];
   if (rival === "nowhere" || rival === "promised") return [to, false];
-  const isHarmless = rivalTo.join() === (rival === "accepted" ? to : from).join();
+  // A rival that keeps the members, as a flush does, is no conflict.
+  const isHarmless = rivalTo.join() === from.join() || (rival === "accepted" && rivalTo.join() === to.join());
   return isHarmless ? [to, false] : [rivalTo, true];
 }
 
