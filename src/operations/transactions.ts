@@ -210,7 +210,13 @@ class TransactionRun implements PolicyTransaction {
     this.isOver = true;
     // Its commands are run again in another way, and counted then.
     if (error !== DECLINED) {
-      const tookMs = this.parts.node.clock.now().monoMs - this.operation.startedMonoMs;
+      const { clock, hooks, operations } = this.parts.node;
+      const tookMs = clock.now().monoMs - this.operation.startedMonoMs;
+      if (error !== null)
+        hooks.witness?.transactionFailed?.(
+          this.accesses.map(({ number }) => operations.idOf(number)),
+          this.accesses.flatMap(({ key, kind }) => (kind === "read" ? [] : key)),
+        );
       for (let place = 0; place < this.accesses.length; place++)
         this.count(this.accesses[place] as Access, place, error, tookMs);
     }

@@ -7,6 +7,8 @@ import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
  */
 export interface RefusalWatch {
   began(operation: string, key: string): void;
+  /** A transaction is rejected as a whole, so its operations need room for all the keys that it writes. */
+  transactionFailed(operations: readonly string[], keys: readonly string[]): void;
   /** The node holds something else than before. */
   changed(): void;
   /** @param isRefused whether it has ended because replicas were full. Returns what is wrong, if anything */
@@ -22,6 +24,8 @@ export function createRefusalWatch(
 ): RefusalWatch {
   /** The operations that began when all replicas had room for their key, and when. */
   const open = new Map<string, number>();
+  /** The operations of transactions that lacked room for one of their keys. */
+  const withoutRoom = new Set<string>();
 
   function isFull(node: SeenNode): boolean {
     const records = ask(node, ({ held }) => held?.());
@@ -46,7 +50,11 @@ export function createRefusalWatch(
   return {
     began(operation, key) {
       const atUs = nowUs();
-      if (hadRoom(key, atUs)) open.set(operation, atUs);
+      if (!withoutRoom.delete(operation) && hadRoom(key, atUs)) open.set(operation, atUs);
+    },
+    transactionFailed(operations, keys) {
+      if (keys.every((key) => hadRoom(key, nowUs()))) return;
+      for (const operation of operations) withoutRoom.add(operation);
     },
     changed() {
       if (valuesMax < Infinity && isFull(self)) self.fullUs = nowUs();

@@ -248,6 +248,24 @@ describe("a write is refused for want of room", () => {
     expect(watch.ended("o", KEY, true) ?? "").toMatch(isWrong ? REFUSED : /^$/);
   });
 
+  test.each([
+    ["not for a transaction whose keys all exist", "existing", REFUSED],
+    ["but for a transaction that also writes a new key", "new", /^$/],
+  ])("%s", (_, other, expected) => {
+    const self = node("n1", {
+      voteOn: (key) => ({
+        epoch: 1,
+        owners: REPLICAS,
+        record: key === "new" ? null : record(1),
+        forgotten: 0,
+      }),
+    });
+    const watch = createRefusalWatch(viewOf([self]), self, () => 0, 2);
+    watch.transactionFailed(["o", "p"], [KEY, other]);
+    watch.began("o", KEY);
+    expect(watch.ended("o", KEY, true) ?? "").toMatch(expected);
+  });
+
   test("nor if a replica was full for a moment", () => {
     let records = Records([[KEY, deleted]]);
     const self = node("n1", {
