@@ -18,12 +18,13 @@ export async function tryQuorumCall(pick: RandomInt): Promise<void> {
   const scene = drawCall(pick, lingers);
   const { node, question, model, call } = scene;
   const done = [`a ${question.request.type} needs ${model.needed} of ${JSON.stringify(node.replicas)}`];
-  start(scene, done);
+  start(scene, done, lingers);
   while (model.end === null && done.length < STEPS_MAX) {
     const [name, step] = drawStep(scene);
     done.push(name);
     node.nowMs++;
-    compare(scene, done, step(scene));
+    const toAsk = step(scene);
+    compare(scene, done, model.end === null ? toAsk : []);
   }
   if (model.end !== null) mustMatch(done.join(", "), { end: await call.ended }, { end: model.end });
   const mayListen = lingers && model.end === "complete" && pick(3) > 0;
@@ -47,13 +48,16 @@ function drawCall(pick: RandomInt, lingers: boolean): Calling {
   return { pick, node, question, model, call: new QuorumCall(node.host(isHedged), options), hasTargets };
 }
 
-function start(scene: Calling, done: readonly string[]): void {
+function start(scene: Calling, done: readonly string[], lingers: boolean): void {
   const { node, model, call } = scene;
   askSelf(scene);
   mayRestart(scene);
   call.start();
   model.settle(node);
-  compare(scene, done, model.silent().slice(model.isTimed ? model.counted.size - model.needed : 0));
+  const toAsk = model.silent().slice(model.isTimed ? model.counted.size - model.needed : 0);
+  // A write that waits for late answers goes to all replicas, even if this node's own copy has completed it.
+  const isSpread = lingers && model.end === "complete" && call.request.type === "store";
+  compare(scene, done, model.end === null || isSpread ? toAsk : []);
   if (model.end !== null) return;
   // An earlier call has asked those whose answers were granted.
   for (const peer of model.counted.keys()) if (peer !== SELF) model.asked.set(peer, 0);
@@ -76,7 +80,7 @@ function compare(
   toAsk: readonly string[],
 ): void {
   const [done, sent] = [steps.join(", "), node.sent.splice(0)];
-  const asked = model.end === null ? toAsk.toSorted() : [];
+  const asked = toAsk.toSorted();
   for (const peer of asked) model.asked.set(peer, model.asked.get(peer) ?? node.nowMs);
   mustMatch(done, { asked: sent.map(({ to }) => to).toSorted() }, { asked });
   const isHeard = sent.every(({ request }) => node.listeners.get(request) === call);

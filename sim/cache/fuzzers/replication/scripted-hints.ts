@@ -16,12 +16,10 @@ export async function requireHints(
   written: CacheRecord | undefined,
   sinceMs: number,
 ): Promise<void> {
-  const { pick, asker, replicas, voters, write } = scene;
+  const { pick, asker, replicas, voters } = scene;
   const { hints, underWay } = asker.kit;
-  const isAlone = tripMs(scene, write) === 0;
-  // A node that is enough by itself asks the others only if it has to wait for its disk.
-  if (scene.isAbd || (isAlone && asker.kit.isDurable)) return;
-  const missed = replicas.filter((replica) => replica !== asker && (isAlone || !voters.includes(replica)));
+  if (scene.isAbd) return;
+  const missed = replicas.filter((replica) => replica !== asker && !voters.includes(replica));
   await scene.pass(SETTLED_MS);
   const oldest = (count: number): object => ({ sinceMs: count > 0 ? sinceMs : Infinity });
   mustMatch("the work under way", { sinceMs: underWay.oldestMs() }, oldest(missed.length));
