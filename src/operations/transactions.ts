@@ -216,6 +216,7 @@ class TransactionRun implements PolicyTransaction {
         hooks.witness?.transactionFailed?.(
           this.accesses.map(({ number }) => operations.idOf(number)),
           this.accesses.flatMap(({ key, kind }) => (kind === "read" ? [] : key)),
+          tookMs,
         );
       for (let place = 0; place < this.accesses.length; place++)
         this.count(this.accesses[place] as Access, place, error, tookMs);

@@ -19,6 +19,8 @@ export interface SeenNode {
   isUp: boolean;
   /** When it had as many values as it may keep for the last time, in microseconds of the run. Undefined for never. */
   fullUs?: number;
+  /** Until when its reserve was used up too. Infinity while it still is, and undefined for never. */
+  noReserveUntilUs?: number;
   /** If this incarnation began without the memory of the one before: when, and in which configuration that one ended. */
   readonly emptied?: { readonly atUs: number; readonly epoch: number } | undefined;
 }

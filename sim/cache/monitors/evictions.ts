@@ -88,7 +88,7 @@ export function createEvictionWatch(
       ignored: (peer, request) => witness?.ignored(peer, request),
       spared: (asked, others) => witness?.spared(asked, others),
       asksInVain: (peer, type) => witness?.asksInVain?.(peer, type),
-      transactionFailed: (operations, keys) => witness?.transactionFailed?.(operations, keys),
+      transactionFailed: (...reported) => witness?.transactionFailed?.(...reported),
       changed(before, after) {
         note(before, after);
         witness?.changed(before, after);

@@ -184,7 +184,7 @@ export function createNodeMonitor(machine: MachineEnv, plan: Plan, options: Moni
       },
       ...recordHooks({ machine, plan, view, self, order, refusals, takesAll, nowMs: options.nowMs, report }),
       ...requestHooks(view, self, plan, report),
-      transactionFailed: (operations, keys) => refusals?.transactionFailed(operations, keys),
+      transactionFailed: (...reported) => refusals?.transactionFailed(...reported),
       confirmed(record) {
         noteConfirmed(view, self, record, machine.trueUs());
         report(order.confirmed(record) ?? tooFarAhead(view, record, writers));

@@ -7,13 +7,16 @@ import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
  */
 export interface RefusalWatch {
   began(operation: string, key: string): void;
-  /** A transaction is rejected as a whole, so its operations need room for all the keys that it writes. */
-  transactionFailed(operations: readonly string[], keys: readonly string[]): void;
+  /** A transaction is rejected as a whole, so its operations need room for all the keys that it writes, and for its log entry. */
+  transactionFailed(operations: readonly string[], keys: readonly string[], tookMs: number): void;
   /** The node holds something else than before. */
   changed(): void;
   /** @param isRefused whether it has ended because replicas were full. Returns what is wrong, if anything */
   ended(operation: string, key: string, isRefused: boolean): string | null;
 }
+
+/** A node's capacity with its reserve, as a multiple of its limit. */
+const WITH_RESERVE = 1.5;
 
 /** @param valuesMax how many values a node keeps */
 export function createRefusalWatch(
@@ -24,7 +27,7 @@ export function createRefusalWatch(
 ): RefusalWatch {
   /** The operations that began when all replicas had room for their key, and when. */
   const open = new Map<string, number>();
-  /** The operations of transactions that lacked room for one of their keys. */
+  /** The operations of transactions that lacked room. */
   const withoutRoom = new Set<string>();
 
   function isFull(node: SeenNode): boolean {
@@ -52,12 +55,20 @@ export function createRefusalWatch(
       const atUs = nowUs();
       if (!withoutRoom.delete(operation) && hadRoom(key, atUs)) open.set(operation, atUs);
     },
-    transactionFailed(operations, keys) {
-      if (keys.every((key) => hadRoom(key, nowUs()))) return;
+    transactionFailed(operations, keys, tookMs) {
+      const sinceUs = nowUs() - 1000 * tookMs;
+      const hadReserve = [...view.nodes.values()].every(
+        ({ noReserveUntilUs = -Infinity }) => noReserveUntilUs < sinceUs,
+      );
+      if (hadReserve && keys.every((key) => hadRoom(key, sinceUs))) return;
       for (const operation of operations) withoutRoom.add(operation);
     },
     changed() {
-      if (valuesMax < Infinity && isFull(self)) self.fullUs = nowUs();
+      if (valuesMax === Infinity) return;
+      if (isFull(self)) self.fullUs = nowUs();
+      const count = ask(self, ({ held }) => held?.())?.size ?? 0;
+      if (count >= WITH_RESERVE * valuesMax) self.noReserveUntilUs = Infinity;
+      else if (self.noReserveUntilUs === Infinity) self.noReserveUntilUs = nowUs();
     },
     ended(operation, key, isRefused) {
       const sinceUs = open.get(operation);

@@ -249,10 +249,12 @@ describe("a write is refused for want of room", () => {
   });
 
   test.each([
-    ["not for a transaction whose keys all exist", "existing", REFUSED],
-    ["but for a transaction that also writes a new key", "new", /^$/],
-  ])("%s", (_, other, expected) => {
+    ["not for a transaction whose keys all exist", "existing", 2, REFUSED],
+    ["but for a transaction that also writes a new key", "new", 2, /^$/],
+    ["and for a transaction when the reserve is used up", "existing", 3, /^$/],
+  ])("%s", (_, other, count, expected) => {
     const self = node("n1", {
+      held: () => Records(others(count).map((each) => [each.key, each])),
       voteOn: (key) => ({
         epoch: 1,
         owners: REPLICAS,
@@ -261,7 +263,8 @@ describe("a write is refused for want of room", () => {
       }),
     });
     const watch = createRefusalWatch(viewOf([self]), self, () => 0, 2);
-    watch.transactionFailed(["o", "p"], [KEY, other]);
+    watch.changed();
+    watch.transactionFailed(["o", "p"], [KEY, other], 0);
     watch.began("o", KEY);
     expect(watch.ended("o", KEY, true) ?? "").toMatch(expected);
   });
