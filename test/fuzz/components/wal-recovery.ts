@@ -46,8 +46,8 @@ const TOUCHED = "JgAAAINiZGQCDnRvdWNoZWQGBG4zAAIEbjIBAQEGImEiAAAAAIGELkEHdxcxUg=
 const TOUCHED_AFTER_LOAD = "MAAAAB8qy3kCDnRvdWNoZWQGBG4zAAACBG4yAYGAgIAQBG4xAQEBBiJiIgAAgFb+vHhCBPKn4FU=";
 /** It does not say whose touch that was. */
 const UNNAMED = "IgAAAIL9CsACDnRvdWNoZWQGBG4zAAQCAQYiYiIAAIBW/rx4QgdtWBbK";
-/** Of a version that is not known yet. */
-const LATER = "DAAAAKrBfEgBBwRuMQIBAKc4NKw=";
+/** Of version 99, which no release knows. */
+const LATER = "DAAAAKrBfEgBYwRuMQIBALF5OE4=";
 const OF_ANOTHER_NODE = "DAAAAKrBfEgBAQRuMgIBAN8t8Ls=";
 
 interface Given {
