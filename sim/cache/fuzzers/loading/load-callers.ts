@@ -73,7 +73,7 @@ async function crowd(
   const what = `in ${place.text}, values lived ${lifetime}, the loads were ${JSON.stringify(loads)}`;
   for (const each of calls) {
     const seen = JSON.stringify({ ...each, error: String(each.error) });
-    must(isRight(each, loads, ttlMs), `${what}, and a call was ${seen}`);
+    must(isRight(each, loads, ttlMs, isDecided), `${what}, and a call was ${seen}`);
   }
   for (const [number, { startMs }] of loads.entries()) {
     must(isNeeded(startMs, loads.slice(0, number), ttlMs), `${what}, and nobody needed load ${number}`);
@@ -94,10 +94,22 @@ function isRight(
   { value, error, startMs, endMs, limit, limitMs }: Call,
   loads: readonly Load[],
   ttlMs: number,
+  isDecided: boolean,
 ): boolean {
   if (endMs >= limitMs)
     return endMs === limitMs && error instanceof (limit === "signal" ? AbortedError : UnavailableError);
-  if (error instanceof LoadError) return loads.some((each) => each.fails && each.endMs === endMs);
+  // If a function gives the time to live, a caller learns only at the end of a load that it is too old. A later one may be over by then.
+  const tooOld = isDecided
+    ? loads.find((each) => !each.fails && each.endMs === endMs && startMs >= each.startMs + ttlMs)
+    : undefined;
+  const hasOvertaken = (each: Load): boolean =>
+    tooOld !== undefined && each.startMs > tooOld.startMs && each.endMs >= startMs && each.endMs < endMs;
+  if (error instanceof LoadError)
+    return loads.some((each) => each.fails && (each.endMs === endMs || hasOvertaken(each)));
   const given = loads[value ?? -1];
-  return given !== undefined && startMs < given.startMs + ttlMs && endMs === Math.max(startMs, given.endMs);
+  return (
+    given !== undefined &&
+    startMs < given.startMs + ttlMs &&
+    (endMs === Math.max(startMs, given.endMs) || hasOvertaken(given))
+  );
 }
