@@ -7,12 +7,7 @@ import { programTroubles } from "./invariants/program-troubles.ts";
 import { counted } from "./wording.ts";
 
 export type UntestedReason =
-  | "never-listened"
-  | "only-4xx"
-  | "no-success"
-  | "skipped"
-  | "policy-unused"
-  | Blocked["reason"];
+  "never-listened" | "only-4xx" | "no-success" | "skipped" | "policy-unused" | Blocked["reason"];
 
 export interface Untested {
   readonly reason: UntestedReason;

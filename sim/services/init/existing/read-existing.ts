@@ -29,8 +29,7 @@ export interface Existing {
   readonly operations: GivenOperations | undefined;
   /** The arguments of its `recorded()`. */
   readonly recorded?:
-    | { readonly source: unknown; readonly host?: string; readonly variables?: object }
-    | undefined;
+    { readonly source: unknown; readonly host?: string; readonly variables?: object } | undefined;
 }
 
 /**
