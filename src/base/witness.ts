@@ -40,7 +40,7 @@ export interface Witness {
   answers?(peer: string, reply: ReplyMessage): void;
   /** Called when a read asks only some of the replicas at first. */
   spared(asked: readonly string[], others: readonly string[]): void;
-  /** Called when a transaction has failed, before the events of its operations. @param keys those that it may have had to write */
+  /** Called when a transaction has failed, before the events of its operations. @param keys the keys of its write commands */
   transactionFailed?(operations: readonly string[], keys: readonly string[], tookMs: number): void;
   /** Called when a node is asked for an answer for which nobody waits. */
   asksInVain?(peer: string, type: string): void;

@@ -3,7 +3,7 @@ import { REPLICATION_FUZZERS } from "../../sim/cache/fuzzers/replication/index.t
 import { amount } from "../support/depth.ts";
 
 fuzz(REPLICATION_FUZZERS, amount(1, 2));
-// Few draws have a write that the node's own copy completes.
+// These need more runs, because few random cases have a write with W = 1 on a node that is itself a replica.
 fuzz(
   {
     "quorum-parts with every quorum size": REPLICATION_FUZZERS["quorum-parts"],

@@ -19,7 +19,7 @@ export interface SeenNode {
   isUp: boolean;
   /** When it had as many values as it may keep for the last time, in microseconds of the run. Undefined for never. */
   fullUs?: number;
-  /** Until when its reserve was used up too. Infinity while it still is, and undefined for never. */
+  /** The last time at which the node's reserve capacity was used up. Infinity while it still is, and undefined if it never was. */
   noReserveUntilUs?: number;
   /** If this incarnation began without the memory of the one before: when, and in which configuration that one ended. */
   readonly emptied?: { readonly atUs: number; readonly epoch: number } | undefined;

@@ -50,7 +50,7 @@ export interface HandoverWatch {
   readonly fencesWanted: () => number;
   /** Old members from which this node, a new member, has yet to pull; empty while no change is under way. */
   missing(): readonly string[];
-  /** Those of them that have not handed over their records at all. The rest did so while they were still catching up. */
+  /** Old members that have not handed over their records. Unlike `missing`, it omits those that did so while still catching up. */
   unheard(): readonly string[];
 }
 

@@ -46,7 +46,7 @@ const TOUCHED = "JgAAAINiZGQCDnRvdWNoZWQGBG4zAAIEbjIBAQEGImEiAAAAAIGELkEHdxcxUg=
 const TOUCHED_AFTER_LOAD = "MAAAAB8qy3kCDnRvdWNoZWQGBG4zAAACBG4yAYGAgIAQBG4xAQEBBiJiIgAAgFb+vHhCBPKn4FU=";
 /** It does not say whose touch that was. */
 const UNNAMED = "IgAAAIL9CsACDnRvdWNoZWQGBG4zAAQCAQYiYiIAAIBW/rx4QgdtWBbK";
-/** Of version 99, which no release knows. */
+/** A journal header with format version 99, which no release can read. */
 const LATER = "DAAAAKrBfEgBYwRuMQIBALF5OE4=";
 const OF_ANOTHER_NODE = "DAAAAKrBfEgBAQRuMgIBAN8t8Ls=";
 
