@@ -277,6 +277,14 @@ export interface Violation {
   readonly endedBy?: string;
 }
 
+/** How many operations could have violated an invariant. A check of stored data counts keys or machines instead. */
+export interface Evidence {
+  /** The operations that the check has judged. */
+  readonly checked: number;
+  /** The operations that it would have judged, but for an excuse such as eviction or an exceeded fault budget. */
+  readonly waived: number;
+}
+
 export interface Invariant {
   readonly name: string;
   /** One line for `cache-sim list`. */
@@ -308,6 +316,11 @@ export interface Invariant {
   readonly dependsOnSpeed?: boolean;
   /** The invariants that hold in every run in which this one does. */
   readonly implies?: readonly string[];
+  /**
+   * Counts what `check` judges in a run, and what it excuses. The simulator itself moves operations to `waived` if
+   * the guarantee had ended by their time. Without this function, reports have no counts for the invariant.
+   */
+  readonly evidence?: (run: RunRecord) => Evidence;
   /** Pure: the same record gives the same violations in the same order. */
   check(run: RunRecord): readonly Violation[];
 }
