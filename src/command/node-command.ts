@@ -16,7 +16,8 @@ import { createMetrics } from "./metrics.ts";
 import type { Settings } from "./settings.ts";
 import { UsageError } from "./usage-error.ts";
 import { whenSignalled } from "./signals.ts";
-import { isAlone, startNode } from "./start-node.ts";
+import { isAlone } from "./node-options.ts";
+import { startNode } from "./start-node.ts";
 import { identitiesOf } from "./tls.ts";
 
 const HOST = "127.0.0.1";

@@ -7,32 +7,18 @@ import { joinCluster } from "../cluster/join-cluster.ts";
 import type { Problem } from "../cluster/problems.ts";
 import { createFileDisk } from "../storage/wal/file-disk.ts";
 import { openCache } from "../node/open-cache.ts";
-import type { Limits } from "../base/options.ts";
 import type { CacheSetup } from "../node/setup.ts";
 import { messageOf } from "../base/errors.ts";
 import { withFirstName } from "../policies/index.ts";
 import { notePolicy, readPolicy } from "./journal-policy.ts";
 import type { Log } from "./log.ts";
+import { capacityOptionsOf, DEFAULT_POLICY, isAlone } from "./node-options.ts";
 import { flagOf, type Settings } from "./settings.ts";
 import { identitiesOf } from "./tls.ts";
 
-const DEFAULT_POLICY = "paxos";
 const LISTEN_PORT = 7400;
 /** What only matters among others. */
 const OF_CLUSTERS = ["expect", "secret", "name", "zone", "advertise", "proxy", "replication"] as const;
-
-/** A server's own bounds; values and keys of clients are longer than those of most programs. */
-export const LIMITS: Partial<Limits> = {
-  keyBytesMax: 16_384,
-  valueBytesMax: 16_777_216,
-  recordsMax: 20_000_000,
-  // What evicted values leave behind is on the heap too, and --max-memory does not count it.
-  stubsMax: 100_000,
-  // Half of what `Infinity` is in a record.
-  ttlMsMax: 15_000_000_000_000,
-  // Nobody reads them here.
-  journalEntriesMax: 0,
-};
 
 export type FurtherOptions = Pick<
   CacheSetup,
@@ -48,11 +34,6 @@ export type FurtherOptions = Pick<
   | "onEvent"
 > &
   Pick<ClusterOptions, "signal">;
-
-/** Whether the node belongs to no cluster. */
-export function isAlone({ members, listen }: Settings): boolean {
-  return members === undefined && listen === undefined;
-}
 
 export interface RunningNode {
   readonly cache: Cache;
@@ -95,27 +76,14 @@ async function startUnder(
   onProblem: (problem: Problem) => void,
   { signal, ...further }: FurtherOptions,
 ): Promise<RunningNode> {
-  const {
-    members,
-    listen,
-    expect,
-    secret,
-    name,
-    zone,
-    advertise,
-    proxy,
-    replication,
-    journal,
-    // As with Redis, 0 is no bound.
-    maxMemory = 0,
-  } = settings;
-  const isBounded = maxMemory > 0;
+  const { members, listen, expect, secret, name, zone, advertise, proxy, replication, journal } = settings;
+  const capacity = capacityOptionsOf(settings);
   const common = {
     ...policyOf(policy),
     ...further,
     clock: createSystemClock({ standsStill: true }),
-    limits: { ...LIMITS, ...(isBounded && { bytesMax: maxMemory }), ...further.limits },
-    ...(isBounded && { eviction: "lru" as const }),
+    ...capacity,
+    limits: { ...capacity.limits, ...further.limits },
   };
   if (isAlone(settings)) {
     const idle = OF_CLUSTERS.filter((setting) => settings[setting] !== undefined);

@@ -4,7 +4,7 @@ import { createSystemClock } from "@phyxius/clock";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import { joinCluster } from "../../../src/cluster/join-cluster.ts";
 import { createMesh } from "../../../src/cluster/mesh.ts";
-import { LIMITS } from "../../../src/command/start-node.ts";
+import { LIMITS } from "../../../src/command/node-options.ts";
 import {
   type Cache,
   createFileDisk,

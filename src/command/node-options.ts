@@ -1,0 +1,29 @@
+/** The cache options that follow from a server's settings. The simulator uses them too, to test a deployed configuration. */
+import type { Limits } from "../base/options.ts";
+import type { CacheSetup } from "../node/setup.ts";
+import type { Settings } from "./settings.ts";
+
+export const DEFAULT_POLICY = "paxos";
+
+/** A server's own bounds; values and keys of clients are longer than those of most programs. */
+export const LIMITS: Partial<Limits> = {
+  keyBytesMax: 16_384,
+  valueBytesMax: 16_777_216,
+  recordsMax: 20_000_000,
+  // What evicted values leave behind is on the heap too, and --max-memory does not count it.
+  stubsMax: 100_000,
+  // Half of what `Infinity` is in a record.
+  ttlMsMax: 15_000_000_000_000,
+  // Nobody reads them here.
+  journalEntriesMax: 0,
+};
+
+/** Whether the node belongs to no cluster. */
+export function isAlone({ members, listen }: Settings): boolean {
+  return members === undefined && listen === undefined;
+}
+
+/** As in Redis, a `maxMemory` of 0 means no limit. */
+export function capacityOptionsOf({ maxMemory = 0 }: Settings): Pick<CacheSetup, "limits" | "eviction"> {
+  return maxMemory > 0 ? { limits: { ...LIMITS, bytesMax: maxMemory }, eviction: "lru" } : { limits: LIMITS };
+}
