@@ -2,6 +2,7 @@ import type { Operation } from "../contract/history.ts";
 import type { Violation } from "../contract/invariant.ts";
 import { isImpliedBy } from "./implied.ts";
 import { linearizable } from "./invariants/linearizable.ts";
+import { asRegister } from "./register/as-register.ts";
 import { findLinearization } from "./register/linearization.ts";
 
 /**
@@ -12,6 +13,6 @@ import { findLinearization } from "./register/linearization.ts";
 export function wrongOperation({ invariant, operations }: Violation, allowanceUs: number): Operation | null {
   const isOfOrder = invariant === linearizable.name || isImpliedBy(invariant, linearizable.name);
   if (!isOfOrder || operations.some(({ kind }) => kind === "call")) return null;
-  const { verdict, blocked } = findLinearization(operations, allowanceUs);
+  const { verdict, blocked } = findLinearization(asRegister(operations), allowanceUs);
   return verdict === "stuck" ? (blocked.toSorted((a, b) => a.returnUs - b.returnUs)[0] ?? null) : null;
 }

@@ -1,5 +1,6 @@
 import { byKey } from "../../../engine/check/by-key.ts";
 import { expiryAllowanceUs } from "../../../engine/check/operation-times.ts";
+import { asRegister } from "../../../engine/check/register/as-register.ts";
 import { findLinearization } from "../../../engine/check/register/linearization.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
@@ -68,6 +69,6 @@ function callsByKey(
 function search(operations: readonly Operation[], proof: readonly Operation[], allowanceUs: number) {
   const found = findLinearization(operations, allowanceUs);
   if (found.verdict !== "unknown" || proof.length === 0) return { found, isOfProof: false };
-  const ofProof = findLinearization(proof, allowanceUs);
+  const ofProof = findLinearization(asRegister(proof), allowanceUs);
   return ofProof.verdict === "stuck" ? { found: ofProof, isOfProof: true } : { found, isOfProof: false };
 }
