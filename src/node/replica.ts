@@ -9,6 +9,7 @@ import type { Transactions } from "../operations/transactions.ts";
 import type { CacheNode } from "./cache-node.ts";
 import type { LossListener } from "./losses.ts";
 import type { NodeParts } from "./parts.ts";
+import { startReadProbe } from "./read-probe.ts";
 
 export const REPLICA = Symbol("replica");
 
@@ -44,6 +45,8 @@ export interface Replica extends Pick<Operations, "atOnce"> {
   watchLosses(listener: LossListener): () => void;
   /** Frees some expired values now, and returns whether there are more. */
   freeExpired(): boolean;
+  /** See `read-probe.ts`. */
+  startReadProbe(): () => string | null;
 }
 
 /** INFO must answer while the cluster does not. */
@@ -103,6 +106,7 @@ export function createReplica(
       return { keys, expiring, meanTtlMs: Math.max(0, Math.round(leftMs)) };
     },
     watchLosses: (listener) => watchLosses(node, { ...resolved, prefixFor }, listener),
+    startReadProbe: () => startReadProbe(node, resolved.timing),
     freeExpired: () => store.freeExpired(FREED_MAX),
   };
 }

@@ -1,0 +1,59 @@
+/**
+ * Finds out whether a node can serve, by reading through its policy as a client would. Pings cannot tell: a peer that has lost its disk
+ * responds to them but does not vote. The reads count in no statistics.
+ */
+import { inBackground } from "@phyxius/clock";
+import { messageOf, StoreFullError } from "../base/errors.ts";
+import { keyText } from "../base/key-names.ts";
+import { lockKeyOf } from "../base/lock-record.ts";
+import { after } from "../base/timers.ts";
+import type { OperationSettings } from "../operations/host.ts";
+import { explainEnd } from "../replication/operation.ts";
+import type { CacheNode } from "./cache-node.ts";
+
+/** One failed round may be an election or a busy moment. */
+const FAILED_ROUNDS_MIN = 3;
+const KEY_COUNT = 32;
+
+/** Probes until the node stops. The returned function says why reads keep failing, or null if they do not. */
+export function startReadProbe(node: CacheNode, timing: OperationSettings["timing"]): () => string | null {
+  const { operations, policy, membership } = node;
+  const clock = inBackground(node.clock);
+  const keys = Array.from({ length: KEY_COUNT }, (_, index) => lockKeyOf(`readiness probe ${index}`));
+  let readableKey = keys[0];
+  let failedRounds = 0;
+  let lastError = "";
+  let isStopped = false;
+  let timer = after(clock, timing.healthMs, () => void runRound());
+
+  async function canRead(key: string): Promise<boolean> {
+    const operation = operations.begin("get", key, timing.deadlineMs);
+    try {
+      await operations.run(operation, policy.get);
+      return true;
+    } catch (error) {
+      lastError = messageOf(explainEnd(operation, error)).replace(`get of ${keyText(key)}`, "a test read");
+      // Clients must still reach a full node, to delete keys.
+      return error instanceof StoreFullError;
+    }
+  }
+
+  /** If only some keys are unavailable, they are so on every node. Taking all nodes out of service would turn that into a full outage. */
+  function oneKeyPerPlacement(): readonly string[] {
+    return [...new Map(keys.map((key) => [membership.ownersOf(key).join(), key])).values()];
+  }
+
+  async function runRound(): Promise<void> {
+    const tried = readableKey === undefined ? oneKeyPerPlacement() : [readableKey];
+    const results = await Promise.all(tried.map(canRead));
+    readableKey = tried[results.indexOf(true)];
+    failedRounds = readableKey === undefined ? failedRounds + 1 : 0;
+    if (!isStopped) timer = after(clock, timing.healthMs, () => void runRound());
+  }
+
+  operations.onEnd(() => {
+    isStopped = true;
+    timer.cancel();
+  });
+  return () => (failedRounds < FAILED_ROUNDS_MIN ? null : lastError);
+}

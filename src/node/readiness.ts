@@ -1,0 +1,48 @@
+/** Decides whether clients should be sent to a running node. The server's `/readyz` and the simulator both use this decision. */
+import { includes } from "../base/configuration.ts";
+import { majorityOf } from "../replication/membership/placement.ts";
+import type { Cache } from "./cache.ts";
+import { replicaOf } from "./replica.ts";
+
+/**
+ * Call this once, when the node has started. The returned function says why the node is not ready, or null if it is. A node that can
+ * read no key turns unready within three times `timing.healthMs + timing.deadlineMs`, with or without client traffic.
+ */
+export function watchReadiness(cache: Cache): () => string | null {
+  const readError = replicaOf(cache)?.startReadProbe();
+  const diskProblem = watchDisk(cache);
+  return () => diskProblem() ?? membershipProblem(cache) ?? readProblem(cache, readError?.() ?? null);
+}
+
+/** A disk that is only full leaves the node ready, because reads and deletes must still reach it. */
+function watchDisk(cache: Cache): () => string | null {
+  let problem: string | null = null;
+  cache.subscribe(
+    (event) => {
+      if (event.type === "cache.disk.error") problem = `the node cannot write its journal: ${event.error}`;
+      else if (event.type === "cache.disk.rewritten") problem = null;
+    },
+    { type: "cache.disk." },
+  );
+  return () => problem;
+}
+
+/** Null if the node is a member and reaches a majority. Otherwise other nodes may serve its clients better. */
+function membershipProblem(cache: Cache): string | null {
+  const { members } = cache.members();
+  if (!includes(members, cache.self)) return "the node is no longer a member of the cluster";
+  const { nodes } = cache.getStateSnapshot();
+  const others = members.filter(({ id }) => id !== cache.self);
+  const silent = others.filter(({ id }) => nodes.get(id)?.status === "unhealthy").map(({ id }) => id);
+  const needed = majorityOf(members.length) - 1;
+  if (others.length - silent.length >= needed) return null;
+  return `the node needs ${needed} of ${others.length} other nodes, and has no answer from ${silent.join(", ")}`;
+}
+
+function readProblem(cache: Cache, error: string | null): string | null {
+  if (error === null) return null;
+  const problem = `the node cannot serve requests: ${error}`;
+  return cache.members().members.length === 1
+    ? problem
+    : `${problem}. Check /readyz of the other members: a member that has lost its data cannot vote until it has caught up`;
+}
