@@ -6,7 +6,6 @@ import {
   buildApplication,
   buildCommand,
   buildRouteMap,
-  type CommandContext,
   formatMessageForArgumentScannerError,
   help,
   type StricliIntegration,
@@ -17,18 +16,15 @@ import { messageOf } from "../base/errors.ts";
 import { didYouMean } from "../base/names.ts";
 import { exitCodeOf } from "./exit-code.ts";
 import type { startNode } from "./start-node.ts";
-import { parsePath } from "./setting-values.ts";
-import { flagOf, mergeSettings, SETTINGS, type SettingName, type Settings, variableOf } from "./settings.ts";
+import { BACKUP_ROUTES } from "./backup/routes.ts";
+import { config, type Flags, flagsOf, type ServerContext, settingsOf } from "./flags.ts";
+import { flagOf, SETTINGS, type SettingName, variableOf } from "./settings.ts";
 
-export interface ServerContext extends CommandContext {
-  readonly process: Omit<NodeJS.Process, "exitCode"> & { exitCode?: number | string | null };
-}
+export type { ServerContext };
 
-const FLAGS = [...Object.keys(SETTINGS).map(flagOf), "config", "help", "version"];
+const FLAGS = [...Object.keys(SETTINGS).map(flagOf), "config", "overwrite", "yes", "help", "version"];
 
-const COMMANDS = ["node", "dev"];
-
-type Flags = Settings & { readonly config?: string };
+const COMMANDS = ["node", "dev", ...Object.keys(BACKUP_ROUTES)];
 
 const INTRO = `A cache that any Redis client can talk to. Runs a single node, or one node of a
 cluster in which every node serves every key and any one node may fail.`;
@@ -57,23 +53,6 @@ EXIT CODES
   1    the node failed
   2    bad usage: a port that is in use, a wrong secret, a setting with a typo`;
 
-function flagsOf(names: readonly SettingName[]) {
-  return Object.fromEntries(
-    names.map((name) => {
-      const { placeholder, brief, parse } = SETTINGS[name];
-      return [name, { kind: "parsed", parse, brief, placeholder, optional: true }];
-    }),
-  );
-}
-
-const config = {
-  kind: "parsed",
-  parse: parsePath,
-  brief: "A YAML file with these settings",
-  placeholder: "FILE",
-  optional: true,
-} as const;
-
 /** Commands are loaded when they are run, so that help is there at once. */
 export function createApp(
   program: string,
@@ -86,7 +65,7 @@ export function createApp(
     async func(flags) {
       const { runNode } = await import("./node-command.ts");
       const { process } = this;
-      const settings = mergeSettings(flags, variablesOf(process));
+      const settings = settingsOf(flags, process);
       process.exitCode = await runNode(settings, process as NodeJS.Process, start);
     },
   });
@@ -100,12 +79,12 @@ export function createApp(
     async func(flags) {
       const { runDev } = await import("./dev-command.ts");
       const { process } = this;
-      const settings = mergeSettings(flags, variablesOf(process));
+      const settings = settingsOf(flags, process);
       process.exitCode = await runDev(settings, program, process as NodeJS.Process);
     },
   });
   const root = buildRouteMap({
-    routes: { node, dev },
+    routes: { node, dev, ...BACKUP_ROUTES },
     defaultCommand: "node",
     docs: { brief: "A cache that any Redis client can talk to", fullDescription: INTRO },
   });
@@ -122,12 +101,6 @@ export function createApp(
       version: version({ brief: "Print the version", info: { getCurrentVersion: readVersion } }),
     },
   );
-}
-
-/** Those that only the processes of `dev` know are no settings. */
-function variablesOf({ env }: ServerContext["process"]): NodeJS.ProcessEnv {
-  const { PHYXIUS_ENDS_WITH_PARENT: _, ...variables } = env;
-  return variables;
 }
 
 async function readVersion(): Promise<string> {
@@ -154,7 +127,7 @@ function helpWithOutro(): StricliIntegration<ServerContext> {
         await flag.run.call(this, application, args);
         const command = args.result.prefix[1];
         const text = command === undefined ? `${settingLines()}\n\n${OUTRO}` : OUTRO;
-        if (command !== "dev") this.process.stdout.write(`\n${text}\n`);
+        if (command === undefined || command === "node") this.process.stdout.write(`\n${text}\n`);
       },
     },
   };
@@ -184,11 +157,12 @@ function wording(args: readonly string[]): ApplicationText {
   return {
     ...text_en,
     noCommandRegisteredForInput: ({ input }) =>
-      `unknown command ${JSON.stringify(input)}: use dev, or no command to run one node (phyxius-cache --help)`,
+      `unknown command ${JSON.stringify(input)}: use dev, backup, restore or recover, or no command to run one node (phyxius-cache --help)`,
     exceptionWhileParsingArguments(error) {
       if (!(error instanceof ArgumentScannerError)) return String(error);
       return formatMessageForArgumentScannerError(error, {
         FlagNotFoundError({ input }) {
+          if (FLAGS.includes(input)) return `--${input} does not apply to this command: remove it`;
           const meant = didYouMean(input, FLAGS).replace('"', '"--');
           const isFlag = !hasSecret || meant !== "" || input === "requirepass";
           return isFlag ? `no flag is called --${input}${meant}` : STRAY_WORD;
@@ -203,6 +177,7 @@ function wording(args: readonly string[]): ApplicationText {
           if (hasSecret) return STRAY_WORD;
           return `expected flags only, got ${JSON.stringify(input)}${didYouMean(input, COMMANDS)}`;
         },
+        UnsatisfiedPositionalError: () => `expected a file, as in: phyxius-cache ${args[0]} cache.snapshot`,
         UnsatisfiedFlagError: ({ externalFlagName: flag }) => `--${flag}: ${NO_VALUE}`,
         UnexpectedFlagError: ({ externalFlagName: flag }) => `--${flag} is given twice`,
         ArgumentParseError: ({ externalFlagNameOrPlaceholder: flag, exception }) =>

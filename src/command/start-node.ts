@@ -10,6 +10,7 @@ import { openCache } from "../node/open-cache.ts";
 import type { CacheSetup } from "../node/setup.ts";
 import { messageOf } from "../base/errors.ts";
 import { withFirstName } from "../policies/index.ts";
+import { importRecovered } from "./backup/recovered-values.ts";
 import { notePolicy, readPolicy } from "./journal-policy.ts";
 import type { Log } from "./log.ts";
 import { capacityOptionsOf, DEFAULT_POLICY, isAlone } from "./node-options.ts";
@@ -57,6 +58,7 @@ export async function startNode(
   const before = noted ?? DEFAULT_POLICY;
   const { policy = before } = settings;
   const node = await startUnder(policy, settings, log, onProblem, further);
+  if (journal !== undefined) await importRecovered(node.cache, journal, log, further.signal);
   if (journal === undefined || policy === before) return node;
   if (noted !== null && withFirstName(noted) !== withFirstName(policy))
     log("warn", `the journal was written under the policy ${noted}, and the node now uses ${policy}`);

@@ -26,7 +26,8 @@ function pemOf(bytes: Buffer): string {
   return decodeText(isAsciiPem ? bytes.filter((byte) => byte < 0x80) : bytes);
 }
 
-function fileOf(flag: string, file: string): string {
+/** Reads a PEM file. @throws UsageError */
+export function readPem(flag: string, file: string): string {
   let text: string;
   try {
     text = pemOf(readFileSync(file));
@@ -53,8 +54,8 @@ export function identitiesOf({ tlsCert, tlsKey, tlsCa, members }: Settings): Ide
   if (tlsCert === undefined || tlsKey === undefined) {
     throw new UsageError("a certificate and its key belong together: set both --tls-cert and --tls-key");
   }
-  const clients = { cert: fileOf("--tls-cert", tlsCert), key: fileOf("--tls-key", tlsKey) };
-  const ca = tlsCa === undefined ? undefined : fileOf("--tls-ca", tlsCa);
+  const clients = { cert: readPem("--tls-cert", tlsCert), key: readPem("--tls-key", tlsKey) };
+  const ca = tlsCa === undefined ? undefined : readPem("--tls-ca", tlsCa);
   // Node.js passes over what is no certificate here.
   if (ca !== undefined && !ca.includes("CERTIFICATE-----")) {
     throw new UsageError(`--tls-ca ${tlsCa}: expected a certificate in PEM`);

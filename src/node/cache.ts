@@ -18,6 +18,7 @@ import type { Background } from "../replication/repair/start.ts";
 import type { PlannedChange } from "../replication/membership/reconfiguration.ts";
 import { type Configuration, type MemberChange, membersAfter } from "../base/configuration.ts";
 import { IndeterminateError, InvalidArgumentError, StoppedError } from "../base/errors.ts";
+import { reportVersions } from "../operations/backup/cluster-values.ts";
 import { createSnapshots, type Exported, type Imported } from "../operations/snapshots.ts";
 import { tagKeyOf } from "../base/key-names.ts";
 import type { KeyedOperations } from "../operations/keyed-operations.ts";
@@ -219,6 +220,7 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
     generationNow: generations.now,
   });
   const listing = createKeyListing(node, generations, timing.deadlineMs);
+  reportVersions(node);
   freeEndedGenerations(node, generations, timing);
   const internal = {
     [DROP_ALL]: node.dropAll,

@@ -3,6 +3,7 @@ import { UnavailableError } from "../base/errors.ts";
 import { generationKeyOf, namedKeyOf, prefixOf } from "../base/key-names.ts";
 import { recordsOf } from "../base/state.ts";
 import { formatVersion } from "../base/version.ts";
+import { type Backups, createBackups } from "../operations/backup/backups.ts";
 import type { KeyedParts } from "../operations/key-calls.ts";
 import type { Operations } from "../operations/operations.ts";
 import type { Transactions } from "../operations/transactions.ts";
@@ -29,6 +30,7 @@ export interface Replica extends Pick<Operations, "atOnce"> {
   commit(): void;
   /** Null if the policy or the options allow none. */
   readonly transactions: Transactions | null;
+  readonly backups: Backups;
   /** What the keys of a namespace begin with in its present generation. @throws UnavailableError */
   prefixOf(namespace: string): Promise<string>;
   /** Whether this node knows any other node. One that is not a member can read and write as well. */
@@ -62,7 +64,12 @@ export function replicaOf(cache: object): Replica | null {
 export function createReplica(
   { watchLosses }: Pick<NodeParts, "watchLosses">,
   node: CacheNode,
-  { generations, cleared, resolved }: Pick<KeyedParts, "generations" | "cleared" | "resolved">,
+  {
+    client,
+    generations,
+    cleared,
+    resolved,
+  }: Pick<KeyedParts, "client" | "generations" | "cleared" | "resolved">,
   transactions: Transactions | null,
 ): Replica {
   const { state, counts, store, ttl } = node;
@@ -87,6 +94,7 @@ export function createReplica(
       node.operations.atOnce(node.membership.others.length > 0 ? start : () => store.together(start)),
     commit: () => store.commit(),
     transactions,
+    backups: createBackups(node, client, generations, resolved),
     async prefixOf(namespace) {
       const generation = await generations.now(generationKeyOf(namespace), resolved.timing.deadlineMs);
       return prefixOf(namespace, generation === null ? "" : formatVersion(generation));

@@ -26,10 +26,11 @@ export function createLookup(generations: Generations, deadlineMs: number): Look
 const TOGETHER = 64;
 
 export async function* heldValues(
-  node: Pick<OperationHost, "state" | "ttl" | "clock">,
+  node: Pick<OperationHost, "ttl" | "clock">,
+  records: () => Iterable<CacheRecord>,
   generationOf: Lookup,
 ): AsyncGenerator<SnapshotEntry> {
-  const { state, clock } = node;
+  const { clock } = node;
   let some: CacheRecord[] = [];
 
   async function* values(): AsyncGenerator<SnapshotEntry> {
@@ -38,7 +39,7 @@ export async function* heldValues(
     }
   }
 
-  for (const held of state.deref().records.values()) {
+  for (const held of records()) {
     // However many there are, others have their turn.
     const turn = clock.giveWay?.() ?? null;
     if (turn !== null) await turn;
@@ -51,15 +52,23 @@ export async function* heldValues(
   yield* values();
 }
 
-/** Null for what is over, and for what is no value. */
-export async function entryOf(
-  { ttl, clock }: Pick<OperationHost, "ttl" | "clock">,
+/** Converts a record of this node's store. Null if it has expired, was invalidated, or is not a client's value. */
+export function entryOf(
+  node: Pick<OperationHost, "ttl" | "clock">,
   held: CacheRecord,
   generationOf: Lookup,
 ): Promise<SnapshotEntry | null> {
-  // Only who looks at the time notices that it was set.
-  ttl.nowMs();
-  const record = ttl.asSetNow(held);
+  // Reading the time makes the TTL clock notice if the wall clock was set back.
+  node.ttl.nowMs();
+  return valueEntryOf(node, node.ttl.asSetNow(held), generationOf);
+}
+
+/** Like `entryOf`, for a value that a read has just returned. */
+export async function valueEntryOf(
+  { ttl, clock }: Pick<OperationHost, "ttl" | "clock">,
+  record: Pick<CacheRecord, "key" | "value" | "expireAtMs">,
+  generationOf: Lookup,
+): Promise<SnapshotEntry | null> {
   const remainingMs = ttl.remainingMs(record);
   const untilMs = clock.now().wallMs + remainingMs;
   const named = remainingMs <= 0 ? null : namedKeyOf(record.key);

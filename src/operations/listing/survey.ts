@@ -70,6 +70,13 @@ export class Survey {
     }
   }
 
+  /** @throws UnavailableError unless every acknowledged write has reached one of these members */
+  requireEnough(responding: readonly string[]): void {
+    const missing = this.members().filter((name) => !responding.includes(name));
+    if (this.maySpare(missing)) return;
+    throw new UnavailableError(`too many members are unreachable or catching up: ${missing.join(", ")}`);
+  }
+
   private async askOnce<Kind>(
     topic: string,
     question: Question,

@@ -30,6 +30,7 @@ import { SERVER_COMMANDS } from "./server-commands.ts";
 import { SET_MANY } from "./set-many.ts";
 import { SETS } from "./sets.ts";
 import { SET_ALGEBRA, SEVERAL_SETS } from "./several-sets.ts";
+import { SNAPSHOT } from "./snapshot.ts";
 import { STRINGS } from "./strings.ts";
 import { abortedBy, createTransactions } from "./transactions.ts";
 import { unknownCommand } from "./unsupported.ts";
@@ -64,6 +65,7 @@ export function createCommands(host: Host): Commands {
     ...SERVER_COMMANDS,
     ...SET_MANY,
     ...SEVERAL_SETS,
+    ...SNAPSHOT,
     ...WHOLE_DATABASE,
     ...createTransactions({ commandOf, run: runNow }),
     ...createScripting(

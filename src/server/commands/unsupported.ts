@@ -12,7 +12,10 @@ const HINTS: readonly (readonly [names: RegExp, hint: string])[] = [
   [/^H(?:P?(?:EXPIRE(?:AT|TIME)?|TTL)|PERSIST|[GS]ETEX)$/, "fields have no TTL here; use EXPIRE on the hash"],
   [/^(?:B?Z[A-Z]+|GEO[A-Z]+)$/, `${LACKS} sorted sets`],
   [/^X[A-Z]+$/, `${LACKS} streams`],
-  [/^(?:(?:BG)?SAVE|LASTSAVE|BGREWRITEAOF)$/, "with --journal each write is on disk before it is answered"],
+  [
+    /^(?:(?:BG)?SAVE|LASTSAVE|BGREWRITEAOF)$/,
+    "with --journal each write is on disk before it is answered; for a copy, run phyxius-cache backup",
+  ],
   [/^SHUTDOWN$/, "end the node with SIGTERM, and it hands over its values first"],
 ];
 

@@ -1,0 +1,39 @@
+/** The second half of `recover`: a starting node imports the snapshot that the command left in its folder. */
+import { join } from "node:path";
+import { messageOf } from "../../base/errors.ts";
+import type { Cache } from "../../node/cache.ts";
+import { replicaOf } from "../../node/replica.ts";
+import { COMPUTER } from "../../storage/wal/file-system.ts";
+import { syncFolder } from "../../storage/wal/folders.ts";
+import type { Log } from "../log.ts";
+import { restoreSnapshot } from "./restore-snapshot.ts";
+
+export const recoveredSnapshotIn = (folder: string): string => join(folder, "recovered.snapshot");
+
+/** The file is deleted only when all values are stored, so the next start resumes an interrupted import. */
+export async function importRecovered(
+  cache: Cache,
+  folder: string,
+  log: Log,
+  signal?: AbortSignal,
+): Promise<void> {
+  const file = recoveredSnapshotIn(folder);
+  if ((await COMPUTER.stat(file).catch(() => null)) === null) return;
+  const backups = replicaOf(cache)?.backups;
+  if (backups === undefined) return;
+  log("info", `importing the values that were recovered from the previous cluster`, { file });
+  try {
+    const summary = await restoreSnapshot(file, (entries) => {
+      signal?.throwIfAborted();
+      return backups.importBatch(entries, "keep-newer");
+    });
+    await COMPUTER.rm(file);
+    await syncFolder(COMPUTER, folder);
+    log("info", summary);
+  } catch (error) {
+    log(
+      "error",
+      `the recovery is incomplete: ${messageOf(error)}. To finish it, run "phyxius-cache restore ${file}", and then delete that file`,
+    );
+  }
+}

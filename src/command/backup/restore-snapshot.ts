@@ -1,0 +1,77 @@
+/** Sends the values of a snapshot file to a cluster in batches, and accounts for every one of them. */
+import { createSystemClock, ms } from "@phyxius/clock";
+import { messageOf } from "../../base/errors.ts";
+import { SIZES } from "../../base/sizes.ts";
+import type { ImportResult } from "../../operations/backup/backups.ts";
+import { COMPUTER_FILES } from "../../storage/wal/snapshot-file.ts";
+import { readSnapshot, type SnapshotEntry, type SnapshotPlace } from "../../storage/wal/snapshot-format.ts";
+
+export const LOCAL_FILES: SnapshotPlace = { files: COMPUTER_FILES, bytesPerPart: SIZES.snapshotBytesPerPart };
+
+/** Pauses before each new attempt. Together they outlast a failover. */
+export const RETRY_PAUSES_MS: readonly number[] = [250, 1000, 4000];
+export const sleep = (delayMs: number): Promise<void> => createSystemClock().sleep(ms(delayMs));
+
+type ImportBatch = (entries: readonly SnapshotEntry[]) => Promise<readonly ImportResult[]>;
+type Counts = Record<"stored" | "expired" | "superseded", number>;
+
+const BATCH_ENTRIES_MAX = 256;
+const UNDECIDABLE =
+  "the cluster no longer remembers all of its deletes, so restoring could bring back deleted keys. Restore into a new cluster, or pass --overwrite to accept that and to replace newer values";
+
+/**
+ * @returns a summary for the operator
+ * @throws InvalidArgumentError for a damaged file, before anything is sent; Error if a value could not be stored
+ */
+export async function restoreSnapshot(
+  file: string,
+  importBatch: ImportBatch,
+  pause = sleep,
+): Promise<string> {
+  let total = 0;
+  for await (const entries of readSnapshot(LOCAL_FILES, file)) total += entries.length;
+  const counts: Counts = { stored: 0, expired: 0, superseded: 0 };
+
+  async function send(
+    entries: readonly SnapshotEntry[],
+    [pauseMs, ...laterPausesMs]: readonly number[],
+  ): Promise<void> {
+    const results = await importBatch(entries);
+    for (const result of results)
+      if (typeof result === "string" && result !== "undecidable") counts[result]++;
+    if (results.includes("undecidable")) throw new Error(UNDECIDABLE);
+    const failure = results.find((result) => typeof result !== "string");
+    if (failure === undefined) return;
+    if (pauseMs === undefined) throw new Error(`${failure.error}. Fix that, and repeat the restore`);
+    await pause(pauseMs);
+    await send(
+      entries.filter((_, index) => typeof results[index] !== "string"),
+      laterPausesMs,
+    );
+  }
+
+  try {
+    for await (const entries of readSnapshot(LOCAL_FILES, file)) {
+      for (let start = 0; start < entries.length; start += BATCH_ENTRIES_MAX)
+        await send(entries.slice(start, start + BATCH_ENTRIES_MAX), RETRY_PAUSES_MS);
+    }
+  } catch (error) {
+    throw new Error(
+      `the restore stopped after storing ${counts.stored} of ${total} values: ${messageOf(error)}`,
+      { cause: error },
+    );
+  }
+  return summaryOf(file, total, counts);
+}
+
+function summaryOf(file: string, total: number, { stored, expired, superseded }: Counts): string {
+  return [
+    `Restored ${stored} of ${total} values from ${file}.`,
+    ...(expired > 0 ? [`Skipped ${expired} that had expired.`] : []),
+    ...(superseded > 0
+      ? [
+          `Skipped ${superseded} that this cluster has already written or deleted (--overwrite restores them too).`,
+        ]
+      : []),
+  ].join(" ");
+}

@@ -1,0 +1,119 @@
+/**
+ * Stores one value of a snapshot in the cluster.
+ *
+ * An import must not bring back a value that was replaced or deleted after the export. So a key is written only if the cluster has neither
+ * a value nor a tombstone for it. Once the cluster has dropped any tombstone, it cannot tell, and the key is left out too.
+ *
+ * A node that is short of capacity drops tombstones as soon as all older work has ended. Callers therefore register their whole import
+ * with `underWay`. Otherwise one delete or expiry in the middle of a large import would make it leave out all remaining values.
+ */
+import { requireKey } from "../../base/arguments.ts";
+import { NotSupportedError } from "../../base/errors.ts";
+import { generationKeyOf, prefixOf } from "../../base/key-names.ts";
+import type { Limits } from "../../base/options.ts";
+import { requireSize } from "../../storage/store/serializer.ts";
+import { encodeStored, type Tags } from "../../storage/store/stored-value.ts";
+import { isEndless } from "../../storage/ttl/forever.ts";
+import type { SnapshotEntry } from "../../storage/wal/snapshot-format.ts";
+import type { NamedGeneration } from "../generations.ts";
+import { NO_GROUP, tagsNow } from "../held-values.ts";
+import type { OperationHost } from "../host.ts";
+import type { PageSource } from "./cluster-values.ts";
+
+/** `overwrite` stores the value like a `set`, whatever the cluster knows of its key. */
+export type ImportMode = "keep-newer" | "overwrite";
+
+/** `superseded`: the key was written or deleted in this cluster. `undecidable`: the cluster has dropped tombstones. */
+export type ImportOutcome = "stored" | "expired" | "superseded" | "undecidable";
+
+interface ImportTarget extends PageSource {
+  readonly limits: Limits;
+}
+
+interface Write {
+  readonly key: string;
+  readonly text: string;
+  readonly ttlMs: number;
+}
+
+export const CONCURRENT_IMPORTS = 64;
+
+/** @throws NotSupportedError */
+export function requireImports({ policy, policyName }: OperationHost): void {
+  if (policy.fill !== undefined) return;
+  throw new NotSupportedError(
+    `the policy ${policyName} cannot tell whether a key was written since the snapshot; write each key with set instead`,
+  );
+}
+
+/** @throws CacheError */
+export async function importEntry(
+  target: ImportTarget,
+  entry: SnapshotEntry,
+  mode: ImportMode,
+): Promise<ImportOutcome> {
+  const { node, limits, generationOf } = target;
+  const { key, namespace, generation = "", value, untilMs, staleMs = 0 } = entry;
+  const leftMs = untilMs - node.clock.now().wallMs;
+  if (leftMs <= 0) return "expired";
+  // The exporting cluster may have had other limits.
+  requireKey(key, limits);
+  requireSize(value, limits);
+  const group = namespace === undefined ? NO_GROUP : await generationOf(generationKeyOf(namespace));
+  const exported = tagsOf(entry);
+  const present = await tagsNow(Object.keys(exported), generationOf);
+  const isDeleted =
+    isEndedSince(generation, group) || present.some(([tag, now]) => isEndedSince(exported[tag] ?? "", now));
+  if (isDeleted && mode === "keep-newer") return "superseded";
+  const versions = present.map(([tag, { version }]) => [tag, version] as const);
+  const tags = versions.length === 0 ? undefined : Object.fromEntries(versions);
+  return (mode === "overwrite" ? overwrite : storeIfUnknown)(target, {
+    key: (namespace === undefined ? "" : prefixOf(namespace, group.version)) + key,
+    text: encodeStored({ json: value, staleMs, tags }),
+    ttlMs: isEndless(leftMs) ? leftMs : Math.min(leftMs, limits.ttlMsMax),
+  });
+}
+
+async function storeIfUnknown(
+  { node, client, deadlineMs }: ImportTarget,
+  { key, text, ttlMs }: Write,
+): Promise<ImportOutcome> {
+  const { operations, policy, store } = node;
+  const reading = client.begin("get", key, deadlineMs);
+  const writing = client.begin("load", key, deadlineMs);
+  try {
+    const found = await operations.run(reading, policy.get);
+    if (found !== null || reading.seen !== null) return "superseded";
+    if (reading.forgotten > 0 || store.forgotten() > 0) return "undecidable";
+    return await operations.run(writing, async (running) =>
+      (await policy.fill?.(running, text, ttlMs, null)) === true ? "stored" : "superseded",
+    );
+  } catch (thrown) {
+    throw client.explain(writing.context === undefined ? reading : writing, thrown);
+  }
+}
+
+async function overwrite(
+  { node, client, deadlineMs }: ImportTarget,
+  { key, text, ttlMs }: Write,
+): Promise<ImportOutcome> {
+  const operation = client.begin("set", key, deadlineMs);
+  const trail = { operation: operation.id, key };
+  await client.write({
+    operation,
+    started: () => ({ type: "cache.set.started", ...trail, ttlMs }),
+    completed: () => ({ type: "cache.set.completed", ...trail }),
+    failed: "cache.set.error",
+    run: (running) => node.policy.set(running, text, ttlMs),
+  });
+  return "stored";
+}
+
+/** Whether the namespace or tag was cleared after the export. An empty name means that this cluster has never cleared it. */
+function isEndedSince(exported: string, { name }: NamedGeneration): boolean {
+  return name !== "" && name !== exported;
+}
+
+function tagsOf({ tags = {} }: SnapshotEntry): Tags {
+  return Array.isArray(tags) ? Object.fromEntries(tags.map((tag) => [tag, ""])) : (tags as Tags);
+}

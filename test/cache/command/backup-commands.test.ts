@@ -1,0 +1,121 @@
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { runRecover } from "../../../src/command/backup/recover-command.ts";
+import { runBackup, runRestore } from "../../../src/command/backup/remote-commands.ts";
+import { restoreSnapshot } from "../../../src/command/backup/restore-snapshot.ts";
+import { startNode } from "../../../src/command/start-node.ts";
+import { createCache } from "../../../src/index.ts";
+import { createNodeSockets, type ServerOptions, startServer } from "../../../src/server/index.ts";
+import { TEST_IDENTITY } from "../../support/certificates.ts";
+import { emptyFolder } from "../../support/cli.ts";
+import { connectRaw } from "../../support/raw-client.ts";
+
+const newFile = () => join(emptyFolder(), "cache.snapshot");
+const certificate = (name: string) => join(import.meta.dirname, "../../support/certificates", name);
+const ignore = () => {};
+const noPause = async () => {};
+
+async function serve(options: Partial<ServerOptions> = {}) {
+  const cache = createCache({ policy: "paxos" });
+  const server = await startServer({ cache, sockets: createNodeSockets(), port: 0, ...options });
+  onTestFinished(() => server.stop(0).then(() => cache.stop()));
+  return { cache, port: server.endpoint.port };
+}
+
+describe("backup and restore", () => {
+  test("carry binary data, hashes, other databases and expiry times", async () => {
+    const [source, target, file] = [await serve(), await serve(), newFile()];
+    const [writer, reader] = [await connectRaw(source.port), await connectRaw(target.port)];
+    const binary = Buffer.from([0, 255, 13, 10, 133]);
+    await writer.ask("SET", binary, binary);
+    await writer.ask("SET", "text", "ü\u2028\r\n", "EX", "1000");
+    await writer.ask("SELECT", "3");
+    await writer.ask("HSET", "hash", "field", "value");
+    expect(await runBackup(source, file)).toContain("Saved 3 values");
+    expect(await runRestore(target, file, "keep-newer")).toContain("Restored 3 of 3 values");
+    expect(await reader.ask("GET", binary)).toBe(`$5\r\n${binary.toString("latin1")}\r\n`);
+    expect(await reader.ask("TTL", binary)).toBe(":-1\r\n");
+    expect(await target.cache.get("text")).toBe("ü\u2028\r\n");
+    expect(await reader.ask("TTL", "text")).toMatch(/^:(?:\d{3}|1000)\r/);
+    await reader.ask("SELECT", "3");
+    expect(await reader.ask("HGET", "hash", "field")).toBe("$5\r\nvalue\r\n");
+  });
+
+  test("need the password and a trusted certificate", async () => {
+    const { key, cert } = TEST_IDENTITY;
+    const { port } = await serve({ password: "kettle", sockets: createNodeSockets({ tls: { key, cert } }) });
+    const backUp = (settings: object) => runBackup({ port, password: "kettle", ...settings }, newFile());
+    const tlsCa = certificate("authority.pem");
+    expect(await backUp({ tlsCa })).toContain("Saved 0");
+    expect(await backUp({ tlsCert: certificate("node.pem"), host: "0.0.0.0" })).toContain("Saved 0");
+    await expect(backUp({ tlsCert: certificate("name-only.pem") })).rejects.toThrow(
+      "certificate is not the one",
+    );
+    await expect(backUp({ tlsCa: certificate("name-only.pem") })).rejects.toThrow("cannot connect");
+    for (const password of ["teapot", undefined])
+      await expect(backUp({ tlsCa, password })).rejects.toThrow("set PHYXIUS_PASSWORD");
+  });
+
+  test("a restore retries only the values that failed, and fails if any is left out", async () => {
+    const [{ cache }, file] = [await serve(), newFile()];
+    await cache.setMany([
+      ["a", 1],
+      ["b", 2],
+    ]);
+    await cache.exportTo(file);
+    const restore = (results: (count: number) => readonly unknown[]) =>
+      restoreSnapshot(file, async ({ length }) => results(length) as never, noPause);
+    const failure = { error: "no leader" };
+    expect(await restore((count) => (count === 2 ? [failure, "stored"] : ["stored"]))).toContain(
+      "Restored 2 of 2",
+    );
+    await expect(restore((count) => [failure, "stored"].slice(0, count))).rejects.toThrow(
+      "1 of 2 values: no leader",
+    );
+    await expect(restore(() => ["stored", "undecidable"])).rejects.toThrow("pass --overwrite");
+    writeFileSync(file, readFileSync(file).subarray(0, -5));
+    await expect(restore(() => expect.unreachable())).rejects.toThrow("line 4 is damaged");
+  });
+});
+
+describe("recover", () => {
+  const recover = (journal: string, isConfirmed = true) =>
+    runRecover({ journal }, { isConfirmed, print: ignore });
+
+  async function survivor() {
+    const journal = emptyFolder();
+    const { cache, leave } = await startNode({ journal }, ignore, ignore);
+    await cache.set("kept", "MARKER");
+    await cache.set("tagged", 1, 900_000, { tags: ["t"] });
+    await cache.deleteTag("t");
+    await cache.namespace("users").set("cleared", 1);
+    await cache.namespace("users").clear();
+    await cache.namespace("users").set("kept", 2);
+    await leave();
+    return journal;
+  }
+
+  test("carries only live values into the next start, and keeps the old log", async () => {
+    const journal = await survivor();
+    const log = readFileSync(join(journal, "log"));
+    await expect(recover(journal, false)).rejects.toThrow("nothing was changed");
+    await recover(journal);
+    await expect(recover(journal)).rejects.toThrow("not imported yet");
+    const logs = readdirSync(journal).filter((name) => name.startsWith("log"));
+    expect(logs.map((name) => readFileSync(join(journal, name)))).toEqual([log]);
+    const { cache, leave } = await startNode({ journal }, ignore, ignore);
+    onTestFinished(() => leave());
+    expect((await cache.listKeys()).keys).toEqual(["kept"]);
+    expect((await cache.listKeys({ namespace: "users" })).keys).toEqual(["kept"]);
+    expect(existsSync(join(journal, "recovered.snapshot"))).toBe(false);
+  });
+
+  test("rejects a damaged log and a folder without a log", async () => {
+    const journal = await survivor();
+    const log = readFileSync(join(journal, "log"));
+    writeFileSync(join(journal, "log"), log.fill("X", log.indexOf("MARKER"), log.indexOf("MARKER") + 1));
+    await expect(recover(journal)).rejects.toThrow("is damaged");
+    await expect(recover(emptyFolder())).rejects.toThrow("has no write-ahead log");
+  });
+});
