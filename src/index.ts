@@ -97,7 +97,13 @@ export type { PolicyKit } from "./replication/policy-kit.ts";
 export { type CacheRecord, isForgotten, isLive, operationId } from "./base/record.ts";
 export type { Hit, Loaded, Lookup, Stale, Swap } from "./base/results.ts";
 export type { CacheState, CatchUp, MembershipState, NodeInfo, NodeStatus, Pulled } from "./base/state.ts";
-export type { DiskCounts, LoadingCounts, Statistics, StatisticsReport } from "./base/observe/statistics.ts";
+export type {
+  Discard,
+  DiskCounts,
+  LoadingCounts,
+  Statistics,
+  StatisticsReport,
+} from "./base/observe/statistics.ts";
 export type { EventFilters, EventListener } from "./base/observe/subscriptions.ts";
 export type { Usage } from "./node/usage.ts";
 export type { Transport } from "./wire/transport/transport.ts";

@@ -183,6 +183,8 @@ export function reportStatistics(state: CacheState, nearHits: number): Statistic
   if (stats.loading !== undefined) report.loading = stats.loading;
   if (stats.stampsAhead !== undefined) report.stampsAhead = stats.stampsAhead;
   if (stats.disk !== undefined) report.disk = stats.disk;
+  if (stats.discards !== undefined) report.discards = stats.discards;
+  if (stats.lastDiscard !== undefined) report.lastDiscard = stats.lastDiscard;
   if (stats.failover !== undefined) report.failover = stats.failover;
   if (stats.conflicts !== undefined) report.conflicts = stats.conflicts;
   if (stats.policyErrors !== undefined) report.policyErrors = stats.policyErrors;

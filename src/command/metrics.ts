@@ -46,6 +46,19 @@ export function createMetrics(cache: Cache, server: CacheServer): Registry {
     () => cache.getStats().disk?.refused ?? 0,
   );
   total(
+    "disk_errors",
+    "Disk operations that failed for another reason than lack of space",
+    () => cache.getStats().disk?.failures ?? 0,
+  );
+  level("disk_writable", "0 while the disk of the write-ahead log is full or failing, otherwise 1", () =>
+    cache.getStats().disk?.problem === undefined ? 1 : 0,
+  );
+  total(
+    "discards",
+    "Times that this node discarded data, for example a damaged write-ahead log",
+    () => cache.getStats().discards ?? 0,
+  );
+  total(
     "shed_loads",
     "Loads that never ran because of limits.loadsMax",
     () => cache.getStats().loading?.shed ?? 0,

@@ -12,6 +12,7 @@ import { EXIT } from "./exit-code.ts";
 import { startHealth } from "./health.ts";
 import { createLog, type Log } from "./log.ts";
 import { logMemberChanges } from "./log-members.ts";
+import { diskProblemOf, logStorageEvents } from "./log-storage.ts";
 import { createMetrics } from "./metrics.ts";
 import type { Settings } from "./settings.ts";
 import { UsageError } from "./usage-error.ts";
@@ -56,25 +57,6 @@ function failureOf(cache: Cache): Promise<{ readonly reason: string }> {
   });
 }
 
-/** @returns what keeps the node from writing its journal at the moment; null for nothing */
-function watchJournal(cache: Cache, log: Log): () => string | null {
-  let problem: string | null = null;
-  cache.subscribe(
-    (event) => {
-      if (event.type === "cache.disk.error") {
-        if (problem === null)
-          log("error", `the node cannot write its journal, and tries again: ${event.error}`);
-        problem = `the node cannot write its journal: ${event.error}`;
-      } else if (event.type === "cache.disk.rewritten" && problem !== null) {
-        problem = null;
-        log("info", "the node can write its journal again");
-      }
-    },
-    { type: "cache.disk." },
-  );
-  return () => problem;
-}
-
 /**
  * Clients of other nodes may still be served, so they should go there.
  *
@@ -89,24 +71,6 @@ function cutOffProblem(cache: Cache): string | null {
   const needed = majorityOf(members.length) - 1;
   if (others.length - silent.length >= needed) return null;
   return `the node needs ${needed} of ${others.length} other nodes, and has no answer from ${silent.join(", ")}`;
-}
-
-/** Says so once when the disk has become full. The node stays ready, since it can be read, and others may keep what it cannot. */
-function watchRoom(cache: Cache, log: Log): void {
-  let refused = 0;
-  let isFull = false;
-  cache.subscribe(
-    (event) => {
-      if (event.type !== "cache.stats.snapshot") return;
-      const before = refused;
-      refused = event.stats.disk?.refused ?? 0;
-      const wasFull = isFull;
-      isFull = refused > before;
-      if (isFull && !wasFull)
-        log("error", "the disk of the journal is full, so this node refuses writes", { refused });
-    },
-    { type: "cache.stats.snapshot" },
-  );
 }
 
 function processInfoOf(process: NodeJS.Process): ProcessInfo {
@@ -185,8 +149,7 @@ export async function runNode(
   }
   const { cache, leave } = started;
   const failed = failureOf(cache);
-  const journalProblem = watchJournal(cache, log);
-  watchRoom(cache, log);
+  logStorageEvents(cache, log);
   logMemberChanges(cache, log);
   const server = await serve(cache, settings, tls, process, log).catch(async (error: unknown) => {
     await leave();
@@ -196,7 +159,7 @@ export async function runNode(
   health.problem = () => {
     // The change for which it was given is complete.
     if (cache.members().previous === null) problems.delete("lost-memory");
-    return journalProblem() ?? problems.get("lost-memory") ?? cutOffProblem(cache);
+    return diskProblemOf(cache) ?? problems.get("lost-memory") ?? cutOffProblem(cache);
   };
   const url = `${tls === undefined ? "redis" : "rediss"}://${host.includes(":") ? `[${host}]` : host}:${server.endpoint.port}`;
   if (replicaOf(cache)?.transactions?.areAtomic() !== true) log("info", SPLITS);

@@ -2,7 +2,7 @@ import type { LoggedState } from "../storage/wal/durable-state.ts";
 import type { PromiseLog } from "../storage/wal/promise-log.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import type { VoteLog } from "../storage/wal/vote-log.ts";
-import { countDisk } from "../base/observe/counting.ts";
+import { countDisk, withDiskProblem } from "../base/observe/counting.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import type { Knowledge } from "./knowledge.ts";
@@ -40,8 +40,20 @@ export function attachLog(
     epoch: () => membership.epoch,
     mayHold: (key, sinceEpoch) => membership.mayHold(key) && !membership.isFlushed(key, sinceEpoch),
     onFailure(error) {
-      state.swap((current) => countDisk(current, "failures"));
+      state.swap((current) =>
+        withDiskProblem(countDisk(current, "failures"), { problem: "failed", error: String(error) }),
+      );
       emit({ type: "cache.disk.error", operation: null, error: String(error) });
+    },
+    onFull(error) {
+      state.swap((current) => countDisk(current, "refused"));
+      if (state.deref().stats.disk?.problem === "full") return;
+      state.swap((current) => withDiskProblem(current, { problem: "full", error: String(error) }));
+      emit({ type: "cache.disk.full", operation: null, error: String(error) });
+    },
+    onWritable() {
+      state.swap((current) => withDiskProblem(current, null));
+      emit({ type: "cache.disk.writable", operation: null });
     },
     onRewritten(bytes) {
       state.swap((current) => countDisk(current, "rewrites"));

@@ -6,7 +6,6 @@ import type { WriteAhead, WriteAheadOptions } from "../replication/write-ahead.t
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import type { FailStop } from "../base/fail-stop.ts";
 import { NO_HOOKS, sizeOf } from "../base/hooks.ts";
-import { countDisk } from "../base/observe/counting.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
 import type { CacheOptions } from "./cache-options.ts";
 import type { ResolvedOptions } from "./resolve-options.ts";
@@ -79,7 +78,6 @@ export function createMessaging(messaging: MessagingOptions): Messaging {
           failStop,
           admits: messaging.admits,
           answer,
-          onRefused: () => void state.swap((current) => countDisk(current, "refused")),
         });
   const noteRejected = createRejectedFrames(state, emit);
   const codec = parts.createCodec({

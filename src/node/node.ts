@@ -331,6 +331,7 @@ export function createNode(
     log,
     hooks,
     policy,
+    emit,
   });
   const background = startBackground(policy.background, kit, repair, parts.processes);
   operations.onEnd(() => background.stop());

@@ -10,6 +10,13 @@ import type { Policy } from "../policies/policy.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import type { Knowledge } from "./knowledge.ts";
+import type { CacheEvent } from "../base/observe/events.ts";
+import { reportDiscard } from "./report-discard.ts";
+
+const DISCARDS = {
+  "lost-majority": "too few replicas kept their data to know the latest values, so this node deleted its own",
+  superseded: "the cluster went on without this node, so its values may have been outdated",
+};
 
 /**
  * In rounds of repair. The first is longer than operations last that began before too many had forgotten; the second leaves
@@ -30,6 +37,7 @@ export interface OwnIncarnationOptions {
   readonly log: RecordLog | null;
   readonly hooks: Hooks;
   readonly policy: Policy;
+  readonly emit: (event: CacheEvent) => void;
 }
 
 /**
@@ -38,10 +46,20 @@ export interface OwnIncarnationOptions {
  * off. Nobody listens to what it was, so it starts from nothing; with a journal it keeps what it holds, and catches up.
  */
 export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
-  const { ttl, resolved, knowledge, rpc, pulls, log, policy, hooks } = options;
+  const { ttl, resolved, knowledge, rpc, pulls, log, policy, hooks, emit } = options;
   const { self, state, store, membership, incarnations, catchUp } = knowledge;
   const { timing, nextIncarnation, hasForgotten, replication, parameters } = resolved;
   const isBestEffort = policy.handover?.(replication, parameters).isBestEffort === true;
+
+  function report(reason: keyof typeof DISCARDS, records: number): void {
+    if (records > 0) reportDiscard({ state, emit }, { reason, records, detail: DISCARDS[reason] });
+  }
+
+  function clear(reason: keyof typeof DISCARDS, isKept?: (key: string) => boolean): void {
+    const before = state.deref().records.size;
+    store.clear(isKept);
+    report(reason, before - state.deref().records.size);
+  }
 
   function bury(): void {
     const nowMs = ttl.nowMs();
@@ -56,10 +74,11 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
         return { key, version, value: null, expireAtMs, operation: 0 };
       }),
     );
+    report("lost-majority", left.length);
   }
 
   function forget(): void {
-    store.clear();
+    clear("superseded");
     if (policy.promisesUntil?.["memory-lost"] !== undefined) hooks.sometimes("memory-lost");
   }
 
@@ -85,7 +104,7 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     pull: (peer, isAgain) => pulls.begin(peer, isAgain),
     // A policy that would rather go on with what is left does so.
     bury: isBestEffort ? () => {} : bury,
-    clear: isBestEffort ? () => {} : () => store.clear((key) => catchUp.mayVote(key)),
+    clear: isBestEffort ? () => {} : () => clear("lost-majority", (key) => catchUp.mayVote(key)),
   });
 
   incarnations.onOvertaken((later) => {

@@ -57,8 +57,6 @@ export interface WriteAheadOptions {
   readonly admits: (record: CacheRecord) => boolean;
   /** Handles a request at once. */
   readonly answer: (from: string, request: RequestMessage) => ReplyMessage | null;
-  /** A store was refused because the disk is full. */
-  readonly onRefused: () => void;
 }
 
 /** The disk may have room for a record for which the store has none. */
@@ -76,7 +74,7 @@ const ENDS: readonly KeepEnd[] = ["kept", "store-full", "full", "failed"];
 
 export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
   const { log, store, incarnation, incarnations, catchUp, membership, hooks, failStop } = options;
-  const { admits, answer, onRefused } = options;
+  const { admits, answer } = options;
   /** The newest record of each key that is on its way. */
   const ahead = new Map<string, { readonly record: CacheRecord; readonly batch: Batch }>();
   hooks.holds?.("records on their way to the disk", () => ahead.size);
@@ -127,10 +125,7 @@ export function createWriteAhead(options: WriteAheadOptions): WriteAhead {
   }
 
   function keepOne(record: CacheRecord, done: (end: WriteEnd) => void): void {
-    keep([record], (end) => {
-      if (end === "full") onRefused();
-      done(end === "store-full" ? "full" : end);
-    });
+    keep([record], (end) => done(end === "store-full" ? "full" : end));
   }
 
   /** The next rewrite of the log keeps what the store holds, so what was written must be there, or something newer. */

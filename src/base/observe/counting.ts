@@ -4,6 +4,7 @@ import type { CacheErrorCode } from "../errors.ts";
 import { type CacheState, copyOf } from "../state.ts";
 import {
   copyOfStatistics,
+  type Discard,
   type DiskCounts,
   type LoadingCounts,
   NO_DISK_COUNTS,
@@ -102,7 +103,25 @@ export function countStampAhead(state: CacheState): CacheState {
   return withStats(state, stats);
 }
 
-export function countDisk(state: CacheState, what: keyof DiskCounts): CacheState {
+export function countDiscard(state: CacheState, discard: Discard): CacheState {
+  const stats = copyOfStatistics(state.stats);
+  stats.discards = (stats.discards ?? 0) + 1;
+  stats.lastDiscard = discard;
+  return withStats(state, stats);
+}
+
+/** @param problem null when the node can write again */
+export function withDiskProblem(
+  state: CacheState,
+  problem: Pick<DiskCounts, "problem" | "error"> | null,
+): CacheState {
+  const stats = copyOfStatistics(state.stats);
+  const { refused, failures, rewrites } = stats.disk ?? NO_DISK_COUNTS;
+  stats.disk = { refused, failures, rewrites, ...problem };
+  return withStats(state, stats);
+}
+
+export function countDisk(state: CacheState, what: "refused" | "failures" | "rewrites"): CacheState {
   const stats = copyOfStatistics(state.stats);
   const disk = stats.disk ?? NO_DISK_COUNTS;
   stats.disk = { ...disk, [what]: disk[what] + 1 };

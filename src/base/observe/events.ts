@@ -4,7 +4,7 @@
  */
 import type { FailureKind } from "./counting.ts";
 import type { NodeStatus } from "../state.ts";
-import type { StatisticsReport } from "./statistics.ts";
+import type { Discard, StatisticsReport } from "./statistics.ts";
 import type { ProblemCode } from "../errors.ts";
 
 /** Whom an entry belongs to. */
@@ -171,6 +171,11 @@ export type CacheEvent =
       readonly address: string | null;
       readonly error: string;
     })
+  | (OfBackground & Discard & { readonly type: "cache.data.discarded" })
+  /** The disk has begun to reject writes for lack of space. */
+  | (OfBackground & { readonly type: "cache.disk.full"; readonly error: string })
+  /** The node can write again, after `cache.disk.full` or `cache.disk.error`. */
+  | (OfBackground & { readonly type: "cache.disk.writable" })
   | (OfBackground & { readonly type: "cache.disk.error"; readonly error: string })
   | (OfBackground & { readonly type: "cache.disk.rewritten"; readonly bytes: number });
 
@@ -218,6 +223,9 @@ const EDGES: Readonly<Record<CacheEventType, "start" | "end" | null>> = {
   "cache.cluster.joined": null,
   "cache.cluster.problem": null,
   "cache.disk.opened": null,
+  "cache.data.discarded": null,
+  "cache.disk.full": null,
+  "cache.disk.writable": null,
   "cache.disk.error": null,
   "cache.disk.rewritten": null,
 };

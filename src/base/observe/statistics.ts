@@ -5,12 +5,31 @@ export type RejectedFrameKind = WireErrorKind | "unknown-node" | "former-life";
 
 /** What a journal on disk counts. */
 export interface DiskCounts {
-  /** Stores that were refused because the disk was full. */
+  /** Appends to the write-ahead log that were rejected because the disk was full. */
   readonly refused: number;
   /** Writes, syncs and rewrites that failed for another reason. */
   readonly failures: number;
   /** How often the journal was written anew: because it had grown, or after a failure. */
   readonly rewrites: number;
+  /** Why the node cannot write at the moment. Absent while it can. */
+  readonly problem?: "full" | "failed";
+  /** The disk's error message, while there is a problem. */
+  readonly error?: string;
+}
+
+/** Data that a node dropped although it was not deleted, expired or evicted. */
+export interface Discard {
+  /**
+   * - `damaged-log`: the write-ahead log was damaged, so its values may have been outdated.
+   * - `lost-majority`: too few replicas kept their data to know the latest values.
+   * - `superseded`: the cluster went on without this incarnation of the node.
+   * - `other-cluster`: the data belonged to another cluster.
+   */
+  readonly reason: "damaged-log" | "lost-majority" | "superseded" | "other-cluster";
+  /** How many records were dropped. For a damaged log, only the readable ones count. */
+  readonly records: number;
+  /** An explanation for the operator. */
+  readonly detail: string;
 }
 
 /** What `getOrLoad` counts. */
@@ -61,6 +80,9 @@ export interface Statistics {
   readonly stampsAhead?: number | undefined;
   /** Only with a journal on disk. */
   readonly disk?: DiskCounts | undefined;
+  /** How often this node has discarded data, and the latest occasion. Absent until it has. */
+  readonly discards?: number | undefined;
+  readonly lastDiscard?: Discard | undefined;
   /** Compare-and-sets that found another version than the expected one, if there were any. */
   readonly conflicts?: number | undefined;
   /** How often the policy threw what is no error of the cache, in an answer or in an operation; if it ever did. */
@@ -114,6 +136,8 @@ export function copyOfStatistics(stats: Statistics): {
     loading: stats.loading,
     stampsAhead: stats.stampsAhead,
     disk: stats.disk,
+    discards: stats.discards,
+    lastDiscard: stats.lastDiscard,
     conflicts: stats.conflicts,
     policyErrors: stats.policyErrors,
     failover: stats.failover,

@@ -38,6 +38,10 @@ export interface LogOwner {
   /** False for a key that others own by now, or that was flushed after that epoch; never by default. */
   readonly mayHold?: (key: string, sinceEpoch: number) => boolean;
   readonly onFailure: (error: unknown) => void;
+  /** An append was rejected for lack of space. */
+  readonly onFull?: (error: unknown) => void;
+  /** The log can be written again, after `onFailure` or `onFull`. */
+  readonly onWritable?: () => void;
   /** The log was written anew and has this many bytes. */
   readonly onRewritten: (bytes: number) => void;
 }
@@ -158,6 +162,7 @@ class DiskLog implements RecordLog {
   private bytes = 0;
   private rewriteAtBytes = 0;
   private isBroken = false;
+  private isFull = false;
   private isRewriting = false;
   private isClosed = false;
   /** Runs while something is left to be done again. */
@@ -266,7 +271,7 @@ class DiskLog implements RecordLog {
     // Otherwise a later incarnation may have been kept meanwhile, or a write may have failed.
     if (!isAside) {
       this.keptIncarnation = incarnationState;
-      this.isBroken = false;
+      if (this.isBroken) this.noteWritable();
     }
     this.rewriteAtBytes = this.bytes * GROWTH_MAX + this.options.slackBytes;
     this.owner.onRewritten(this.bytes);
@@ -329,12 +334,20 @@ class DiskLog implements RecordLog {
     }
     if (notSynced !== null) this.fail(notSynced.reason);
     else if (notAppended === null) {
+      if (this.isFull) this.noteWritable();
       this.settle(write, write.patched?.hasBases() === false ? "failed" : "kept");
       if (this.bytes > this.rewriteAtBytes && !this.isRewriting && !this.isMostlyLive()) void this.compact();
     } else if (isDiskFull(notAppended.reason)) {
       this.bytes -= write.bytes.length;
+      this.isFull = true;
+      this.owner.onFull?.(notAppended.reason);
       this.settle(write, "full");
     } else this.fail(notAppended.reason);
+  }
+
+  private noteWritable(): void {
+    this.isBroken = this.isFull = false;
+    this.owner.onWritable?.();
   }
 
   private isMostlyLive(): boolean {

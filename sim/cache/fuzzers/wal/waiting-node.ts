@@ -29,7 +29,6 @@ export class WaitingNode {
   mayVote = true;
   /** Whether its next answer on members binds it to something new. */
   binds = (): boolean => false;
-  refusedCount = 0;
 
   constructor(kit: PolicyKit) {
     const log: Pick<RecordLog, "write" | "keepLife"> = {
@@ -51,7 +50,6 @@ export class WaitingNode {
       catchUp: { ...kit.catchUp, mayVote: () => this.mayVote },
       admits: ({ value }) => value !== "0",
       answer: (_from, request) => this.answer(request),
-      onRefused: () => void this.refusedCount++,
     });
   }
 

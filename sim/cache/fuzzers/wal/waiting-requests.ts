@@ -35,7 +35,6 @@ interface Story {
   readonly kit: PolicyKit;
   readonly node: WaitingNode;
   counter: number;
-  refusedCount: number;
 }
 
 /** Returns what is wrong, or null. */
@@ -47,7 +46,7 @@ export function checkWaitingRequests(pick: RandomInt, clock: Clock): Promise<str
     const cache = createCache({ clock, policy, transport, replication: 1, limits, random: () => 0.5 });
     try {
       const kit = kits[0] as PolicyKit;
-      play({ pick, kit, node: new WaitingNode(kit), counter: 1, refusedCount: 0 }, trail);
+      play({ pick, kit, node: new WaitingNode(kit), counter: 1 }, trail);
     } finally {
       await cache.stop();
     }
@@ -71,7 +70,6 @@ function play(story: Story, trail: string[]): void {
     const underWay = [...node.ahead.underWay()].map(textOf).toSorted().join();
     const written = KEYS.flatMap((key) => node.newest(key) ?? []).map(textOf);
     must(underWay === written.join(), `it took [${underWay}] for what is on its way`);
-    must(node.refusedCount === story.refusedCount, `it counted ${node.refusedCount} refusals of the disk`);
   }
 }
 
@@ -145,7 +143,6 @@ function askToStore(story: Story): Call {
   }
   const right: Call["right"] = (worst) => {
     if (way === "take over") return String(worst === "kept");
-    if (worst === "full") story.refusedCount++;
     if (way === "keep") return worst === "no-room" ? "full" : worst;
     if (kit.membership.epoch !== epoch || worst === "failed") return "";
     return worst === "kept" ? "handled" : node.mayVote ? "refused" : "";
