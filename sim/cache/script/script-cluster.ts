@@ -20,7 +20,6 @@ export type NodeOptions = Pick<
 
 export interface ScriptCluster {
   readonly system: System;
-  /** Called when a node crashes, while `hasCaughtUp` still describes it. */
   onCrash: (name: string) => void;
   isUp(name: string): boolean;
   hasCaughtUp(name: string): boolean;

@@ -1,8 +1,7 @@
 /** Drives a simulation with a script: boots the cluster, runs the script, ends all faults, and reads every written key again. */
-import { clusterOf, type Plan } from "../../engine/contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { setSubstitutes } from "../../engine/kernel/guard.ts";
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";
-import { minorityOf } from "../../engine/plan/scenario/scenario.ts";
 import { collectRecord, type Phases } from "../../engine/run/collect.ts";
 import type { RunDriver } from "../../engine/run/driver.ts";
 import { runToRest } from "../../engine/run/rest.ts";
@@ -11,7 +10,6 @@ import { scheduleFaults } from "../../engine/run/schedule-faults.ts";
 import { createScriptFaults } from "../../engine/run/script/script-faults.ts";
 import { type ScriptFailure, type ScriptLimits, ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import { virtualGlobals } from "../../engine/run/script/virtual-globals.ts";
-import { kindOfFault } from "../../engine/world/faults/index.ts";
 import { createSim, type ScriptRun } from "./create-sim.ts";
 import type { Methods } from "./key-accesses.ts";
 import { ScriptCalls } from "./script-calls.ts";
@@ -40,7 +38,9 @@ export function scriptDriver(
     const loop = new ScriptLoop(kernel, options);
     const calls = new ScriptCalls(simulation, loop);
     const run: ScriptRun = { simulation, loop, cluster, calls, faults: createScriptFaults(simulation, loop) };
-    const dataLoss = watchCrashes(run);
+    cluster.onCrash = (name) => calls.machineCrashed(name);
+    const { atLeader } = simulation.observed;
+    simulation.budget.countCrashes(() => run.faults.all.map((fault) => atLeader.get(fault) ?? fault));
 
     function phases(healMs: number, settleMs = kernel.nowUs / 1000): Phases {
       const endMs = kernel.nowUs / 1000;
@@ -53,7 +53,6 @@ export function scriptDriver(
           .filter(({ startMs }) => startMs <= endMs)
           .map((fault) => ({ ...fault, endMs: Math.min(fault.endMs, endMs) })),
         phases: { healMs, settleMs, endMs },
-        overBudget: { ...plan.overBudget, ...dataLoss },
       };
       return { performed: { plan: performed, history } };
     }
@@ -107,24 +106,6 @@ async function boot(run: ScriptRun): Promise<void> {
   throw new Error(
     `${down} did not start: ${observed.rejections[0]?.message ?? "faults kept it down for a minute"}`,
   );
-}
-
-/** Fails the open calls of a node that crashes, and notes when more nodes lack their data than any policy tolerates. */
-function watchCrashes({ simulation, cluster, calls, faults }: ScriptRun): { forgettingFromMs?: number } {
-  const { plan, kernel } = simulation;
-  const dataLoss: { forgettingFromMs?: number } = {};
-  let lacking: string[] = [];
-  cluster.onCrash = (name) => {
-    calls.machineCrashed(name);
-    const nowMs = kernel.nowUs / 1000;
-    lacking = lacking.filter((each) => !cluster.hasCaughtUp(each));
-    const forgets = faults.all
-      .filter(({ startMs, endMs }) => startMs <= nowMs && nowMs <= endMs)
-      .some((fault) => kindOfFault(fault).forgets(fault, clusterOf(plan)).includes(name));
-    if (forgets && !lacking.includes(name)) lacking.push(name);
-    if (lacking.length > minorityOf(plan.cluster.replication)) dataLoss.forgettingFromMs ??= nowMs;
-  };
-  return dataLoss;
 }
 
 /** Shows lost writes that the script did not look for. @returns whether every key could be read */

@@ -42,6 +42,11 @@ export function movesMachines({ cluster, changes = [] }: Pick<Plan, "cluster" | 
   return cluster.discovery === true && changes.length > 0;
 }
 
+/** Whether some machine is not a member at some time. */
+export function hasOutsiders({ cluster: { spares = [] }, changes = [] }: Members): boolean {
+  return spares.length + changes.length > 0;
+}
+
 /** The members after all changes. */
 export function membersAtLast(plan: Members): readonly string[] {
   const members = new Set(membersAtFirst(plan));

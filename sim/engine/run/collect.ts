@@ -91,7 +91,9 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
       : fault.when !== undefined && !triggered.has(fault),
   );
   return {
-    plan: withLeadersNamed(phases.performed?.plan ?? extendedPlan(simulation, phases), simulation),
+    plan: simulation.budget.settled(
+      withLeadersNamed(phases.performed?.plan ?? extendedPlan(simulation, phases), simulation),
+    ),
     history,
     ...(plan.application !== undefined && { origin: clients.originRecord() }),
     isKeyed: system.workload.isKeyed,

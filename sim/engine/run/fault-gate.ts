@@ -1,11 +1,10 @@
-import { movesMachines } from "../contract/members.ts";
-import { clusterOf, type Plan } from "../contract/plan.ts";
+import { membersAtFirst, movesMachines } from "../contract/members.ts";
+import { clusterOf } from "../contract/plan.ts";
 import type { System } from "../contract/system.ts";
-import type { SystemNode } from "../contract/system-node.ts";
 import { type Fault, kindOfFault, outagesOf } from "../world/faults/index.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import { minorityOf } from "../plan/scenario/scenario.ts";
-import { createLostMachines } from "./lost-machines.ts";
+import type { BudgetedRun, FaultBudget } from "./fault-budget.ts";
 
 /** Finds out when the system can survive a fault. */
 export interface FaultGate {
@@ -26,21 +25,46 @@ interface LastFault {
 
 /** For a system that does not say when it has recovered, the budget has kept the faults apart when they were drawn. */
 export function createFaultGate(
-  plan: Plan,
+  run: BudgetedRun,
   { tellsRecovery }: Pick<System, "tellsRecovery">,
   world: BuiltWorld,
-  nodeOf: (machine: string) => SystemNode | undefined,
-  nowMs: () => number,
+  budget: FaultBudget,
 ): FaultGate {
+  const { plan } = run;
   if (tellsRecovery !== true || plan.overBudget?.forgettingFromMs !== undefined) return ALWAYS;
-  const crashes = createCrashGate(plan, world, nodeOf, nowMs);
-  if (!movesMachines(plan)) return { ...ALWAYS, ...crashes };
-  const losses = createLostMachines(plan, nodeOf, nowMs);
+  const crashes = createCrashGate(run, world, budget);
+  return movesMachines(plan) ? withLostMachines(crashes, run, budget) : { ...ALWAYS, ...crashes };
+}
+
+/** With discovery, a machine that is removed is lost with its disk. That shares the budget with the crashes. */
+function withLostMachines(
+  crashes: Pick<FaultGate, "take">,
+  { plan, nodeOf }: BudgetedRun,
+  budget: FaultBudget,
+): FaultGate {
+  const most = Math.max(minorityOf(plan.cluster.replication), plan.forgettingMax ?? 0);
+  let lost: readonly string[] = [];
+  function lacking(): string[] {
+    lost = lost.filter((id) => !budget.isRestored(id));
+    return budget.lacking();
+  }
   return {
-    lose: losses.lose,
+    lose(machines) {
+      // A first start waits for all of its machines.
+      if (budget.members() === null) return false;
+      const starting = membersAtFirst(plan).filter((id) => nodeOf(id)?.hasRecovered?.() === false);
+      const together = new Set([...lacking(), ...starting, ...machines]);
+      // The loader has already checked the machines that one change removes together.
+      if (together.size > Math.max(most, machines.length)) return false;
+      lost = [...lost, ...machines];
+      budget.charge(machines);
+      return true;
+    },
     take(fault) {
-      if (!losses.allow(fault) || !crashes.take(fault)) return false;
-      losses.note(fault);
+      const victims = budget.victimsOf(fault);
+      const isTooMuch = victims.length > 0 && new Set([...lacking(), ...victims]).size > most;
+      if ((isTooMuch && lost.length > 0) || !crashes.take(fault)) return false;
+      budget.charge(victims, fault.endMs);
       return true;
     },
   };
@@ -52,10 +76,9 @@ export function createFaultGate(
  * next crash shows that.
  */
 function createCrashGate(
-  plan: Plan,
+  { plan, nodeOf, nowMs }: BudgetedRun,
   world: BuiltWorld,
-  nodeOf: (machine: string) => SystemNode | undefined,
-  nowMs: () => number,
+  budget: FaultBudget,
 ): Pick<FaultGate, "take"> {
   const { forgettingMax } = plan;
   const cluster = clusterOf(plan);
@@ -63,11 +86,9 @@ function createCrashGate(
     // The budget has kept these faults apart, but could not know which machines would drop their memory by themselves.
     return {
       take(fault) {
-        const forgotten = kindOfFault(fault).forgets(fault, cluster);
+        const forgotten = budget.victimsOf(fault);
         if (forgotten.length === 0) return true;
-        const startingOver = cluster.machines.filter(
-          (machine) => !forgotten.includes(machine) && nodeOf(machine)?.isStartingOver?.() === true,
-        );
+        const startingOver = budget.startingOver().filter((machine) => !forgotten.includes(machine));
         return (
           startingOver.length === 0 ||
           startingOver.length + forgotten.length <= minorityOf(plan.cluster.replication)
@@ -97,7 +118,7 @@ function createCrashGate(
       const machines = outagesOf(kind, fault, cluster).map(({ machine }) => machine);
       if (machines.length === 0) return true;
       if (nowMs() < reservedUntilMs || machines.some(isDown)) return false;
-      const forgotten = kind.forgets(fault, cluster);
+      const forgotten = budget.victimsOf(fault);
       const lacking = cluster.machines.filter((machine) => !forgotten.includes(machine) && lacks(machine));
       if (kind.isOneCrash !== true) {
         if (forgotten.length > 0 && lacking.length > 0) return false;

@@ -26,6 +26,7 @@ import { type BehaviourRecorder, createBehaviour } from "./behaviour/behaviour.t
 import { changedEnv } from "./changed-env.ts";
 import { type Clients, createClients } from "./clients.ts";
 import { createExpiryMeter, type ExpiryMeter } from "./expiry-meter.ts";
+import { FaultBudget, mayOverestimateLoss } from "./fault-budget.ts";
 import { createFaultGate, type FaultGate } from "./fault-gate.ts";
 import { createMover, unusedAtFirst } from "./moves.ts";
 import { movesMachines } from "../contract/members.ts";
@@ -75,6 +76,7 @@ export interface Simulation extends PlanKernel, Pick<RunOptions, "exposePlan"> {
   /** The nodes of the machines that are up. */
   readonly nodes: ReadonlyMap<string, SystemNode>;
   readonly operator: Operator;
+  readonly budget: FaultBudget;
   readonly gate: FaultGate;
   readonly clients: Clients;
   /** Only where TTLs are relative. */
@@ -128,6 +130,7 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
       crashed(machine, incarnation) {
         const node = nodes.get(machine);
         if (node !== undefined) accounts.close(machine, incarnation, node, kernel.nowUs);
+        budget.crashed(machine);
         node?.cutOff?.();
         nodes.delete(machine);
         behaviour.crashed(machine);
@@ -191,7 +194,11 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
     },
   );
   const nodeOf = (machine: string): SystemNode | undefined => nodes.get(machine);
-  const gate = createFaultGate(plan, system, world, nodeOf, () => kernel.nowUs / 1000);
+  const budgeted = { plan, guarantees, nodeOf, nowMs: () => kernel.nowUs / 1000 };
+  const budget = new FaultBudget(budgeted);
+  if (system.tellsRecovery === true && mayOverestimateLoss(plan))
+    budget.countCrashes(() => plan.faults.map((fault) => observed.atLeader.get(fault) ?? fault));
+  const gate = createFaultGate(budgeted, system, world, budget);
   const mover = createMover(world, nodeOf, gate);
   const operator = createOperator(
     kernel,
@@ -237,6 +244,7 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
     world,
     nodes,
     operator,
+    budget,
     gate,
     clients,
     meter,

@@ -4,6 +4,10 @@ import { cachePlan, replayCache } from "../../support/cache-plan.ts";
 import type { SystemNode } from "../../../sim/engine/contract/system-node.ts";
 import { createFaultGate } from "../../../sim/engine/run/fault-gate.ts";
 import type { BuiltWorld } from "../../../sim/engine/world/world.ts";
+import { type BudgetedRun, FaultBudget } from "../../../sim/engine/run/fault-budget.ts";
+
+const gateOf = (run: BudgetedRun) =>
+  createFaultGate(run, { tellsRecovery: true }, {} as BuiltWorld, new FaultBudget(run));
 
 /** Each machine crashes once it has answered a read for the first time. */
 const crashes = ["n1", "n2", "n3"].map((machine): Fault => {
@@ -82,7 +86,7 @@ test("without a limit, a crash is left out only if it exceeds the budget beside 
     const base = cachePlan({ operations: reads });
     const plan = { ...base, cluster: { ...base.cluster, replication } };
     const nodeOf = (id: string) => ({ isStartingOver: () => id === startingOver }) as SystemNode;
-    const gate = createFaultGate(plan, { tellsRecovery: true }, {} as BuiltWorld, nodeOf, () => 0);
+    const gate = gateOf({ plan, nodeOf, nowMs: () => 0 });
     return gate.take({ kind: "crash", startMs: 0, endMs: 100, machine });
   }
   expect(mayCrash("n1", null)).toBe(true);
@@ -113,7 +117,7 @@ describe("with discovery, a machine that is removed", () => {
           seen.members.length === 0 ? null : { epoch: 1, members: seen.members, isChanging: false },
         hasRecovered: () => !seen.behind.includes(id),
       }) as unknown as SystemNode;
-    const gate = createFaultGate(plan, { tellsRecovery: true }, {} as BuiltWorld, nodeOf, () => seen.nowMs);
+    const gate = gateOf({ plan, nodeOf, nowMs: () => seen.nowMs });
     return { seen, gate };
   }
 

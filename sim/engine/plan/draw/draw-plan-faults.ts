@@ -9,7 +9,8 @@ import { clockBandMs, clockDriftPpmMax, newTimeMsOf } from "../clock-band.ts";
 import type { Round } from "../../contract/workload.ts";
 import { aimsAtLeader, withLeader } from "../../world/faults/leader-faults.ts";
 import { type FaultSpec, windowOf } from "../scenario/scenario-faults.ts";
-import { promisedDriftPpm, type Scenario } from "../scenario/scenario.ts";
+import { minorityOf, promisedDriftPpm, type Scenario } from "../scenario/scenario.ts";
+import { hasOutsiders } from "../../contract/members.ts";
 
 /** A fault that the scenario asks for, and that a plan does not have. */
 export interface DroppedFault {
@@ -83,7 +84,11 @@ export function withOverBudget(plan: Plan, scenario: Scenario): Plan {
   const overBudget: Plan["overBudget"] = {};
   withinBudget(plan.faults, scenario, ({ fault }) => (overBudget.forgettingFromMs ??= fault.startMs));
   withinSkew(plan.faults, scenario, ({ fault }) => (overBudget.clocksFromMs ??= fault.startMs));
-  return Object.keys(overBudget).length === 0 ? plan : { ...plan, overBudget };
+  if (Object.keys(overBudget).length === 0) return plan;
+  // Where not all machines are members, the run counts the losses again, so it must know of an unusual budget.
+  const { forgetting } = scenario.budget;
+  const isUnusual = hasOutsiders(plan) && forgetting !== minorityOf(scenario.cluster.replication);
+  return { ...plan, overBudget, ...(isUnusual && { forgettingMax: forgetting }) };
 }
 
 interface SpecDraws extends Pick<FaultDraws, "seed" | "draw" | "crashpoints" | "steps"> {

@@ -16,9 +16,8 @@ import { victimsOf } from "./inject.ts";
 export function createCrashPermit(
   simulation: Simulation,
 ): (fault: AimedFault, injection: Injection) => boolean {
-  const { plan, kernel, world, guarantees } = simulation;
+  const { plan, kernel, world, budget } = simulation;
   const cluster = clusterOf(plan);
-  const keepsData = cluster.durability === "journal" && guarantees?.durability?.includes("journal") !== false;
   const { forgettingMax = minorityOf(plan.cluster.replication) } = plan;
   const outages = plan.faults.flatMap((fault) => outagesOf(kindOfFault(fault), fault, cluster));
   return (fault, injection) => {
@@ -29,7 +28,10 @@ export function createCrashPermit(
       world.machine(machine).isUp &&
       !outages.some((other) => other.machine === machine && other.startMs <= endMs && startMs <= other.endMs);
     if (!victims.every(isFree)) return false;
-    if (!keepsData && new Set([...victims, ...outages.map(({ machine }) => machine)]).size > forgettingMax)
+    if (
+      !budget.isDurable &&
+      new Set([...victims, ...outages.map(({ machine }) => machine)]).size > forgettingMax
+    )
       return false;
     outages.push(...victims.map((machine) => ({ machine, startMs, endMs })));
     return true;

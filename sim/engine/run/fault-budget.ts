@@ -1,0 +1,126 @@
+/**
+ * The account of a run's fault budget: which members lack data that they have acknowledged. A machine counts from the loss of its data
+ * until it has caught up, or until the cluster has completed a membership change without it.
+ *
+ * The fault gate asks the account before it lets a planned fault begin. Faults that no gate holds back, such as those of a script, are
+ * counted as they happen, and the account notes when they first exceed the budget.
+ */
+import { hasOutsiders, type KnownMembers, latestMembers, movesMachines } from "../contract/members.ts";
+import { clusterOf, type Plan } from "../contract/plan.ts";
+import type { SubjectGuarantees } from "../contract/system.ts";
+import type { SystemNode } from "../contract/system-node.ts";
+import { minorityOf } from "../plan/scenario/scenario.ts";
+import { type Fault, kindOfFault } from "../world/faults/index.ts";
+
+export interface BudgetedRun {
+  readonly plan: Plan;
+  readonly guarantees?: SubjectGuarantees | undefined;
+  /** Undefined while the machine is down. */
+  readonly nodeOf: (
+    machine: string,
+  ) => Pick<SystemNode, "members" | "hasRecovered" | "isStartingOver"> | undefined;
+  readonly nowMs: () => number;
+}
+
+export class FaultBudget {
+  /** Whether a machine that crashes and keeps its disk also keeps its data. */
+  readonly isDurable: boolean;
+  private readonly run: BudgetedRun;
+  /** The machines that have lost data, each with the time until which it may lose it again. */
+  private readonly chargedUntilMs = new Map<string, number>();
+  /** The nodes that knew the latest membership may all have crashed since. */
+  private membersAtLastCrash: KnownMembers | undefined;
+  private faults: (() => readonly Fault[]) | undefined;
+  private exceededAtMs: number | undefined;
+
+  constructor(run: BudgetedRun) {
+    this.run = run;
+    this.isDurable =
+      run.plan.cluster.durability === "journal" && run.guarantees?.durability?.includes("journal") !== false;
+  }
+
+  /** The latest membership that any node knows, or null if none reports one. */
+  members(): KnownMembers | null {
+    const { plan, nodeOf } = this.run;
+    const views = plan.cluster.machines.map((id) => ({ members: nodeOf(id)?.members?.() ?? undefined }));
+    return latestMembers([...views, { members: this.membersAtLastCrash }]);
+  }
+
+  /** The machines whose data a fault destroys. */
+  victimsOf(fault: Fault): readonly string[] {
+    return kindOfFault(fault).forgets(fault, clusterOf(this.run.plan));
+  }
+
+  /** Counts the machines as lacking their data, at least until `untilMs`. */
+  charge(machines: readonly string[], untilMs = -Infinity): void {
+    for (const id of machines)
+      this.chargedUntilMs.set(id, Math.max(untilMs, this.chargedUntilMs.get(id) ?? -Infinity));
+  }
+
+  /** The machines that have dropped their data by themselves, because the others had declared them dead. */
+  startingOver(): string[] {
+    const { plan, nodeOf } = this.run;
+    return plan.cluster.machines.filter((id) => nodeOf(id)?.isStartingOver?.() === true);
+  }
+
+  /** Whether a machine has caught up, or is no member any more. */
+  isRestored(id: string): boolean {
+    return this.run.nodeOf(id)?.hasRecovered?.() === true || this.isOutside(id);
+  }
+
+  /** The machines whose data the cluster lacks now. */
+  lacking(): string[] {
+    for (const [id, untilMs] of this.chargedUntilMs)
+      if (this.run.nowMs() > untilMs && this.isRestored(id)) this.chargedUntilMs.delete(id);
+    return [...new Set([...this.chargedUntilMs.keys(), ...this.startingOver()])];
+  }
+
+  /** From now on, the crashes that really happen decide when the budget is exceeded, and not the plan's estimate. */
+  countCrashes(faults: () => readonly Fault[]): void {
+    this.faults = faults;
+  }
+
+  /** Called when a machine crashes, while `nodeOf` still returns its node. */
+  crashed(machine: string): void {
+    if (this.faults === undefined || this.exceededAtMs !== undefined) return;
+    const nowMs = this.run.nowMs();
+    this.membersAtLastCrash = this.members() ?? undefined;
+    // This comes first: once the machine is down, nobody can see that it had caught up.
+    const others = this.lacking().filter((id) => id !== machine && !this.isOutside(id));
+    const destroysData = (fault: Fault): boolean =>
+      fault.startMs <= nowMs && nowMs <= fault.endMs && this.victimsOf(fault).includes(machine);
+    if (this.isOutside(machine) || (this.isDurable && !this.faults().some(destroysData))) return;
+    this.charge([machine]);
+    if (others.length >= minorityOf(this.run.plan.cluster.replication)) this.exceededAtMs = nowMs;
+  }
+
+  /** The plan to judge the run by. Its `overBudget` says when the counted crashes exceeded the budget, if they did. */
+  settled(plan: Plan): Plan {
+    if (this.faults === undefined) return plan;
+    const { overBudget: { clocksFromMs } = {}, ...others } = plan;
+    const overBudget = {
+      ...(this.exceededAtMs !== undefined && { forgettingFromMs: this.exceededAtMs }),
+      ...(clocksFromMs !== undefined && { clocksFromMs }),
+    };
+    return Object.keys(overBudget).length === 0 ? others : { ...others, overBudget };
+  }
+
+  private isOutside(id: string): boolean {
+    const latest = this.members();
+    return latest !== null && !latest.isChanging && !latest.members.includes(id);
+  }
+}
+
+/**
+ * Whether the plan's `overBudget` may count machines that are not members when they crash. Only the run shows when a membership change
+ * is complete. With discovery, an operator also destroys machines, which no fault of the plan describes, so the estimate stands.
+ */
+export function mayOverestimateLoss(plan: Plan): boolean {
+  const isUsualBudget = plan.forgettingMax === undefined;
+  return (
+    plan.overBudget?.forgettingFromMs !== undefined &&
+    hasOutsiders(plan) &&
+    isUsualBudget &&
+    !movesMachines(plan)
+  );
+}
