@@ -19,6 +19,8 @@ import { isInvariantFile } from "../engine/contract/invariant-file.ts";
 import { invariantPath, registryFor, registryOfPlan, subjectPath } from "./user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases, withMovedReleases } from "./user-releases.ts";
 import { TRIAL_SCENARIOS, type TrialScenario } from "../campaign/trials/trials.ts";
+import { withRequiredJournal } from "../engine/registry/policy-scenarios.ts";
+import { declarationsOf } from "../engine/registry/prepare-plan.ts";
 
 export interface SeedFlags {
   /** The user's system file, and which of its variants: `policy` may name it as well. */
@@ -135,7 +137,8 @@ export async function loadReplayable(
   const known = invariantsOf(registry, systemOf(registry, plan)).map(({ name }) => name);
   const unknown = invariants.find((invariant) => !known.includes(invariant));
   if (unknown !== undefined) throw unknownName(`${word} invariants`, "invariants", unknown, known);
-  return { plan: { ...plan, invariants }, registry };
+  const declared = declarationsOf(systemOf(registry, plan), plan.policy);
+  return { plan: withRequiredJournal({ ...plan, invariants }, declared), registry };
 }
 
 function ownInvariants(invariant: string | undefined, cwd: string): string[] {

@@ -8,7 +8,7 @@ import type { WorkerSetup } from "../campaign/search/worker-pool.ts";
 import { packageVersion } from "../engine/files/package-files.ts";
 import { holdGuards } from "../engine/kernel/guards.ts";
 import { findSubject, loadRegistry, optionsFor, planOf, type Registry } from "../engine/registry/registry.ts";
-import { withFilesOf, withFilesOfPlan, withSubjectFiles } from "../engine/registry/with-files.ts";
+import { withFilesOf, withFilesOfPlan } from "../engine/registry/with-files.ts";
 import { runKept } from "../engine/regressions/run-kept.ts";
 import { openControl } from "../engine/threads/control.ts";
 import { sendSecrets } from "../engine/threads/thread-secrets.ts";
@@ -87,7 +87,7 @@ async function work(task: Task): Promise<unknown> {
       return pageOf(task, await withFilesOfPlan(registry, task.plan));
     case "cell": {
       const { runCell } = await import("../experiments/study/cell.ts");
-      const own = await withSubjectFiles(registry, [task.policy]);
+      const own = await withFilesOf(registry, task);
       limitHeapGrowth(scenarioOperationCount(task.scenario));
       const slot = (await import("tinypool")).workerId - 1;
       const onProgress = (doneCount: number, share: number): void => {

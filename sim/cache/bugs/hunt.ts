@@ -1,6 +1,5 @@
 import { performance } from "node:perf_hooks";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
-import { drawPlan } from "../../engine/plan/draw/draw-plan.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
@@ -11,6 +10,7 @@ import type { Behaviour } from "../../engine/run/behaviour/behaviour.ts";
 import { createLearner } from "../../campaign/search/guided/learner.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import { type Bug, DETERMINISM } from "./bug.ts";
+import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 
 /** The first seed of a range that shows a defect, and how. */
 export interface Detection {
@@ -46,7 +46,7 @@ export interface HuntOptions {
 
 /** The plan that a seed draws from the scenario of a defect. */
 export function planOfBug({ bug, scenario, invariants }: Omit<HuntOptions, "seeds">, seed: number): Plan {
-  return drawPlan(scenario, {
+  return preparePlan(scenario, {
     seed,
     policy: bug.base,
     system: bug.sound,

@@ -3,7 +3,6 @@ import { throughput } from "../../engine/check/measures/cost.ts";
 import { type Plan, withFixedPhases } from "../../engine/contract/plan.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
-import { drawPlan } from "../../engine/plan/draw/draw-plan.ts";
 import { handlersOf } from "../../engine/plan/scenario/calibration.ts";
 import { scenarioSchema } from "../../engine/plan/scenario/scenario.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
@@ -12,6 +11,7 @@ import type { HandlerCosts } from "../../engine/world/machines/cpu-costs.ts";
 import { type Costs, REFERENCE_POLICY } from "./measure-costs.ts";
 import type { ClusterShape } from "./real-cluster.ts";
 import { KEYS, type Load } from "./real-load.ts";
+import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 
 /** The computer on which all servers and clients run. */
 export interface Computer extends Costs {
@@ -87,7 +87,7 @@ function simulate(
       },
       phases: { safety: "10s", settle: "1s" },
     });
-    const plan = withFixedPhases(drawPlan(scenario, { seed: 1, system, policy, invariants: [] }));
+    const plan = withFixedPhases(preparePlan(scenario, { seed: 1, system, policy, invariants: [] }));
     const own = plan.operations.filter((each) => each.atMs === atMs);
     return { ...plan, operations: own.map((each) => ({ ...each, id: `${each.id}-${atMs}` })) };
   }

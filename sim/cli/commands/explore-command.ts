@@ -7,7 +7,7 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { explore, NothingToReportError } from "../../experiments/study/explore.ts";
 import type { RecordingReader } from "../../engine/files/recordings.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
-import type { Condition, Study } from "../../experiments/study/study.ts";
+import { type Condition, scenariosOf, type Study } from "../../experiments/study/study.ts";
 import type { CellResult, CellTask } from "../../experiments/study/cell.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -44,8 +44,10 @@ async function exploreStudies(
   }
   if (flags.out !== undefined) refuseSameNames(studies);
   printLines(stderr, recordings.remarks());
+  const scenarios = studies.flatMap(({ study }) => [...scenariosOf(study).values()]);
   const registry = await registryFor(
     studies.flatMap(({ study }) => study.candidates.map(({ policy }) => policy)),
+    { invariants: scenarios.flatMap(({ invariants = [] }) => invariants) },
   );
   const pool = startWorkers<CellTask, CellResult>(flags.workers);
   const interrupt = catchInterrupt(context.process, context.takeOver);

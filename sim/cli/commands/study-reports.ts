@@ -5,7 +5,7 @@ import { chartFile } from "../../campaign/report/html/charts/draw-chart.ts";
 import { linkedTimePlotsOf, plotsOf } from "../../experiments/report/study/plots.ts";
 import { seriesOf } from "../../experiments/report/study/series.ts";
 import { studyPage } from "../../experiments/report/study/page.ts";
-import { type Plan, withFixedPhases } from "../../engine/contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { type BrokenRun, replayOf, runsToShow } from "../../experiments/report/study/violations.ts";
 import { type Registry, planOf } from "../../engine/registry/registry.ts";
 import { makeFolder } from "../../engine/files/write-file.ts";
@@ -92,7 +92,7 @@ async function removePages(folder: string): Promise<void> {
 function planOfRun(study: Study, { policy, under, seed }: BrokenRun, registry: Registry): Plan | null {
   const scenario = scenariosOf(study).get(under);
   try {
-    return scenario === undefined ? null : withFixedPhases(planOf(registry, { scenario, policy }, seed));
+    return scenario === undefined ? null : planOf(registry, { scenario, policy }, seed);
   } catch {
     return null;
   }

@@ -1,7 +1,6 @@
 import type { GivenInvariant } from "../../engine/registry/given-invariants.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
-import { drawPlan as drawFrom } from "../../engine/plan/draw/draw-plan.ts";
 import { usualNames } from "../../engine/contract/invariant.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type AnyPlan as Plan, withFormerNames } from "../../engine/contract/former-plan.ts";
@@ -17,6 +16,7 @@ import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { cacheSystem } from "../../cache/cache.ts";
 import { type ScenarioGiven, scenarioOf } from "../../campaign/testing/scenario-of.ts";
 import { registry } from "./registry.ts";
+import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 
 export interface DrawOptions {
   /** A whole number, zero or more. Default: 1. */
@@ -81,7 +81,12 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
       ? { ...drawn, invariants: adaptedInvariants(drawn, available) }
       : drawn;
   const checked = names ?? usualNames(invariantsOf(registry, present));
-  return withFormerNames(drawFrom(adapted, { seed, system: chosen, policy, invariants: checked }));
+  // A shipped scenario cannot be adapted to a system of which only the name is known.
+  const prepared = typeof system === "string" ? { ...adapted, isShipped: false } : adapted;
+  const { systems } = registry;
+  return withFormerNames(
+    preparePlan(prepared, { seed, system: chosen, systems, policy, invariants: checked }),
+  );
 }
 
 /** If only the name of a system is known, its clients perform the operations of the cache. */

@@ -7,6 +7,7 @@ import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
 import { type Scenario, SCENARIO_SETS } from "../plan/scenario/scenario.ts";
 import { type AimedFault, CRASHING } from "../world/faults/aimed.ts";
 import { kindOfFault } from "../world/faults/index.ts";
+import type { Plan } from "../contract/plan.ts";
 
 type Declarations = Pick<SubjectGuarantees, "supports" | "durability">;
 
@@ -51,15 +52,34 @@ export function scenarioForPolicy(scenario: Scenario, policy: Declarations): Sce
     const retryMs = Math.round(lengthMs(scenario) / RETRIES_PER_LONG_RUN);
     return { ...scenario, timing: { retryMs, ...scenario.timing } };
   }
-  if (!scenario.tags.includes(SCENARIO_SETS.protocol)) {
-    // Without crashes, a scenario means the same with a journal as without.
-    const getsJournal = policy.durability?.includes("memory") === false && !scenario.faults.some(crashes);
-    return getsJournal ? { ...scenario, cluster: { ...scenario.cluster, durability: "journal" } } : scenario;
-  }
+  if (!scenario.tags.includes(SCENARIO_SETS.protocol)) return scenario;
   const stored = hasJournal(policy) ? scenario : inMemory(scenario);
   return {
     ...stored,
     faults: stored.faults.filter((fault) => unsupportedIn(fault, stored, policy) === null),
+  };
+}
+
+/**
+ * Gives a journal to a policy that cannot run in memory. A plan for memory says nothing about disks, so its crashes keep them if the
+ * policy does not support their loss.
+ */
+export function withRequiredJournal(
+  plan: Plan,
+  { durability, supports }: Declarations,
+  disk?: Plan["disk"],
+): Plan {
+  if (plan.cluster.durability === "journal" || durability?.includes("memory") !== false) return plan;
+  // A journal needs wall clocks.
+  const { ttlMode: _ttlMode, uptimesMs: _uptimesMs, ...cluster } = plan.cluster;
+  const faults = plan.faults.map((fault) =>
+    supports?.diskLoss === false && dataLossOf(fault) === "disk-loss" ? { ...fault, keepsDisk: true } : fault,
+  );
+  return {
+    ...plan,
+    cluster: { ...cluster, durability: "journal" },
+    ...(disk && { disk: structuredClone(disk) }),
+    faults,
   };
 }
 
@@ -83,7 +103,11 @@ export function skipReason(given: Scenario, policy: Declarations): string | null
     return "supports.membershipChanges is false";
   if (cluster.durability === "journal" && !hasJournal(policy) && faults.some(crashes))
     return 'durability lacks "journal"';
-  if (cluster.durability === "memory" && policy.durability?.includes("memory") === false)
+  if (
+    cluster.durability === "memory" &&
+    policy.durability?.includes("memory") === false &&
+    faults.some(crashes)
+  )
     return 'durability lacks "memory"';
   return (
     faults.map((fault) => unsupportedIn(fault, scenario, policy)).find((reason) => reason !== null) ?? null

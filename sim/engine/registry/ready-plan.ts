@@ -12,6 +12,8 @@ import { planGiven, requireKnownNames } from "./given-plan.ts";
 import { type Registry, invariantsOf, namesOf, systemOf, withAlwaysChecked } from "./registry.ts";
 import { withInvariantFiles, withSubjectFiles, withReleases } from "./with-files.ts";
 import { withLoaded } from "./loaded-releases.ts";
+import { withRequiredJournal } from "./policy-scenarios.ts";
+import { declarationsOf } from "./prepare-plan.ts";
 
 /** The system to run and the invariants to check. By default the plan names both. */
 export interface RunSubject {
@@ -67,7 +69,8 @@ export async function readyPlan(
     resolveInvariant(each, typeof each === "string" ? known : [...known, ...registry.invariants]),
   );
   return {
-    plan,
+    // `drawPlan` cannot load a policy file, so it has not seen the declarations.
+    plan: withRequiredJournal(plan, declarationsOf(present, plan.policy)),
     system: found,
     exposePlan: withFormerNames,
     registry: { ...registry, exposePlan: withFormerNames },

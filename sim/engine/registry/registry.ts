@@ -1,6 +1,5 @@
 import { expectationProblem } from "../check/measures/expectations.ts";
 import { promisedUntil } from "../contract/conditional-promises.ts";
-import { drawPlan } from "../plan/draw/draw-plan.ts";
 import { type Invariant, usualNames } from "../contract/invariant.ts";
 import { type KnownNames, withMessages } from "../plan/load/load-names.ts";
 import type { Plan } from "../contract/plan.ts";
@@ -15,14 +14,11 @@ import {
 import type { RunOptions } from "../run/run-options.ts";
 import { didYouMean, oneOf } from "../text/suggest.ts";
 import { type SubjectGuarantees, stepNamesOf, type System } from "../contract/system.ts";
-import { ANY_STEP } from "../world/faults/when.ts";
-import { STEP_VERBS } from "../world/moments.ts";
-import { adaptedScenario } from "./adapted-scenario.ts";
 import type { Job } from "./job.ts";
-import { isOfPolicyFile, scenarioForPolicy } from "./policy-scenarios.ts";
-import { placedScenario } from "./placed-scenario.ts";
+import { isOfPolicyFile } from "./policy-scenarios.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
 import type { Opaque } from "../contract/opaque.ts";
+import { preparePlan } from "./prepare-plan.ts";
 
 /**
  * The systems and invariants that commands and campaigns know. Each worker thread loads them from a module,
@@ -110,15 +106,12 @@ export function planOf(
   }
   const problem = subjectProblem(policy, [found.guarantees], scenario.cluster.replication);
   if (problem !== null) throw new RangeError(`${policy}: ${problem}`);
-  const isPolicyFile = isOfPolicyFile({ policy, system: found.system.name });
-  const adapted = isPolicyFile
-    ? scenarioForPolicy(scenario, found.guarantees)
-    : adaptedScenario(scenario, found.system);
-  const plan = drawPlan(placedScenario(adapted, found.system), {
+  const plan = preparePlan(scenario, {
     seed,
     policy,
     onDropped,
-    system: isPolicyFile ? withOwnKinds(found, scenario) : withNamedSteps(found.system, scenario, registry),
+    system: found.system,
+    systems: registry.systems,
     invariants: usualNames(invariantsOf(registry, found.system).filter(isDrawn)),
   });
   const added = [...invariantFiles, ...usualNames(registry.alwaysChecked ?? [])];
@@ -126,25 +119,6 @@ export function planOf(
 }
 
 const isDrawn = ({ name, needsTrials }: Invariant): boolean => needsTrials !== true && !isInvariantFile(name);
-
-/** A policy that declares no message kinds has those that the scenario names. */
-function withOwnKinds({ system, guarantees }: FoundSubject, { faults, changes }: Job["scenario"]): System {
-  const named = [...faults, ...changes].flatMap(({ when }) => [
-    ...(when?.sends ?? []),
-    ...(when?.receives ?? []),
-  ]);
-  const own = guarantees.messageKinds ?? named.filter((name) => name !== ANY_STEP);
-  return { ...system, messages: [...new Set([...(system.messages ?? []), ...own])] };
-}
-
-/** Programs declare no steps, so they have those that the scenario names, unless the names are another system's. */
-function withNamedSteps(system: System, { faults }: Job["scenario"], { systems }: Registry): System {
-  if (system.machines === undefined) return system;
-  const others = new Set([ANY_STEP, ...Object.values(stepNamesOf(systems)).flat()]);
-  const named = new Set(faults.flatMap(({ when }) => STEP_VERBS.flatMap((verb) => when?.[verb] ?? [])));
-  const own = [...named].filter((name) => !others.has(name));
-  return { ...system, messages: own, states: own };
-}
 
 export function systemOf({ systems }: Registry, { system: wanted }: Pick<Plan, "system">): System {
   const system = systems.find(({ name }) => name === wanted);

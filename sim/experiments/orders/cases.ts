@@ -4,7 +4,8 @@ import { loadScenario } from "../../engine/plan/load/load-scenario.ts";
 import { LATENCY_MS, MACHINES, OPERATIONS_MAX, START_MS } from "./scope.ts";
 import { crashingIn, isOrdered } from "./ordered-run.ts";
 import type { Scope } from "./step.ts";
-import { planOf, type Registry, namesOf } from "../../engine/registry/registry.ts";
+import { planOf, type Registry, namesOf, systemOf } from "../../engine/registry/registry.ts";
+import { declarationsOf } from "../../engine/registry/prepare-plan.ts";
 
 /** The crashed machine restarts after all operations. */
 const RESTART_MS = 1500;
@@ -49,23 +50,26 @@ export function casesOf(registry: Registry, subject: string, count: number): rea
   if (rows > ROWS_MAX)
     throw new TooManyRows(`${count} of ${kinds.length} kinds of operations make ${rows} rows`);
   const audit = first.operations.filter(({ atMs }) => atMs >= first.phases.settleMs);
-  const isOwn = isSubjectFile(first.system);
-  const crashes = [null, ...first.cluster.machines];
+  const { durability, supports } = declarationsOf(systemOf(registry, first), subject);
+  // A user's system may need what its disks have kept.
+  const needsDisk = isSubjectFile(first.system) || supports?.diskLoss === false;
+  const hasDisk =
+    (needsDisk || first.cluster.durability === "journal") && durability?.includes("journal") !== false;
+  const crashes = needsDisk && !hasDisk ? [null] : [null, ...first.cluster.machines];
   return combinations(kinds, count).flatMap((combination) =>
     crashes.map((machine) => {
       const operations = combination.flatMap((f, at) => drawn.get(`${clients[at]} ${f}`) ?? []);
       const window = { startMs: START_MS, endMs: RESTART_MS };
-      const crash = { kind: "crash", ...window, machine, ...(isOwn && { keepsDisk: true }) };
+      const crash = { kind: "crash", ...window, machine, ...(hasDisk && { keepsDisk: true }) };
       return {
         name: `${combination.join(", ")}${machine === null ? "" : `; ${machine} crashes`}`,
         plan: {
           ...first,
           operations: [...operations, ...audit],
           faults: machine === null ? [] : [crash as Plan["faults"][number]],
-          // A user's system may need what its disks have kept.
-          cluster: { ...first.cluster, clocksStopMs: START_MS, ...(isOwn && { durability: "journal" }) },
+          cluster: { ...first.cluster, clocksStopMs: START_MS, ...(hasDisk && { durability: "journal" }) },
           network: { ...first.network, slowLoopback: true },
-          ...(isOwn && { disk: { sync: SYNC } }),
+          ...(hasDisk && { disk: { sync: SYNC } }),
           otherChoices: "mildest",
         },
       };

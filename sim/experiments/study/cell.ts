@@ -10,17 +10,22 @@ import {
 } from "../../engine/check/measures/workload-operations.ts";
 import { countOverTime, type TimeCounts } from "../../engine/check/measures/timeline.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
-import type { Invariant } from "../../engine/contract/invariant.ts";
-import { withFixedPhases } from "../../engine/contract/plan.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import { run } from "../../engine/run/run.ts";
-import { findSubject, planOf, type Registry } from "../../engine/registry/registry.ts";
+import {
+  findSubject,
+  invariantsOf,
+  optionsFor,
+  planOf,
+  type Registry,
+} from "../../engine/registry/registry.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import type { System } from "../../engine/contract/system.ts";
 import { type Promised, promisedBy } from "./promised.ts";
 import { type RegionSamples, samplesByRegion } from "./regions.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { asHistogram } from "../../engine/check/measures/histogram.ts";
+import { reasonOf } from "../../campaign/search/findings.ts";
+import { usualNames } from "../../engine/contract/invariant.ts";
 
 /** A scenario under a policy, with some seeds. A worker runs one at a time. */
 export interface CellTask {
@@ -93,75 +98,69 @@ export async function runCell(
   registry: Registry,
   onProgress?: (doneCount: number, share: number) => void,
 ): Promise<CellResult> {
-  const judged = judgedBy(task, registry);
+  const promises = promisesIn(task, registry);
   const runs: SeedResult[] = [];
   for (let seed = task.firstSeed; seed <= task.lastSeed; seed++)
-    runs.push(await runSeed(task, registry, judged, seed, (share) => onProgress?.(runs.length, share)));
-  return { promises: judged.promises, runs };
-}
-
-/** A policy with everything that is needed to run and judge it. */
-interface Judged {
-  readonly system: System;
-  readonly checked: readonly Invariant[];
-  readonly promises: readonly Promised[];
+    runs.push(await runSeed(task, registry, seed, (share) => onProgress?.(runs.length, share)));
+  return { promises, runs };
 }
 
 /** @throws RangeError if no system has the policy */
-function judgedBy({ scenario, policy }: Pick<CellTask, "scenario" | "policy">, registry: Registry): Judged {
+function promisesIn(
+  { scenario, policy }: Pick<CellTask, "scenario" | "policy">,
+  registry: Registry,
+): Promised[] {
   const { system, guarantees } = findSubject(registry.systems, policy) ?? {};
   if (system === undefined || guarantees === undefined)
     throw new RangeError(`no policy is called "${policy}"`);
-  const known = system.invariants ?? registry.invariants;
-  const checked = known.filter((invariant) => scenario.invariants?.includes(invariant.name) ?? true);
+  const known = invariantsOf(registry, system);
+  const names = scenario.invariants ?? usualNames(known);
+  const checked = known.filter(({ name }) => names.includes(name));
   const { parameters = {} } = parseSubject(policy, guarantees.parameters) ?? {};
-  const promises = promisedBy(guarantees, parameters, scenario.cluster.replication, checked);
-  return { system, checked, promises };
+  return promisedBy(guarantees, parameters, scenario.cluster.replication, checked);
 }
 
 async function runSeed(
   { scenario, policy, measures }: CellTask,
   registry: Registry,
-  { system, checked, promises }: Judged,
   seed: number,
   onShare: (share: number) => void,
 ): Promise<SeedResult> {
-  /** Every policy must keep the unconditional invariants. */
-  const promised = new Set([
-    ...checked.filter(({ isUnconditional }) => isUnconditional === true).map(({ name }) => name),
-    ...promises.map(({ invariant }) => invariant),
-  ]);
   const dropReasons = new Set<string>();
-  const plan = withFixedPhases(
-    planOf(registry, { scenario, policy, onDropped: ({ reason }) => dropReasons.add(reason) }, seed),
+  const plan = planOf(
+    registry,
+    { scenario, policy, onDropped: ({ reason }) => dropReasons.add(reason) },
+    seed,
   );
+  const options = optionsFor(registry, plan);
   try {
     const outcome = await withCompanionRuns(
       await run(plan, {
-        system,
-        invariants: checked,
+        ...options,
         isAborted(nowUs) {
-          onShare(nowUs / (1000 * plan.phases.endMs));
+          onShare(Math.min(1, nowUs / (1000 * plan.phases.endMs)));
           return false;
         },
       }),
       measures.flatMap((name) => measureByName(name) ?? []),
-      { system },
+      options,
     );
     const broken = [...new Set(outcome.violations.map(({ invariant }) => invariant))];
-    const ended = new Set(
-      outcome.violations.filter(({ endedBy }) => endedBy !== undefined).map(({ invariant }) => invariant),
+    const whyExpected = reasonOf(registry, plan, false);
+    const failed = new Set(
+      outcome.violations.filter((each) => whyExpected(each) === null).map(({ invariant }) => invariant),
     );
     return {
       seed,
       figures: figuresOf(outcome, measures),
       broken: broken
-        .map((each) => ({ name: each, isPromised: promised.has(each) && !ended.has(each) }))
+        .map((each) => ({ name: each, isPromised: failed.has(each) }))
         .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
       curves: curvesOf(outcome),
-      timeCounts: countOverTime(outcome.record),
+      // All seeds need the same intervals, however long each took to settle.
+      timeCounts: countOverTime({ ...outcome.record, plan: { ...outcome.record.plan, phases: plan.phases } }),
       unsupported: unsupportedOperations(outcome.record),
-      isOverBudget: plan.overBudget !== undefined,
+      isOverBudget: outcome.record.plan.overBudget !== undefined,
       dropReasons: [...dropReasons],
       ...(scenario.network.regions !== undefined && { regions: samplesByRegion(outcome) }),
       error: null,

@@ -33,9 +33,8 @@ test("a retry timer fires 5,000 times in the 660 hours of over-days", () => {
   expect(scenarioForPolicy(shipped("over-days"), {}).timing).toMatchObject({ retryMs: 475_200 });
 });
 
-test("a policy that needs a journal gets one in scenarios without crashes", () => {
+test("a policy that needs a journal skips only the scenarios in which nodes without one crash", () => {
   const policy = { durability: ["journal"] } as const;
-  expect(scenarioForPolicy(shipped("partition-heal"), policy).cluster.durability).toBe("journal");
   expect(skipReason(shipped("partition-heal"), policy)).toBeNull();
   expect(skipReason(shipped("crash-restart"), policy)).toBe('durability lacks "memory"');
 });

@@ -1,0 +1,63 @@
+/**
+ * The one way from a scenario to a plan. It fits the scenario to the system and to what the policy declares, so that a seed means the
+ * same run in every command and library function. Most callers reach it through `planOf`, which finds the policy in a registry.
+ */
+import type { Plan } from "../contract/plan.ts";
+import { stepNamesOf, type SubjectGuarantees, type System } from "../contract/system.ts";
+import { drawPlan, type PlanChoice } from "../plan/draw/draw-plan.ts";
+import type { Scenario } from "../plan/scenario/scenario.ts";
+import { ANY_STEP } from "../world/faults/when.ts";
+import { STEP_VERBS } from "../world/moments.ts";
+import { subjectBaseName } from "../contract/subject-text.ts";
+import { adaptedScenario } from "./adapted-scenario.ts";
+import { placedScenario } from "./placed-scenario.ts";
+import { isOfPolicyFile, scenarioForPolicy, withRequiredJournal } from "./policy-scenarios.ts";
+
+interface Preparation extends PlanChoice {
+  readonly system: System;
+  /** The other known systems, whose protocol steps a scenario may name. */
+  readonly systems?: readonly System[];
+}
+
+export function preparePlan(scenario: Scenario, { systems = [], ...choice }: Preparation): Plan {
+  const { system, policy } = choice;
+  const declared = declarationsOf(system, policy);
+  const isOwnPolicy = isOfPolicyFile({ policy, system: system.name }) || declared.supports !== undefined;
+  const adapted = isOwnPolicy ? scenarioForPolicy(scenario, declared) : adaptedScenario(scenario, system);
+  const plan = drawPlan(placedScenario(adapted, system), {
+    ...choice,
+    system: isOwnPolicy
+      ? withOwnKinds(system, declared, scenario)
+      : withNamedSteps(system, scenario, systems),
+  });
+  return withRequiredJournal(plan, declared, scenario.disk);
+}
+
+/** Empty for a policy file that has not been loaded. */
+export function declarationsOf({ policies }: System, policy: string): Partial<SubjectGuarantees> {
+  const wanted = subjectBaseName(policy);
+  return policies.find(({ name }) => name === wanted) ?? {};
+}
+
+/** A policy that declares no message kinds has those that the scenario names. */
+function withOwnKinds(
+  system: System,
+  { messageKinds }: Partial<SubjectGuarantees>,
+  { faults, changes }: Scenario,
+): System {
+  const named = [...faults, ...changes].flatMap(({ when }) => [
+    ...(when?.sends ?? []),
+    ...(when?.receives ?? []),
+  ]);
+  const own = messageKinds ?? named.filter((name) => name !== ANY_STEP);
+  return { ...system, messages: [...new Set([...(system.messages ?? []), ...own])] };
+}
+
+/** Programs declare no steps, so they have those that the scenario names, unless the names are another system's. */
+function withNamedSteps(system: System, { faults }: Scenario, systems: readonly System[]): System {
+  if (system.machines === undefined) return system;
+  const others = new Set([ANY_STEP, ...Object.values(stepNamesOf(systems)).flat()]);
+  const named = new Set(faults.flatMap(({ when }) => STEP_VERBS.flatMap((verb) => when?.[verb] ?? [])));
+  const own = [...named].filter((name) => !others.has(name));
+  return { ...system, messages: own, states: own };
+}
