@@ -27,6 +27,7 @@ import { createRelay } from "./adapter/joined.ts";
 import { createLinks } from "./adapter/links.ts";
 import { loadServer } from "./adapter/redis-operations.ts";
 import { loadTransactionChecker } from "./invariants/atomic-transactions.ts";
+import { countHits } from "./invariants/count-hits.ts";
 import { cachePrograms } from "./adapter/processes.ts";
 import { checkPolicyModule } from "./adapter/policy-shape.ts";
 import { PRESENT } from "../engine/world/machines/release.ts";
@@ -116,6 +117,7 @@ export function createCacheSystem(
       hasOneDeadline: protocol === "redis",
     }),
     tellsRecovery: true,
+    countHits,
     samplesMonitors: true,
     protocols: PROTOCOLS,
     tell: describeCacheEvent,

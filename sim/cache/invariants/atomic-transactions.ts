@@ -1,3 +1,4 @@
+import { countingCalls } from "../../engine/check/decisive-reads.ts";
 import type { createIsolation } from "../../engine/check/invariants/isolation.ts";
 import { strictSerializable } from "../../engine/check/transactions/isolation-levels.ts";
 import type { Data, Operation } from "../../engine/contract/history.ts";
@@ -31,6 +32,7 @@ export async function loadTransactionChecker(): Promise<void> {
  */
 export const atomicTransactions: Invariant = {
   name: NAME,
+  evidence: countingCalls("transaction"),
   summary: "A transaction is visible completely or not at all, and no other command interleaves with it.",
   isUnconditional: true,
   isPrefixClosed: true,

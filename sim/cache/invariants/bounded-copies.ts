@@ -1,3 +1,4 @@
+import { countingCalls } from "../../engine/check/decisive-reads.ts";
 import { compareByTime } from "../../engine/check/certificate.ts";
 import { effectEndUs } from "../../engine/check/operation-times.ts";
 import type { Operation } from "../../engine/contract/history.ts";
@@ -39,18 +40,17 @@ type Knows = (fromUs: number) => boolean;
 function boundedCopies(given: Copies): Invariant {
   return defineInvariant({
     name: given.name,
+    evidence: (run, isWaived) =>
+      countingCalls(given.f)(run, (read) => isWaived(read) || isExcused(read, run)),
     summary: given.summary,
     isUnconditional: true,
     isPrefixClosed: true,
     check(run) {
-      const { history, excuses = [], plan } = run;
+      const { history, plan } = run;
       const copies = isCalm(plan) ? { ...given, staleMs: given.calmStaleMs } : given;
       const wrong = new Map<string, Counterexample>();
-      // What a failover loses may bring back what had been replaced.
-      const judgedUntilUs = Math.min(...excuses.map(({ atUs }) => atUs));
       const reads = history.filter(
-        ({ f, result, returnUs, output = null }) =>
-          f === copies.f && result === "ok" && returnUs < judgedUntilUs && (output !== null || !evicts(plan)),
+        (read) => read.f === copies.f && read.result === "ok" && !isExcused(read, run),
       );
       for (const read of reads) {
         if (wrong.has(read.key)) continue;
@@ -82,6 +82,11 @@ export const outsideCopies: Invariant = boundedCopies({
   calmStaleMs: OUTSIDE_STALE_CALM_MS,
   isOwnTime: false,
 });
+
+/** A failover may lose a write and so bring back an older value. Eviction explains a miss. */
+function isExcused({ returnUs, output = null }: Operation, { excuses = [], plan }: RunRecord): boolean {
+  return excuses.some(({ atUs }) => atUs <= returnUs) || (output === null && evicts(plan));
+}
 
 function knowledgeOf(
   { callUs, machine }: Operation,

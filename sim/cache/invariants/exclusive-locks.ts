@@ -1,3 +1,4 @@
+import { countingCalls } from "../../engine/check/decisive-reads.ts";
 import { compareByTime } from "../../engine/check/certificate.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { time } from "../../engine/text/time-text.ts";
@@ -25,6 +26,7 @@ interface Holding {
  */
 export const exclusiveLocks = defineInvariant({
   name: "exclusive-locks",
+  evidence: countingCalls("lock"),
   summary: "No two clients hold a lock at the same time, and fencing tokens increase.",
   isUnconditional: true,
   isPrefixClosed: true,

@@ -24,6 +24,7 @@ const FAILOVERS: ReadonlySet<string> = new Set(["crash", "pause", "partition"]);
  */
 export const hotKeysSurvive = defineInvariant({
   name: "hot-keys-survive",
+  evidence: ({ plan }) => ({ checked: isPredictable(plan) ? 1 : 0, waived: 0 }),
   isUnconditional: true,
   isPrefixClosed: true,
   looksInside: true,

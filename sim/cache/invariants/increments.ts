@@ -1,3 +1,4 @@
+import { countingCalls } from "../../engine/check/decisive-reads.ts";
 import { compareByTime } from "../../engine/check/certificate.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { defineInvariant, type Counterexample } from "../../engine/check/counterexample.ts";
@@ -11,6 +12,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
  */
 export const increments = defineInvariant({
   name: "increments",
+  evidence: countingCalls("increment"),
   summary: "Every increment of a number counts exactly once.",
   isUnconditional: true,
   isPrefixClosed: true,

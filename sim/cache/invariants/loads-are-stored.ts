@@ -1,3 +1,4 @@
+import { countingCalls } from "../../engine/check/decisive-reads.ts";
 import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import { counted } from "../../engine/check/wording.ts";
 import type { History, Operation } from "../../engine/contract/history.ts";
@@ -15,6 +16,7 @@ const CHANCE_MAX = 2;
  */
 export const loadsAreStored = defineInvariant({
   name: "loads-are-stored",
+  evidence: countingCalls("getOrLoad"),
   dependsOnDelivery: true,
   summary: "Values that loaders return are stored for the next caller.",
   check(run) {

@@ -1,3 +1,4 @@
+import { countingCalls } from "../../engine/check/decisive-reads.ts";
 import { compareByTime } from "../../engine/check/certificate.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
@@ -18,6 +19,7 @@ const readIn = ({ output }: Operation): PipelineRead | null => (output ?? null) 
  */
 export const pipelineOrder: Invariant = {
   name: NAME,
+  evidence: countingCalls("readPipeline"),
   summary: "A later write of a pipeline is never visible without the earlier writes that succeeded.",
   isUnconditional: true,
   isPrefixClosed: true,

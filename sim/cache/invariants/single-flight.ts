@@ -1,3 +1,4 @@
+import { countingCalls } from "../../engine/check/decisive-reads.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { Load } from "../../engine/contract/invariant.ts";
 import { inTimeOrder } from "../../engine/check/certificate.ts";
@@ -22,6 +23,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
  */
 export const singleFlight = defineInvariant({
   name: "single-flight",
+  evidence: countingCalls("getOrLoad"),
   holdsAfterDataLoss: true,
   looksInside: true,
   isPrefixClosed: true,

@@ -42,13 +42,20 @@ const isHalfMade = ({ kind, result }: Operation): boolean =>
 
 /** Demands nothing where nodes evict. */
 export function unlessEvicted(invariant: Invariant): Invariant {
-  return { ...invariant, check: (run) => (evicts(run.plan) ? [] : invariant.check(run)) };
+  return waivedIf(({ plan }) => evicts(plan), invariant);
 }
 
 /** Demands nothing where nodes are full. */
 export function unlessFull(invariant: Invariant): Invariant {
-  const isFull = ({ plan }: RunRecord): boolean => evicts(plan) || refuses(plan);
-  return { ...invariant, check: (run) => (isFull(run) ? [] : invariant.check(run)) };
+  return waivedIf(({ plan }) => evicts(plan) || refuses(plan), invariant);
+}
+
+function waivedIf(isRunWaived: (run: RunRecord) => boolean, invariant: Invariant): Invariant {
+  return {
+    ...invariant,
+    exemptOperations: (run) => (isRunWaived(run) ? run.history : []),
+    check: (run) => (isRunWaived(run) ? [] : invariant.check(run)),
+  };
 }
 
 /** Leaves out some operations of the plans that it concerns. */

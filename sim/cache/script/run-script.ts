@@ -1,4 +1,11 @@
-/** Runs a script with one seed, and turns a failure into the error of a test. */
+/** Runs a script with each of its seeds, and turns a failure into the error of a test. */
+import { missingEvidenceText } from "../../campaign/testing/verdict.ts";
+import {
+  mergeEvidence,
+  missingEvidence,
+  type RunEvidence,
+  withRequested,
+} from "../../engine/contract/run-evidence.ts";
 import { resolve } from "node:path";
 import { htmlPage } from "../../campaign/report/html/index.ts";
 import { renderViolation } from "../../campaign/report/run/certificate.ts";
@@ -35,13 +42,24 @@ const VIOLATIONS_SHOWN = 2;
 /** The name under which the report lists the script's own error. */
 const SCRIPT = "script";
 
-/** @throws SimulationFailure */
-export async function runScript(
+/** @throws SimulationFailure for the first seed that fails, or if all seeds together lack evidence */
+export async function runScript(setup: ScriptSetup, script: Script, unchecked: Set<string>): Promise<void> {
+  const { seeds, policy, required } = setup;
+  let evidence: RunEvidence | undefined;
+  for (let seed = seeds.first; seed <= seeds.last; seed++)
+    evidence = mergeEvidence(evidence, (await runSeed(setup, script, seed, unchecked)).evidence);
+  const missing = missingEvidence(withRequested(evidence, required));
+  if (missing.length === 0) return;
+  const error = new Error(missingEvidenceText("The script", policy.name, missing));
+  throw Object.assign(error, { seed: seeds.first, violations: [] });
+}
+
+async function runSeed(
   setup: ScriptSetup,
   script: Script,
   seed: number,
   unchecked: Set<string>,
-): Promise<void> {
+): Promise<Outcome> {
   const notes: ScriptNotes = { failure: null, unchecked };
   const rerun = `Failed with seed ${seed} under ${setup.policy.name}. To run only this seed, add the option { seed: ${seed} }.`;
   const outcome = await run(...runArguments(setup, script, seed, notes)).catch((error: unknown) => {
@@ -57,7 +75,7 @@ export async function runScript(
     unchecked.add("consistency and durability after a majority of replicas may have lost their data");
   if (clocksBeyondSkew(outcome.record.plan) !== null)
     unchecked.add("guarantees that rely on clocks, because the skew exceeded the option clockSkewMs");
-  if (notes.failure === null && violations.length === 0) return;
+  if (notes.failure === null && violations.length === 0) return outcome;
 
   const names = [...new Set(violations.map(({ invariant }) => invariant))].join(", ");
   const { error } = notes.failure ?? { error: new Error(`The script's calls violate ${names}.`) };
@@ -86,7 +104,11 @@ function runArguments(
   const plan = setup.planFor(seed);
   const cluster = createScriptCluster(setup.policy, setup.options.cache);
   const { invariants } = optionsFor(setup.registry, plan);
-  return [plan, { system: cluster.system, invariants }, scriptDriver(script, cluster, setup.options, notes)];
+  return [
+    plan,
+    { system: cluster.system, invariants, required: setup.required },
+    scriptDriver(script, cluster, setup.options, notes),
+  ];
 }
 
 function excusesOf(

@@ -1,3 +1,9 @@
+import {
+  mergeEvidence,
+  type MissingEvidence,
+  missingEvidence,
+  type RunEvidence,
+} from "../../engine/contract/run-evidence.ts";
 import { TRIAL_SCENARIOS } from "../trials/trials.ts";
 import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import { isBroken } from "../../engine/check/untested.ts";
@@ -21,7 +27,7 @@ import type { Diagnosis } from "./diagnosis.ts";
  * - `bound`: an expectation of the scenario was not met.
  * - `error`: a run could not be finished.
  * - `nondeterminism`: a run differed when it was repeated.
- * - `untested`: no run of a subject tested anything.
+ * - `untested`: no run of a subject tested anything, or its runs lack evidence: see `missingEvidence`.
  */
 export const FINDING_KINDS = ["violation", "bound", "error", "nondeterminism", "untested"] as const;
 
@@ -108,8 +114,23 @@ export function findingsOf(report: CampaignReport, isExpected: IsExpected): Find
   return [...untestedFindings(report.rows), ...report.rows.flatMap((row) => rowFindings(row, isExpected))];
 }
 
-/** Why no run of a row has tested its subject, the most frequent reason first. Empty if one has. */
-export function untestedReasons({
+/** Why a row has not tested its subject. Empty if it has. */
+export function untestedReasons(tally: JobTally): readonly ProblemKind<string>[] {
+  const idle = idleReasons(tally);
+  return idle.length > 0 ? idle : missingEvidence(tally.evidence).map((each) => problemOf(each, tally));
+}
+
+function problemOf({ reason, invariant, summary }: MissingEvidence, tally: JobTally): ProblemKind<string> {
+  return {
+    name: reason,
+    ...(invariant !== undefined && { shape: [invariant] }),
+    ...allRuns(tally),
+    example: summary,
+  };
+}
+
+/** Why no run of a row did any work, the most frequent reason first. Empty if one did. */
+export function idleReasons({
   untested = [],
   errors,
   seedCount,
@@ -121,28 +142,50 @@ export function untestedReasons({
   return reasons.toSorted((a, b) => b.seedCount - a.seedCount);
 }
 
+export function evidenceBySubject(rows: readonly CampaignRow[]): Map<string, RunEvidence> {
+  const sums = new Map<string, RunEvidence>();
+  for (const { policy, tally } of rows) {
+    const sum = mergeEvidence(sums.get(policy), tally.evidence);
+    if (sum !== undefined) sums.set(policy, sum);
+  }
+  return sums;
+}
+
+/** Fails each subject that did no work, or for which all scenarios together lack evidence. */
+export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
+  const idle = idleFindings(rows);
+  const sums = evidenceBySubject(rows);
+  for (const { policy } of idle) sums.delete(policy);
+  const unproven = rows.flatMap((row) => {
+    const missing = missingEvidence(sums.get(row.policy));
+    return missingEvidence(row.tally.evidence)
+      .filter((own) => missing.some(({ invariant }) => invariant === own.invariant))
+      .map((own) => findingIn(row, "untested", problemOf(own, row.tally), own.summary));
+  });
+  return [...idle, ...unproven];
+}
+
 /**
- * Fails a subject of which no run tested anything. A scenario may skip all operations under some subjects: that fails only
+ * Fails a subject of which no run did any work. A scenario may skip all operations under some subjects: that fails only
  * if the whole campaign is skipped.
  */
-export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
+function idleFindings(rows: readonly CampaignRow[]): Finding[] {
   const ran = rows.filter(({ tally }) => tally.seedCount > 0);
   const tested = new Set(
-    ran.filter(({ tally }) => untestedReasons(tally).length === 0).map(({ policy }) => policy),
+    ran.filter(({ tally }) => idleReasons(tally).length === 0).map(({ policy }) => policy),
   );
   // A scenario in which no write happened to be drawn does not make up for those in which all failed.
   for (const subject of tested) {
     const own = ran.filter((row) => row.policy === subject).map(({ tally }) => tally);
     const all = own.map((tally) => tally.tested).reduce(mergeTested);
-    if (own.flatMap(untestedReasons).some(({ name }) => isBlocked(name, all))) tested.delete(subject);
+    if (own.flatMap(idleReasons).some(({ name }) => isBlocked(name, all))) tested.delete(subject);
   }
   const isAllSkipped =
-    tested.size === 0 &&
-    ran.every(({ tally }) => untestedReasons(tally).every(({ name }) => name === "skipped"));
+    tested.size === 0 && ran.every(({ tally }) => idleReasons(tally).every(({ name }) => name === "skipped"));
   return ran
     .filter(({ policy }) => !tested.has(policy))
     .flatMap((row) =>
-      untestedReasons(row.tally)
+      idleReasons(row.tally)
         .filter(({ name }) => isAllSkipped || isBroken(name))
         .map((problem) => findingIn(row, "untested", problem, problem.example)),
     );

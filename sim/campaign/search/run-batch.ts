@@ -75,7 +75,16 @@ async function runSeeds(task: BatchTask, registry: Registry, control: Control): 
     const [warns, warnsIfAimed] = [isChecked(seed, campaign), isCheckedIfAimed(seed, campaign)];
     const dropped = new Map<string, string>();
     const onDropped: Job["onDropped"] = ({ reason, fault }) => dropped.set(reason, fault.kind);
-    const context = { registry, job: { ...job, onDropped }, control, slot, isFailure, warns, warnsIfAimed };
+    const context = {
+      registry,
+      job: { ...job, onDropped },
+      control,
+      slot,
+      isStrict: task.isStrict,
+      isFailure,
+      warns,
+      warnsIfAimed,
+    };
     const planSeed = generations === undefined ? seed : guidedSeed(seed, generations);
     const done = await (isRerun(seed, campaign, rerunsFirst) ? runSeedTwice : runSeed)(context, planSeed);
     if (done === "stopped") return result(false);
@@ -108,6 +117,7 @@ interface BatchContext {
   readonly job: Job;
   readonly control: Control;
   readonly slot: number;
+  readonly isStrict: boolean;
   readonly warns: boolean;
   readonly warnsIfAimed: boolean;
   readonly isFailure: (violation: Violation) => boolean;
@@ -181,7 +191,7 @@ async function runSeedTwice(context: BatchContext, seed: number): Promise<Done |
 
 /** Run options with which several runs of a plan can be stopped, and report their progress. */
 function watched(
-  { registry, job, control, slot, warns, warnsIfAimed }: BatchContext,
+  { registry, job, control, slot, isStrict, warns, warnsIfAimed }: BatchContext,
   plan: Plan,
   runCount: number,
 ): RunOptions {
@@ -191,6 +201,7 @@ function watched(
   let latestUs = 0;
   return {
     ...optionsFor(registry, plan),
+    required: isStrict ? plan.invariants : undefined,
     warns: warns || covers || (warnsIfAimed && needsSteps(plan)),
     covers,
     isAborted(nowUs) {
@@ -209,7 +220,8 @@ async function tallyRun(context: BatchContext, seed: number, ran: Outcome): Prom
   const outcome =
     measures.length === 0 ? ran : await withCompanionRuns(ran, measures, watched(context, ran.plan, 1));
   const seen = job.scenario.strategy === GUIDED ? withProgramNovelty(outcome) : outcome;
-  const counted = tallyOutcome(seed, seen, isFailure, expectations);
+  const requested = [...(job.scenario.invariants ?? []), ...(job.invariantFiles ?? [])];
+  const counted = tallyOutcome(seed, seen, isFailure, expectations, requested);
   const isReduced = ran.plan.monitors === "basic" && skipsCostlyMonitors(job.scenario);
   const tally = isReduced ? { ...counted, operations: { ...counted.operations, longRuns: 1 } } : counted;
   return job.reportsCode === true ? { ...tally, code: outcome.coverage?.code } : tally;

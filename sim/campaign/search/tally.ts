@@ -1,3 +1,4 @@
+import { mergeEvidence, type RunEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
 import type { Expectation } from "../../engine/check/measures/expectations.ts";
 import { untestedIn } from "../../engine/check/untested.ts";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
@@ -66,6 +67,8 @@ export interface JobTally {
   readonly mismatches: readonly ProblemKind<Mismatch>[];
   /** Runs that tested nothing, by the reason: see `untestedIn`. Left out if there are none. */
   readonly untested?: readonly ProblemKind<string>[] | undefined;
+  /** What each guarantee was checked on. Left out for services, and in reports of earlier versions. */
+  readonly evidence?: RunEvidence | undefined;
   /** Runs whose plan lacks a fault of the scenario, by the reason, with the kind of such a fault. Left out if there are none. */
   readonly droppedFaults?: readonly ProblemKind<string>[] | undefined;
   /** What the built-in checks of programs warn of. Left out if there is nothing. */
@@ -148,12 +151,14 @@ export const emptyTally: JobTally = {
 /**
  * @param isFailure returns whether a violation breaks a promise; only those get a fingerprint
  * @param expectations the bounds that the scenario has for the subject
+ * @param requested the invariants that the scenario or the command line names
  */
 export function tallyOutcome(
   seed: number,
   outcome: Outcome,
   isFailure: (violation: Violation) => boolean = () => false,
   expectations: readonly Expectation[] = [],
+  requested: readonly string[] = [],
 ): JobTally {
   const { statistics, violations, plan, record } = outcome;
   const shapeOf = (violation: Violation): readonly string[] | undefined =>
@@ -202,6 +207,7 @@ export function tallyOutcome(
     ...(untested !== null && {
       untested: [{ name: untested.reason, seedCount: 1, seed, example: untested.summary }],
     }),
+    ...(outcome.evidence !== undefined && { evidence: withRequested(outcome.evidence, requested) }),
     ...(warnings.length > 0 && { warnings: warnings.sort(byIdentity) }),
     ...(record.tested !== undefined && { tested: record.tested }),
     ...(record.routes !== undefined && { routes: record.routes }),
@@ -283,6 +289,7 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
   const untested = mergeProblems(a.untested ?? [], b.untested ?? []);
   const warnings = mergeProblems(a.warnings ?? [], b.warnings ?? []);
   const droppedFaults = mergeProblems(a.droppedFaults ?? [], b.droppedFaults ?? []);
+  const evidence = mergeEvidence(a.evidence, b.evidence);
   const tested = mergeTested(a.tested, b.tested);
   return {
     seedCount: a.seedCount + b.seedCount,
@@ -301,6 +308,7 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     rerunCount: a.rerunCount + b.rerunCount,
     mismatches: mergeProblems(a.mismatches, b.mismatches),
     ...(untested.length > 0 && { untested }),
+    ...(evidence !== undefined && { evidence }),
     ...(droppedFaults.length > 0 && { droppedFaults }),
     ...(warnings.length > 0 && { warnings }),
     ...(tested !== undefined && { tested }),

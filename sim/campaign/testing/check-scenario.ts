@@ -1,3 +1,9 @@
+import {
+  mergeEvidence,
+  missingEvidence,
+  type RunEvidence,
+  withRequested,
+} from "../../engine/contract/run-evidence.ts";
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { warningsOf } from "../../engine/contract/invariant.ts";
@@ -44,7 +50,7 @@ import { completeScenarioOf, scenarioFileOf, type ScenarioGiven } from "./scenar
 import type { GivenInvariant } from "../../engine/registry/given-invariants.ts";
 import { addInvariants, withInvariantNames, withoutInvariantObjects } from "./added-invariants.ts";
 import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
-import { errorText, failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
+import { errorText, failureText, missingEvidenceText, replayLineOf, unexpectedIn } from "./verdict.ts";
 import { existsSync } from "node:fs";
 import { isTrialScenario } from "../trials/trials.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
@@ -139,6 +145,7 @@ export async function checkScenario(
   const untested: (Untested | null)[] = [];
   const store = failingPlans === "never" ? null : testStore(folder);
   const warn = createWarner(store && testStore(join(WARNINGS, basename(folder))));
+  let evidence: RunEvidence | undefined;
   let tested: Tested | undefined;
   const expectations = expectationsFor(job.scenario, job.policy);
   let measured: readonly ExpectationTally[] = [];
@@ -147,7 +154,11 @@ export async function checkScenario(
     const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
     let outcome: Outcome;
     try {
-      outcome = await run(plan, { ...runOptions, warns: true });
+      outcome = await run(plan, {
+        ...runOptions,
+        warns: true,
+        required: isStrict ? plan.invariants : undefined,
+      });
       if (keptFile === undefined)
         outcome = await withCompanionRuns(
           outcome,
@@ -162,6 +173,7 @@ export async function checkScenario(
     if (keptFile === undefined)
       measured = mergeExpectations(measured, tallyExpectations(plan.seed, outcome, expectations));
     untested.push(untestedIn(outcome.record));
+    evidence = mergeEvidence(evidence, outcome.evidence);
     tested = mergeTested(tested, outcome.record.tested);
     const unexpected = unexpectedIn(outcome, registry, isStrict);
     if (unexpected.length === 0) return keptFile === undefined ? null : gapFailure(outcome, keptFile);
@@ -195,11 +207,14 @@ export async function checkScenario(
     return outputText(`${job.scenario.name} misses its expectations under ${job.policy}:${missed.join("")}`);
   const isTested = untested.some((each) => each === null || each.reason === "policy-unused");
   const blocked = untested.find((each) => each !== null && isBlocked(each.reason, tested));
-  return isTested && blocked === undefined
-    ? null
-    : outputText(
-        `${job.scenario.name} tested nothing under ${job.policy}:\n  ${(blocked ?? untested[0])?.summary}`,
-      );
+  if (!isTested || blocked !== undefined)
+    return outputText(
+      `${job.scenario.name} tested nothing under ${job.policy}:\n  ${(blocked ?? untested[0])?.summary}`,
+    );
+  const missing = missingEvidence(
+    withRequested(evidence, [...(job.scenario.invariants ?? []), ...added.names]),
+  );
+  return missing.length === 0 ? null : missingEvidenceText(job.scenario.name, job.policy, missing);
 }
 
 /** A regression that tests nothing fails. The plan of a seed only warns, since its failure may not have needed its faults. */

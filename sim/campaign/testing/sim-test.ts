@@ -1,3 +1,4 @@
+import { missingInOneRun } from "../../engine/contract/run-evidence.ts";
 import { expect, test } from "vitest";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { type Loaded, shown } from "../../engine/plan/load/load-problem.ts";
@@ -14,7 +15,7 @@ import { keptFolder, testStore } from "../search/plan-store.ts";
 import type { ScenarioGiven } from "./scenario-of.ts";
 import { readTestOptions, type SimTestOptions } from "./test-options.ts";
 import { failureAtCallerOf } from "./test-place.ts";
-import { failureText, replayLineOf, unexpectedIn } from "./verdict.ts";
+import { failureText, missingEvidenceText, replayLineOf, unexpectedIn } from "./verdict.ts";
 
 export interface SimTesting {
   /**
@@ -91,7 +92,8 @@ export function createSimTesting(registry: Registry): SimTesting {
       const ranWith = registryOf(outcome, registry);
       const plan = withoutInvariantObjects(outcome.plan, ranWith);
       const unexpected = unexpectedIn(outcome, ranWith, isStrict);
-      const pass = unexpected.length === 0;
+      const missing = missingInOneRun(outcome.evidence);
+      const pass = unexpected.length === 0 && missing.length === 0;
       const { testPath, currentTestName = "" } = expect.getState();
       const replayLine =
         pass || !isKept || testPath === undefined
@@ -102,7 +104,9 @@ export function createSimTesting(registry: Registry): SimTesting {
         message: () =>
           pass
             ? `${plan.scenario} with seed ${plan.seed} violates no guarantee of ${plan.policy}, but a violation was expected`
-            : failureText(outcome, unexpected, replayLine),
+            : unexpected.length === 0
+              ? missingEvidenceText(`${plan.scenario} with seed ${plan.seed}`, plan.policy, missing)
+              : failureText(outcome, unexpected, replayLine),
       };
     },
   };

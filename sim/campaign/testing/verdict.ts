@@ -1,3 +1,4 @@
+import type { MissingEvidence } from "../../engine/contract/run-evidence.ts";
 import { relative } from "node:path";
 import { commandLine } from "../report/text/command-line.ts";
 import { renderViolation } from "../report/run/certificate.ts";
@@ -56,6 +57,15 @@ export function failureText(
     ...(replayLine === null ? [] : ["", "See it again, event by event:"]),
     ...[page, replayLine].flatMap((way) => (way === null ? [] : [`  ${way}`])),
   ]);
+}
+
+/** The message of a test that found no violation, but had no chance to. */
+export function missingEvidenceText(
+  test: string,
+  policy: string,
+  missing: readonly MissingEvidence[],
+): string {
+  return message([`${test} leaves ${policy} untested:`, ...missing.map(({ summary }) => `  ${summary}`)]);
 }
 
 /** The message of a test whose run ended with an error. */

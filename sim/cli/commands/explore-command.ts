@@ -1,3 +1,4 @@
+import { failureOf } from "../../experiments/study/study-row.ts";
 import { join } from "node:path";
 import { measures } from "../../engine/check/measures/index.ts";
 import { alignedLines } from "../../campaign/report/text/columns.ts";
@@ -66,6 +67,8 @@ async function exploreStudies(
       status.clear();
       printLines(stdout, renderStudy(report, file, pageFor(stdout, env)));
       if (report.rows.some(({ failed }) => failed.count > 0)) exitCode = EXIT.violation;
+      if (report.policies.some((policy) => failureOf(report.rows, policy) !== null))
+        exitCode = EXIT.violation;
       if (flags.out === undefined) continue;
       const options = { folder: flags.out, studyFile: file, pagesMax: flags.pages, registry };
       const { page, problems } = await writeStudyReports(study, report, options);

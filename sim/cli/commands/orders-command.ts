@@ -1,3 +1,4 @@
+import { mergeEvidence, missingEvidence } from "../../engine/contract/run-evidence.ts";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { casesOf, type OrderCase, TooManyRows } from "../../experiments/orders/cases.ts";
 import { createRow, type Found, type Row } from "../../experiments/orders/row.ts";
@@ -62,10 +63,12 @@ async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags):
   printLines(stdout, [...open].map(lineOf));
   const found = new Map(rows.toReversed().flatMap(({ broken }) => [...broken]));
   for (const one of found.values()) printLines(stdout, foundLines(one, flags.reports));
+  const missing = missingEvidence(rows.map((row) => row.evidence()).reduce(mergeEvidence, undefined));
+  for (const { summary } of missing) printLines(stdout, ["", visible(`untested: ${summary}`)]);
   const asked = { isExact: flags.exact, atOnce: flags.atOnce, isInterrupted: interrupt.signal.aborted };
   printLines(stdout, ["", ...limitsOf(rows, asked), summaryOf(rows, asked)]);
   const isBroken = [...found.values()].some(({ reason }) => reason === null);
-  return interrupt.exitCode ?? (isBroken ? EXIT.violation : EXIT.ok);
+  return interrupt.exitCode ?? (isBroken || missing.length > 0 ? EXIT.violation : EXIT.ok);
 }
 
 async function rowsOf(flags: OrdersFlags, cwd: string): Promise<Row[]> {

@@ -16,7 +16,7 @@ import {
   expectedViolations,
   findingsOf,
   untestedFindings,
-  untestedReasons,
+  idleReasons,
 } from "../../campaign/search/findings.ts";
 import { groupFindings } from "../../campaign/search/finding-groups.ts";
 import { createHunt, type Hunt } from "../../campaign/search/hunt.ts";
@@ -153,7 +153,7 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
     const { rows } = hunt.report();
     return (
       untestedFindings(rows).length > 0 &&
-      rows.every(({ tally }) => tally.seedCount === 0 || untestedReasons(tally).length > 0)
+      rows.every(({ tally }) => tally.seedCount === 0 || idleReasons(tally).length > 0)
     );
   };
   const giveUpIfPointless = (): void => {

@@ -21,7 +21,7 @@ export interface RunChoice
     RunSubject,
     Omit<
       RunOptions,
-      keyof RunSubject | "stopsUs" | "warns" | "covers" | "calls" | "afterPair" | "exposePlan"
+      keyof RunSubject | "required" | "stopsUs" | "warns" | "covers" | "calls" | "afterPair" | "exposePlan"
     > {
   /** The former name of `fingerprinter`. */
   readonly witness?: RunOptions["fingerprinter"];

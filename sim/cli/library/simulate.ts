@@ -29,8 +29,7 @@ export async function simulate(options: SimulateOptions, script: Script): Promis
   if (isSubstituting()) throw new Error("simulate() cannot be called from inside another script");
   const setup = await setUpScript(registry, options);
   const unchecked = new Set<string>();
-  for (let seed = setup.seeds.first; seed <= setup.seeds.last; seed++)
-    await runScript(setup, script, seed, unchecked);
+  await runScript(setup, script, unchecked);
   for (const calls of unchecked) (setup.options.onUnchecked ?? warnOnce)(calls);
 }
 

@@ -130,7 +130,7 @@ VERDICTS
   clean     no violation
   expected  only invariants that the policy does not guarantee were violated
   unchanged --changed skipped every case
-  untested  the runs did not use the policy, or skipped all operations
+  untested  the runs did no work, never hit, or always waived a requested check
   FAILED    a guarantee was violated, a run could not finish, a repeated seed
             gave a different run, or the campaign tested nothing (no operation
             or no write succeeded, or a service never listened on its port)`,

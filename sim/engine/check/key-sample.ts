@@ -5,15 +5,18 @@ const sampled = new WeakMap<RunRecord, RunRecord>();
 
 /** Limits an invariant to the plan's sample of keys, if it has one. Only for invariants that check each key by itself. */
 export function onKeySample(invariant: Invariant): Invariant {
+  const { evidence } = invariant;
   return {
     ...invariant,
-    check(run) {
-      const keys = run.plan.keySample?.keys;
-      return invariant.check(
-        keys === undefined ? run : memoized(sampled, run, () => ofKeys(run, new Set(keys))),
-      );
-    },
+    ...(evidence && { evidence: (run, isWaived) => evidence(sampleOf(run), isWaived) }),
+    check: (run) => invariant.check(sampleOf(run)),
   };
+}
+
+/** The run with only the plan's sample of keys, if it has one. */
+export function sampleOf(run: RunRecord): RunRecord {
+  const keys = run.plan.keySample?.keys;
+  return keys === undefined ? run : memoized(sampled, run, () => ofKeys(run, new Set(keys)));
 }
 
 function ofKeys(run: RunRecord, keys: ReadonlySet<string>): RunRecord {

@@ -283,7 +283,12 @@ export interface Evidence {
   readonly checked: number;
   /** The operations that it would have judged, but for an excuse such as eviction or an exceeded fault budget. */
   readonly waived: number;
+  /** A fixed text that says why the check cannot see its data, and what to do. Runs that never check it fail as untested. */
+  readonly blindSpot?: string | undefined;
 }
+
+/** Whether an operation is among an invariant's `exemptOperations`, or ended after the guarantee did. */
+export type IsWaived = (operation: Operation) => boolean;
 
 export interface Invariant {
   readonly name: string;
@@ -316,11 +321,8 @@ export interface Invariant {
   readonly dependsOnSpeed?: boolean;
   /** The invariants that hold in every run in which this one does. */
   readonly implies?: readonly string[];
-  /**
-   * Counts what `check` judges in a run, and what it excuses. The simulator itself moves operations to `waived` if
-   * the guarantee had ended by their time. Without this function, reports have no counts for the invariant.
-   */
-  readonly evidence?: (run: RunRecord) => Evidence;
+  /** Counts what `check` judges in a run, and what it excuses. By default, each run counts as one check. */
+  readonly evidence?: (run: RunRecord, isWaived: IsWaived) => Evidence;
   /** Pure: the same record gives the same violations in the same order. */
   check(run: RunRecord): readonly Violation[];
 }

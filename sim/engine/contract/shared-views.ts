@@ -9,6 +9,7 @@ const viewsOf = new WeakMap<History, Map<unknown, unknown>>();
 
 /** The history must not change while `check` runs. */
 export function withSharedViews<Result>(history: History, check: () => Result): Result {
+  if (viewsOf.has(history)) return check();
   viewsOf.set(history, new Map());
   try {
     return check();

@@ -1,4 +1,5 @@
 /** The contract between the simulator and a system under test. */
+import type { RunEvidence } from "./run-evidence.ts";
 import type { StepNames } from "../world/faults/when.ts";
 import type { Range } from "../world/quantities/quantity-text.ts";
 import type { MachineEnv, NetworkPort } from "../world/machines/machine-env.ts";
@@ -89,6 +90,8 @@ interface Tuning {
    * its promises with all of them. Scenarios with `worlds: small` draw them.
    */
   readonly smallWorld?: SmallWorld;
+  /** For a system whose reads may miss. Runs that have unexplained misses and no hit fail as untested. */
+  readonly countHits?: (run: RunRecord) => Pick<RunEvidence, "hits" | "unexplainedMisses">;
   /** Whether the system has expensive monitors, which it leaves out of a plan with `monitors: "basic"`. */
   readonly samplesMonitors?: boolean;
   /** The parameters that the subject has in this plan. Default: those that `plan.policy` names. */

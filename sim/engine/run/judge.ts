@@ -15,26 +15,41 @@ export function judge(
   invariants: readonly Invariant[],
   guarantees: SubjectGuarantees | undefined,
 ): readonly Violation[] {
-  const { plan, history, excuses = [] } = record;
-  const endedByOf = endedPromises(guarantees, new Set(excuses.map(({ probe }) => probe)));
-  const isLossy = isBeyondLossBudget(plan, guarantees);
+  const { history } = record;
+  const waiverOf = waiversIn(record, guarantees);
   function violationsOf(invariant: Invariant): readonly Violation[] {
     const violations = asRecorded(invariant.check(record), history);
-    const isUndelivered = isLossy && invariant.dependsOnDelivery === true;
-    const waivedUs = waivedFromUs(plan, invariant);
-    const endedBy = isUndelivered
-      ? LOSSY_NETWORK
-      : (endedByOf(invariant.name) ?? (waivedUs < Infinity ? OVER_BUDGET : undefined));
-    if (endedBy === undefined || violations.length === 0) return violations;
-    if (guarantees !== undefined && !isUndelivered && invariant.isPrefixClosed === true) {
-      const endUs = endedBy === OVER_BUDGET ? Infinity : promiseEndUs(guarantees, excuses, invariant.name);
-      const before = recordUntil(record, Math.min(waivedUs, endUs));
-      const broken = asRecorded(invariant.check(before), history);
-      if (broken.length > 0) return broken;
-    }
-    return violations.map((violation) => ({ ...violation, endedBy }));
+    const waiver = violations.length === 0 ? null : waiverOf(invariant);
+    if (waiver === null) return violations;
+    const { endedBy, fromUs } = waiver;
+    const broken = fromUs === 0 ? [] : asRecorded(invariant.check(recordUntil(record, fromUs)), history);
+    return broken.length > 0 ? broken : violations.map((violation) => ({ ...violation, endedBy }));
   }
   return withSharedViews(history, () => invariants.flatMap(violationsOf));
+}
+
+interface Waiver {
+  readonly endedBy: string;
+  /** The guarantee holds for the history before this time. It is 0 if the whole run is waived. */
+  readonly fromUs: number;
+}
+
+/** @returns a function that tells what ended a guarantee in this run, or null if nothing did */
+export function waiversIn(
+  { plan, excuses = [] }: RunRecord,
+  guarantees: SubjectGuarantees | undefined,
+): (invariant: Invariant) => Waiver | null {
+  const endedByOf = endedPromises(guarantees, new Set(excuses.map(({ probe }) => probe)));
+  const isLossy = isBeyondLossBudget(plan, guarantees);
+  return (invariant) => {
+    if (isLossy && invariant.dependsOnDelivery === true) return { endedBy: LOSSY_NETWORK, fromUs: 0 };
+    const waivedUs = waivedFromUs(plan, invariant);
+    const endedBy = endedByOf(invariant.name) ?? (waivedUs < Infinity ? OVER_BUDGET : undefined);
+    if (endedBy === undefined) return null;
+    if (guarantees === undefined || invariant.isPrefixClosed !== true) return { endedBy, fromUs: 0 };
+    const endUs = endedBy === OVER_BUDGET ? Infinity : promiseEndUs(guarantees, excuses, invariant.name);
+    return { endedBy, fromUs: Math.min(waivedUs, endUs) };
+  };
 }
 
 /** Truncates the history at `untilUs`. Reads in progress are dropped, and other open operations become indeterminate. */

@@ -1,3 +1,4 @@
+import type { RunEvidence } from "../contract/run-evidence.ts";
 import type { HandSetChoices } from "../kernel/choices.ts";
 import type { DiskStatistics } from "../world/disks/disk.ts";
 import type { NetworkStatistics } from "../world/network/network.ts";
@@ -46,6 +47,8 @@ export interface Outcome {
   readonly plan: Plan;
   readonly record: RunRecord;
   readonly violations: readonly Violation[];
+  /** What each guarantee was checked on. Runs of services have `record.tested` instead. */
+  readonly evidence?: RunEvidence;
   readonly statistics: RunStatistics;
   /** From a companion run in which no write is overwritten or expires. Only if `lost-writes` is measured. */
   readonly probedWrites?: { readonly acknowledged: number; readonly lost: number };

@@ -14,6 +14,8 @@ export interface RunOptions extends Extras {
   readonly exposePlan?: ((plan: Plan) => Plan) | undefined;
   /** The invariants to check, usually those that the plan names. */
   readonly invariants: readonly Invariant[];
+  /** The invariants that the caller enforces even where the policy does not guarantee them. Only the evidence depends on it. */
+  readonly required?: readonly string[] | undefined;
   /** Receives every event. Without it the run is faster and has the same outcome. */
   readonly trace?: TraceSink | undefined;
   /** Receives the calls between programs. Without it nothing is decoded, and the run is the same. */

@@ -1,11 +1,13 @@
 /** One run of a plan: build the world, drive it, check the history. */
-import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
+import type { RunRecord, Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
+import { withSharedViews } from "../contract/shared-views.ts";
 import type { System } from "../contract/system.ts";
 import { holdGuards, suspendGuards } from "../kernel/guards.ts";
 import { NondeterminismError } from "../kernel/tripwire.ts";
 import { withoutSecretsInError } from "../text/secrets.ts";
 import { closeAccounts, collectBehaviour, collectRecord, collectStatistics, type Phases } from "./collect.ts";
+import { collectEvidence } from "./collect-evidence.ts";
 import { drive, hostDriver, type RunDriver } from "./driver.ts";
 import { judge } from "./judge.ts";
 import type { Outcome } from "./outcome.ts";
@@ -31,7 +33,7 @@ export async function run(given: Plan, options: RunOptions, driver?: RunDriver):
     const simulation = buildSimulation(plan, fitted);
     try {
       const phases = await drive(simulation, fitted, driver ?? hostDriver(simulation) ?? planDriver);
-      return checkHistory(simulation, phases, options.invariants);
+      return checkHistory(simulation, phases, options);
     } finally {
       simulation.host?.close?.();
     }
@@ -51,16 +53,21 @@ function inIsolation(plan: Plan, system: System, work: () => Promise<Outcome>): 
 }
 
 /** Collects what the clients and machines saw, and checks that record against the invariants. */
-function checkHistory(simulation: Simulation, phases: Phases, invariants: readonly Invariant[]): Outcome {
+function checkHistory(simulation: Simulation, phases: Phases, options: RunOptions): Outcome {
   const { plan, system, host, guarantees, tripwire, planChooser, kernel } = simulation;
   if (tripwire.leaks.length > 0) throw new NondeterminismError(tripwire.leaks);
 
   closeAccounts(simulation);
   const record = collectRecord(simulation, phases);
-  const check = (checked: RunRecord): readonly Violation[] => judge(checked, invariants, guarantees);
+  const check = (checked: RunRecord): readonly Violation[] => judge(checked, options.invariants, guarantees);
   return {
     plan,
-    ...(system.checkRun?.(record, check, host) ?? { record, violations: check(record) }),
+    ...(system.checkRun?.(record, check, host) ??
+      withSharedViews(record.history, () => ({
+        record,
+        violations: check(record),
+        evidence: collectEvidence(record, options, guarantees),
+      }))),
     statistics: collectStatistics(simulation, record),
     behaviour: collectBehaviour(simulation),
     choices: planChooser.handSet(),

@@ -1,4 +1,5 @@
 /** The search through the orders of one case, with what it has found. */
+import { mergeEvidence, type RunEvidence } from "../../engine/contract/run-evidence.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { holdGuards } from "../../engine/kernel/guards.ts";
@@ -32,6 +33,7 @@ export interface Row {
   readonly plan: Plan;
   /** By invariant: the first violation, and its plan. */
   readonly broken: ReadonlyMap<string, Found>;
+  readonly evidence: () => RunEvidence | undefined;
   readonly soFar: () => OrderSearch;
   /** Whether some operation sent messages after the steps, in an order that was not varied. */
   readonly wentOn: () => boolean;
@@ -48,6 +50,7 @@ export function createRow(
   const options = optionsFor(registry, plan);
   const reasonFor = reasonOf(registry, plan, false);
   const broken = new Map<string, Found>();
+  let evidence: RunEvidence | undefined;
   let wentOn = false;
   const search = searchOrders(scopeOf(plan, { atOnce, isExact }), transitions, async (beginning) => {
     const made = await runInOrder(plan, beginning, options, !isExact);
@@ -55,6 +58,7 @@ export function createRow(
       if (broken.has(violation.invariant)) continue;
       broken.set(violation.invariant, { violation, plan: made.plan, reason: reasonFor(violation) });
     }
+    evidence = mergeEvidence(evidence, made.outcome.evidence);
     wentOn ||= made.goesOn;
     return made.steps;
   });
@@ -65,6 +69,7 @@ export function createRow(
     name,
     plan,
     broken,
+    evidence: () => evidence,
     soFar: () => soFar,
     wentOn: () => wentOn,
     isOver,

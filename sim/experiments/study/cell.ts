@@ -1,3 +1,4 @@
+import { type RunEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
 import type { Figure } from "../../engine/check/measures/measure.ts";
 import { withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
@@ -57,6 +58,7 @@ export interface SeedResult {
   readonly timeCounts?: TimeCounts;
   /** The operations that the policy rejected as not supported. */
   readonly unsupported?: readonly string[];
+  readonly evidence?: RunEvidence | undefined;
   readonly isOverBudget?: boolean;
   /** Why faults of the scenario are missing from the plan. */
   readonly dropReasons?: readonly string[];
@@ -161,6 +163,7 @@ async function runSeed(
       timeCounts: countOverTime({ ...outcome.record, plan: { ...outcome.record.plan, phases: plan.phases } }),
       unsupported: unsupportedOperations(outcome.record),
       isOverBudget: outcome.record.plan.overBudget !== undefined,
+      evidence: withRequested(outcome.evidence, scenario.invariants),
       dropReasons: [...dropReasons],
       ...(scenario.network.regions !== undefined && { regions: samplesByRegion(outcome) }),
       error: null,

@@ -2,7 +2,7 @@ import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { whyUnmeasurable } from "../../engine/check/measures/expectations.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import { type Estimate, NO_ESTIMATE, seedsToSeparate, withFailures } from "./statistics.ts";
-import type { StudyRow } from "./study-row.ts";
+import { failureOf, type StudyRow } from "./study-row.ts";
 import { conditionName, isAbout, someScenario, type Study } from "./study.ts";
 import { allowsNoException, seedsToDecide, type Verdict, verdictOf } from "./verdict.ts";
 
@@ -56,7 +56,7 @@ export interface JudgedBound {
 }
 
 export interface Elimination {
-  /** The text of the bound. Null if the candidate is excluded: it left runs unfinished, or see `unsupported`. */
+  /** The text of the bound. Null if the candidate is excluded: it left runs unfinished, or see `unsupported` and `failure`. */
   readonly bound: string | null;
   readonly condition: string;
   readonly value: number | null;
@@ -64,6 +64,8 @@ export interface Elimination {
   readonly endlessCount?: number;
   /** The operations of the workload that the policy does not support. */
   readonly unsupported?: readonly string[];
+  /** A violated guarantee or missing evidence, as a phrase that follows the name of the candidate. */
+  readonly failure?: string;
   /** False if the bound is undecided or has no evidence. More seeds may then change the result. */
   readonly isCertain: boolean;
 }
@@ -141,7 +143,9 @@ function exclusionOf(rows: readonly StudyRow[]): Elimination | null {
     if (unsupported !== undefined)
       return { bound: null, condition, value: null, unsupported, isCertain: true };
   }
-  return null;
+  const [first] = rows;
+  const failure = first && failureOf(rows, first.policy);
+  return failure ? { bound: null, condition: first.condition, value: null, failure, isCertain: true } : null;
 }
 
 function eliminationOf(bounds: readonly JudgedBound[]): Elimination | null {

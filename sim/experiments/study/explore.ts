@@ -1,3 +1,4 @@
+import { mergeEvidence } from "../../engine/contract/run-evidence.ts";
 import { type Figure, type Measure, quantilesOf } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { type CellResult, type CellTask, type Curves, NOTHING, type SeedResult } from "./cell.ts";
@@ -251,6 +252,7 @@ function reportOf(
           }),
       })),
       broken: tallyBroken(cell.runs),
+      evidence: cell.runs.map(({ evidence }) => evidence).reduce(mergeEvidence, undefined),
       failed: tallyFailed(cell.runs),
       ...(unsupported.length > 0 && { unsupported }),
       arrivals: arrivalsOf(scenario),

@@ -1,3 +1,4 @@
+import { mergeEvidence, missingEvidence, type RunEvidence } from "../../engine/contract/run-evidence.ts";
 import type { Timeline } from "../../engine/check/measures/timeline.ts";
 import type { SafeLoad } from "./safe-load.ts";
 import type { Arrivals } from "./arrivals.ts";
@@ -21,6 +22,8 @@ export interface StudyRow {
   /** The difference to the baseline, one for each measure. Zeros for the baseline itself. */
   readonly differences: readonly Estimate[];
   readonly broken: readonly BrokenTally[];
+  /** What each guarantee was checked on. Older reports lack it. */
+  readonly evidence?: RunEvidence | undefined;
   /** The number of seeds that could not be finished, and why the first of them could not. */
   readonly failed: {
     readonly count: number;
@@ -62,4 +65,15 @@ export interface BrokenTally {
   readonly isPromised: boolean;
   readonly seedCount: number;
   readonly firstSeed: number;
+}
+
+/** Why a candidate would fail a campaign with the same runs, as a phrase that follows its name. Null if it would pass. */
+export function failureOf(all: readonly StudyRow[], candidate: string): string | null {
+  const rows = all.filter(({ policy }) => policy === candidate);
+  for (const { broken, condition } of rows) {
+    const first = broken.find(({ isPromised }) => isPromised);
+    if (first !== undefined) return `violates its guarantee ${first.invariant} (${condition})`;
+  }
+  const [missing] = missingEvidence(rows.map(({ evidence }) => evidence).reduce(mergeEvidence, undefined));
+  return missing === undefined ? null : `is untested. ${missing.summary}`;
 }

@@ -68,6 +68,6 @@ function whatOf({ kind, name }: Finding): string {
     bound: name,
     error: `error ${name}`,
     nondeterminism: "not deterministic",
-    untested: "nothing was tested",
+    untested: name === "always-waived" ? "a guarantee was not tested" : "nothing was tested",
   }[kind];
 }

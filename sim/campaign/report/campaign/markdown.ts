@@ -12,6 +12,7 @@ import { expectationRows, verdictWord } from "./expectations.ts";
 import { groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { verdictText } from "./verdict.ts";
+import { evidenceTexts } from "./evidence.ts";
 import { droppedFaultTexts } from "./dropped-faults.ts";
 import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
@@ -111,7 +112,11 @@ function summaryOf(
     ...list("Warnings", listedWarnings(document), (warning) =>
       item(warningTitle(warning), warning.summary, warning.replay, { story: warning.diagnosis ?? null }),
     ),
-    ...[...campaignWarnings(document.rows), ...droppedFaultTexts(document.rows)]
+    ...[
+      ...campaignWarnings(document.rows),
+      ...droppedFaultTexts(document.rows),
+      ...evidenceTexts(document.rows),
+    ]
       .slice(0, listedMax)
       .flatMap((text) => [`> ${cell(text)}`, ""]),
     ...(details?.markdownTables(document.rows, listedMax) ?? []),

@@ -3,7 +3,8 @@ import { z } from "zod";
 import { findingStorySchema } from "../../search/diagnosis.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { CampaignDocument, ListedWarning } from "../../search/document/document.ts";
-import { FINDING_KINDS, untestedReasons } from "../../search/findings.ts";
+import { evidenceSchema } from "../../search/document/document-schema.ts";
+import { evidenceBySubject, FINDING_KINDS, untestedReasons } from "../../search/findings.ts";
 import { verifyCommand } from "../text/command-line.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { keptPlanCommand } from "./kept-plans.ts";
@@ -33,6 +34,10 @@ export const runResultSchema = z
     summary: text,
     tested: z.array(text).describe("For services: what worked, and which kinds of bugs were looked for."),
     notTested: z.array(text).describe("What the verdict says nothing about."),
+    evidence: z
+      .array(evidenceSchema.extend({ subject: text }))
+      .optional()
+      .describe("For each policy: what its guarantees were checked on."),
     findings: z.array(
       z.strictObject({
         id: text,
@@ -68,6 +73,7 @@ export function runResult(
       .slice(0, 1)
       .map(({ example }) => `${scenario} tested nothing: ${example}`),
   );
+  const evidence = Array.from(evidenceBySubject(rows), ([subject, sum]) => ({ subject, ...sum }));
   return {
     kind: "cache-sim-run",
     version: 1,
@@ -75,6 +81,7 @@ export function runResult(
     summary: verdictText(document, comparison),
     tested: lines.filter((line) => !isGap(line)),
     notTested: [...new Set([...lines.filter(isGap), ...notes, ...untested, ...campaignWarnings(rows)])],
+    ...(evidence.length > 0 && { evidence }),
     findings: listedFindings(document, comparison).map((finding) => {
       const { id, kind, isKnown, diagnosis } = finding;
       const verify = diagnosis?.plan === undefined ? null : verifyCommand(diagnosis.plan, id);

@@ -20,6 +20,8 @@ import { renderAimedSteps } from "./aimed-steps.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
 import { renderComparison } from "./comparison.ts";
 import { renderCoverage } from "./coverage.ts";
+import { evidenceDetails, evidenceTexts } from "./evidence.ts";
+import { visible } from "../text/visible.ts";
 import { renderExpectations } from "./expectations.ts";
 import { renderFindings } from "./findings.ts";
 import { renderRecoveries } from "./recovery.ts";
@@ -68,6 +70,9 @@ export function renderCampaign(
     "",
     ...tableOf(document, findings, isFull, page),
     ...progressLines(rows, page),
+    ...[...evidenceTexts(rows), ...(isFull ? evidenceDetails(rows) : [])]
+      .flatMap((text) => wrap(visible(text), page.width))
+      .map(page.style.faint),
     ...(isFull ? fullSections() : []),
     ...(details?.terminalTables(rows, isFull, page) ?? []),
     ...renderAimedSteps(rows, isFull, page),

@@ -12,6 +12,7 @@ import type { CampaignDocument } from "../../search/document/document.ts";
 import { renderCheckWarnings } from "./check-warnings.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 import { droppedFaultTexts } from "./dropped-faults.ts";
+import { alwaysWaivedTexts } from "./evidence.ts";
 
 const UNREACHABLE_MAX = 10;
 
@@ -40,6 +41,7 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
   const unreachable = [...namesOf("unreachable", rows)].slice(0, UNREACHABLE_MAX);
   return [
     ...unanswered,
+    ...alwaysWaivedTexts(rows),
     ...assertionWarnings(rows),
     ...unreachable.map((text) => `Unreachable: ${text}`),
     ...codeCoverageLines(all),

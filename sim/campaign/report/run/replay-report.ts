@@ -1,3 +1,4 @@
+import { missingEvidence } from "../../../engine/contract/run-evidence.ts";
 import { untestedIn } from "../../../engine/check/untested.ts";
 import type { HandSetChoices } from "../../../engine/kernel/choices.ts";
 import { countEach } from "../../../engine/kernel/collections.ts";
@@ -52,7 +53,7 @@ export function renderReplay(
   const ranked = failuresFirst(violations, whyExpected);
   const shown = ranked.slice(0, isFull ? VIOLATIONS_SHOWN_MAX : 1);
   const [title = "", ...facts] = renderPlan(plan, page, outcome.record);
-  const untested = untestedIn(outcome.record);
+  const untested = untestedIn(outcome.record) ?? missingEvidence(outcome.evidence)[0] ?? null;
   return [
     title,
     "",

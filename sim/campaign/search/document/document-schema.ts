@@ -126,6 +126,26 @@ const expectation = z.strictObject({
   worst: z.strictObject({ seed, value: z.union([z.number(), z.literal("never")]) }).nullable(),
 });
 
+export const evidenceSchema = z.strictObject({
+  hits: count.describe("Reads that returned a stored value."),
+  unexplainedMisses: count.describe(
+    "In runs without any hit: reads that missed a value which should have been there.",
+  ),
+  guarantees: z
+    .array(
+      z.strictObject({
+        name: text,
+        checked: count.describe("The operations, keys or runs that could have violated the guarantee."),
+        waived: count.describe(
+          "Further ones that were excused, for example by eviction or the fault budget.",
+        ),
+        blindSpot: text.optional().describe("Why the check could not see its data."),
+        isRequested: z.literal(true).optional().describe("The scenario or a flag names the invariant."),
+      }),
+    )
+    .readonly(),
+});
+
 const tally = z.strictObject({
   seedCount: count,
   violatingSeedCount: count,
@@ -202,6 +222,9 @@ const tally = z.strictObject({
     .optional()
     .describe("Runs whose plan lacks a fault of the scenario, by the reason."),
   untested: problems(text).optional().describe("Runs that tested nothing, by the reason."),
+  evidence: evidenceSchema
+    .optional()
+    .describe("What each guarantee was checked on. Services have tested instead."),
   warnings: z
     .array(problem(text).extend({ story: toldStorySchema.optional() }))
     .optional()

@@ -1,3 +1,4 @@
+import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
 import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../operation-times.ts";
@@ -29,6 +30,7 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
  */
 export const acknowledgedWritesSurvive = defineInvariant({
   name: "acknowledged-writes-survive",
+  evidence: countingReads("finalAfterWrite"),
   dependsOnClocks: true,
   summary:
     "Once the system has settled, every acknowledged write can be read, unless deleted, expired or replaced.",

@@ -1,3 +1,4 @@
+import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { Invariant } from "../../contract/invariant.ts";
 import { expiryAllowanceUs } from "../operation-times.ts";
@@ -32,6 +33,7 @@ export interface LinearizableOptions {
 export function createLinearizable({ misses = "strict" }: LinearizableOptions = {}): Invariant {
   return defineInvariant({
     name: "linearizable",
+    evidence: countingReads("ofWrittenKey"),
     dependsOnClocks: true,
     isPrefixClosed: true,
     implies: [

@@ -1,3 +1,4 @@
+import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { Invariant, RunRecord } from "../../contract/invariant.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
@@ -31,6 +32,7 @@ export interface NoExpiredHitOptions {
 export function createNoExpiredHit({ copies }: NoExpiredHitOptions = {}): Invariant {
   return defineInvariant({
     name: "no-expired-hit",
+    evidence: countingReads("afterExpiry"),
     holdsAfterDataLoss: true,
     dependsOnClocks: true,
     isPrefixClosed: true,

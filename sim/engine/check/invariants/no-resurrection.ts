@@ -1,3 +1,4 @@
+import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
 import { certainlyBefore, isHit } from "../sessions/session-reads.ts";
@@ -15,6 +16,7 @@ import { lastCalledOf } from "../register/running-best.ts";
  */
 export const noResurrection = defineInvariant({
   name: "no-resurrection",
+  evidence: countingReads("afterDelete"),
   summary: "Once a delete is acknowledged, no get returns a value that was written before that delete.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,

@@ -1,3 +1,4 @@
+import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
 import { isHit } from "../sessions/session-reads.ts";
@@ -13,6 +14,7 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
  */
 export const noThinAir = defineInvariant({
   name: "no-thin-air",
+  evidence: countingReads("hits"),
   holdsAfterDataLoss: true,
   summary: "Every value that a read returns was written to that key before, by a set that did not fail.",
   check: ({ history }) =>

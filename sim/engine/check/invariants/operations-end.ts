@@ -1,3 +1,4 @@
+import { countOperations } from "../decisive-reads.ts";
 import { CLIENT_PATIENCE_MS } from "../../run/calls.ts";
 import { isPlanned, type Operation, REFUSABLE_KINDS, REFUSED } from "../../contract/history.ts";
 import type { Invariant, RunRecord } from "../../contract/invariant.ts";
@@ -31,6 +32,7 @@ const ALLOWANCE_US = CLIENT_PATIENCE_MS * 1000;
  */
 export const operationsEnd: Invariant = defineInvariant({
   name: "operations-end",
+  evidence: ({ history }, isWaived) => countOperations(history, isWaived),
   holdsAfterDataLoss: true,
   dependsOnDelivery: true,
   dependsOnSpeed: true,

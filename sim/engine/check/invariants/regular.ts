@@ -1,3 +1,4 @@
+import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
@@ -34,6 +35,7 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
  */
 export const regular = defineInvariant({
   name: "regular",
+  evidence: countingReads("ofWrittenKey"),
   dependsOnClocks: true,
   implies: ["read-your-writes", "monotonic-writes", "no-thin-air", "no-resurrection"],
   summary:

@@ -1,11 +1,13 @@
+import { countOperations, decisiveReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
-import type { MachineEnd, ReplicaEntry, RunRecord } from "../../contract/invariant.ts";
+import type { Evidence, IsWaived, MachineEnd, ReplicaEntry, RunRecord } from "../../contract/invariant.ts";
 import { byKey } from "../by-key.ts";
 import { inTimeOrder } from "../certificate.ts";
 import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../operation-times.ts";
 import { listed, placed, quoted } from "../wording.ts";
 import { defineInvariant, type Counterexample } from "../counterexample.ts";
 import { groupBy } from "../../kernel/collections.ts";
+import { survivingWrites } from "./replication-factor.ts";
 
 /**
  * When the run ends, the machines that are up agree on every key.
@@ -29,6 +31,7 @@ import { groupBy } from "../../kernel/collections.ts";
  */
 export const replicasConverge = defineInvariant({
   name: "replicas-converge",
+  evidence: countComparedKeys,
   isAtRest: true,
   looksInside: true,
   dependsOnClocks: true,
@@ -56,6 +59,23 @@ export const replicasConverge = defineInvariant({
     return [...differing, ...before.filter(({ key }) => !known.has(key))];
   },
 });
+
+const HIDDEN_DATA =
+  "reads return values, but no node shows a copy of their keys. A policy that keeps its data outside kit.store needs copyOf(key)";
+
+/** Counts the written keys. Machines that show no data agree trivially, which is no evidence. */
+function countComparedKeys(run: RunRecord, isWaived: IsWaived): Evidence {
+  const isCompared = ({ key }: Operation): boolean => run.owners(key)?.length !== 0;
+  if (run.machines.some(({ replicas }) => replicas.length > 0)) {
+    const lastWrites = [...byKey(run.history).values()].flatMap(
+      (operations) => operations.findLast(({ kind, result }) => kind !== "get" && result !== "fail") ?? [],
+    );
+    return countOperations(lastWrites, isWaived);
+  }
+  const served = new Set(decisiveReads(run).finalAfterWrite.map(({ value }) => value));
+  const hidden = survivingWrites(run).filter((write) => served.has(write.value) && isCompared(write));
+  return { checked: 0, waived: hidden.length, ...(!hidden.every(isWaived) && { blindSpot: HIDDEN_DATA }) };
+}
 
 interface Moment {
   /** The machines that were up. */

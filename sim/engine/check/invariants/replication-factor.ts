@@ -1,3 +1,5 @@
+import { byKey } from "../by-key.ts";
+import { countOperations } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../operation-times.ts";
@@ -14,6 +16,7 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
  */
 export const replicationFactor = defineInvariant({
   name: "replication-factor",
+  evidence: (run, isWaived) => countOperations(survivingWrites(run), isWaived),
   isAtRest: true,
   looksInside: true,
   dependsOnClocks: true,
@@ -33,6 +36,14 @@ export const replicationFactor = defineInvariant({
     });
   },
 });
+
+/** The last write of each key that must have a value when the run ends. */
+export function survivingWrites(run: RunRecord): Operation[] {
+  const allowanceUs = expiryAllowanceUs(run);
+  return [...byKey(run.history).values()].flatMap(
+    (operations) => certainWrite(operations, run.endUs, allowanceUs) ?? [],
+  );
+}
 
 function holdersByKey({ machines }: RunRecord): ReadonlyMap<string, ReadonlySet<string>> {
   const holders = new Map<string, Set<string>>();

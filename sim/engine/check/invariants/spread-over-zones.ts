@@ -9,6 +9,7 @@ import { defineInvariant } from "../counterexample.ts";
  */
 export const spreadOverZones = defineInvariant({
   name: "spread-over-zones",
+  evidence: ({ plan }) => ({ checked: plan.cluster.zones === undefined ? 0 : 1, waived: 0 }),
   holdsAfterDataLoss: true,
   isAtRest: true,
   isUnconditional: true,

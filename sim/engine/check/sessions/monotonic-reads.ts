@@ -1,3 +1,4 @@
+import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import { inTimeOrder } from "../certificate.ts";
 import { time } from "../../text/time-text.ts";
@@ -13,6 +14,7 @@ import { certainlyBefore, isHit, keySessions, type KeySessions } from "./session
  */
 export const monotonicReads = defineInvariant({
   name: "monotonic-reads",
+  evidence: countingReads("afterOwnHit"),
   summary: "No client reads a value that is older than one it has already read from the same key.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,

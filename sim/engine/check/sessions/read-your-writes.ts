@@ -1,3 +1,4 @@
+import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import { inTimeOrder } from "../certificate.ts";
 import { time } from "../../text/time-text.ts";
@@ -19,6 +20,7 @@ import {
  */
 export const readYourWrites = defineInvariant({
   name: "read-your-writes",
+  evidence: countingReads("afterOwnWrite"),
   summary: "No client reads a value that is older than its own write to the key.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,

@@ -1,3 +1,4 @@
+import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
@@ -86,6 +87,7 @@ function followedValues(
  */
 export const monotonicWrites = defineInvariant({
   name: "monotonic-writes",
+  evidence: countingReads("finalAfterRewrite"),
   summary: "Once the system has settled, no key holds a value that its own writer later overwrote.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,
@@ -105,6 +107,7 @@ export const monotonicWrites = defineInvariant({
  */
 export const writesFollowReads = defineInvariant({
   name: "writes-follow-reads",
+  evidence: countingReads("finalAfterReadAndWrite"),
   summary: "Once the system has settled, no key holds a value that a client read and then overwrote.",
   // What replaced it is forgotten when its grace is over, by the clock of whoever holds it.
   dependsOnClocks: true,

@@ -1,3 +1,4 @@
+import { failureOf } from "../../study/study-row.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
 import { listed } from "../../../engine/check/wording.ts";
 import type { BoundVerdict, Elimination, JudgedBound, JudgedCandidate, Tie } from "../../study/cheapest.ts";
@@ -55,6 +56,8 @@ const NO_BOUNDS = 'The study has no bounds, so it recommends no policy. Add some
 function withoutBounds(report: StudyReport, conducts: readonly Conduct[]): StudyConclusion {
   const { policies, rows, baseline, seeds } = report;
   const others = policies.flatMap((policy) => {
+    const failure = failureOf(rows, policy);
+    if (failure !== null) return [`${policy} ${failure}.`];
     const row = rows.find((each) => each.policy === policy && each.unsupported !== undefined);
     return row?.unsupported === undefined ? [] : [unsupportedText(policy, row.unsupported, row.condition)];
   });
@@ -121,10 +124,11 @@ function unsupportedText(policy: string, operations: readonly string[], conditio
 
 function eliminatedText(
   { policy, bounds = [] }: JudgedCandidate,
-  { bound, condition, value, endlessCount, unsupported, isCertain }: Elimination,
+  { bound, condition, value, endlessCount, unsupported, failure, isCertain }: Elimination,
   seeds: number,
 ): string {
   if (unsupported !== undefined) return unsupportedText(policy, unsupported, condition);
+  if (failure !== undefined) return `${policy} is excluded: it ${failure}.`;
   if (bound === null)
     return `${policy} is excluded: it could not finish ${counted(value ?? 0, "run")} (${condition}).`;
   const { verdict, estimate, seedsNeeded = null } = bounds.find((each) => each.bound === bound) ?? {};

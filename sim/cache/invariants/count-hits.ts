@@ -1,0 +1,57 @@
+/** Detects a cache that never returns a value. Most guarantees about reads hold for it, because they allow a miss. */
+import { sampleOf } from "../../engine/check/key-sample.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import { byKey } from "../../engine/check/by-key.ts";
+import { decisiveReads } from "../../engine/check/decisive-reads.ts";
+import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../../engine/check/operation-times.ts";
+import type { RegisterOperation } from "../../engine/check/register/register-operation.ts";
+import { lastCalledOf, runningBest } from "../../engine/check/register/running-best.ts";
+import { MANY_MISSES, type RunEvidence } from "../../engine/contract/run-evidence.ts";
+
+export function countHits(whole: RunRecord): Pick<RunEvidence, "hits" | "unexplainedMisses"> {
+  const run = sampleOf(whole);
+  const loads = run.history.filter(({ kind }) => kind === "getOrLoad");
+  const loadedUs = new Map(loads.map(({ value, returnUs }) => [value, returnUs]));
+  // A compare-and-set also sees a value, and so does a caller that shares a load. Neither shows that reads work.
+  const isServed = ({ asked, value, callUs }: RegisterOperation): boolean =>
+    asked?.kind === "getOrLoad" ? (loadedUs.get(value) ?? 0) <= callUs : asked?.kind !== "compareAndSet";
+  const hits = decisiveReads(run).hits.filter(isServed).length;
+  if (hits > 0) return { hits, unexplainedMisses: 0 };
+
+  const { faults, overBudget } = run.plan;
+  const lostFromUs = (overBudget?.forgettingFromMs ?? Infinity) * 1000;
+  const misses = [...byKey(run.history).values()]
+    .flatMap((operations) => missesOfLiveValues(operations, expiryAllowanceUs(run)))
+    .filter(({ read }) => read.returnUs < lostFromUs);
+  // A short script may show on purpose that a fault loses a write.
+  const isUndisturbed = ({ write, read }: Miss): boolean =>
+    !faults.some(({ startMs, endMs }) => startMs * 1000 <= read.returnUs && endMs * 1000 >= write.callUs);
+  return {
+    hits,
+    unexplainedMisses: (misses.length >= MANY_MISSES ? misses : misses.filter(isUndisturbed)).length,
+  };
+}
+
+interface Miss {
+  readonly write: Operation;
+  readonly read: Operation;
+}
+
+/** The misses that follow an acknowledged write which no delete or expiry can have removed. */
+function missesOfLiveValues(operations: readonly RegisterOperation[], allowanceUs: number): Miss[] {
+  const changes = operations.filter(({ kind, result }) => kind !== "get" && result !== "fail");
+  const lastWrite = lastCalledOf(changes.filter(({ kind, result }) => kind === "set" && result === "ok"));
+  const removesFromUs = (change: RegisterOperation): number =>
+    change.kind === "delete" ? change.callUs : expiresFromUs(change, allowanceUs);
+  const removals = changes.filter((change) => removesFromUs(change) < Infinity);
+  const lastRemoval = runningBest(removals, removesFromUs, effectEndUs);
+  return operations.flatMap((read) => {
+    if (read.kind !== "get" || read.result !== "ok" || read.value !== null) return [];
+    const write = lastWrite.below(read.callUs);
+    const removal = lastRemoval.upTo(read.returnUs);
+    return write === null || (removal !== null && effectEndUs(removal) >= write.callUs)
+      ? []
+      : { write, read };
+  });
+}

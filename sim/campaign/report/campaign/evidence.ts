@@ -1,0 +1,45 @@
+/** What the guarantees of a campaign were checked on. */
+import { isAlwaysWaived, type RunEvidence } from "../../../engine/contract/run-evidence.ts";
+import { subjectName } from "../../../engine/contract/subject.ts";
+import { sumOf } from "../../../engine/kernel/collections.ts";
+import { evidenceBySubject } from "../../search/findings.ts";
+import type { CampaignRow } from "../../search/ledger.ts";
+import { count, counted } from "../text/units.ts";
+
+/** One sentence for the whole campaign. Services and reports of earlier versions have none. */
+export function evidenceTexts(rows: readonly CampaignRow[]): string[] {
+  const all = [...evidenceBySubject(rows).values()];
+  const guarantees = all.flatMap((each) => each.guarantees);
+  if (guarantees.length === 0) return [];
+  const names = new Set(guarantees.filter(({ checked }) => checked > 0).map(({ name }) => name));
+  const hits = sumOf(all, (each) => each.hits);
+  const checked = sumOf(guarantees, (each) => each.checked);
+  const waived = sumOf(guarantees, (each) => each.waived);
+  const reads = hits === 0 ? "" : `; ${counted(hits, "read")} returned a value`;
+  return [
+    `Evidence: ${counted(checked, "check")} of ${counted(names.size, "guarantee")}, ${count(waived)} waived${reads}.`,
+  ];
+}
+
+/** Names the guarantees about which a passing campaign says nothing, although operations could have violated them. */
+export function alwaysWaivedTexts(rows: readonly CampaignRow[]): string[] {
+  return [...evidenceBySubject(rows)].flatMap(([subject, { guarantees }]) => {
+    const names = guarantees.filter(isAlwaysWaived).map(({ name }) => name);
+    return names.length === 0 ? [] : `Always waived under ${subjectName(subject)}: ${names.join(", ")}`;
+  });
+}
+
+/** The counts of each subject, for `--full`. */
+export function evidenceDetails(rows: readonly CampaignRow[]): string[] {
+  return [...evidenceBySubject(rows)].map(
+    ([subject, evidence]) => `Checks under ${subjectName(subject)}: ${countsText(evidence)}.`,
+  );
+}
+
+function countsText({ guarantees }: RunEvidence): string {
+  const texts = guarantees.map(
+    ({ name, checked, waived }) =>
+      `${name} ${count(checked)}${waived === 0 ? "" : ` (${count(waived)} waived)`}`,
+  );
+  return texts.length === 0 ? "none" : texts.join(", ");
+}

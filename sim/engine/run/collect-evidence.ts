@@ -1,0 +1,56 @@
+import type { RunEvidence } from "../contract/run-evidence.ts";
+import { promisedUntil } from "../contract/conditional-promises.ts";
+import type { Evidence, Invariant, RunRecord } from "../contract/invariant.ts";
+import { parseSubject, promisesOf } from "../contract/subject-text.ts";
+import type { SubjectGuarantees } from "../contract/system.ts";
+import { compareTexts } from "../kernel/collections.ts";
+import { clocksBeyondSkew } from "../plan/clock-band.ts";
+import { waiversIn } from "./judge.ts";
+import type { RunOptions } from "./run-options.ts";
+
+/** Counts what each guarantee has checked and waived, by the same waivers that `judge` applies to violations. */
+export function collectEvidence(
+  record: RunRecord,
+  { system, invariants, required = [] }: Pick<RunOptions, "system" | "invariants" | "required">,
+  guarantees: SubjectGuarantees | undefined,
+): RunEvidence {
+  const promised = guarantees === undefined ? [] : promisedIn(record, guarantees);
+  const waiverOf = waiversIn(record, guarantees);
+  const areClocksOff = clocksBeyondSkew(record.plan) !== null;
+  function waivedFromUs(invariant: Invariant): number {
+    if (required.includes(invariant.name)) return Infinity;
+    if (areClocksOff && invariant.dependsOnClocks === true) return 0;
+    return waiverOf(invariant)?.fromUs ?? Infinity;
+  }
+  return {
+    ...(system.countHits?.(record) ?? { hits: 0, unexplainedMisses: 0 }),
+    guarantees: invariants
+      .filter(
+        ({ name, isUnconditional }) =>
+          isUnconditional === true || promised.includes(name) || required.includes(name),
+      )
+      .map((invariant) => ({
+        name: invariant.name,
+        ...evidenceOf(invariant, record, waivedFromUs(invariant)),
+      }))
+      .sort((a, b) => compareTexts(a.name, b.name)),
+  };
+}
+
+function promisedIn({ plan }: RunRecord, guarantees: SubjectGuarantees): string[] {
+  const { parameters = {} } = parseSubject(plan.policy, guarantees.parameters) ?? {};
+  return [...promisesOf(guarantees, parameters, plan.cluster.replication), ...promisedUntil(guarantees)];
+}
+
+const ONE_RUN: Evidence = { checked: 1, waived: 0 };
+
+function evidenceOf(invariant: Invariant, record: RunRecord, waivedFromUs: number): Evidence {
+  const exempt = invariant.exemptOperations?.(record) ?? [];
+  const ids = exempt.length === 0 ? undefined : new Set(exempt.map(({ id }) => id));
+  const evidence =
+    invariant.evidence?.(
+      record,
+      ({ id, returnUs }) => (waivedFromUs < Infinity && returnUs >= waivedFromUs) || ids?.has(id) === true,
+    ) ?? ONE_RUN;
+  return waivedFromUs > 0 ? evidence : { checked: 0, waived: evidence.checked + evidence.waived };
+}
