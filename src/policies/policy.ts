@@ -322,7 +322,10 @@ export interface PolicyNode {
    * Values are JSON data, maps or sets. It is called after each event of a recorded run, and must not change anything.
    */
   readonly variables?: () => Readonly<Record<string, unknown>>;
-  /** Like `variables`, for a policy that keeps its data outside `kit.store`: this node's copy of a key, or null if it has none. */
+  /**
+   * Like `variables`, for a policy that keeps its data outside `kit.store`: this node's copy of a key, or null if it has none.
+   * The checks `replicas-converge` and `replication-factor` read it too.
+   */
   readonly copyOf?: (key: string) => unknown;
   /** For how long a node may serve reads alone after the others have left its epoch. A flush waits so long. Default: 0. */
   readonly leaseMs?: number;

@@ -22,6 +22,7 @@ import { type Watches, watchIncarnation } from "../monitors/watches.ts";
 import { type Contents, lateNode, nodeOf } from "./cache-node.ts";
 import { fingerprint, replicasOf } from "./cache-replicas.ts";
 import { knownMembers, membersOf } from "./cache-members.ts";
+import { notingWrites, ownCopiesOf } from "./own-copies.ts";
 import { withProcessClock } from "./process-clock.ts";
 import { serializerOf } from "./serializer.ts";
 import type { Starts } from "./other-release.ts";
@@ -55,7 +56,10 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const ending = createEnding(machine, plan.cluster.transport === "connections");
   const files = sharedFiles(plan, machine);
   let policyNode: PolicyNode | undefined;
-  const observed: Policy = { ...watches.policy, create: (kit) => (policyNode = watches.policy.create(kit)) };
+  const observed: Policy = {
+    ...watches.policy,
+    create: (kit) => (policyNode = notingWrites(watches.policy.create(kit), plan)),
+  };
   const given = optionsOf(incarnation, observed, watches, ending, files);
   const { options, contents, metered } = withLargeStore(
     incarnation,
@@ -170,7 +174,9 @@ function contentsOf(
   return {
     // Not every policy can change its members.
     members: (cache) => (policy.hasFixedOwners ? knownMembers(cache, changes) : null),
-    replicas: (cache) => replicasOf(plan, cache.getStateSnapshot(), nowMs(), ends, fingerprintOf, values),
+    replicas: (cache) =>
+      ownCopiesOf(policyNode(), plan, values) ??
+      replicasOf(plan, cache.getStateSnapshot(), nowMs(), ends, fingerprintOf, values),
     changes,
     gauges,
     leftovers,

@@ -19,6 +19,8 @@ export interface ReplicaEntry {
   readonly fingerprint: string;
   /** The stored value; null for a tombstone. */
   readonly value: string | null;
+  /** Set if `value` only describes the record, so that the write and its expiry are unknown. */
+  readonly isOpaque?: true | undefined;
   /** Another machine, whose clock is a little ahead, may have cleared the record away already. */
   readonly isEnding?: true | undefined;
   /** How long the value still lives here. Only where each machine has an expiry time of its own. */

@@ -166,8 +166,8 @@ function withoutExpired(
     expired.add(write.value);
     if (mayBeLast(write, operations)) expired.add(null);
   }
-  const livesOn = ({ value, isEnding, remainingMs = Infinity }: ReplicaEntry): boolean =>
-    isEnding !== true && remainingMs * 1000 > allowanceUs && !expired.has(value);
+  const livesOn = ({ value, isOpaque, isEnding, remainingMs = Infinity }: ReplicaEntry): boolean =>
+    isEnding !== true && remainingMs * 1000 > allowanceUs && !expired.has(isOpaque ? null : value);
   return new Map([...copies].filter(([, entry]) => livesOn(entry)));
 }
 

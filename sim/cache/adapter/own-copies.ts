@@ -1,0 +1,86 @@
+/** The replicas of a policy that keeps its data outside `kit.store`, and shows it through `copyOf`. */
+import { namedKeyOf } from "../../../src/base/key-names.ts";
+import type { PolicyNode } from "../../../src/index.ts";
+import type { Values } from "../../../src/storage/store/serializer.ts";
+import { decodeStored } from "../../../src/storage/store/stored-value.ts";
+import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { compareTexts, memoized } from "../../engine/kernel/collections.ts";
+import { storedKeyOf } from "./protocols.ts";
+
+/** By key, the values that any node was asked to store. `copyOf` cannot list keys, and the plan of a script names none. */
+const writtenByPlan = new WeakMap<Plan, Map<string, Set<string>>>();
+
+export function notingWrites(node: PolicyNode, plan: Plan): PolicyNode {
+  if (node.copyOf === undefined) return node;
+  const written = memoized(writtenByPlan, plan, () => new Map<string, Set<string>>());
+  function noted({ key }: { readonly key: string }, value: string): string {
+    memoized(written, key, () => new Set<string>()).add(value);
+    return value;
+  }
+  const fill = node.fill?.bind(node);
+  const compareAndSet = node.compareAndSet?.bind(node);
+  return {
+    ...node,
+    set: (operation, value, ...rest) => node.set(operation, noted(operation, value), ...rest),
+    ...(fill && { fill: (operation, value, ...rest) => fill(operation, noted(operation, value), ...rest) }),
+    ...(compareAndSet && {
+      compareAndSet: (operation, expected, value, ...rest) =>
+        compareAndSet(operation, expected, noted(operation, value), ...rest),
+    }),
+  };
+}
+
+/** Null if the policy has no `copyOf`. */
+export function ownCopiesOf(
+  node: PolicyNode | undefined,
+  plan: Plan,
+  { decode }: Pick<Values, "decode">,
+): ReplicaEntry[] | null {
+  if (node?.copyOf === undefined || plan.protocol === "groups") return null;
+  const entries = [...(writtenByPlan.get(plan) ?? [])].flatMap(([stored, written]): ReplicaEntry[] => {
+    const key = namedKeyOf(stored)?.key;
+    if (key === undefined || storedKeyOf(plan, key) !== stored) return [];
+    const copy = readCopy(node, stored, written);
+    if (copy === null) return [];
+    const { text, values } = copy;
+    const [value] = values;
+    // The rest of a copy, such as its time of arrival, may rightly differ between nodes.
+    return value !== undefined && values.size === 1
+      ? [{ key, fingerprint: value, value: decode<string>(decodeStored(value).json) }]
+      : [{ key, fingerprint: text, value: text, isOpaque: true }];
+  });
+  return entries.sort((a, b) => compareTexts(a.key, b.key));
+}
+
+interface Copy {
+  readonly text: string;
+  readonly values: ReadonlySet<string>;
+}
+
+/** Null for a missing key or a tombstone. An error of `copyOf` also counts as no copy, and `replay --state` shows it. */
+function readCopy(node: PolicyNode, key: string, written: ReadonlySet<string>): Copy | null {
+  try {
+    const copy = node.copyOf?.(key) ?? null;
+    if (copy === null || (typeof copy === "object" && "value" in copy && copy.value === null)) return null;
+    return describeCopy(copy, written);
+  } catch {
+    return null;
+  }
+}
+
+/** A copy as JSON that does not depend on the order of its fields, and the written values that it contains. */
+function describeCopy(copy: unknown, written: ReadonlySet<string>): Copy {
+  const values = new Set<string>();
+  const text = JSON.stringify(copy, (_name, part: unknown) => {
+    if (typeof part === "string" && written.has(part)) values.add(part);
+    if (typeof part === "bigint") return String(part);
+    if (typeof part !== "object" || part === null || Array.isArray(part)) return part;
+    if (part instanceof Set)
+      return [...(part as Set<unknown>)].sort((a, b) => compareTexts(String(a), String(b)));
+    const fields: [unknown, unknown][] =
+      part instanceof Map ? [...(part as Map<unknown, unknown>)] : Object.entries(part);
+    return Object.fromEntries(fields.sort(([a], [b]) => compareTexts(String(a), String(b)))) as unknown;
+  });
+  return { text, values };
+}
