@@ -7,7 +7,7 @@ import { minorityOf } from "../../sim/engine/plan/scenario/scenario.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import { withSubjectFiles } from "../../sim/engine/registry/with-files.ts";
 import { cacheSystem } from "../../sim/cache/cache.ts";
-import { type Durability, policies, type Policy, type PolicyPromise } from "../../src/index.ts";
+import { type Durability, policies, type Policy } from "../../src/index.ts";
 import { plainCache } from "./plain-cache.ts";
 import { loadedScenario, scenarioNames } from "./scenario-files.ts";
 
@@ -44,8 +44,11 @@ export function testKeptPromises(
     ways.map((way, place) => ({ ...way, place })).filter(({ policy }) => policy.promises.length > 0),
   )("policy $name, in $durability, keeps its promises in", ({ policy, durability, place }) => {
     const until = Object.entries(policy.promisesUntil ?? {});
-    const names = [...policy.promises, ...until.flatMap(([, promises]) => promises)];
-    const promised = invariants.filter(({ name }) => names.includes(name as PolicyPromise));
+    const declared: string[] = [...policy.promises, ...until.flatMap(([, promises]) => promises)];
+    const promised = invariants.filter(
+      ({ name, isUnconditional }) => isUnconditional === true || declared.includes(name),
+    );
+    const names = promised.map(({ name }) => name);
 
     const meant = scenarios.filter(
       ({ loaded }, index) =>
