@@ -15,7 +15,17 @@ function reportText(file: string): string {
 describe("the report of a campaign", () => {
   test("is the same with one worker and two, and when the shards of it are merged", async () => {
     const cwd = emptyFolder();
-    const args = ["run", "calm", "partition-heal", "--seeds", isFull ? "1..9" : "1..4"];
+    const args = [
+      "run",
+      "calm",
+      "partition-heal",
+      "--policy",
+      "naive",
+      "--policy",
+      "abd",
+      "--seeds",
+      isFull ? "1..9" : "1..4",
+    ];
     const at = (name: string): string[] => ["--output", `json=${name}.json`, "--reports", name];
     for (const workers of ["1", "2"]) {
       const { code } = await cli([...args, "--workers", workers, ...at(`whole-${workers}`)], { cwd });

@@ -6,7 +6,10 @@ import { isFull } from "../support/depth.ts";
 
 test.runIf(isFull)("a campaign is readable in a narrow window", async () => {
   const options = { cwd: scenarioFolder(), env: { COLUMNS: "60" } };
-  const { stdout } = await cli(["run", "ttl-expiry", "--seeds", "1..5"], options);
+  const { stdout } = await cli(
+    ["run", "ttl-expiry", "--policy", "naive", "--policy", "abd", "--seeds", "1..5"],
+    options,
+  );
   const lines = linesOf(stdout).filter((line) => !/^ {2}npx |seeds, first|^OK:/.test(line));
   expect(lines.length).toBeGreaterThan(10);
   for (const line of lines) expect(line.length).toBeLessThanOrEqual(60);

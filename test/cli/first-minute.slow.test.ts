@@ -33,7 +33,7 @@ describe("a campaign of everything", () => {
     expect(lines[0]).toBe("seeds 1..6");
     expect(stdout).toMatch(/\nOne counterexample .*--open[^]*\n {2}operation +machine +ms +what +result\n/);
     expect(stdout).toMatch(/^stormy +abd +6 .* clean$/m);
-    expect(lines.at(-1)).toMatch(/^OK: no unexpected violation; 12 runs/);
+    expect(lines.at(-1)).toMatch(/^OK: no unexpected violation; 24 runs/);
     // What was expected leaves no files.
     expect(readdirSync(cwd).sort()).toEqual(["scenarios", "xdg-open"]);
 

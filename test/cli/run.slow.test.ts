@@ -6,7 +6,7 @@ import { cli, emptyFolder, linesOf, root, scenarioFolder } from "../support/cli.
 import { isFull, sampled } from "../support/depth.ts";
 
 describe("a campaign", () => {
-  test("shows the baseline broken as expected, the sound one clean, and how to replay", async () => {
+  test("shows the baseline broken as expected, the sound ones clean, and how to replay", async () => {
     const cwd = emptyFolder();
     const { code, stdout } = await cli(["run", "partition-heal", "--seeds", "1..4"], { cwd });
     expect(code).toBe(0);
@@ -19,9 +19,13 @@ describe("a campaign", () => {
     expect(stdout).not.toMatch(/Coverage|Recovery|nothing was broken/);
     expect(header).toMatch(/scenario +policy +seeds +virtual +operations +events\/s +verdict +violations/);
     expect(naive).toMatch(/^partition-heal +naive +4 +1 m 12 s +500 +[\d,]+ +expected +\S+ \d+/);
-    expect(rest.find((line) => /^partition-heal +abd/.test(line))).toMatch(/clean$/);
+    const clean = rest.flatMap((line) => /^partition-heal +(\S+) .* clean$/.exec(line)?.[1] ?? []);
+    expect(clean).toEqual(["abd", "paxos", "multi-paxos"]);
+    expect(stdout).toMatch(
+      /^Evidence: [\d,]+ checks of \d+ guarantees, 0 waived; [\d,]+ reads returned a value/m,
+    );
     expect(linesOf(stdout).at(-1)).toMatch(
-      /^OK: no unexpected violation; 8 runs, 2 m 32 s of virtual time in/,
+      /^OK: no unexpected violation; 16 runs, 5 m \d+ s of virtual time in/,
     );
 
     const command = /npx cache-sim (replay \S+ --policy naive --seed \d+)/.exec(stdout)?.[1] ?? "";

@@ -12,8 +12,8 @@ export interface FileJob extends Job {
   readonly file: string;
 }
 
-/** A baseline that breaks, and a sound policy that must not. */
-export const USUAL_POLICIES = ["naive", "abd"];
+/** A baseline that breaks, the simplest sound policy, the server's default and the recommended one. */
+const USUAL_POLICIES = ["naive", "abd", "paxos", "multi-paxos"];
 
 /**
  * Every scenario under every subject, in the order given. Throws a UsageError with everything that is wrong with

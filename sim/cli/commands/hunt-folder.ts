@@ -8,7 +8,6 @@ import { soundPolicies } from "../known.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { UsageError } from "../usage-error.ts";
 import { requireWritableFolder } from "../write-problem.ts";
-import { USUAL_POLICIES } from "./campaign-jobs.ts";
 import { documentIn } from "./document-file.ts";
 import { type HuntLock, lockHunt } from "./hunt-lock.ts";
 import { requireFolder } from "./prepare-campaign.ts";
@@ -50,7 +49,7 @@ export function earlierHunt(folder: string, shard: Shard | null): CampaignDocume
 const FORMER_POLICIES = [
   ["abd", "quorum", "async-primary", "paxos", "raft", "chain"],
   ["abd", "quorum", "async-primary", "paxos"],
-  USUAL_POLICIES,
+  ["naive", "abd"],
 ];
 
 /** The policies of a hunt that names none. One that an earlier release began keeps the default of that release. */
