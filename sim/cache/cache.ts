@@ -38,6 +38,8 @@ import { cacheWorkload } from "./workload/index.ts";
 import { isJoining } from "./adapter/incarnation.ts";
 import { withLeadership } from "./adapter/leadership.ts";
 import { createMessageNamer, ownKindOf } from "./adapter/message-names.ts";
+import { reportsStatus } from "./adapter/cache-status.ts";
+import { hasFault } from "./adapter/uses.ts";
 import { boot } from "./adapter/boot.ts";
 import { exchangeOf, watchMemory } from "./adapter/memory.ts";
 
@@ -118,6 +120,7 @@ export function createCacheSystem(
     }),
     tellsRecovery: true,
     countHits,
+    reportsStatus,
     samplesMonitors: true,
     protocols: PROTOCOLS,
     tell: describeCacheEvent,
@@ -125,11 +128,14 @@ export function createCacheSystem(
       // Clearing moves the keys of a namespace to others.
       if (plan.protocol === "groups") return [];
       if (!policyOf(plan, choice).hasFixedOwners) return null;
+      // Keys are placed by the names of the nodes.
+      if (hasFault(plan, "new-name") && membersAtLast(plan).length > plan.cluster.replication) return [];
       return placementOf(plan).ownersOf(storedKeyOf(plan, key));
     },
     primaries(key, plan) {
       // A deletion moves the key, and nobody knows in advance where to.
       if (plan.protocol === "groups" && refuses(plan)) return membersAtLast(plan);
+      if (hasFault(plan, "new-name")) return membersAtLast(plan);
       const placement = placementOf(plan);
       return askedKeysOf(plan, key).flatMap((asked) => placement.ownersOf(asked).slice(0, 1));
     },

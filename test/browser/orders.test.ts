@@ -2,7 +2,7 @@ import { basename } from "node:path";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { byKey } from "../../sim/engine/check/by-key.ts";
-import { invariants } from "../../sim/cache/invariants/index.ts";
+import { invariants, knownInvariants } from "../../sim/cache/invariants/index.ts";
 import { htmlPage } from "../../sim/campaign/report/html/index.ts";
 import type { Operation } from "../../sim/engine/contract/history.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
@@ -15,7 +15,7 @@ import { loadedScenario } from "../support/scenario-files.ts";
 import { describeInBrowser, useBrowser } from "./chromium.ts";
 import { sampled } from "../support/depth.ts";
 
-const registry = { systems, invariants };
+const registry = { systems, invariants: knownInvariants };
 const [system] = systems;
 
 /** Plans that are kept, and failures of some scenarios. */

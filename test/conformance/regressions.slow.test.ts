@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { describe, expect, test } from "vitest";
-import { invariants } from "../../sim/cache/invariants/index.ts";
+import { knownInvariants as invariants } from "../../sim/cache/invariants/index.ts";
 import { readRegression, replayRegression } from "../../sim/engine/regressions/regressions.ts";
 import { regressionStore } from "../../sim/campaign/search/plan-store.ts";
 import { systems } from "../../sim/cache/index.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { invariants } from "../../sim/cache/invariants/index.ts";
+import { knownInvariants as invariants } from "../../sim/cache/invariants/index.ts";
 import { planOf } from "../../sim/engine/registry/registry.ts";
 import { cacheSystem } from "../../sim/cache/cache.ts";
 import { recordedChoices } from "../support/recorded-choices.ts";

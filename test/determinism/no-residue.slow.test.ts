@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { invariants } from "../../sim/cache/invariants/index.ts";
+import { knownInvariants as invariants } from "../../sim/cache/invariants/index.ts";
 import { AbortedError, RunawayError } from "../../sim/engine/kernel/kernel.ts";
 import { NondeterminismError } from "../../sim/engine/kernel/tripwire.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";

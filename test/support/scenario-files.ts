@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { invariants } from "../../sim/cache/invariants/index.ts";
+import { knownInvariants } from "../../sim/cache/invariants/index.ts";
 import { presentSubjects } from "../../sim/engine/contract/subject-text.ts";
 import { packageFile } from "../../sim/engine/files/package-files.ts";
 import { readScenario } from "../../sim/engine/plan/load/load-file.ts";
@@ -13,7 +13,7 @@ const folder = fileURLToPath(packageFile("scenarios/"));
 const known = {
   systems: systems.map(({ name }) => name),
   policies: systems.flatMap(({ policies }) => policies.map(({ name }) => name)),
-  invariants: invariants.map(({ name }) => name),
+  invariants: knownInvariants.map(({ name }) => name),
 };
 
 /** The names of the scenarios that come with the harness. */

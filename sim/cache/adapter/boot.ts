@@ -97,8 +97,9 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   }
   if (journal !== null) {
     const requireAll = requireKept(machine, plan, incarnation.graceMs);
-    // A single node on a replaced disk has nobody to catch up from, so it rightly serves at once, without its old records.
-    const hasLostOnlyDisk = plan.cluster.machines.length === 1 && machine.disk.number > 1;
+    // A single node on a replaced or damaged disk has nobody to catch up from, so it rightly serves at once, without its old records.
+    const hasLostOnlyDisk =
+      plan.cluster.machines.length === 1 && (machine.disk.number > 1 || hasRotted(plan, machine));
     const performerAfter = (cache: Cache) => {
       // The node goes on, and the run breaks `no-unhandled-rejection`.
       if (!hasLostOnlyDisk) void unmetered((nowMs: number) => requireAll(cache, nowMs))(incarnation.nowMs());
@@ -112,6 +113,10 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const isStartedAsNew = plan.thresholds?.["toldNew"] !== undefined && machine.incarnation === 1;
   const cache = starts.createCache(isStartedAsNew ? { ...options, start: "new" } : options);
   return nodeOf(plan, contents, () => cache, performerOf(cache));
+}
+
+function hasRotted({ faults }: Plan, machine: MachineEnv): boolean {
+  return faults.some(({ kind, startMs }) => kind === "bit-rot" && startMs * 1000 <= machine.trueUs());
 }
 
 function optionsOf(
@@ -160,7 +165,7 @@ function contentsOf(
   policyNode: Contents["policyNode"],
 ): Contents {
   const { plan, policy, ttlMode, graceMs, nowMs } = incarnation;
-  const { changes, gauges, leftovers, cutOff } = watches;
+  const { changes, gauges, leftovers, cutOff, status = () => null } = watches;
   const fingerprintOf = policy.hasFixedOwners
     ? (record: CacheRecord) => fingerprint(record, ttlMode)
     : ({ value }: CacheRecord) => String(value);
@@ -182,6 +187,7 @@ function contentsOf(
     leftovers,
     end: (cache) => ending.end(cache),
     cutOff,
+    status,
     policyNode,
   };
 }

@@ -2,6 +2,7 @@
 import type { Cache, Member } from "../../../src/index.ts";
 import type { KnownMembers, MembersChange } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { machineNamed } from "../../engine/world/machines/machine-names.ts";
 import type { ChangeWatch } from "../monitors/change-watch.ts";
 import { messageOf } from "../../../src/base/errors.ts";
 
@@ -25,13 +26,14 @@ export function membersOf(plan: Plan, ids: readonly string[]): Member[] {
 export function knownMembers(cache: Cache, watch: Pick<ChangeWatch, "standbysBeside">): KnownMembers {
   const { configuration, votes } = cache.getStateSnapshot().membership;
   const { epoch, members, previous } = configuration;
-  const ids = members.map(({ id }) => id);
+  const ids = members.map(({ id }) => machineNamed(id));
   const standbys = watch.standbysBeside(ids);
   return {
     epoch,
     members: ids,
     ...(standbys.length > 0 && { standbys }),
-    isChanging: previous !== null || votes.accepted !== null,
+    // A machine that is a member under two names has not yet replaced its former self.
+    isChanging: previous !== null || votes.accepted !== null || new Set(ids).size < ids.length,
   };
 }
 

@@ -6,6 +6,7 @@ import type { Gauge, Tally } from "../../engine/contract/accounts.ts";
 import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
 import type { KnownMembers } from "../../engine/contract/members.ts";
 import type { ChangeWatch } from "../monitors/change-watch.ts";
+import type { NodeStatus } from "../../engine/contract/node-status.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { SystemNode } from "../../engine/contract/system-node.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
@@ -14,7 +15,7 @@ import { administer } from "./cache-members.ts";
 import { createSnapshots } from "./cache-snapshot.ts";
 import type { PolicyNode } from "../../../src/policies/policy.ts";
 import { serverCountsOf } from "./redis-operations.ts";
-import { countsOthers, mayPeekAlone, sendsSeveralCommands } from "./uses.ts";
+import { countsOthers, hasFault, mayPeekAlone, sendsSeveralCommands } from "./uses.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { CacheState } from "../../../src/base/state.ts";
 
@@ -31,6 +32,7 @@ export interface Contents {
   readonly leftovers: (cache: Cache) => Gauge[];
   readonly end: (cache: Cache) => Promise<void>;
   readonly cutOff: () => void;
+  readonly status: () => NodeStatus | null;
   readonly policyNode: () => PolicyNode | undefined;
 }
 
@@ -50,6 +52,8 @@ export function lateNode(
       try {
         cache = await start();
       } catch (error) {
+        // The node stays down until its operator replaces the disk.
+        if (isForeignDiskError(error) && hasFault(plan, "foreign-disk")) return;
         if (MISTAKES.some((kind) => error instanceof kind)) throw error;
         // The process ends because it cannot write to the disk, and its supervisor starts it again.
         await clock.sleep(ms(RESTART_MS));
@@ -66,6 +70,10 @@ export function lateNode(
     () => cache,
     async (request) => performing?.(request) ?? { result: "fail", value: null, error: STARTING },
   );
+}
+
+function isForeignDiskError(error: unknown): boolean {
+  return error instanceof ProblemError && error.problem.code === "other-cluster";
 }
 
 const firstIncarnations = new WeakMap<Cache, number>();
@@ -99,7 +107,7 @@ function talliesIn(cache: Cache, plan: Plan): Tally[] {
 /** @param present returns null while the cache has not started */
 export function nodeOf(
   plan: Plan,
-  { members, changes, replicas, gauges, leftovers, end, cutOff, policyNode }: Contents,
+  { members, changes, replicas, gauges, leftovers, end, cutOff, status, policyNode }: Contents,
   present: () => Cache | null,
   perform: SystemNode["perform"],
 ): SystemNode {
@@ -124,6 +132,7 @@ export function nodeOf(
     leftovers: () => ask(leftovers, []),
     leave: () => ask<Promise<void> | null>(end, null),
     cutOff,
+    status,
     snapshot: createSnapshots(() => present()?.getStateSnapshot() ?? null, policyNode, plan),
   };
 }

@@ -254,7 +254,7 @@ export interface Keeping {
 }
 
 export function keepingOf(
-  { cluster, faults, timing, thresholds }: Plan,
+  { cluster, disk, faults, timing, thresholds }: Plan,
   { endsWithOperations = false, hasFixedOwners }: Pick<Policy, "endsWithOperations" | "hasFixedOwners">,
 ): Keeping {
   const { replication } = cluster;
@@ -263,7 +263,7 @@ export function keepingOf(
   return {
     forgetsSoon: endsWithOperations && expiryMs <= SOON_MS && shortPercent > 100 * replication,
     replication: hasFixedOwners ? replication : null,
-    fillsDisks: faults.some(({ kind }) => kind === "full-disk"),
+    fillsDisks: disk?.capacityBytes !== undefined || faults.some(({ kind }) => kind === "full-disk"),
     ...(cluster.discovery === true && { addresses: membersAtFirst({ cluster }) }),
   };
 }

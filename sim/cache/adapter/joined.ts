@@ -11,7 +11,7 @@ import type { SystemNote } from "../../engine/contract/system-note.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { createSimulatedSockets } from "./sockets.ts";
 import { zonesOf } from "./cache-members.ts";
-import { corrupts } from "./uses.ts";
+import { corrupts, hasFault } from "./uses.ts";
 
 const PORT = 7400;
 
@@ -50,6 +50,7 @@ const NEVER: ReadonlySet<string> = new Set<Problem["code"]>([
 
 /** Whether operators would look for something that is not there. */
 function isNone({ code }: Problem, plan: Plan): boolean {
+  if (code === "other-cluster" && hasFault(plan, "foreign-disk")) return false;
   // A greeting that was damaged proves nothing.
   return NEVER.has(code) && !(code === "wrong-secret" && corrupts(plan));
 }
@@ -69,7 +70,7 @@ export function join(
   disk: Disk | undefined,
 ): Promise<ClusterCache> {
   const { replication } = plan.cluster;
-  const comeAndGo = plan.changes !== undefined;
+  const comeAndGo = plan.changes !== undefined || hasFault(plan, "new-name");
   const { transport: _, members: __, clock, ...cache } = options;
   const relay = machine.network as Relay;
   const read = readClusterOptions(
@@ -82,7 +83,7 @@ export function join(
       // The smallest possible number, because later nodes join the cluster.
       expect: replication,
       replication,
-      name: machine.id,
+      name: machine.newName ?? machine.id,
       zone: zonesOf(plan).get(machine.id),
       secret: "simulated",
       sockets: createSimulatedSockets(machine.sockets),

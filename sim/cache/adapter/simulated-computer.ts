@@ -31,6 +31,10 @@ function problem(code: keyof typeof PROBLEMS, path = ""): Error {
 /** Leads to another file of its folder. */
 class Link extends StoredFile {
   target = "";
+
+  override copy(): Link {
+    return Object.assign(new Link({ ...this.attributes }), { target: this.target });
+  }
 }
 
 /** A socket. It stays when the process that listened is gone. */

@@ -95,3 +95,10 @@ export function corrupts({ faults, network }: Pick<Plan, "faults" | "network">):
   const settings = [network, network.crossZone, ...(network.links ?? [])];
   return faults.some(({ kind }) => kind === "corrupt") || settings.some((each) => (each?.corrupt ?? 0) > 0);
 }
+
+export function hasFault(
+  { faults }: Pick<Plan, "faults">,
+  ...kinds: readonly Plan["faults"][number]["kind"][]
+): boolean {
+  return faults.some(({ kind }) => kinds.includes(kind));
+}

@@ -8,6 +8,10 @@ import { exclusiveLocks } from "./exclusive-locks.ts";
 import { withFinalMisses } from "./final-misses.ts";
 import { judgingHits, unlessEvicted, unlessFull, unlessOutOfRoom, unlessRefused } from "./with-eviction.ts";
 import { healthFollowsHistory } from "./health-follows-history.ts";
+import { honestReadiness } from "./honest-readiness.ts";
+import { noOutdatedHit } from "./no-outdated-hit.ts";
+import { noSilentFailure } from "./no-silent-failure.ts";
+import { rejectionsHaveCauses } from "./rejections-have-causes.ts";
 import { hotKeysSurvive } from "./hot-keys-survive.ts";
 import { increments } from "./increments.ts";
 import { withContinuedEviction } from "./keeps-evicting.ts";
@@ -44,7 +48,7 @@ const noEarlyFailures: Invariant = {
   check: () => [],
 };
 
-/** All invariants of the cache. To add one, write its file and name it here. */
+/** The invariants that plans of the cache check by default. To add one, write its file and name it here. */
 export const invariants: readonly Invariant[] = [
   ...[
     withFinalMisses(judgingHits(linearizable)),
@@ -85,6 +89,14 @@ export const invariants: readonly Invariant[] = [
   noUnhandledRejection,
 ];
 
+/** Every invariant that a plan may name. */
+export const knownInvariants: readonly Invariant[] = [
+  ...invariants,
+  ...[honestReadiness, noSilentFailure, rejectionsHaveCauses, onKeySample(noOutdatedHit)].map(
+    (invariant) => ({ ...invariant, isOptIn: true }),
+  ),
+];
+
 export function invariantByName(name: string): Invariant | undefined {
-  return invariants.find((invariant) => invariant.name === name);
+  return knownInvariants.find((invariant) => invariant.name === name);
 }

@@ -10,10 +10,11 @@ import type { Contents } from "../adapter/cache-node.ts";
 import { REMOVE_AFTER_MS } from "../adapter/joined.ts";
 import { openFolder } from "../adapter/wal-folder.ts";
 import { evicts, keepingOf, refuses } from "../adapter/cache-settings.ts";
-import { isRegular } from "../adapter/uses.ts";
+import { hasFault, isRegular } from "../adapter/uses.ts";
 import { checkedIn, mistakeIn, stateIn } from "../adapter/cache-states.ts";
 import { type Incarnation, isJoining, JOURNAL_ENTRIES_MAX, LOG_SLACK_BYTES } from "../adapter/incarnation.ts";
 import { createAuditTail, createTrailWatch } from "./event-watches.ts";
+import { createStatusWatch, reportsStatus } from "../adapter/cache-status.ts";
 import { createFigures } from "./statistics.ts";
 import type { Holdings } from "./holdings.ts";
 import { type FullStarts, watchFullStarts, watchJournal } from "./wal-size.ts";
@@ -45,6 +46,7 @@ export interface Watches extends Pick<Contents, "changes" | "gauges" | "leftover
   /** Null if the node has no journal. */
   readonly journal: WatchedDisk | null;
   readonly onEvent: NonNullable<CacheOptions["onEvent"]>;
+  readonly status?: Contents["status"];
   /** The node has started. */
   started(cache: Cache): void;
 }
@@ -64,16 +66,43 @@ interface DiskWatches extends WatchedDisk {
 }
 
 export function watchIncarnation(incarnation: Incarnation, holdings: Holdings): Watches {
-  return incarnation.plan.monitors === "basic"
-    ? basicWatches(incarnation, holdings)
-    : allWatches(incarnation, holdings);
+  const { plan, machine } = incarnation;
+  const isBasic =
+    plan.monitors === "basic" || swapsIdentities(plan) || plan.disk?.capacityBytes !== undefined;
+  const watches = isBasic ? basicWatches(incarnation, holdings) : allWatches(incarnation, holdings);
+  // Other releases may have no readiness probe.
+  return reportsStatus(plan) && machine.release === PRESENT ? withStatus(watches) : watches;
+}
+
+/** The cross-replica monitors assume that a machine keeps its name, and that its disk has only what it wrote last. */
+function swapsIdentities(plan: Plan): boolean {
+  return hasFault(plan, "older-disk", "foreign-disk", "new-name");
+}
+
+function withStatus(watches: Watches): Watches {
+  const status = createStatusWatch();
+  const { journal } = watches;
+  return {
+    ...watches,
+    journal: journal && { ...journal, disk: status.counted(journal.disk) },
+    status: () => status.read(),
+    onEvent(event) {
+      status.note(event);
+      watches.onEvent(event);
+    },
+    started(cache) {
+      watches.started(cache);
+      status.started(cache);
+    },
+  };
 }
 
 /** Wraps neither the policy, nor the network, nor the disk. */
 function basicWatches(incarnation: Incarnation, holdings: Holdings): Watches {
   const { machine, plan, policy, isKept } = incarnation;
   // A load that has found nothing may replace what was evicted.
-  const isMonitored = isRegular(plan, policy) && incarnation.settings.eviction === "refuse";
+  const isMonitored =
+    isRegular(plan, policy) && incarnation.settings.eviction === "refuse" && !swapsIdentities(plan);
   const monitor = isMonitored ? createBasicMonitor(machine, plan, monitorOptionsOf(incarnation)) : null;
   const folder = isKept ? openFolder(plan, machine.disk) : null;
   const changes = createChangeWatch(machine, plan, !isJoining(plan, policy));

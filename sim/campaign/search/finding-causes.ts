@@ -43,6 +43,10 @@ export const OWED_BY_ALL: ReadonlySet<string> = new Set([
   "no-needless-waits",
   "no-needless-messages",
   "excuses",
+  "honest-readiness",
+  "no-silent-failure",
+  "rejections-have-causes",
+  "no-outdated-hit",
 ]);
 
 /** The strongest promise that was broken under the same subject and explains a weaker one. */

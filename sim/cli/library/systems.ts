@@ -3,7 +3,7 @@ import type { BatchRunner } from "../../campaign/search/run-batch.ts";
 import type { SystemLoader } from "../../engine/registry/registry.ts";
 import { machineFileLoader } from "./machine-file-loader.ts";
 
-export { invariants, systems } from "../../cache/index.ts";
+export { knownInvariants as invariants, systems } from "../../cache/index.ts";
 
 export const loaders: readonly SystemLoader[] = [machineFileLoader];
 

@@ -9,6 +9,7 @@ import type { Plan } from "./plan.ts";
 import type { ProgramReports } from "./program-reports.ts";
 import type { Hit, StepKind } from "./program-steps.ts";
 import type { Blocked, Route, Tested } from "./tested.ts";
+import type { StatusSamples } from "./node-status.ts";
 import type { Opaque } from "./opaque.ts";
 import type { OriginRecord } from "./application.ts";
 
@@ -168,6 +169,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly audit: readonly IncarnationAudit[];
   /** What machines recorded about each other's health. Left out if the system records nothing. */
   readonly health?: readonly IncarnationHealth[];
+  /** Only with `System.reportsStatus`. */
+  readonly statuses?: StatusSamples;
   /** What machines counted, and how full they were. */
   readonly accounts: readonly IncarnationAccount[];
   /** When each incarnation that crashed did so, by `machine@incarnation`. */
@@ -313,6 +316,8 @@ export interface Invariant {
   readonly isAtRest?: boolean;
   /** The invariant that has taken its place. Plans may still name it, and no new plan does by default. */
   readonly replacedBy?: string;
+  /** True if a new plan has it only if its scenario names it. */
+  readonly isOptIn?: boolean;
   /** True if plans that are drawn from a scenario leave it out. */
   readonly needsTrials?: boolean;
   /** True if it needs what only the simulator knows of machines, such as what they store. */
@@ -330,8 +335,12 @@ export interface Invariant {
 }
 
 /** The names of the invariants that a new plan has by default. */
-export function usualNames(invariants: readonly Pick<Invariant, "name" | "replacedBy">[]): string[] {
-  return invariants.flatMap(({ name, replacedBy }) => (replacedBy === undefined ? name : []));
+export function usualNames(
+  invariants: readonly Pick<Invariant, "name" | "replacedBy" | "isOptIn">[],
+): string[] {
+  return invariants.flatMap(({ name, replacedBy, isOptIn }) =>
+    replacedBy === undefined && isOptIn !== true ? name : [],
+  );
 }
 
 export function warningsOf({ checkFindings = [], plan }: RunRecord): Violation[] {

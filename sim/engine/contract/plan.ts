@@ -180,8 +180,8 @@ export const planSchema = z.strictObject({
   }),
   /** Other releases of the system, which machines run from the start or after a restart. */
   releases: z.record(releaseName, releaseSchema).optional(),
-  /** The latency of a sync of the machines' disks. Default: 1 ms. */
-  disk: z.strictObject({ sync: latencySchema }).optional(),
+  /** The latency of a sync of the machines' disks, and the capacity of each. Default: 1 ms, and no limit. */
+  disk: z.strictObject({ sync: latencySchema, capacityBytes: z.number().min(0).optional() }).optional(),
   /** The CPU time that machines need. Default: none. */
   cpu: cpuCostsSchema.optional(),
   network: networkSchema,

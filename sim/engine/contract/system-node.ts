@@ -2,6 +2,7 @@ import type { Gauge, Tally } from "./accounts.ts";
 import type { ReplicaEntry } from "./invariant.ts";
 import type { KnownMembers, MembersChange } from "./members.ts";
 import type { Memory } from "./memory.ts";
+import type { NodeStatus } from "./node-status.ts";
 import type { OperationAnswer, OperationRequest } from "./workload.ts";
 
 /**
@@ -49,6 +50,8 @@ export interface SystemNode {
    * every event. So it must be fast, change nothing, and return the same object while the state is the same.
    */
   snapshot?(): Snapshot | null;
+  /** What monitoring sees: see `System.reportsStatus`. Null while the node starts. It must change nothing. */
+  status?(): NodeStatus | null;
   /** What decides how it goes on, if `boot` was asked for that. It must change nothing. */
   recall?(): Memory;
   /** What this incarnation has counted so far. It is called when the incarnation or the run ends, and must change nothing. */

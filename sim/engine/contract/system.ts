@@ -75,6 +75,8 @@ interface FaultTargets {
    * survive. Otherwise the scenario's budget keeps them apart for as long as they may last.
    */
   readonly tellsRecovery?: boolean;
+  /** Whether a run of this plan polls `SystemNode.status`, because one of its invariants reads the samples. */
+  reportsStatus?(plan: Plan): boolean;
 }
 
 /** The settings that a plan may vary. */

@@ -34,6 +34,7 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
   const adapted: Scenario = {
     ...scenario,
     cluster: { ...staticCluster, spares: [] },
+    disk: { sync: scenario.disk.sync },
     changes: [],
     // The bounds of shipped scenarios are for the built-in policies.
     measure: false,
@@ -105,6 +106,7 @@ export function leftOutOf(scenario: Scenario, system: System): LeftOut {
     timing,
     thresholds,
     changes: changes[0],
+    capacity: scenario.disk.capacity,
     discovery: cluster.discovery === true ? true : undefined,
     protocol: workload.protocol,
     ttl: workload.ttl,
@@ -123,6 +125,7 @@ export function leftOutOf(scenario: Scenario, system: System): LeftOut {
 
 function isPossible({ kind }: FaultSpec, { hooks, machines, processes = [] }: System): boolean {
   if (faultKind(kind)?.needsPrograms === true) return machines !== undefined;
+  if (faultKind(kind)?.needsDiscovery === true) return false;
   if (kind === "kill-process") return processes.length > 0;
   return kind !== "crash-point" || Object.keys(hooks?.crashpoints ?? {}).length > 0;
 }

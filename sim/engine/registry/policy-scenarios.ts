@@ -41,7 +41,10 @@ function crashes(fault: FaultSpec): boolean {
 function unsupportedIn(fault: FaultSpec, { cluster }: Scenario, policy: Declarations): string | null {
   const { diskLoss = true, clockFaults = true } = policy.supports ?? {};
   if (!clockFaults && kindOfFault(fault).clockFault !== undefined) return "supports.clockFaults is false";
-  const losesData = dataLossOf(fault) !== null || (cluster.durability !== "journal" && crashes(fault));
+  const losesData =
+    dataLossOf(fault) !== null ||
+    kindOfFault(fault).needsDiscovery === true ||
+    (cluster.durability !== "journal" && crashes(fault));
   return !diskLoss && losesData ? "supports.diskLoss is false" : null;
 }
 

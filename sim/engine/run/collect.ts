@@ -102,6 +102,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     loads: clients.loads(),
     audit: audit.incarnations(),
     health: health.incarnations(),
+    ...(simulation.statuses !== undefined && { statuses: simulation.statuses }),
     accounts: accounts.incarnations(),
     crashedAtUs,
     machines,

@@ -9,6 +9,7 @@ import { withoutSecretsInError } from "../text/secrets.ts";
 import { closeAccounts, collectBehaviour, collectRecord, collectStatistics, type Phases } from "./collect.ts";
 import { collectEvidence } from "./collect-evidence.ts";
 import { drive, hostDriver, type RunDriver } from "./driver.ts";
+import { makeForeignDisks } from "./earlier-cluster.ts";
 import { judge } from "./judge.ts";
 import type { Outcome } from "./outcome.ts";
 import { planDriver } from "./plan-driver.ts";
@@ -30,7 +31,10 @@ export async function run(given: Plan, options: RunOptions, driver?: RunDriver):
   const fitted = { ...options, system };
 
   return inIsolation(plan, system, async () => {
+    const foreignDisks = await makeForeignDisks(plan, system);
     const simulation = buildSimulation(plan, fitted);
+    for (const { machine, resizes, image } of foreignDisks)
+      simulation.world.disk(machine).keepForeign(resizes, image);
     try {
       const phases = await drive(simulation, fitted, driver ?? hostDriver(simulation) ?? planDriver);
       return checkHistory(simulation, phases, options);

@@ -31,6 +31,8 @@ import { createFaultGate, type FaultGate } from "./fault-gate.ts";
 import { createMover, unusedAtFirst } from "./moves.ts";
 import { movesMachines } from "../contract/members.ts";
 import { createOperator, type Operator } from "./operator.ts";
+import type { StatusSamples } from "../contract/node-status.ts";
+import { pollStatus } from "./poll-status.ts";
 import type { RunOptions } from "./run-options.ts";
 import type { Servers } from "./calls.ts";
 import { createWindowMeter, type WindowMeter } from "./window-meter.ts";
@@ -83,6 +85,8 @@ export interface Simulation extends PlanKernel, Pick<RunOptions, "exposePlan"> {
   readonly meter: ExpiryMeter | null;
   /** Only in a measurement. */
   readonly windowMeter: WindowMeter | undefined;
+  /** Only if an invariant needs them. */
+  readonly statuses: StatusSamples | undefined;
   readonly observed: Observations;
 }
 
@@ -174,6 +178,7 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
       ownKindOf: hasRule(plan, "message-kinds") ? system.ownKindOf : undefined,
       origin: plan.origin && createOrigin(kernel, plan.origin, createDraw(plan.seed).at("origin")),
       syncLatency: plan.disk?.sync,
+      diskCapacityBytes: plan.disk?.capacityBytes,
       createCpuMeter:
         plan.cpu &&
         createCpuMeters(
@@ -249,6 +254,7 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
     clients,
     meter,
     windowMeter,
+    statuses: system.reportsStatus?.(plan) === true ? pollStatus(kernel, world, nodes) : undefined,
     observed,
   };
 

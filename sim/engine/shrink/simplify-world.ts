@@ -15,7 +15,7 @@ export async function simplifyWorld(attempts: Attempts): Promise<void> {
 
 const inMemory: Edit = (plan) => withoutInCluster(usualDisk(plan), "durability");
 
-/** A sync of the disk then takes 1 ms. */
+/** A sync of the disk then takes 1 ms, and its capacity has no limit. */
 const usualDisk: Edit = (plan) => without(plan, "disk");
 
 /** Not possible if a fault affects connections, or if machines are started and ended rather than their members changed. */
@@ -27,6 +27,7 @@ const byMessages: Edit = (plan) => {
 
 const knowingAll: Edit = (plan) => {
   if (movesMachines(plan)) return plan;
+  if (plan.faults.some(({ kind }) => faultKind(kind)?.needsDiscovery === true)) return plan;
   return withoutInCluster(plan, "discovery");
 };
 

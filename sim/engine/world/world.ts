@@ -70,6 +70,8 @@ export interface WorldOptions {
   readonly ownKindOf?: KindOf | undefined;
   /** The latency of a sync of the disks. */
   readonly syncLatency?: LatencyModel | undefined;
+  /** The capacity of each disk. Default: no limit. */
+  readonly diskCapacityBytes?: number | undefined;
   /** Default: work takes no time. */
   readonly createCpuMeter?: CreateCpuMeter | undefined;
   /** See `FileTree.isStrict`. */
@@ -107,6 +109,7 @@ export function createWorld(
     kindOf = () => null,
     ownKindOf,
     syncLatency = DEFAULT_SYNC_LATENCY,
+    diskCapacityBytes = Infinity,
     hasStrictSyncs = false,
     createCpuMeter,
     uptimesMs,
@@ -133,7 +136,11 @@ export function createWorld(
       sockets,
       hooks,
       observer,
-      createDisk: (host) => diskOf(kernel, host, syncLatency, diskStatistics, hasStrictSyncs),
+      createDisk(host) {
+        const disk = diskOf(kernel, host, syncLatency, diskStatistics, hasStrictSyncs);
+        disk.capacityBytes = diskCapacityBytes;
+        return disk;
+      },
       uptimeUs: uptimes === null ? null : Math.round((uptimes.get(id) ?? 0) * 1000),
       stillFromUs: Math.round(clocksStopMs * 1000),
       wallStartMs,

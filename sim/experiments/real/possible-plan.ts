@@ -101,6 +101,7 @@ export function possiblePlan(plan: Plan, programs: Programs): PossiblePlan {
         return `${counted(missing.filter((operation) => operation.f === f).length, "operation")} ${f}`;
       }),
       ...(faults.some(({ kind }) => kind === "power-loss") ? ["loss of unsynced data"] : []),
+      ...(plan.disk?.capacityBytes === undefined ? [] : ["the capacity of the disks"]),
       ...(hasInside ? [] : settingsOf(plan)),
       ...(programs.limits?.(plan) ?? []),
     ],

@@ -3,7 +3,7 @@ import { runCampaign } from "../../../sim/campaign/search/campaign.ts";
 import type { Executor } from "../../../sim/campaign/search/executor.ts";
 import { createLearner } from "../../../sim/campaign/search/guided/learner.ts";
 import { runBatch } from "../../../sim/campaign/search/run-batch.ts";
-import { invariants, systems } from "../../../sim/cache/index.ts";
+import { knownInvariants as invariants, systems } from "../../../sim/cache/index.ts";
 import { namesOf, planOf } from "../../../sim/engine/registry/registry.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
 import { planText } from "../../../sim/engine/plan/plan-text.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { invariants } from "../../../sim/cache/invariants/index.ts";
+import { knownInvariants as invariants } from "../../../sim/cache/invariants/index.ts";
 import { OWED_BY_ALL } from "../../../sim/campaign/search/finding-causes.ts";
 import { assertionsHold } from "../../../sim/engine/check/invariants/assertions-hold.ts";
 

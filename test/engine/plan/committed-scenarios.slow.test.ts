@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { format } from "prettier";
 import { describe, expect, test } from "vitest";
 import { STEPS as MODEL_STEPS } from "../../../sim/cache/fuzzers/model/compare.ts";
-import { invariants } from "../../../sim/cache/invariants/index.ts";
+import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
 import { SCENARIO_SETS } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
@@ -18,7 +18,7 @@ import { plainCache } from "../../support/plain-cache.ts";
 import { amount } from "../../support/depth.ts";
 
 const FOLDER = join(import.meta.dirname, "../../../scenarios");
-const known = { ...names, invariants: invariants.map(({ name }) => name) };
+const known = { ...names, invariants: knownInvariants.map(({ name }) => name) };
 const SEEDS = 100;
 /** Of every scenario. */
 const PLANS = amount(5, 20);
@@ -50,7 +50,8 @@ test("the main stories are there", () => {
 });
 
 const cacheKinds = faultKinds.filter(
-  ({ needsPrograms, needsOrigin }) => needsPrograms !== true && needsOrigin !== true,
+  ({ needsPrograms, needsOrigin, needsDiscovery }) =>
+    needsDiscovery !== true && needsPrograms !== true && needsOrigin !== true,
 );
 
 test.each([

@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { identify } from "../../../sim/campaign/search/document/identity.ts";
-import { invariants, systems } from "../../../sim/cache/index.ts";
+import { knownInvariants as invariants, systems } from "../../../sim/cache/index.ts";
 import { adaptationRemarks } from "../../../sim/cli/adaptation-remarks.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { dataLossOf } from "../../../sim/engine/plan/draw/draw-plan-data-loss.ts";

@@ -26,6 +26,8 @@ export const LEFT_OUT: readonly string[] = [
   "origin",
   "application",
   "sides",
+  "capacity",
+  "file",
 ];
 
 const LATENCIES: Choices = {

@@ -64,6 +64,9 @@ const WORDS: Readonly<Record<string, (data: Data) => string>> = {
   "disk.loss": ({ bytes, of }) =>
     `LOST the last ${String(bytes)} of ${String(of)} bytes that were not synced`,
   "disk.rot": ({ byte }) => `BIT FLIPPED in byte ${String(byte)} of its file`,
+  "disk.older": ({ bytes }) => `gets an OLDER COPY of its disk, with ${String(bytes)} bytes`,
+  "disk.foreign": ({ bytes }) => `gets the DISK OF AN EARLIER CLUSTER, with ${String(bytes)} bytes`,
+  "machine.rename": ({ name }) => `gets the NEW NAME ${text(name)}`,
   "net.corrupt": ({ from, bits }) =>
     `DAMAGED on the way from ${text(from)}: bit ${Array.isArray(bits) ? bits.map(text).join(", ") : text(bits)}`,
   "net.hold": ({ from, message }) => `HELD UP from ${text(from)}: ${dataText(message)}`,

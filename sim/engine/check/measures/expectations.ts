@@ -83,6 +83,9 @@ const CRASHES: ReadonlySet<string> = new Set([
   "bit-rot",
   "half-open",
   "stale-dns",
+  "older-disk",
+  "foreign-disk",
+  "new-name",
 ]);
 
 const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) => boolean }>> = {

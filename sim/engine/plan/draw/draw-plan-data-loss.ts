@@ -26,7 +26,9 @@ export function withSurvivableFaults(plan: Plan, { survives }: Pick<System, "sur
     if (loss === null) return fault;
     const machines = kindOfFault(fault).machines(fault);
     if (machines.every((machine) => survives(loss, machine))) return fault;
-    return { ...fault, kind: loss === "bit-rot" ? "crash" : fault.kind, keepsDisk: true } as Fault;
+    if (fault.kind !== "bit-rot") return { ...fault, keepsDisk: true } as Fault;
+    const { file: _file, ...crash } = fault;
+    return { ...crash, kind: "crash", keepsDisk: true };
   });
   return { ...plan, faults };
 }

@@ -195,7 +195,9 @@ function drawFields(given: Scenario, choice: PlanChoice, actionSeed: number): Pl
       application: applicationOf(scenario, excerpt?.keys ?? workload.keys),
     }),
     ...(scenario.cpu !== undefined && { cpu: cpuCostsOf(scenario.cpu, policy) }),
-    ...(cluster.durability === "journal" && { disk: { sync: { ...disk.sync } } }),
+    ...(cluster.durability === "journal" && {
+      disk: { sync: { ...disk.sync }, ...(disk.capacity !== undefined && { capacityBytes: disk.capacity }) },
+    }),
     clients: [...clients, ...audit.clients],
     ...(supportsProtocol && { protocol }),
     deadlineMs: workload.deadlineMs,

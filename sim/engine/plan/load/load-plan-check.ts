@@ -209,6 +209,10 @@ export function checkFault(plan: Plan, fault: Fault, index: number): ContentProb
     const message = `${fault.kind} needs machines with a journal: add cluster.durability "journal", or take it out`;
     found.push(at("kind", message));
   }
+  if (kind.needsDiscovery === true && cluster.discovery !== true)
+    found.push(
+      at("kind", `${fault.kind} needs machines that find each other: add cluster.discovery, or take it out`),
+    );
   if (kind.needsOrigin === true && plan.origin === undefined)
     found.push(at("kind", `${fault.kind} needs an origin: add "origin", or take it out`));
   if (kind.needsConnections === true && cluster.transport !== "connections") {

@@ -50,6 +50,7 @@ export function checkScenario(scenario: Scenario, given: Omit<KnownNames, "syste
     ...checkWorld(scenario, known, checkLatency),
     ...checkProtocol(["workload", "protocol"], scenario.workload.protocol, known),
     ...checkLatency(["disk", "sync"], scenario.disk.sync),
+    ...checkDiskCapacity(scenario),
     ...checkWorkload(scenario),
     ...checkRate(scenario),
     ...checkLocations(scenario),
@@ -89,6 +90,16 @@ function checkCluster({ cluster }: Scenario): ContentProblem[] {
     found.push(problem(["cluster", "spares"], message));
   }
   return [...found, ...checkReplication(cluster, machines.length - spares.length)];
+}
+
+function checkDiskCapacity({ cluster, disk }: Scenario): ContentProblem[] {
+  if (disk.capacity === undefined || cluster.durability === "journal") return [];
+  return [
+    problem(
+      ["disk", "capacity"],
+      "nothing is written to the disks: add cluster.durability: journal, or remove the capacity",
+    ),
+  ];
 }
 
 function checkWorkload({ workload, phases }: Scenario): ContentProblem[] {
@@ -321,7 +332,12 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
   const context = { ...setting, targets, crashpoints: [], draw: createDraw(0), startMs: 0, endMs: 1 };
   const sample = kind.draw(spec, context);
   const forgetting = kind.forgets(sample, cluster).length;
-  if (kind.needsConnections === true && cluster.transport !== "connections") {
+  if (kind.needsDiscovery === true && cluster.discovery !== true) {
+    at(
+      "kind",
+      `${spec.kind} needs machines that find each other (cluster: { transport: connections, discovery: true })`,
+    );
+  } else if (kind.needsConnections === true && cluster.transport !== "connections") {
     at("kind", `${spec.kind} needs machines that talk over connections (cluster.transport: connections)`);
   } else if (cluster.durability === "memory" && kind.needsJournal?.(spec) === true) {
     const reason =

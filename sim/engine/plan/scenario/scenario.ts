@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { count, duration, share, shareRange, durationRange } from "../../world/quantities/quantity.ts";
+import { size } from "../../world/quantities/byte-quantity.ts";
 import { nameSchema, thresholdCount } from "../../contract/plan.ts";
 import type { Releases } from "../../contract/release.ts";
 import { STRATEGY, strategyProblem } from "../strategy.ts";
@@ -26,6 +27,11 @@ const disk = z
     sync: scenarioLatency
       .prefault({ kind: "constant", delay: "1ms" })
       .describe("How long a disk takes to make written data durable (fsync)."),
+    capacity: size
+      .optional()
+      .describe(
+        "How much each disk holds. A write beyond that fails until files are removed. Default: no limit.",
+      ),
   })
   .describe(
     "The machines' disks. Policies use them only for the write-ahead log (cluster.durability: journal).",

@@ -76,6 +76,10 @@ function parseFault({ plan, kernel }: Simulation, method: string, given: ScriptF
     const meant = typeof given?.kind === "string" ? didYouMean(given.kind, kinds) : "";
     throw invalid(`kind: expected ${oneOf("faults", kinds)}, got ${shown(given?.kind)}${meant}`);
   }
+  if (kindOfFault(given).needsDiscovery === true)
+    throw invalid(
+      `${given.kind} must be known before the machines start: list it in the faults of a scenario`,
+    );
   const { lastsMs, ...fields } = given;
   const timed = ["startMs", "endMs", "when"].find((field) => field in fields);
   if (timed !== undefined) throw invalid(`a fault of a script starts at once: use lastsMs, not ${timed}`);

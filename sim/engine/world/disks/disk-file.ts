@@ -44,6 +44,14 @@ export class DiskFile {
     write(this.fresh, count);
   }
 
+  /** Writes the remaining parts of the replacement, and returns its length. */
+  completeReplacement(): number {
+    const { fresh } = this;
+    if (fresh === null) return 0;
+    write(fresh, Infinity);
+    return fresh.written.reduce((sum, { length }) => sum + length, 0);
+  }
+
   /** Ends a replacement: the new file is there and safe, or the old one is unchanged. */
   endReplacing(isReplaced: boolean): void {
     const { fresh } = this;

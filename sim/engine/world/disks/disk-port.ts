@@ -23,6 +23,8 @@ export interface DiskPort {
   readonly files: FileTree;
   /** Call this before a file of the tree grows. @throws DiskFailure if the disk is full */
   takeRoom(bytes: number): void;
+  /** How many more bytes the disk takes now. `Infinity` if it has no capacity, and no fault has filled it. */
+  freeBytes?(): number;
 }
 
 export interface BlockingSync {

@@ -4,6 +4,7 @@ import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts"
 import { fold, mixInt } from "../../kernel/mix.ts";
 import { DiskFile } from "./disk-file.ts";
 import { type BlockingSync, DiskFailure, type DiskPort } from "./disk-port.ts";
+import { type DiskImage, restoreImage, takeImage } from "./disk-image.ts";
 import { FileTree } from "./file-tree.ts";
 import { type LatencyModel, type LatencySampler, latencySampler } from "../network/latency.ts";
 
@@ -140,7 +141,12 @@ export class SimulatedDisk {
   readonly files: FileTree;
   /** When the last blocking sync ends. */
   blockedUntilUs = 0;
+  /** The limit for all files together. */
+  capacityBytes = Infinity;
+  /** Goes up when the machine gets another disk. */
   private number = 1;
+  /** Backups by their owner, and disks of earlier clusters by their number of resizes. */
+  private images: Map<object | number, DiskImage> | null = null;
   private readonly kernel: Kernel;
   private readonly host: DiskHost;
   private readonly sample: LatencySampler;
@@ -199,6 +205,7 @@ export class SimulatedDisk {
       replace: (parts) => (user.isAlive ? this.replace(parts) : never(user)),
       files: this.files,
       takeRoom: (bytes) => this.takeRoom(bytes),
+      freeBytes: () => this.freeBytes(),
     };
   }
 
@@ -245,7 +252,7 @@ export class SimulatedDisk {
       return;
     }
     if (!keepsCache) this.files.crash(() => this.choose(this.treeSite));
-    if (file.isReplacing) file.endReplacing(this.choose(this.replacedSite) < 0.5);
+    if (file.isReplacing) file.endReplacing(this.choose(this.replacedSite) < 0.5 && this.replacementFits());
     const unsafe = file.length - file.safeLength;
     if (unsafe === 0 || keepsCache) return;
     const lost = Math.floor(this.choose(this.lossSite) * (unsafe + 1));
@@ -254,12 +261,65 @@ export class SimulatedDisk {
     this.trace("disk.loss", { bytes: lost, of: unsafe });
   }
 
-  /** Flips one bit of the safe bytes. The milder the choice, the later in the file. */
-  rot(): void {
-    const bits = this.file.safeLength * 8;
-    if (bits === 0) return;
+  backUp(owner: object): void {
+    (this.images ??= new Map()).set(owner, takeImage(this));
+  }
+
+  /** The machine must be down. */
+  restoreBackup(owner: object): void {
+    this.mount(owner, "disk.older");
+  }
+
+  /** Provides the disk that `mountForeign` will use. */
+  keepForeign(resizes: number, image: DiskImage): void {
+    (this.images ??= new Map()).set(resizes, image);
+  }
+
+  /** The machine must be down. */
+  mountForeign(resizes: number): void {
+    this.mount(resizes, "disk.foreign");
+    this.number++;
+  }
+
+  private mount(key: object | number, event: string): void {
+    const image = this.images?.get(key);
+    if (image === undefined) throw new Error(`${this.host.id} has no image for ${event}`);
+    restoreImage(this, image);
+    this.trace(event, { bytes: this.usedBytes() });
+  }
+
+  private usedBytes(): number {
+    return this.file.length + this.files.usedBytes();
+  }
+
+  private freeBytes(): number {
+    if (this.isFull) return 0;
+    return this.capacityBytes === Infinity ? Infinity : Math.max(0, this.capacityBytes - this.usedBytes());
+  }
+
+  private fits(bytes: number): boolean {
+    return !this.isFull && bytes <= this.freeBytes();
+  }
+
+  /** The old file takes its space until the new one is complete. */
+  private replacementFits(): boolean {
+    return (
+      this.capacityBytes === Infinity ||
+      this.file.completeReplacement() <= this.capacityBytes - this.usedBytes()
+    );
+  }
+
+  /**
+   * Flips one bit of the safe bytes. The milder the choice, the later in the file.
+   *
+   * @param name a file of the tree. Default: the disk's single file
+   */
+  rot(name?: string): void {
+    const file = name === undefined ? this.file : this.files.fileNamed(name);
+    if (file === undefined || file.safeLength === 0) return;
+    const bits = file.safeLength * 8;
     const bit = bits - 1 - Math.floor(this.choose(this.rotSite) * bits);
-    this.file.flip(bit);
+    file.flip(bit);
     this.statistics.bitsFlipped++;
     this.trace("disk.rot", { byte: Math.floor(bit / 8) });
   }
@@ -271,13 +331,13 @@ export class SimulatedDisk {
   }
 
   private takeRoom(bytes: number): void {
-    if (this.isFull) throw this.refusal();
+    if (!this.fits(bytes)) throw this.refusal();
     this.statistics.bytesWritten += bytes;
   }
 
   private append(bytes: Uint8Array): Promise<void> {
     return this.inTurn((call) => {
-      if (this.isFull) {
+      if (!this.fits(bytes.length)) {
         call.reject(this.refusal());
         return;
       }
@@ -341,8 +401,9 @@ export class SimulatedDisk {
       this.later = [];
       const work = this.begin(call, false);
       this.complete(work, call, () => {
-        this.file.endReplacing(!this.isFull && !work.isFailing);
-        if (this.isFull) call.reject(this.refusal());
+        const fits = !this.isFull && this.replacementFits();
+        this.file.endReplacing(fits && !work.isFailing);
+        if (!fits) call.reject(this.refusal());
         else if (work.isFailing) call.reject(this.failed("replacement"));
         else {
           this.statistics.bytesWritten += this.file.length;

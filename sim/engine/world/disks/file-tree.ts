@@ -1,5 +1,5 @@
 /** Files and folders on a disk, and what a crash does to them. */
-import { type Attributes, StoredFile } from "./stored-file.ts";
+import type { Attributes, StoredFile } from "./stored-file.ts";
 
 /** How often the file system writes its journal of names, as on a usual Linux system. */
 const COMMITTED_US = 5_000_000;
@@ -140,8 +140,27 @@ export class FileTree {
   }
 
   clear(): void {
-    this.root = createRoot();
+    this.replaceRoot(createRoot());
+  }
+
+  replaceRoot(root: Folder): void {
+    this.root = root;
     this.unsafe = [];
+    for (const { attributes } of filesIn(root))
+      this.numberCount = Math.max(this.numberCount, attributes.number);
+  }
+
+  /** The total length of all files that have a name. */
+  usedBytes(): number {
+    let bytes = 0;
+    for (const { length } of filesIn(this.root)) bytes += length;
+    return bytes;
+  }
+
+  /** The first file with this name, in any folder. */
+  fileNamed(name: string): StoredFile | undefined {
+    const [file] = filesIn(this.root, name);
+    return file;
   }
 
   /** @param choose returns a number in [0, 1) for each random decision */
@@ -195,9 +214,9 @@ function set({ entries }: Folder, name: string, entry: Renaming["entry"]): void 
   else entries.set(name, entry);
 }
 
-function* filesIn({ entries }: Folder): Generator<StoredFile> {
-  for (const entry of entries.values()) {
-    if (entry instanceof StoredFile) yield entry;
-    else if (entry !== GONE) yield* filesIn(entry);
+function* filesIn({ entries }: Folder, onlyName?: string): Generator<StoredFile> {
+  for (const [name, entry] of entries) {
+    if (entry instanceof Folder) yield* filesIn(entry, onlyName);
+    else if (entry !== GONE && (onlyName ?? name) === name) yield entry;
   }
 }

@@ -46,6 +46,14 @@ export class StoredFile extends DiskFile {
     this.attributes = attributes;
   }
 
+  /** A synced file with the same content. */
+  copy(): StoredFile {
+    const copy = new StoredFile({ ...this.attributes });
+    copy.append(this.read(0, this.length));
+    copy.makeSafe();
+    return copy;
+  }
+
   /** Fills a gap before `offset` with zeros. */
   write(offset: number, bytes: Uint8Array, nowUs: number): void {
     this.change(offset, nowUs);

@@ -1,21 +1,29 @@
 /** Faults of a machine's disk. */
+import { z } from "zod";
 import { factorRange, shareRange } from "../quantities/quantity.ts";
 import { amongShape } from "./fault-places.ts";
 import { machineFault } from "./define-fault.ts";
 import { drawFactor, drawShare } from "./draw-amount.ts";
 import { delayFactor, probability } from "./fault-kind.ts";
 
+const fileName = z.string().min(1).max(255).optional();
+
 export const bitRot = machineFault({
   kind: "bit-rot",
   summary:
     "A machine crashes, and when it restarts, one bit of its synced data has flipped. Causes: ageing flash, a bad cable, a bug in a controller.",
-  specShape: amongShape,
+  specShape: {
+    ...amongShape,
+    file: fileName.describe("For data in a folder: the name of the file to damage, without its path."),
+  },
+  fields: { file: fileName },
+  draw: ({ file }) => (file === undefined ? {} : { file }),
   impairsNetwork: false,
   forgets: (fault) => [fault.machine],
   needsJournal: () => true,
   start(world, fault) {
     world.crash(fault.machine, { keepsDisk: true });
-    world.disk(fault.machine).rot();
+    world.disk(fault.machine).rot(fault.file);
   },
   stop: (world, fault) => world.restart(fault.machine),
 });

@@ -136,6 +136,8 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
   needsJournal?(fields: Spec | Fault): boolean;
   /** Whether the fault affects only connections. Machines that send messages do not notice it. */
   readonly needsConnections?: boolean;
+  /** Whether it needs machines that find their cluster by themselves, as servers do. */
+  readonly needsDiscovery?: boolean;
   /** Whether it affects only Node.js programs. */
   readonly needsPrograms?: boolean;
   /** Whether it affects only the database behind the system under test. */

@@ -10,6 +10,7 @@ import { crashLoop } from "./crash-loop.ts";
 import { dnsFailure, slowDns, staleDns } from "./dns.ts";
 import type { AnyFaultKind, FaultWindow, FaultyCluster, Outage } from "./fault-kind.ts";
 import { killProcess, pause, slowCpu } from "./cpu-faults.ts";
+import { foreignDisk, newName, olderDisk } from "./operator-faults.ts";
 import { partition } from "./partition.ts";
 import { portProbe } from "./port-probe.ts";
 import { rollingPartition } from "./rolling-partition.ts";
@@ -59,6 +60,9 @@ const KINDS = [
   aimed,
   slowOrigin,
   originOutage,
+  olderDisk,
+  foreignDisk,
+  newName,
 ] as const;
 
 type SchemasOf<Kinds extends readonly AnyFaultKind[]> = { [At in keyof Kinds]: Kinds[At]["faultSchema"] };

@@ -30,6 +30,8 @@ export interface JournalNote {
 /** Everything that one incarnation of a machine may use. None of it works after the end of that incarnation. */
 export interface MachineEnv {
   readonly id: string;
+  /** The name that the program goes by in place of `id`, after the fault `new-name`. */
+  readonly newName?: string | undefined;
   /** 1 for the first incarnation, and one more after each restart. */
   readonly incarnation: number;
   /** The release of the system that the machine runs: `present`, or the name of another one. */

@@ -15,6 +15,7 @@ import { type ClockOwner, createMachineClock, createMachineTimers } from "../clo
 import type { Endpoint, Network } from "../network/network.ts";
 import type { CreateProcessor, Processor } from "./processor.ts";
 import type { CpuMeter, CreateCpuMeter } from "./cpu-meter.ts";
+import { laterName } from "./machine-names.ts";
 import { PRESENT } from "./release.ts";
 import type { SocketsPort } from "../sockets/port.ts";
 import type { WorldSockets } from "../sockets/sockets.ts";
@@ -58,6 +59,8 @@ export interface Machine extends Endpoint {
   readonly disk: SimulatedDisk;
   /** @param release what the machine runs from now on; by default what it ran before */
   start(release?: string): void;
+  /** Gives later incarnations a name that the machine has not had before. */
+  rename(): void;
   /** Ends the incarnation of the machine. It always loses its memory. */
   crash(options?: CrashOptions): void;
   /**
@@ -153,6 +156,7 @@ class SimulatedMachine implements Machine {
   private ownDisk: SimulatedDisk | null = null;
   private current: Incarnation | null = null;
   private release: string;
+  private nameCount = 1;
   private busyUntilUs = 0;
   /** When its program has calculated enough. Null while it does not. */
   private rest: Scheduled | null = null;
@@ -238,6 +242,10 @@ class SimulatedMachine implements Machine {
       if (this.processor.isFree) boot();
       else this.processor.enter(boot);
     });
+  }
+
+  rename(): void {
+    this.kernel.trace("machine.rename", this.id, { name: laterName(this.id, ++this.nameCount) });
   }
 
   crash({ keepsDisk = false, keepsKernel = false, isSilent = false }: CrashOptions = {}): void {
@@ -381,6 +389,7 @@ class SimulatedMachine implements Machine {
     const timers = createMachineTimers(kernel, current, this.stillFromUs, this.wallStartMs);
     const env: Omit<MachineEnv, "sockets" | "disk"> = {
       id,
+      newName: this.nameCount === 1 ? undefined : laterName(id, this.nameCount),
       incarnation,
       release,
       hooks: this.hooks.hooksOf(current),

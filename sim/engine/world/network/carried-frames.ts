@@ -1,6 +1,7 @@
 import type { Kernel } from "../../kernel/kernel.ts";
 import type { Endpoint } from "./link.ts";
 import type { NetworkPort } from "../machines/machine-env.ts";
+import { machineNamed } from "../machines/machine-names.ts";
 
 interface Sent {
   readonly frame: Uint8Array;
@@ -35,11 +36,11 @@ export class CarriedFrames {
     return {
       ...port,
       send: (to, frame) => {
-        this.noteSent(machine, to, frame);
+        this.noteSent(machine, machineNamed(to), frame);
         port.send(to, frame);
       },
       onFrame: (receive) =>
-        port.onFrame((from, frame) => receive(from, this.noteReceived(machine, from, frame))),
+        port.onFrame((from, frame) => receive(from, this.noteReceived(machine, machineNamed(from), frame))),
     };
   }
 

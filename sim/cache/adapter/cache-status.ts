@@ -1,0 +1,62 @@
+/** Reads what the server publishes for operators: readiness, metrics and events. */
+import type { Cache, CacheEvent, Disk } from "../../../src/index.ts";
+import { watchReadiness } from "../../../src/node/readiness.ts";
+import type { NodeStatus } from "../../engine/contract/node-status.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+
+/** The readiness probe sends messages of its own, so only plans that check the status start it. */
+export function reportsStatus({ invariants }: Plan): boolean {
+  return invariants.includes("honest-readiness") || invariants.includes("no-silent-failure");
+}
+
+export interface StatusWatch {
+  /** The same disk, with its rejections counted. */
+  counted(disk: Disk): Disk;
+  note(event: CacheEvent): void;
+  started(cache: Cache): void;
+  /** Null until the node has started. */
+  read(): NodeStatus | null;
+}
+
+export function createStatusWatch(): StatusWatch {
+  let running: { readonly cache: Cache; readonly whyNotReady: () => string | null } | null = null;
+  const events = { writeFailures: 0, discards: 0 };
+  let isWriteAlarmOn = false;
+  let rejectedWrites = 0;
+
+  function count(writing: Promise<void>): Promise<void> {
+    // A node that cannot write during its start ends with that error.
+    if (running !== null) writing.catch(() => rejectedWrites++);
+    return writing;
+  }
+
+  return {
+    counted: (disk) => ({
+      ...disk,
+      append: (bytes) => count(disk.append(bytes)),
+      sync: () => count(disk.sync()),
+    }),
+    note({ type }) {
+      if (type === "cache.data.discarded") events.discards++;
+      else if (type === "cache.disk.writable") isWriteAlarmOn = false;
+      else if (type === "cache.disk.full" || type === "cache.disk.error") {
+        events.writeFailures++;
+        isWriteAlarmOn = true;
+      }
+    },
+    started(cache) {
+      running = { cache, whyNotReady: watchReadiness(cache) };
+    },
+    read() {
+      if (running === null) return null;
+      const { disk, discards = 0 } = running.cache.getStats();
+      return {
+        whyNotReady: running.whyNotReady(),
+        rejectedWrites,
+        metrics: { writeFailures: (disk?.refused ?? 0) + (disk?.failures ?? 0), discards },
+        events: { ...events },
+        isWriteAlarmOn,
+      };
+    },
+  };
+}

@@ -1,0 +1,145 @@
+/**
+ * A lasting rejection of writes has a cause that still exists. The causes are those that an operator could find: an active fault, a
+ * majority of lost disks, or live data near a limit. The amount of live data comes from the clients' history, so a node's tombstones and
+ * outdated log entries excuse nothing.
+ */
+import { DEFAULT_TIMING } from "../../../src/index.ts";
+import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
+import { effectEndUs } from "../../engine/check/operation-times.ts";
+import { counted } from "../../engine/check/wording.ts";
+import type { Operation } from "../../engine/contract/history.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import { lastingMembers, latestMembers } from "../../engine/contract/members.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { time } from "../../engine/text/time-text.ts";
+import { kindOfFault } from "../../engine/world/faults/index.ts";
+import { findStreaks, type Streak } from "./streaks.ts";
+
+/** A rejection is lasting after this many periods of the slowest background task and deadlines, and no earlier than `msMin`. */
+const BOUND = { periods: 10, deadlines: 4, msMin: 5000 };
+/** A store may count as full once live data takes this share of a limit. */
+const FULL_SHARE = 1 / 2;
+/** The operating guide sizes a disk as a multiple of the live data, and a fixed amount besides. */
+const DISK = { factor: 2.5, fixedBytes: 131_072, bytesPerKey: 100 };
+/** Faults that take one machine away, and leave the others alone. */
+const ABSENCES: ReadonlySet<string> = new Set(["crash", "pause", "bit-rot", "new-name", "foreign-disk"]);
+
+export const rejectionsHaveCauses = defineInvariant({
+  name: "rejections-have-causes",
+  summary:
+    "A node rejects writes for long only while the cause exists. A cache with little live data is not full.",
+  isUnconditional: true,
+  holdsAfterDataLoss: true,
+  dependsOnDelivery: true,
+  dependsOnSpeed: true,
+  evidence(run) {
+    const writes = run.history.filter(({ kind }) => kind === "set");
+    const waived = writes.filter((write) => write.result !== "ok" && hasCause(run, write)).length;
+    return { checked: writes.length - waived, waived };
+  },
+  check(run) {
+    const stored = new Set<string>();
+    const fullMachines = new Set<string>();
+    const streaks = findStreaks(run.history, boundUsOf(run.plan), (operation) => {
+      const { kind, key, machine, result, error } = operation;
+      if (kind !== "set") return "ignored";
+      if (result === "ok") {
+        // A full store still overwrites the keys that it has, so only a new key shows that it has recovered.
+        if (fullMachines.has(machine) && stored.has(key)) return "ignored";
+        stored.add(key);
+        fullMachines.delete(machine);
+        return "ends";
+      }
+      if (error === "store-full") {
+        fullMachines.add(machine);
+        stored.delete(key);
+      }
+      return hasCause(run, operation) ? "ends" : "continues";
+    });
+    return streaks.map((streak) => describe(run, streak));
+  },
+});
+
+function boundUsOf({ timing, deadlineMs }: Plan): number {
+  const { healthMs, expiryMs, repairMs } = { ...DEFAULT_TIMING, ...timing };
+  const boundMs = BOUND.periods * Math.max(healthMs, expiryMs, repairMs) + BOUND.deadlines * deadlineMs;
+  return 1000 * Math.max(BOUND.msMin, boundMs);
+}
+
+function hasCause(run: RunRecord, write: Operation): boolean {
+  return isDisturbed(run, write) || needsOperator(run, write) || isNearLimit(run, write);
+}
+
+/** Whether the active faults are more than the absence of as many other machines as the policy tolerates. */
+function isDisturbed({ plan, ownersLost = 0 }: RunRecord, { machine, callUs, returnUs }: Operation): boolean {
+  const active = plan.faults.filter(
+    ({ startMs, endMs }) => 1000 * startMs <= returnUs && 1000 * endMs >= callUs,
+  );
+  if (active.some(({ kind }) => !ABSENCES.has(kind))) return true;
+  const absent = new Set(active.flatMap((fault) => kindOfFault(fault).machines(fault)));
+  return absent.has(machine) || absent.size > ownersLost;
+}
+
+/** A durable cluster that has lost most of its disks waits for a decision. A node that is no longer a member serves nobody. */
+function needsOperator({ plan, machines }: RunRecord, { machine, returnUs }: Operation): boolean {
+  const { durability, replication } = plan.cluster;
+  const { forgettingFromMs = Infinity } = plan.overBudget ?? {};
+  if (durability === "journal" && replication > 1 && returnUs >= 1000 * forgettingFromMs) return true;
+  return (
+    !lastingMembers(plan).includes(machine) || latestMembers(machines)?.standbys?.includes(machine) === true
+  );
+}
+
+function isNearLimit(run: RunRecord, write: Operation): boolean {
+  const { recordsMax = Infinity, bytesMax = Infinity, keysAtStart } = run.plan.thresholds ?? {};
+  const { capacityBytes = Infinity } = run.plan.disk ?? {};
+  if (Math.min(recordsMax, bytesMax, capacityBytes) === Infinity) return false;
+  // The history does not show how much these store.
+  if (keysAtStart !== undefined || run.history.some(({ kind }) => kind === "call")) return true;
+  const { keys, bytes } = liveData(run, write.callUs);
+  const wantedBytes = bytes + bytesOf(write);
+  return (
+    keys >= FULL_SHARE * recordsMax ||
+    wantedBytes >= FULL_SHARE * bytesMax ||
+    DISK.factor * (wantedBytes + keys * DISK.bytesPerKey) + DISK.fixedBytes > capacityBytes
+  );
+}
+
+const bytesOf = ({ key, value }: Operation): number => Buffer.byteLength(key + JSON.stringify(value));
+
+/** An upper bound: a value counts unless it has certainly expired, or an acknowledged write has replaced or deleted it. */
+function liveData({ history, plan }: RunRecord, atUs: number): { keys: number; bytes: number } {
+  const writes = history.filter(
+    ({ kind, result, callUs }) => kind !== "get" && result !== "fail" && callUs <= atUs,
+  );
+  const touched = new Set(writes.filter(({ kind }) => kind === "touch").map(({ key }) => key));
+  const replacedUs = new Map(
+    writes
+      .filter(
+        ({ kind, result, returnUs }) =>
+          (kind === "set" || kind === "delete") && result === "ok" && returnUs <= atUs,
+      )
+      .map(({ key, callUs }) => [key, callUs]),
+  );
+  const sizes = new Map<string, number>();
+  for (const write of writes) {
+    const { key, value, ttlMs, returnUs } = write;
+    const hasExpired =
+      ttlMs !== null && !touched.has(key) && returnUs + 1000 * (ttlMs + (plan.clockSkewMs ?? 0)) < atUs;
+    if (value === null || hasExpired || effectEndUs(write) < (replacedUs.get(key) ?? 0)) continue;
+    sizes.set(key, Math.max(sizes.get(key) ?? 0, bytesOf(write)));
+  }
+  return { keys: sizes.size, bytes: [...sizes.values()].reduce((sum, size) => sum + size, 0) };
+}
+
+function describe(run: RunRecord, { first, last, operations }: Streak): Counterexample {
+  const { keys, bytes } = liveData(run, last.callUs);
+  return {
+    summary:
+      `${operations.length} writes on ${first.machine} failed (${last.error}) from ${time(first.callUs)} to ${time(last.returnUs)}, ` +
+      "although no active fault and no limit explains that",
+    operations: [first, last],
+    notes: [`By then, the live data was at most ${counted(keys, "key")} with ${counted(bytes, "byte")}.`],
+    cause: "lasting rejection of writes",
+  };
+}

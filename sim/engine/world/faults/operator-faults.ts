@@ -1,0 +1,73 @@
+/** Restarts in which an operator or an orchestrator gives a machine the wrong disk, or another name. */
+import { z } from "zod";
+import { countRangeBetween } from "../quantities/quantity.ts";
+import { type MachineFault, machineFault } from "./define-fault.ts";
+import { amongShape } from "./fault-places.ts";
+
+const shared = {
+  impairsNetwork: false,
+  needsConnections: true,
+  needsDiscovery: true,
+  forgets: ({ machine }: MachineFault) => [machine],
+};
+
+export const olderDisk = machineFault({
+  kind: "older-disk",
+  summary:
+    "A machine's disk is copied when the fault begins. When it ends, the machine restarts on that copy, without what it has acknowledged since. Causes: a restored backup of one node, a reverted snapshot of a virtual machine.",
+  specShape: amongShape,
+  ...shared,
+  needsJournal: () => true,
+  start: (world, fault) => world.disk(fault.machine).backUp(fault),
+  stop(world, fault) {
+    world.crash(fault.machine, { keepsDisk: true });
+    world.disk(fault.machine).restoreBackup(fault);
+    world.restart(fault.machine);
+  },
+});
+
+const RESIZES_MAX = 5;
+
+export const foreignDisk = machineFault({
+  kind: "foreign-disk",
+  summary:
+    "A machine restarts on its disk from an earlier cluster with the same names and settings. When the fault ends, it restarts on an empty disk. A spare runs only during the fault. Cause: a volume that outlived its cluster, as those of a Kubernetes StatefulSet do.",
+  specShape: {
+    ...amongShape,
+    resizes: countRangeBetween(0, RESIZES_MAX)
+      .prefault("0..1")
+      .describe("How often the earlier cluster grew and shrank again."),
+  },
+  fields: {
+    /** How often the earlier cluster grew and shrank again. This makes its membership look newer. */
+    resizes: z.number().int().min(0).max(RESIZES_MAX),
+  },
+  ...shared,
+  isTimed: true,
+  needsJournal: () => true,
+  draw: ({ resizes }, { draw }) => ({ resizes: draw.int("resizes", resizes.min, resizes.max) }),
+  start(world, { machine, resizes }) {
+    world.crash(machine, { keepsDisk: true });
+    world.disk(machine).mountForeign(resizes);
+    // Unlike `restart`, this also starts a spare that is out of use.
+    world.machine(machine).start();
+  },
+  stop(world, { machine }) {
+    world.crash(machine);
+    world.restart(machine);
+  },
+});
+
+export const newName = machineFault({
+  kind: "new-name",
+  summary:
+    "A machine crashes, and restarts at the same address under a new name and with an empty disk. Cause: a container that is created again, and whose node is named after its host.",
+  specShape: amongShape,
+  ...shared,
+  isOneCrash: true,
+  start(world, { machine }) {
+    world.crash(machine);
+    world.machine(machine).rename();
+  },
+  stop: (world, { machine }) => world.restart(machine),
+});
