@@ -34,9 +34,3 @@ export function logStorageEvents(cache: Cache, log: Log): void {
     { type: "cache.data.discarded" },
   );
 }
-
-/** Why the disk makes the node unready, or null. A node with a full disk stays ready, because reads and deletions must reach it. */
-export function diskProblemOf(cache: Cache): string | null {
-  const { problem, error } = cache.getStats().disk ?? {};
-  return problem === "failed" ? `the node cannot write its journal: ${error}` : null;
-}

@@ -5,14 +5,14 @@ import { createNodeSockets, type TlsIdentity } from "../cluster/node-sockets.ts"
 import type { Problem } from "../cluster/problems.ts";
 import { messageOf, type ProblemCode } from "../base/errors.ts";
 import { replicaOf } from "../node/replica.ts";
-import { majorityOf } from "../replication/membership/placement.ts";
+import { watchReadiness } from "../node/readiness.ts";
 import type { ProcessInfo } from "../server/host.ts";
 import { type CacheServer, startServer } from "../server/server.ts";
 import { EXIT } from "./exit-code.ts";
 import { startHealth } from "./health.ts";
 import { createLog, type Log } from "./log.ts";
 import { logMemberChanges } from "./log-members.ts";
-import { diskProblemOf, logStorageEvents } from "./log-storage.ts";
+import { logStorageEvents } from "./log-storage.ts";
 import { createMetrics } from "./metrics.ts";
 import type { Settings } from "./settings.ts";
 import { UsageError } from "./usage-error.ts";
@@ -55,22 +55,6 @@ function failureOf(cache: Cache): Promise<{ readonly reason: string }> {
       { type: "cache.node.failed" },
     );
   });
-}
-
-/**
- * Clients of other nodes may still be served, so they should go there.
- *
- * @returns null if the node reaches a majority of all members
- */
-function cutOffProblem(cache: Cache): string | null {
-  const { members } = cache.members();
-  if (!members.some(({ id }) => id === cache.self)) return "the node is no longer a member of the cluster";
-  const { nodes } = cache.getStateSnapshot();
-  const others = members.filter(({ id }) => id !== cache.self);
-  const silent = others.filter(({ id }) => nodes.get(id)?.status === "unhealthy").map(({ id }) => id);
-  const needed = majorityOf(members.length) - 1;
-  if (others.length - silent.length >= needed) return null;
-  return `the node needs ${needed} of ${others.length} other nodes, and has no answer from ${silent.join(", ")}`;
 }
 
 function processInfoOf(process: NodeJS.Process): ProcessInfo {
@@ -155,11 +139,12 @@ export async function runNode(
     await leave();
     throw error;
   });
+  const whyNotReady = watchReadiness(cache);
   health.metrics = createMetrics(cache, server);
   health.problem = () => {
     // The change for which it was given is complete.
     if (cache.members().previous === null) problems.delete("lost-memory");
-    return diskProblemOf(cache) ?? problems.get("lost-memory") ?? cutOffProblem(cache);
+    return problems.get("lost-memory") ?? whyNotReady();
   };
   const url = `${tls === undefined ? "redis" : "rediss"}://${host.includes(":") ? `[${host}]` : host}:${server.endpoint.port}`;
   if (replicaOf(cache)?.transactions?.areAtomic() !== true) log("info", SPLITS);

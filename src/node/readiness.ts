@@ -10,21 +10,13 @@ import { replicaOf } from "./replica.ts";
  */
 export function watchReadiness(cache: Cache): () => string | null {
   const readError = replicaOf(cache)?.startReadProbe();
-  const diskProblem = watchDisk(cache);
-  return () => diskProblem() ?? membershipProblem(cache) ?? readProblem(cache, readError?.() ?? null);
+  return () => diskProblem(cache) ?? membershipProblem(cache) ?? readProblem(cache, readError?.() ?? null);
 }
 
 /** A disk that is only full leaves the node ready, because reads and deletes must still reach it. */
-function watchDisk(cache: Cache): () => string | null {
-  let problem: string | null = null;
-  cache.subscribe(
-    (event) => {
-      if (event.type === "cache.disk.error") problem = `the node cannot write its journal: ${event.error}`;
-      else if (event.type === "cache.disk.rewritten") problem = null;
-    },
-    { type: "cache.disk." },
-  );
-  return () => problem;
+function diskProblem(cache: Cache): string | null {
+  const { problem, error } = cache.getStateSnapshot().stats.disk ?? {};
+  return problem === "failed" ? `the node cannot write its journal: ${error}` : null;
 }
 
 /** Null if the node is a member and reaches a majority. Otherwise other nodes may serve its clients better. */
