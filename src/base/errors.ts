@@ -203,6 +203,8 @@ export type ProblemCode =
   | "name-taken"
   | "no-greeting"
   | "clock-off"
+  /** The node runs on an older copy of its write-ahead log, because no other replica exists. */
+  | "outdated-log"
   /** Who belongs to the cluster cannot be changed as it should. */
   | "members"
   /** The cluster has grown beyond its replicas, so transactions are no longer atomic across keys. */

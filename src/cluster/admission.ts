@@ -1,6 +1,6 @@
 /** Who may have a link to this node. */
 import { nameOfEndpoint } from "./endpoints.ts";
-import type { Identity, Refusal } from "./identity.ts";
+import { haveOtherIdentities, type Identity, type Refusal } from "./identity.ts";
 import type { KnownPeer } from "./known-peer.ts";
 
 type Decide = (refusal: Refusal | null) => void;
@@ -33,9 +33,16 @@ export function admit(
   }
 }
 
-function whyNot(self: Omit<Identity, "wallMs">, { name, cluster, wire }: Identity): Refusal | null {
+function whyNot(self: Omit<Identity, "wallMs">, caller: Identity): Refusal | null {
+  const { name, cluster, wire } = caller;
   if (cluster !== self.cluster) {
     return { code: "other-cluster", why: `belongs to the cluster "${self.cluster}", not to "${cluster}"` };
+  }
+  if (haveOtherIdentities(self, caller)) {
+    const why =
+      `belongs to another cluster ("${self.name}" has the cluster identity ${self.clusterId}, and "${name}" has ${caller.clusterId}): ` +
+      "stop the node that is left over from another cluster, empty its folder, and start it again";
+    return { code: "other-cluster", why, rival: self.isRunning === true ? "running" : "starting" };
   }
   const [oldest, latest] = self.wire;
   if (wire[0] > latest || wire[1] < oldest) {

@@ -2,7 +2,7 @@ import type { Clock, TimerHandle } from "@phyxius/clock";
 import { messageOf } from "../base/errors.ts";
 import { after } from "../base/timers.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
-import type { RefusalCode } from "./identity.ts";
+import type { Refusal } from "./identity.ts";
 import { type Connection, type Endpoint, SocketError, type Sockets } from "./sockets.ts";
 
 /** The wait after a call that came to nothing; twice as long after each one more. */
@@ -24,7 +24,7 @@ export type CallOutcome =
   /** Nobody listens there. */
   | { readonly status: "refused" }
   | { readonly status: "silent"; readonly why: string }
-  | { readonly status: "turned-away"; readonly code: RefusalCode; readonly why: string };
+  | ({ readonly status: "turned-away" } & Refusal);
 
 /** What all calls of a node have in common. */
 export interface CallHost {

@@ -139,7 +139,7 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
   }
   // Before anybody is called: others would begin a cluster with a node that cannot run.
   const peers = Array.from({ length: replication - 1 }, (_peer, index) => String(index));
-  resolveOptions({ ...completed, replication, transport: { ...transport, peers } });
+  const { parameters } = resolveOptions({ ...completed, replication, transport: { ...transport, peers } });
   // Nodes call each other by address, also those that they have found by a name.
   const peerNames = members.map(({ host }) => host);
   const givenPolicy = nameOfPolicy(policy.name, cache.policyOptions, policy.parameters);
@@ -169,6 +169,7 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
       ttlMode: cache.ttlMode ?? "absolute",
       eviction: cache.eviction ?? "refuse",
     },
+    isBestEffort: policy.handover?.(replication, parameters).isBestEffort === true,
     usualParameters: resolveParameters(policy, replication),
     removeAfterMs: removeAfterMs ?? REMOVE_AFTER_MS,
     clockSkewMsMax: CLOCKS_APART_MS + (cache.clockSkewMs ?? 0),

@@ -50,7 +50,10 @@ export function createWelcome(clock: Clock, mesh: Mesh): () => void {
   return () => {
     const { monoMs } = clock.now();
     const calls = mesh.calls();
-    const refusal = calls.find(({ outcome }) => outcome.status === "turned-away")?.outcome;
+    // A node with another identity may itself be the misplaced one: `judgeLog` decides that.
+    const refusal = calls.find(
+      ({ outcome }) => outcome.status === "turned-away" && outcome.rival === undefined,
+    )?.outcome;
     const isOpen = calls.some(({ outcome }) => outcome.status === "open");
     if (refusal?.status !== "turned-away" || isOpen || mesh.peers().some(({ isLinked }) => isLinked)) {
       turnedAwaySinceMs = null;

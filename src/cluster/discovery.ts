@@ -1,9 +1,12 @@
 import type { Clock } from "@phyxius/clock";
-import { type Configuration, firstConfiguration } from "../base/configuration.ts";
+import { type Configuration, firstConfiguration, nodesOf } from "../base/configuration.ts";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
 import { type Called } from "./calls.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import { createFounding, type Surroundings } from "./bootstrap.ts";
+import { drawClusterId } from "./cluster-identity.ts";
+import type { LogDefect } from "./log-verdict.ts";
+import type { Mesh } from "./mesh.ts";
 import type { Neighbours } from "./neighbours.ts";
 import type { NodeIncarnation, Notice, Terms } from "./notice.ts";
 import type { Problem } from "./problems.ts";
@@ -15,6 +18,7 @@ export const PATIENCE_MS = { first: 4000, again: 30_000 };
 
 export interface SeekingOptions {
   readonly clock: Clock;
+  readonly random: () => number;
   readonly self: NodeIncarnation;
   readonly zone: string | null;
   readonly terms: Terms;
@@ -36,14 +40,17 @@ export interface Discovery {
   readonly founders: readonly NodeIncarnation[];
   /** Whether it is this node that begins it, and notifies the other founders. */
   readonly isFirst: boolean;
+  /** Null while a cluster that an earlier release founded has no identity. */
+  readonly clusterId: string | null;
+  /** Why the node must discard its write-ahead log. */
+  readonly defect?: LogDefect;
 }
 
 /**
  * Looks for a cluster until there is one.
  * @throws ProblemError when this node will not be let in, or the reason of the signal
  */
-export function seekCluster(options: SeekingOptions, steps: Steps): Promise<Discovery> {
-  const seek = createSeeking(options);
+export function seekCluster(seek: () => Discovery | null, steps: Steps): Promise<Discovery> {
   return new Promise((resolve, reject) => {
     steps.take(() => {
       try {
@@ -58,8 +65,26 @@ export function seekCluster(options: SeekingOptions, steps: Steps): Promise<Disc
   });
 }
 
-/** Takes the next step each time that it is called. */
-function createSeeking(options: SeekingOptions): () => Discovery | null {
+/** Why an unknown running node may be at this address, or null if none can be. */
+export function whyNotAlone({ address, outcome, isWithdrawn }: Called, mesh: Mesh): string | null {
+  switch (outcome.status) {
+    case "open":
+      return address === "" ? "names are being looked up" : `${address} is being called`;
+    case "self":
+    case "refused":
+      return null;
+    case "node":
+      return mesh.isLinked(outcome.node) ? null : `${address} is being called`;
+    case "silent":
+      // Whoever takes an address out of the DNS says that no node is there.
+      return isWithdrawn ? null : outcome.why;
+    case "turned-away":
+      return outcome.why;
+  }
+}
+
+/** For a node without a write-ahead log to continue. The result takes the next step each time that it is called. */
+export function createSeeking(options: SeekingOptions): () => Discovery | null {
   const { clock, self, zone, terms, expected, hasJournal, neighbours, onProblem } = options;
   const { mesh } = neighbours;
   const founding = createFounding(self, expected);
@@ -67,38 +92,26 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
   const startedMs = clock.now().monoMs;
   let reportedMs = startedMs + PATIENCE_MS.first - PATIENCE_MS.again;
 
-  /** Why this node may not begin a cluster: somebody may belong to one. */
-  function whyNotAlone(called: Called, givenMet: ReadonlySet<string>): string | null {
-    const { address, outcome, given } = called;
-    switch (outcome.status) {
-      case "open":
-        return address === "" ? "names are being looked up" : `${address} is being called`;
-      case "self":
-        return null;
-      case "node":
-        return mesh.isLinked(outcome.node) ? null : `${address} is being called`;
-      case "refused":
-        // With a journal, whoever is down still knows to which cluster it belongs.
-        return hasJournal && given !== null && !givenMet.has(given)
-          ? `nobody listens at ${address} yet`
-          : null;
-      case "silent":
-        // Whoever takes an address out of the DNS says that no node is there.
-        return called.isWithdrawn ? null : outcome.why;
-      case "turned-away":
-        return outcome.why;
-    }
-  }
-
   function surroundings(): Surroundings {
-    const linked = neighbours.linked();
+    const linked = new Map(neighbours.linked());
     const calls = mesh.calls();
     const givenMet = new Set(
       calls.flatMap(({ outcome, given }) =>
         given !== null && (outcome.status === "node" || outcome.status === "self") ? [given] : [],
       ),
     );
-    const open = calls.flatMap((called) => whyNotAlone(called, givenMet) ?? []);
+    const open = calls.flatMap((called) => {
+      const { address, outcome, given } = called;
+      // With a journal, a node that is down still knows to which cluster it belongs.
+      const mayReturn = hasJournal && outcome.status === "refused" && given !== null && !givenMet.has(given);
+      return mayReturn ? `nobody listens at ${address} yet` : (whyNotAlone(called, mesh) ?? []);
+    });
+    for (const [name, { notice }] of linked) {
+      if (notice?.opening === undefined) continue;
+      // A node that had left its cluster holds none of its data, and must not keep a new cluster from forming.
+      if (!nodesOf(notice.opening).includes(name)) linked.delete(name);
+      else open.push(`"${name}" has the write-ahead log of an existing cluster, and waits for its members`);
+    }
     const withdrawn = new Set(calls.flatMap(({ address, isWithdrawn }) => (isWithdrawn ? [address] : [])));
     /** Whoever is out of the DNS counts as gone, and so does its offer. */
     const givenUp = new Set<string>();
@@ -144,10 +157,11 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
     const around = surroundings();
     const { monoMs } = clock.now();
     for (const [name, { notice }] of around.linked) {
-      if (notice === null || notice.configuration === null) continue;
+      if (notice === null || notice.configuration === null || notice.isStranded === true) continue;
       const difference = differenceOf(terms, notice.terms, options.usualParameters);
       if (difference === null) {
-        return { configuration: notice.configuration, founders: founding.foundersOf(notice), isFirst: false };
+        const { configuration, clusterId = null } = notice;
+        return { configuration, clusterId, founders: founding.foundersOf(notice), isFirst: false };
       }
       throw otherOptions(name, difference);
     }
@@ -157,7 +171,8 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
       const members = founders.map(({ name: id }) => {
         return { id, zone: id === self.name ? zone : (around.linked.get(id)?.notice?.zone ?? null) };
       });
-      return { configuration: firstConfiguration(members), founders, isFirst: true };
+      const clusterId = drawClusterId(self, options.random);
+      return { configuration: firstConfiguration(members), clusterId, founders, isFirst: true };
     }
     neighbours.say(noticeWhileSeeking(terms, zone, founding));
     reportWaiting(monoMs, around);
@@ -165,7 +180,7 @@ function createSeeking(options: SeekingOptions): () => Discovery | null {
   };
 }
 
-function noticeWhileSeeking(
+export function noticeWhileSeeking(
   terms: Terms,
   zone: string | null,
   { offer, accepted }: Pick<Notice, "offer" | "accepted">,

@@ -3,6 +3,10 @@ import { parsed } from "./control-messages.ts";
 
 export interface Identity {
   readonly cluster: string;
+  /** Drawn when the cluster was founded. Null while the node knows none, and absent from earlier releases. */
+  readonly clusterId?: string | null;
+  /** False while the node looks for its cluster or checks its write-ahead log. */
+  readonly isRunning?: boolean;
   readonly name: string;
   /** Which start of the node: each has another number. */
   readonly life: number;
@@ -22,6 +26,12 @@ export interface Refusal {
   readonly code: RefusalCode;
   /** To be read after the address of whoever was called. */
   readonly why: string;
+  /** Set if the two nodes have different cluster identities: the state of the node that refuses. */
+  readonly rival?: "running" | "starting" | undefined;
+}
+
+export function haveOtherIdentities(a: Pick<Identity, "clusterId">, b: Pick<Identity, "clusterId">): boolean {
+  return typeof a.clusterId === "string" && typeof b.clusterId === "string" && a.clusterId !== b.clusterId;
 }
 
 export function isRefusal(value: unknown): value is Refusal {

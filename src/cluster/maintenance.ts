@@ -9,6 +9,9 @@ import { StoppedError } from "../base/errors.ts";
 import { sizeOf } from "../base/hooks.ts";
 import type { CacheNode } from "../node/cache-node.ts";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
+import type { RecordLog } from "../storage/wal/record-log.ts";
+import type { IdentityKeeper } from "./cluster-identity.ts";
+import { watchLostMembers } from "./lost-members.ts";
 import type { ClusterTransport } from "./cluster-transport.ts";
 import { createHandingOver } from "./handing-over.ts";
 import type { Peer } from "./known-peer.ts";
@@ -29,6 +32,9 @@ export interface MaintenanceOptions extends MemberChangesOptions {
   readonly usualParameters: PolicyParameters;
   readonly founders: readonly NodeIncarnation[];
   readonly node: CacheNode;
+  /** Null for a node that keeps everything in memory. */
+  readonly log: RecordLog | null;
+  readonly identity: IdentityKeeper;
   readonly transport: ClusterTransport;
   /** A member that was not seen for so long is removed, if enough others are left. */
   readonly removeAfterMs: number;
@@ -46,6 +52,8 @@ export interface Maintenance {
    * @throws ProblemError when most members have other options, StoppedError when the node has ended its own incarnation
    */
   whyNotReady(): string | null;
+  /** Whether nothing is left of the cluster that this node is trying to join. */
+  mustStartOver(): boolean;
   /**
    * Resolves when the others have what this node has, and nothing is confirmed by it any more.
    * @returns false if there are other members, and none of them is there to take it
@@ -62,6 +70,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   const strangerMs = sizeOf(node.hooks, "strangerMs");
   const changes = createMemberChanges(options);
   const noteLostChange = options.isBestEffort ? () => {} : createLostChange(options);
+  const lostMembers = options.log === null ? watchLostMembers(options) : null;
   const handingOver = createHandingOver(self, node, neighbours, step);
   /** Whether transactions are atomic across keys while there are no more members than replicas. */
   const hasTransactions =
@@ -102,7 +111,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   }
 
   function isSeen(name: string): boolean {
-    return name === self.name || mesh.isLinked(name);
+    return name === self.name || neighbours.isLinked(name);
   }
 
   /** Removes one member that is gone for good, if this node is the first by name of those who are there. */
@@ -183,7 +192,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
       const { name, isLinked } = peer;
       if (!isLinked && !parts.includes(name) && isForgettable(peer)) neighbours.forget(name);
     }
-    const met = mesh.peers().map(({ name }) => name);
+    const met = mesh.peers().flatMap(({ name }) => (neighbours.isIgnored(name) ? [] : [name]));
     transport.know([...new Set([...parts, ...met])].sort());
     const gone = new Set([...neighbours.linked().values()].flatMap(({ notice }) => notice?.gone ?? []));
     for (const { name, isGone } of mesh.peers()) if (isGone) gone.add(name);
@@ -193,6 +202,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   }
 
   function step(): void {
+    const losses = lostMembers?.step(isLeaving);
     const configuration = cache.members();
     const { monoMs } = clock.now();
     memberSinceMs = new Map(configuration.members.map(({ id }) => [id, memberSinceMs.get(id) ?? monoMs]));
@@ -216,6 +226,8 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     const isPart = new Set(nodesOf(configuration));
     const gone = mesh.peers().filter(({ isGone }) => isGone);
     neighbours.say({
+      ...losses,
+      ...options.identity.step(node, options.log),
       stage,
       zone,
       offer: null,
@@ -236,6 +248,19 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     });
   }
 
+  /** Explains to the operator of a node without data that too few members have theirs; null if enough do. */
+  function whyBlocked(): string | null {
+    const linked = neighbours.linked();
+    const names = cache.members().members.map(({ id }) => id);
+    const lacking = names.filter((name) => linked.get(name)?.notice?.hasCaughtUp !== true);
+    if (lacking.length <= Math.max(1, terms.replication - majorityOf(terms.replication))) return null;
+    const advice =
+      options.log === null
+        ? "start nodes under their names, or restart all nodes"
+        : 'use "phyxius-cache recover" (docs/cache/runbooks.md#lost-majority)';
+    return `it cannot catch up while the members ${lacking.join(", ")} are unreachable or without their data. If their data is lost, ${advice}`;
+  }
+
   /** Until it has stopped. */
   function isMember(): boolean {
     return !isStopped && includes(cache.members().members, self.name);
@@ -251,13 +276,14 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
     stage = "leaving";
     step();
     const others = (): readonly string[] =>
-      cache.members().members.flatMap(({ id }) => (id !== self.name && mesh.isLinked(id) ? [id] : []));
+      cache.members().members.flatMap(({ id }) => (id !== self.name && isSeen(id) ? [id] : []));
     while (isMember() && !others().every((name) => handingOver.isTakenBy(name))) await clock.sleep(LOOK_MS);
     return !isMember() || others().length > 0 || cache.members().members.length === 1;
   }
 
   return {
     step,
+    mustStartOver: () => lostMembers?.mustStartOver() === true,
     whyNotReady() {
       const { problem } = node.failStop;
       if (problem !== null) throw new StoppedError(`this node has ended its life, since ${problem}`);
@@ -268,6 +294,8 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
       const [stranger] = strangers;
       if (stranger !== undefined && strangers.size >= majorityOf(members.length))
         throw otherOptions(...stranger);
+      const blocked = hasCaughtUp() ? null : whyBlocked();
+      if (blocked !== null) return blocked;
       if (joining?.next.kind === "wait") return joining.next.reason;
       if (previous !== null || !includes(members, self.name)) return "it becomes a member";
       if (!hasCaughtUp()) return "it catches up with the other members";

@@ -104,7 +104,7 @@ export function createMeetings(options: MeetingsOptions): Meetings {
           report(address, refusal);
           const why = `${address} ${refusal.why}`;
           if (refusal.code === "no-answer" || refusal.code === "no-greeting") end({ status: "silent", why });
-          else end({ status: "turned-away", code: refusal.code, why });
+          else end({ ...refusal, status: "turned-away", why });
         },
       });
     },

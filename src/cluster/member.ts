@@ -8,7 +8,7 @@ import { frameBytesMax } from "../wire/frame-bytes.ts";
 import type { CacheNode } from "../node/cache-node.ts";
 import { createNode } from "../node/node.ts";
 import { PARTS } from "../node/parts.ts";
-import { openNode, readJournal } from "../node/open-cache.ts";
+import { openNode, readJournal, requireOwnLog } from "../node/open-cache.ts";
 import type { CacheOptions } from "../node/cache-options.ts";
 import { DEFAULT_LIMITS } from "../base/options.ts";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
@@ -20,7 +20,13 @@ import { handoverTimeout, LEAVE_MS } from "./handing-over.ts";
 import { createNeighbours } from "./neighbours.ts";
 import type { Terms } from "./notice.ts";
 import { createProblemReport, type Problem } from "./problems.ts";
-import { type Discovery, PATIENCE_MS, seekCluster } from "./discovery.ts";
+import { RecordMap } from "../base/records/record-map.ts";
+import { reportDiscard } from "../node/report-discard.ts";
+import type { FoundLog } from "../storage/wal/read-log.ts";
+import { createLogCheck } from "./check-log.ts";
+import { createIdentityKeeper } from "./cluster-identity.ts";
+import { createPeerScreen } from "./foreign-peers.ts";
+import { createSeeking, type Discovery, PATIENCE_MS, seekCluster } from "./discovery.ts";
 import type { Endpoint, Sockets } from "./sockets.ts";
 import { createSteps } from "./steps.ts";
 import { createMaintenance, LOOK_MS, type Maintenance } from "./maintenance.ts";
@@ -28,6 +34,8 @@ import { createWelcome } from "./compatibility.ts";
 
 /** How often a node looks around, besides when something happens: while it looks for a cluster, and in one. */
 const STEP_MS = { seeking: 50, running: 500 };
+
+const REPORTED_WHILE_STARTING = new Set<Problem["code"]>(["waiting", "clock-off", "outdated-log"]);
 
 /** What the cache itself is made with. */
 export type MemberCacheOptions = Omit<
@@ -54,6 +62,8 @@ export interface MemberOptions {
   readonly terms: Terms;
   /** Those that the policy has when none are given. */
   readonly usualParameters: PolicyParameters;
+  /** Whether the policy goes on with what is left, when most members are gone. */
+  readonly isBestEffort: boolean;
   readonly removeAfterMs: number;
   readonly clockSkewMsMax: number;
   readonly cache: MemberCacheOptions;
@@ -83,7 +93,18 @@ interface Running {
 
 /** Resolves when the node may be asked: it belongs to a cluster and has caught up. */
 export async function startMember(options: MemberOptions): Promise<ClusterCache> {
-  const { sockets, random, zone, terms, members, signal } = options;
+  for (;;) {
+    const member = await tryToJoin(options);
+    if (member !== null) return member;
+    const message =
+      "the members of the cluster have stopped and lost their data, so this node looks for a new cluster";
+    options.onProblem({ code: "members", address: null, message });
+  }
+}
+
+/** Resolves to null, with the node stopped, if its cluster has ceased to exist before the node was ready. */
+async function tryToJoin(options: MemberOptions): Promise<ClusterCache | null> {
+  const { sockets, random, zone, terms, members, signal, isBestEffort } = options;
   const clock = inBackground(options.clock);
   const { disk } = options.cache;
   let found =
@@ -106,7 +127,7 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
 
   function report(problem: Problem): void {
     // A peer that rejects this node is named when the node gives up, or reports whom it waits for.
-    if (running !== null || problem.code === "waiting" || problem.code === "clock-off") notify(problem);
+    if (running !== null || REPORTED_WHILE_STARTING.has(problem.code)) notify(problem);
   }
 
   const { keyBytesMax = DEFAULT_LIMITS.keyBytesMax, valueBytesMax = DEFAULT_LIMITS.valueBytesMax } =
@@ -124,12 +145,14 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       hooks: options.cache.hooks,
       self: {
         cluster: options.cluster,
+        clusterId: found?.life?.cluster?.id ?? null,
         ...self,
         // An address without a port has that of the option `listen`, which may be 0.
         address: { host: options.advertise?.host ?? null, port: options.advertise?.port || port },
         wire: [WIRE_FORMATS[0]?.version ?? 0, WIRE_FORMATS.at(-1)?.version ?? 0],
       },
       given: members,
+      isInMemory: disk === undefined,
       frameBytesMax: frameBytesMax({ keyBytesMax, valueBytesMax }),
       clockSkewMsMax: options.clockSkewMsMax,
     },
@@ -165,7 +188,26 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
     if (message !== null) report({ code: "members", address: null, message });
   }
 
-  async function run({ configuration, founders, isFirst }: Discovery): Promise<Running> {
+  function createSearch(): () => Discovery | null {
+    const seeking = { ...options, clock, self, hasJournal: found !== null, neighbours, onProblem: report };
+    const life = found?.life ?? null;
+    if (life === null || life.membership === null) return createSeeking(seeking);
+    requireOwnLog(life, name);
+    const { configuration } = life.membership;
+    return createLogCheck(seeking, {
+      life,
+      configuration,
+      isDamaged: found?.status === "damaged",
+      isBestEffort,
+    });
+  }
+
+  async function run({ configuration, founders, isFirst, clusterId, defect }: Discovery): Promise<Running> {
+    neighbours.identify(clusterId);
+    neighbours.screenWith(createPeerScreen(name, () => running?.cache.members() ?? configuration, notify));
+    const discard = defect && { ...defect, records: found?.records.size ?? 0 };
+    if (discard !== undefined) found = emptyLog();
+    const identity = createIdentityKeeper({ clock, random, self, neighbours }, found?.life?.cluster);
     const others = nodesOf(configuration).filter((node) => node !== name);
     transport = createClusterTransport(name, others, neighbours.mesh);
     const given: CacheOptions = {
@@ -182,10 +224,11 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
     const resolved = resolveOptions(given);
     const opened =
       found === null
-        ? { resolved, node: createNode(given, resolved) }
-        : await openNode(PARTS, { ...given, ...(found.life === null && { start }) }, found);
+        ? { resolved, node: createNode(given, resolved), log: null }
+        : await openNode(PARTS, { ...given, ...(found.life === null && { start }) }, found, identity.stamp);
     // It would keep every record alive that the node replaces.
     found = null;
+    if (discard !== undefined) reportDiscard(opened.node, discard);
     const members = configuration.members.map(({ id }) => id);
     opened.node.emit({ type: "cache.cluster.joined", operation: null, members, isFounder: isFirst });
     const cache = cacheOf(PARTS, opened.node, opened.resolved);
@@ -199,33 +242,41 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
       founders,
       cache,
       node: opened.node,
+      log: opened.log,
+      identity,
       neighbours,
       transport,
       removeAfterMs: options.removeAfterMs,
       graceMs: opened.resolved.timing.graceMs,
-      isBestEffort:
-        opened.node.guarantees.handover?.(terms.replication, opened.resolved.parameters).isBestEffort ===
-        true,
+      isBestEffort,
       onProblem: report,
     });
     return { cache, node: opened.node, maintenance };
   }
 
   try {
-    const known = found?.life?.membership?.configuration;
+    const hasLog = (found?.life ?? null) !== null;
+    const startedMs = clock.now().monoMs;
     steps.begin(STEP_MS.seeking);
-    const { cache, maintenance, node } = (running = await run(
-      known === undefined
-        ? await seekCluster(
-            { ...options, clock, self, hasJournal: found !== null, neighbours, onProblem: report },
-            steps,
-          )
-        : { configuration: known, founders: [], isFirst: false },
-    ));
+    const { cache, maintenance, node } = (running = await run(await seekCluster(createSearch(), steps)));
     steps.take(() => maintenance.step(), STEP_MS.running);
     // A node that has ended its incarnation must not look as if it were there.
     node.subscriptions.subscribe(() => void end(), { type: "cache.node.failed" });
-    await untilReady(maintenance, createWelcome(clock, neighbours.mesh), clock, report, signal);
+    // A founder that has waited for the others needs a moment more, which is not worth a warning.
+    const quietUntilMs = (hasLog ? startedMs : clock.now().monoMs) + PATIENCE_MS.first;
+    if (
+      !(await untilReady(
+        maintenance,
+        createWelcome(clock, neighbours.mesh),
+        clock,
+        report,
+        signal,
+        quietUntilMs,
+      ))
+    ) {
+      await end();
+      return null;
+    }
 
     let ending: Promise<void> | null = null;
     const stop = (): Promise<void> => (ending ??= end());
@@ -248,22 +299,37 @@ export async function startMember(options: MemberOptions): Promise<ClusterCache>
   }
 }
 
-/** @param requireWelcome throws when nobody lets this node in */
+function emptyLog(): FoundLog {
+  return {
+    status: "none",
+    life: null,
+    records: RecordMap.of(),
+    votes: new Set(),
+    droppedBytes: 0,
+    problem: null,
+  };
+}
+
+/**
+ * Resolves to false if the node can never become ready in this cluster.
+ * @param requireWelcome throws when nobody lets this node in
+ */
 async function untilReady(
   maintenance: Maintenance,
   requireWelcome: () => void,
   clock: Clock,
   report: (problem: Problem) => void,
   signal: AbortSignal | undefined,
-): Promise<void> {
-  const startedMs = clock.now().monoMs;
+  quietUntilMs: number,
+): Promise<boolean> {
   let reported: string | null = null;
   for (;;) {
     const why = maintenance.whyNotReady();
     signal?.throwIfAborted();
-    if (why === null) return;
+    if (why === null) return true;
+    if (maintenance.mustStartOver()) return false;
     requireWelcome();
-    if (why !== reported && clock.now().monoMs - startedMs >= PATIENCE_MS.first) {
+    if (why !== reported && clock.now().monoMs >= quietUntilMs) {
       reported = why;
       report({ code: "waiting", address: null, message: `this node cannot be asked yet: ${why}` });
     }

@@ -62,6 +62,7 @@ export interface Mesh {
   readonly noteEnded: (incarnation: NodeIncarnation) => void;
   /** The node has no part in the cluster any more. */
   forget(node: string): void;
+  disconnect(node: string): void;
   stop(): void;
 }
 
@@ -187,6 +188,7 @@ export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
     noteEnded({ name, life }) {
       if (peers.get(name)?.life === life) noteGone(name);
     },
+    disconnect: (node) => peers.get(node)?.link?.close(),
     forget(node) {
       if (isLinked(node)) return;
       peers.delete(node);

@@ -1,4 +1,6 @@
 /** The other nodes of a cluster, and what each says of itself. */
+import type { Configuration } from "../base/configuration.ts";
+import { haveOtherIdentities } from "./identity.ts";
 import { isLoopback, nameOfEndpoint, readEndpoint } from "./endpoints.ts";
 import { createMesh, type Mesh, type MeshListener, type MeshOptions } from "./mesh.ts";
 import { type NodeIncarnation, type Notice, noticeOf } from "./notice.ts";
@@ -10,8 +12,25 @@ export interface Neighbour {
   readonly notice: Notice | null;
 }
 
+type Trust = "trusted" | "undecided" | "foreign";
+
+/** Judges a running peer that does not prove this cluster's identity. It is asked again until it trusts the peer. */
+export type PeerScreen = (
+  peer: { readonly name: string; readonly configuration: Configuration; readonly wasForeign: boolean },
+  linked: ReadonlyMap<string, Neighbour>,
+) => Trust;
+
 export interface Neighbours {
   readonly mesh: Mesh;
+  clusterId(): string | null;
+  /** Announces this cluster identity from now on, and disconnects the peers that have another one. */
+  identify(clusterId: string | null): void;
+  /** From now on, peers that the screen does not trust count as unlinked, and their messages are dropped. */
+  screenWith(screen: PeerScreen): void;
+  isIgnored(node: string): boolean;
+  isLinked(node: string): boolean;
+  /** Changes part of this node's last notice. */
+  amend(part: Pick<Notice, "logPosition">): void;
   /** Those that are linked. */
   linked(): ReadonlyMap<string, Neighbour>;
   /** What this node says of itself, to everybody, now and whenever somebody new comes. */
@@ -31,31 +50,81 @@ export interface NeighboursListener extends Pick<MeshListener, "onMessage" | "on
   readonly onChange: () => void;
 }
 
-export function createNeighbours(options: MeshOptions, listener: NeighboursListener): Neighbours {
+export function createNeighbours(
+  options: MeshOptions & Pick<Notice, "isInMemory">,
+  listener: NeighboursListener,
+): Neighbours {
   const heard = new Map<string, Neighbour>();
   let own: Omit<Notice, "order" | "addresses"> | null = null;
   let said = "";
   let order = 0;
+  /** Each handshake reads the current values. */
+  const self = { ...options.self, clusterId: options.self.clusterId ?? null, isRunning: false };
+  let screen: PeerScreen | null = null;
+  const trusted = new Set<string>();
+  const ignored = new Map<string, Trust>();
 
-  const mesh = createMesh(options, {
+  const meshOptions = { ...options, self };
+  const mesh = createMesh(meshOptions, {
     ...listener,
+    onMessage(from, message) {
+      if (ignored.size === 0 || !ignored.has(from)) listener.onMessage(from, message);
+    },
     onNotice(from, said) {
       const notice = noticeOf(said);
       const before = heard.get(from);
       if (notice === null || before === undefined || (before.notice?.order ?? 0) >= notice.order) return;
       heard.set(from, { life: before.life, notice });
-      learn(from, notice);
+      review();
+      if (isLinked(from)) learn(from, notice);
       listener.onChange();
     },
     onLinked(node) {
       const { life = 0 } = mesh.peers().find(({ name }) => name === node) ?? {};
-      if (heard.get(node)?.life !== life) heard.set(node, { life, notice: null });
+      if (heard.get(node)?.life !== life) {
+        heard.set(node, { life, notice: null });
+        trusted.delete(node);
+        ignored.delete(node);
+      }
       notify([node]);
       listener.onChange();
     },
     onUnlinked: listener.onChange,
     onCalls: listener.onChange,
   });
+
+  function isLinked(node: string): boolean {
+    return mesh.isLinked(node) && !ignored.has(node);
+  }
+
+  function forget(node: string): void {
+    mesh.forget(node);
+    heard.delete(node);
+    trusted.delete(node);
+    ignored.delete(node);
+  }
+
+  /** The handshake is not enough, because a node may learn its cluster's identity after it has made its links. */
+  function review(): void {
+    for (const [name, { notice }] of heard) {
+      if (notice === null) continue;
+      const { configuration, clusterId } = notice;
+      if (haveOtherIdentities(self, notice)) {
+        mesh.disconnect(name);
+        forget(name);
+      } else if (screen !== null && configuration !== null && !trusted.has(name) && mesh.isLinked(name)) {
+        const peer = { name, configuration, wasForeign: ignored.get(name) === "foreign" };
+        const isProven = self.clusterId !== null && clusterId === self.clusterId;
+        const trust = isProven
+          ? "trusted"
+          : screen(peer, new Map([...heard].filter(([node]) => mesh.isLinked(node))));
+        if (trust === "trusted") {
+          trusted.add(name);
+          ignored.delete(name);
+        } else ignored.set(name, trust);
+      }
+    }
+  }
 
   function learn(from: string, { addresses }: Notice): void {
     const sender = mesh.peers().find(({ name }) => name === from);
@@ -74,7 +143,7 @@ export function createNeighbours(options: MeshOptions, listener: NeighboursListe
       .peers()
       .filter(({ isLinked }) => isLinked)
       .map(({ endpoint }) => nameOfEndpoint(endpoint));
-    const notice = { ...own, addresses };
+    const notice = { ...own, addresses, clusterId: self.clusterId, isInMemory: options.isInMemory };
     const text = JSON.stringify(notice);
     const isNews = text !== said;
     said = text;
@@ -85,23 +154,39 @@ export function createNeighbours(options: MeshOptions, listener: NeighboursListe
 
   return {
     mesh,
-    linked: () => new Map([...heard].filter(([node]) => mesh.isLinked(node))),
+    clusterId: () => self.clusterId,
+    identify(clusterId) {
+      if (clusterId === self.clusterId) return;
+      self.clusterId = clusterId;
+      review();
+      notify([]);
+    },
+    screenWith(given) {
+      screen = given;
+      review();
+    },
+    isIgnored: (node) => ignored.has(node),
+    isLinked,
+    linked: () => new Map([...heard].filter(([node]) => isLinked(node))),
     say(notice) {
       own = notice;
+      self.isRunning = notice.configuration !== null;
+      if (ignored.size > 0) review();
+      notify([]);
+    },
+    amend(part) {
+      own &&= { ...own, ...part };
       notify([]);
     },
     lastOf: (node) => heard.get(node)?.notice ?? null,
     callHeardOf() {
-      for (const [node, { notice }] of heard) if (notice !== null && mesh.isLinked(node)) learn(node, notice);
+      for (const [node, { notice }] of heard) if (notice !== null && isLinked(node)) learn(node, notice);
     },
     isOver({ name, life }) {
       const peer = mesh.peers().find((known) => known.name === name);
       return peer === undefined || peer.life !== life || peer.isGone;
     },
-    forget(node) {
-      mesh.forget(node);
-      heard.delete(node);
-    },
+    forget,
   };
 }
 

@@ -31,7 +31,33 @@ export interface Terms {
   readonly eviction: string;
 }
 
+/** How far a write-ahead log has got. Positions are ordered by incarnation, and then by sequence. */
+export interface LogPosition {
+  readonly incarnation: number;
+  readonly sequence: number;
+}
+
+/** What a node remembers of the write-ahead log of a peer that is starting. */
+export interface LogReport extends NodeIncarnation {
+  readonly position: LogPosition;
+  readonly hadIdentity: boolean;
+}
+
+/** Earlier releases may omit the optional fields. */
 export interface Notice {
+  /** The identity of the sender's cluster; null while it knows none. */
+  readonly clusterId?: string | null;
+  /** The configuration in a write-ahead log that the sender has not opened yet: see `check-log.ts`. Its stage is `seeking`. */
+  readonly opening?: Configuration;
+  /** The synced position of the sender's log, once that log has the cluster's identity. */
+  readonly logPosition?: LogPosition | undefined;
+  readonly logReports?: readonly LogReport[];
+  /** Whether the sender has no write-ahead log. */
+  readonly isInMemory?: boolean;
+  /** In-memory members that the sender knows to have stopped: see `lost-members.ts`. */
+  readonly lost?: readonly string[];
+  /** Nothing is left of the cluster that the sender tried to join, so nobody should follow it there. */
+  readonly isStranded?: boolean;
   /** Higher than in every notice before of the same incarnation. */
   readonly order: number;
   /** `seeking` belongs to no cluster yet, `leaving` votes on nothing any more. */

@@ -1,4 +1,5 @@
 import type { LoggedState } from "../storage/wal/durable-state.ts";
+import type { ClusterStamp } from "../storage/wal/log-format.ts";
 import type { PromiseLog } from "../storage/wal/promise-log.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import type { VoteLog } from "../storage/wal/vote-log.ts";
@@ -20,6 +21,7 @@ export function attachLog(
   votes: VoteLog,
   durable: LoggedState,
   emit: (event: CacheEvent) => void,
+  clusterStamp?: () => ClusterStamp | undefined,
 ): () => void {
   log.follow({
     life: () => ({
@@ -32,6 +34,7 @@ export function attachLog(
       forgotten: state.deref().forgotten,
       promised: promises.upTo(),
       policyState: durable.text,
+      cluster: clusterStamp?.(),
     }),
     live: () => state.deref().records.values(),
     liveOf: (key) => recordsOf(state).get(key),

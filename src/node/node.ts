@@ -12,6 +12,7 @@ import { IN_FLIGHT } from "../base/in-flight.ts";
 import type { RepairHost } from "../replication/repair/repair.ts";
 import { startBackground } from "../replication/repair/start.ts";
 import { createEvictionLog, type EvictionLog } from "../storage/wal/eviction-log.ts";
+import type { ClusterStamp } from "../storage/wal/log-format.ts";
 import { createPromiseLog } from "../storage/wal/promise-log.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import { createVoteLog } from "../storage/wal/vote-log.ts";
@@ -57,6 +58,7 @@ export interface RecoveredNode extends Recovered {
   readonly promised: number | undefined;
   readonly policyState: string | undefined;
   readonly log: RecordLog;
+  readonly clusterStamp?: () => ClusterStamp | undefined;
 }
 
 /** @param recovered null for a node that keeps everything in memory */
@@ -363,7 +365,7 @@ export function createNode(
   if (evictions !== undefined && recordsOf(state).valueCount < recoveredValues)
     for (const record of recordsOf(state).values()) if (store.isStub(record)) evictions.add(record);
   if (log !== null && votes !== null)
-    operations.onEnd(attachLog(log, knowledge, rpc, promises, votes, durable, emit));
+    operations.onEnd(attachLog(log, knowledge, rpc, promises, votes, durable, emit, recovered?.clusterStamp));
 
   return {
     self,

@@ -1,8 +1,8 @@
 import { type Cache, cacheOf, createCacheOf } from "./cache.ts";
 import { NO_VOTES } from "../base/votes.ts";
-import { createLogFormat } from "../storage/wal/log-format.ts";
+import { type ClusterStamp, createLogFormat, type IncarnationState } from "../storage/wal/log-format.ts";
 import { type FoundLog, readLog } from "../storage/wal/read-log.ts";
-import { startRecordLog } from "../storage/wal/record-log.ts";
+import { type RecordLog, startRecordLog } from "../storage/wal/record-log.ts";
 import type { Disk } from "../storage/wal/disk.ts";
 import type { CacheNode } from "./cache-node.ts";
 import { SIZES } from "../base/sizes.ts";
@@ -105,18 +105,26 @@ async function forgetVotes(records: RecordMap, clock: CacheOptions["clock"]): Pr
   }
 }
 
+export function requireOwnLog({ node }: IncarnationState, self: string): void {
+  if (node !== self) throw invalid("disk", `the disk of ${node}`, `a separate disk for ${self}`);
+}
+
+/** A closure inside `openNode` would keep all records of the found log alive. */
+function constantStamp(stamp: ClusterStamp | undefined): () => ClusterStamp | undefined {
+  return () => stamp;
+}
+
 /** A node that goes on with what was found on its disk. */
 export async function openNode(
   parts: NodeParts,
   options: CacheOptions,
   found: FoundLog,
-): Promise<{ readonly node: CacheNode; readonly resolved: ResolvedOptions }> {
+  clusterStamp = constantStamp(found.life?.cluster),
+): Promise<{ readonly node: CacheNode; readonly resolved: ResolvedOptions; readonly log: RecordLog }> {
   const { transport, clock, policy = abd } = options;
   const disk = options.disk as Disk;
   const { life } = found;
-  if (life !== null && life.node !== transport.self) {
-    throw invalid("disk", `the disk of ${life.node}`, `a separate disk for ${transport.self}`);
-  }
+  if (life !== null) requireOwnLog(life, transport.self);
   const resolved = resolveOptions(
     Object.assign({}, options, nextIncarnation(found, options, clock.now().wallMs)),
   );
@@ -141,6 +149,7 @@ export async function openNode(
     forgotten,
     promised,
     policyState,
+    cluster: clusterStamp(),
   };
   const started = await startRecordLog(
     {
@@ -163,7 +172,7 @@ export async function openNode(
   // A log of the release before does not tell them apart.
   const promisedUpTo = Math.max(forgotten, promised ?? 0);
   const recovered = { records, forgotten, promised, promisedUpTo, known, membership, policyState, log };
-  const node = createNode(options, resolved, recovered, parts);
+  const node = createNode(options, resolved, { ...recovered, clusterStamp }, parts);
   node.emit({
     type: "cache.disk.opened",
     operation: null,
@@ -172,7 +181,7 @@ export async function openNode(
     droppedBytes: found.droppedBytes,
     problem: found.problem,
   });
-  return { node, resolved };
+  return { node, resolved, log: started };
 }
 
 /**

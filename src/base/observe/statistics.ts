@@ -24,8 +24,9 @@ export interface Discard {
    * - `lost-majority`: too few replicas kept their data to know the latest values.
    * - `superseded`: the cluster went on without this incarnation of the node.
    * - `other-cluster`: the data belonged to another cluster.
+   * - `outdated-log`: the write-ahead log was an older copy of the node's own log.
    */
-  readonly reason: "damaged-log" | "lost-majority" | "superseded" | "other-cluster";
+  readonly reason: "damaged-log" | "lost-majority" | "superseded" | "other-cluster" | "outdated-log";
   /** How many records were dropped. For a damaged log, only the readable ones count. */
   readonly records: number;
   /** An explanation for the operator. */

@@ -40,6 +40,21 @@ const LOG_VERSION_FIRST = 1;
  */
 const LOG_VERSION_PATCH = 100;
 
+/**
+ * A `ClusterStamp` is written as the first known incarnation, under a node name that begins with this text. Earlier releases take it
+ * for a node that has left and drop it, so a rollback needs no conversion.
+ */
+const STAMP_PREFIX = "\u0000cluster ";
+
+/** Ties a log to its cluster: see `src/cluster/cluster-identity.ts`. */
+export interface ClusterStamp {
+  readonly id: string;
+  /** Grows as the log is written, so that peers can recognize an older copy. */
+  readonly sequence: number;
+  /** The other members whose logs are known to have this identity. */
+  readonly identified: readonly string[];
+}
+
 /** What a node must know of itself and of others after a crash. A log begins with it; a later one replaces it. */
 export interface IncarnationState {
   readonly node: string;
@@ -58,6 +73,8 @@ export interface IncarnationState {
   readonly votes?: readonly number[] | undefined;
   /** JSON text: see `durable-state.ts`. */
   readonly policyState?: string | undefined;
+  /** Absent outside of `joinCluster`, and in logs of earlier releases. */
+  readonly cluster?: ClusterStamp | undefined;
 }
 
 export type LogEntry =
@@ -137,7 +154,7 @@ export function createLogFormat(): LogFormat {
       ...(version > LOG_VERSION_PROMISED && { policyState: reader.text() }),
     };
     reader.close();
-    return { type: "life", life: withPromised(incarnationState) };
+    return { type: "life", life: withStamp(withPromised(incarnationState)) };
   }
 
   return {
@@ -151,6 +168,7 @@ export function createLogFormat(): LogFormat {
       promised = 0,
       votes = [],
       policyState,
+      cluster,
     }) {
       const counter = Math.max(forgotten, promised);
       const withCounter = promised === 0 ? LOG_VERSION_FORGOTTEN : LOG_VERSION_PROMISED;
@@ -165,7 +183,11 @@ export function createLogFormat(): LogFormat {
       writer.byte(isWhole ? 1 : 0);
       const incarnations =
         promised === 0 || membership === null ? known : [...known, ...apart(node, forgotten, votes)];
-      writer.varint(incarnations.length);
+      writer.varint(incarnations.length + (cluster === undefined ? 0 : 1));
+      if (cluster !== undefined) {
+        writer.text(STAMP_PREFIX + JSON.stringify([cluster.id, ...cluster.identified]));
+        writer.varint(cluster.sequence);
+      }
       for (const entry of incarnations) {
         writer.text(entry.node);
         writer.varint(entry.incarnation);
@@ -253,6 +275,14 @@ function withPromised(incarnationState: IncarnationState): IncarnationState {
   const votes = known.slice(start, -2).map(({ incarnation }) => incarnation);
   const apart = { forgotten: last.incarnation, promised: forgotten, ...(votes.length > 0 && { votes }) };
   return { ...incarnationState, known: known.slice(0, start), ...apart };
+}
+
+function withStamp(incarnationState: IncarnationState): IncarnationState {
+  const [first] = incarnationState.known;
+  if (first?.node.startsWith(STAMP_PREFIX) !== true) return incarnationState;
+  const [id, ...identified] = JSON.parse(first.node.slice(STAMP_PREFIX.length)) as [string, ...string[]];
+  const cluster = { id, sequence: first.incarnation, identified };
+  return { ...incarnationState, known: incarnationState.known.slice(1), cluster };
 }
 
 function readPatch(reader: FrameReader): LogEntry {

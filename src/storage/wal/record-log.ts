@@ -53,6 +53,8 @@ export type WriteEnd = "kept" | "full" | "failed";
 export type KeepRecord = (record: CacheRecord, done: (end: WriteEnd) => void) => void;
 
 export interface RecordLog {
+  /** How many writes with records this incarnation has synced. */
+  readonly recordWrites?: number;
   /**
    * Appends the records, in this order, each of which must supersede those of its key that were written before.
    * Calls back once: at once if the log has failed and is not mended yet, otherwise later. When the result is "kept",
@@ -147,6 +149,7 @@ export async function startRecordLog(
 }
 
 class DiskLog implements RecordLog {
+  recordWrites = 0;
   /** The rewrite with which an incarnation begins is left until the node runs. */
   isDue = false;
   private readonly options: RecordLogOptions;
@@ -356,6 +359,7 @@ class DiskLog implements RecordLog {
 
   private settle(write: Write, end: WriteEnd): void {
     this.unsettled.delete(write);
+    if (end === "kept" && write.records.length > 0) this.recordWrites++;
     if (write.patched !== null) this.patches.end(write.patched, end === "kept");
     if (write === this.incarnationWrite) this.incarnationWrite = null;
     if (write.incarnationState !== null && end === "kept") this.keptIncarnation = write.incarnationState;
@@ -425,6 +429,7 @@ function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown }
 function isSame(a: IncarnationState, b: IncarnationState | null): boolean {
   // A change of membership makes a new object.
   if (b === null || a.membership !== b.membership || a.policyState !== b.policyState) return false;
+  if (a.cluster !== b.cluster) return false;
   if (a.isWhole !== b.isWhole || a.promised !== b.promised || a.known.length !== b.known.length) return false;
   return a.known.every(({ node, incarnation }, place) => {
     const other = b.known[place];

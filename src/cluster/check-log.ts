@@ -1,0 +1,90 @@
+/** A node that has found a write-ahead log asks its peers about it, before it changes the log or sends anything from it. */
+import type { Configuration } from "../base/configuration.ts";
+import type { IncarnationState } from "../storage/wal/log-format.ts";
+import { logReportsFor } from "./cluster-identity.ts";
+import { createWelcome, differenceOf, otherOptions } from "./compatibility.ts";
+import { type Discovery, noticeWhileSeeking, PATIENCE_MS, type SeekingOptions } from "./discovery.ts";
+import { judgeLog, type OwnLog, respondentsOf } from "./log-verdict.ts";
+import { ProblemError } from "./problems.ts";
+
+/** A peer that has not responded by then does not hold up the start. */
+const RESPONSE_MS = 1000;
+
+interface CheckedLog extends Pick<OwnLog, "isBestEffort"> {
+  readonly life: IncarnationState;
+  readonly configuration: Configuration;
+  readonly isDamaged: boolean;
+}
+
+/**
+ * Call the result until it returns the cluster to run in.
+ * @throws ProblemError from that function if the log belongs to another cluster, or the reason of the signal
+ */
+export function createLogCheck(options: SeekingOptions, found: CheckedLog): () => Discovery | null {
+  const { clock, self, terms, zone, neighbours, onProblem } = options;
+  const { life, configuration, isDamaged, isBestEffort } = found;
+  const clusterId = life.cluster?.id ?? null;
+  const position = isDamaged
+    ? null
+    : { incarnation: life.incarnation, sequence: life.cluster?.sequence ?? 0 };
+  const log = { self, clusterId, configuration, position, replication: terms.replication, isBestEffort };
+  const requireWelcome = createWelcome(clock, neighbours.mesh);
+  const startedMs = clock.now().monoMs;
+  /** Since when the node could go on, but waits for the remaining peers. */
+  let decidedMs: number | null = null;
+
+  function announce(): void {
+    const logReports = logReportsFor(neighbours.linked(), life.cluster, (name) => ({
+      incarnation: life.known.find(({ node }) => node === name)?.incarnation ?? 1,
+      sequence: 0,
+    }));
+    const seeking = noticeWhileSeeking(terms, zone, { offer: null, accepted: null });
+    neighbours.say({ ...seeking, opening: configuration, logReports });
+  }
+
+  return () => {
+    options.signal?.throwIfAborted();
+    requireWelcome();
+    announce();
+    const { monoMs } = clock.now();
+    const linked = neighbours.linked();
+    const outcomes = neighbours.mesh.calls().map(({ outcome }) => outcome);
+    const refusals = outcomes.flatMap((outcome) => (outcome.status === "turned-away" ? [outcome] : []));
+    const rivals = refusals.filter(({ rival }) => rival === "running");
+    const verdict = judgeLog(log, linked, rivals.length);
+    if (verdict.kind === "wait") {
+      decidedMs = null;
+      const reasons = [verdict.reason, ...refusals.slice(0, 1).map(({ why }) => why)];
+      const message = `this node cannot be asked yet: ${reasons.join("; ")}`;
+      if (monoMs - startedMs >= PATIENCE_MS.first) onProblem({ code: "waiting", address: null, message });
+      return null;
+    }
+    decidedMs ??= monoMs;
+    const isPending =
+      outcomes.some(({ status }) => status === "open") || respondentsOf(self, linked).length < linked.size;
+    if (isPending && monoMs - decidedMs < RESPONSE_MS) return null;
+    if (verdict.kind === "reject") throw foreignLog(clusterId);
+    const joined = { founders: [], isFirst: false };
+    if (verdict.kind === "open") {
+      if (verdict.warning !== undefined)
+        onProblem({
+          code: "outdated-log",
+          address: null,
+          message: `this node starts although ${verdict.warning}`,
+        });
+      return { ...joined, configuration, clusterId };
+    }
+    const { peer, defect } = verdict;
+    const difference = differenceOf(terms, peer.notice.terms, options.usualParameters);
+    if (difference !== null) throw otherOptions(peer.name, difference);
+    return { ...joined, configuration: peer.configuration, clusterId: peer.notice.clusterId ?? null, defect };
+  };
+}
+
+function foreignLog(clusterId: string | null): ProblemError {
+  const message =
+    `the write-ahead log of this node belongs to another cluster (identity ${clusterId}) than the running members, and was left unchanged. ` +
+    "To join them, empty this node's folder (on Kubernetes, delete its PersistentVolumeClaim) and start it again. " +
+    "If the folder is right, correct the option members";
+  return new ProblemError({ code: "other-cluster", address: null, message });
+}

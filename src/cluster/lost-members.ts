@@ -1,0 +1,114 @@
+/**
+ * Recovers an in-memory cluster whose members have come back under new names. New nodes cannot join without a majority of the old
+ * members, and that majority will never return. `docs/decisions/0026-founding.md` explains why neither step can split a cluster.
+ */
+import { type Configuration, firstConfiguration, FLUSH_EPOCHS, nodesOf } from "../base/configuration.ts";
+import type { CacheNode } from "../node/cache-node.ts";
+import { reportDiscard } from "../node/report-discard.ts";
+import { majorityOf } from "../replication/membership/placement.ts";
+import { whyNotAlone } from "./discovery.ts";
+import { nameOfEndpoint } from "./endpoints.ts";
+import type { MemberChangesOptions } from "./member-changes.ts";
+import type { Neighbours } from "./neighbours.ts";
+import type { Notice } from "./notice.ts";
+
+/** The situation must last this long, so that every running node that knows one of these nodes has called it. */
+const PATIENCE_MS = 3000;
+
+interface LostMembersOptions extends MemberChangesOptions {
+  readonly node: CacheNode;
+  readonly zone: string | null;
+  readonly isBestEffort: boolean;
+}
+
+export interface LostMembers {
+  /** Call it in each maintenance step, and announce the result. */
+  step(isLeaving: boolean): Pick<Notice, "lost" | "isStranded">;
+  /** Whether this node must look for a cluster again, because nothing is left of the one that it tried to join. */
+  mustStartOver(): boolean;
+}
+
+export function watchLostMembers(options: LostMembersOptions): LostMembers {
+  const { clock, self, terms, node, neighbours } = options;
+  let state: "normal" | "stranded" | "last-survivor" = "normal";
+  let sinceMs = 0;
+  /** Whom each member last reported as lost while it had its data. A new node may never have met those members itself. */
+  let reports = new Map<string, readonly string[]>();
+  const hasLasted = (): boolean => clock.now().monoMs - sinceMs >= PATIENCE_MS;
+
+  function stateOf(configuration: Configuration, absent: readonly string[]): typeof state {
+    const linked = neighbours.linked();
+    const members = nodesOf(configuration);
+    if (
+      absent.length === 0 ||
+      neighbours.mesh.calls().some((call) => whyNotAlone(call, neighbours.mesh) !== null)
+    )
+      return "normal";
+    const notices = [...linked.values()].map(({ notice }) => notice);
+    if (notices.some((notice) => notice?.isInMemory !== true)) return "normal";
+    if (notices.some((notice) => (notice?.configuration?.epoch ?? 0) > configuration.epoch)) return "normal";
+    const present = members.filter((name) => !absent.includes(name)).sort();
+    // A majority recovers by itself, even without data: see `arrival.ts`.
+    if (present.length >= majorityOf(terms.replication)) return "normal";
+    const survivors = present.filter((name) =>
+      name === self.name ? node.state.deref().catchUp.isDone : linked.get(name)?.notice?.hasCaughtUp,
+    );
+    if (survivors.length === 0) {
+      const reported = new Set([...reports.values()].flat());
+      const areLost = absent.every((name) => fateOf(name, neighbours) !== "unknown" || reported.has(name));
+      return areLost || notices.some((notice) => notice?.isStranded === true) ? "stranded" : "normal";
+    }
+    const canReplace =
+      survivors[0] === self.name &&
+      linked.size + 1 >= terms.replication &&
+      notices.every((notice) => notice?.stage === "running") &&
+      absent.every((name) => fateOf(name, neighbours) === "stopped");
+    return canReplace ? "last-survivor" : "normal";
+  }
+
+  return {
+    step(isLeaving) {
+      const { configuration } = node.membership;
+      const absent = nodesOf(configuration).filter(
+        (name) => name !== self.name && !neighbours.isLinked(name),
+      );
+      reports = new Map(
+        nodesOf(configuration).map((name) => {
+          const notice = neighbours.lastOf(name);
+          return [name, (notice?.hasCaughtUp === true ? notice.lost : reports.get(name)) ?? []];
+        }),
+      );
+      const next = isLeaving ? "normal" : stateOf(configuration, absent);
+      if (next !== state) sinceMs = clock.now().monoMs;
+      state = next;
+      if (state === "last-survivor" && hasLasted()) replaceMembers(options, absent);
+      const lost = absent.filter((name) => fateOf(name, neighbours) !== "unknown");
+      return { lost, isStranded: state === "stranded" };
+    },
+    mustStartOver: () => state === "stranded" && hasLasted(),
+  };
+}
+
+/** What this node has seen become of an absent member's data. A member that had a write-ahead log may always return with it. */
+function fateOf(name: string, neighbours: Neighbours): "stopped" | "removed-from-dns" | "unknown" {
+  const peer = neighbours.mesh.peers().find((known) => known.name === name);
+  if (peer === undefined || neighbours.lastOf(name)?.isInMemory !== true) return "unknown";
+  const call = neighbours.mesh.calls().find(({ address }) => address === nameOfEndpoint(peer.endpoint));
+  const hasSuccessor = call?.outcome.status === "node" && call.outcome.node !== name;
+  if (peer.isGone || hasSuccessor) return "stopped";
+  return call?.isWithdrawn === true ? "removed-from-dns" : "unknown";
+}
+
+/** Makes the nodes that are present the members, without a vote. The others learn of it as of any newer configuration. */
+function replaceMembers(options: LostMembersOptions, lost: readonly string[]): void {
+  const { self, zone, node, neighbours, isBestEffort } = options;
+  const others = [...neighbours.linked()].map(([id, { notice }]) => ({ id, zone: notice?.zone ?? null }));
+  const records = node.state.deref().records.size;
+  // The survivor may have missed writes. A node that skips two flushes drops all its records and the writes in flight.
+  const epoch = node.membership.epoch + (isBestEffort ? 2 : 2 * FLUSH_EPOCHS + 2);
+  node.membership.adopt({ ...firstConfiguration([{ id: self.name, zone }, ...others]), epoch });
+  const detail = `the members ${lost.join(", ")} stopped and lost their data, so new nodes took their places`;
+  if (isBestEffort) options.onProblem({ code: "members", address: null, message: detail });
+  else
+    reportDiscard(node, { reason: "lost-majority", records, detail: `${detail} and the cluster is empty` });
+}
