@@ -42,6 +42,8 @@ import { reportsStatus } from "./adapter/cache-status.ts";
 import { hasFault } from "./adapter/uses.ts";
 import { boot } from "./adapter/boot.ts";
 import { exchangeOf, watchMemory } from "./adapter/memory.ts";
+import type { ConfigurableSystem } from "../engine/registry/registry.ts";
+import { configureScenario } from "./configuration/configure-scenario.ts";
 
 const PROTOCOLS = {
   redis: "Clients connect to the Redis-compatible server on their machine.",
@@ -62,7 +64,7 @@ export function createCacheSystem(
   choice: readonly Policy[],
   starts: Starts = { createCache, openCache },
   others: ReadonlyMap<string, StartsOn> = new Map(),
-): System {
+): ConfigurableSystem {
   return {
     name: "cache",
     policies: choice,
@@ -110,6 +112,7 @@ export function createCacheSystem(
     exchangeOf,
     stateChanges: HEALTH_CHANGES,
     states: STATES,
+    configure: configureScenario,
     timings: TIMINGS,
     thresholds: THRESHOLDS,
     smallWorld: SMALL_WORLD,

@@ -29,6 +29,7 @@ export type FurtherOptions = Pick<
   | "eviction"
   | "health"
   | "hooks"
+  | "ttlJitter"
   | "ttlMode"
   | "clockDriftPpm"
   | "nearCopies"

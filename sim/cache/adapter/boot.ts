@@ -64,7 +64,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const { options, contents, metered } = withLargeStore(
     incarnation,
     given,
-    contentsOf(incarnation, watches, ending, given, () => policyNode),
+    contentsOf(incarnation, watches, ending, starts.serializer ?? given.serializer, () => policyNode),
   );
   const performerFor = createPerformers(machine, plan, policy, {
     // Other releases may know only those of the computer.
@@ -153,6 +153,7 @@ function optionsOf(
       ...limits,
     },
     eviction,
+    ...(plan.nodeOptions?.ttlJitter !== undefined && { ttlJitter: plan.nodeOptions.ttlJitter }),
     onEvent: watches.onEvent,
   };
 }
@@ -161,7 +162,7 @@ function contentsOf(
   incarnation: Incarnation,
   watches: Watches,
   ending: Ending,
-  options: CacheOptions,
+  serializer: CacheOptions["serializer"],
   policyNode: Contents["policyNode"],
 ): Contents {
   const { plan, policy, ttlMode, graceMs, nowMs } = incarnation;
@@ -169,7 +170,7 @@ function contentsOf(
   const fingerprintOf = policy.hasFixedOwners
     ? (record: CacheRecord) => fingerprint(record, ttlMode)
     : ({ value }: CacheRecord) => String(value);
-  const values = createValues(options.serializer, DEFAULT_LIMITS);
+  const values = createValues(serializer, DEFAULT_LIMITS);
   const ends = {
     graceMs,
     clockSkewMs: plan.clockSkewMs ?? 0,

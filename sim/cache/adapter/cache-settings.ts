@@ -19,11 +19,13 @@ import type { SmallWorld } from "../../engine/contract/system.ts";
 /** The parts of `Timing` that a plan may set. The deadline belongs to each operation. */
 export const TIMINGS = {
   retryMs: "After how long a silent replica is asked again.",
+  retryMsMax: "The longest wait between two retries.",
   expiryMs: "How often expired records are cleared away.",
   graceMs: "How long deleted and expired records are kept.",
   healthMs: "How often a node pings its peers.",
   statisticsMs: "How often statistics are written down.",
   repairMs: "How often replicas are compared.",
+  stampAheadMs: "How far the timestamp of a write may be ahead of a node's wall clock.",
 } satisfies Partial<Record<keyof typeof DEFAULT_TIMING, string>>;
 
 const HEALTH = {
@@ -343,9 +345,9 @@ export function parametersOf(
   return { ...Object.fromEntries(known), ...named };
 }
 
-/** The thresholds of a plan, as the options of a node take them. */
+/** The thresholds of a plan or a scenario, as the options of a node take them. */
 export function settingsOf(
-  plan: Plan,
+  plan: Pick<Plan, "thresholds" | "nodeOptions" | "policy" | "cluster">,
   { parameters }: Pick<Policy, "parameters"> = {},
 ): {
   readonly health: Thresholds;
@@ -359,8 +361,8 @@ export function settingsOf(
   return {
     health: those(HEALTH),
     sizes: those(SIZE_TEXTS),
-    limits: those(LIMITS),
-    eviction: evicts(plan) ? "lru" : "refuse",
+    limits: { ...plan.nodeOptions?.limits, ...those(LIMITS) },
+    eviction: evicts(plan) ? "lru" : (plan.nodeOptions?.eviction ?? "refuse"),
     parameters: parametersOf(plan, parameters),
   };
 }

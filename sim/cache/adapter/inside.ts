@@ -36,6 +36,7 @@ export function insideOf(plan: Plan, machine: string): InsideSettings {
       health,
       limits,
       eviction,
+      ttlJitter: plan.nodeOptions?.ttlJitter,
       ...(isRelative && { ttlMode: "relative", clockDriftPpm }),
       ...(hasNear && { nearCopies: nearCopiesOf(plan) }),
     },

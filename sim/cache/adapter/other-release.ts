@@ -9,6 +9,8 @@ import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 
 /** How to start a node. */
 export interface Starts {
+  /** The serializer that these functions give to a node. The checks need it to read what the node stores. */
+  readonly serializer?: CacheOptions["serializer"];
   readonly createCache: (options: CacheOptions) => Cache;
   readonly openCache: (options: CacheOptions) => Promise<Cache>;
 }

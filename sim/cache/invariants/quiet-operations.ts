@@ -25,6 +25,7 @@ export function quietOperationsOf({ plan, history }: RunRecord): QuietOperations
   const journeyUs = journeyUsOf(plan.network);
   const { cluster, cpu, detours, changes, protocol, phases } = plan;
   const isOther =
+    plan.nodeOptions?.ttlJitter !== undefined ||
     cpu !== undefined ||
     detours !== undefined ||
     changes !== undefined ||

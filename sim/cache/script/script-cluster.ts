@@ -11,12 +11,7 @@ import type { PolicyNode } from "../../../src/policies/policy.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { leaderAmong } from "../../engine/contract/system-node.ts";
 import { createCacheSystem } from "../cache.ts";
-
-/** The options of `createCache` that a script can choose. The simulator provides the others. */
-export type NodeOptions = Pick<
-  CacheOptions,
-  "timing" | "health" | "limits" | "eviction" | "nearCopies" | "defaultTtlMs" | "ttlJitter"
->;
+import type { NodeOptions } from "../configuration/deployed-options.ts";
 
 export interface ScriptCluster {
   readonly system: System;
@@ -49,11 +44,20 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
     return cache;
   }
 
-  // Plans run with a short audit log. Scripts read it, so they get the limits of production.
-  const own = { limits: {}, ...chosen };
+  const withChosen = (options: CacheOptions): CacheOptions => ({
+    ...options,
+    // Plans run with a short audit log. Scripts read it, so they get the limits of production.
+    limits: {},
+    ...chosen,
+    onEvent(event) {
+      options.onEvent?.(event);
+      chosen.onEvent?.(event);
+    },
+  });
   const system = createCacheSystem([watched], {
-    createCache: (options) => started(createCache({ ...options, ...own })),
-    openCache: async (options) => started(await openCache({ ...options, ...own })),
+    serializer: chosen.serializer,
+    createCache: (options) => started(createCache(withChosen(options))),
+    openCache: async (options) => started(await openCache(withChosen(options))),
   });
 
   const cluster: ScriptCluster = {

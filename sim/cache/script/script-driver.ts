@@ -13,9 +13,10 @@ import { virtualGlobals } from "../../engine/run/script/virtual-globals.ts";
 import { createSim, type ScriptRun } from "./create-sim.ts";
 import type { Methods } from "./key-accesses.ts";
 import { ScriptCalls } from "./script-calls.ts";
-import type { NodeOptions, ScriptCluster } from "./script-cluster.ts";
+import type { ScriptCluster } from "./script-cluster.ts";
 import { scriptHistory } from "./script-history.ts";
 import type { Script } from "./sim.ts";
+import type { NodeOptions } from "../configuration/deployed-options.ts";
 
 /** What a driver finds out besides the outcome of its run. */
 export interface ScriptNotes {

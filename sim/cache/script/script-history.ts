@@ -7,8 +7,8 @@ import type { Operation } from "../../engine/contract/history.ts";
 import { groupBy, type Mutable } from "../../engine/kernel/collections.ts";
 import { type KeyAccess, outcomeOf } from "./key-accesses.ts";
 import type { RecordedCall } from "./script-calls.ts";
-import type { NodeOptions } from "./script-cluster.ts";
 import { createWriteIndex } from "./write-index.ts";
+import type { NodeOptions } from "../configuration/deployed-options.ts";
 
 interface Entry {
   readonly namespace: string | null;

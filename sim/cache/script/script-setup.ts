@@ -1,6 +1,6 @@
 /** Reads the options of `simulate()`, and makes the plan that gives a script its cluster, network and background faults. */
 import type { Policy } from "../../../src/index.ts";
-import { type ScenarioGiven, scenarioOf } from "../../campaign/testing/scenario-of.ts";
+import { defaultPolicyOf, type ScenarioGiven, scenarioOf } from "../../campaign/testing/scenario-of.ts";
 import { addInvariants } from "../../campaign/testing/added-invariants.ts";
 import { SEEDS_USUAL, seedsOf } from "../../campaign/testing/seeds-of.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -16,30 +16,23 @@ import type { ScriptLimits } from "../../engine/run/script/script-loop.ts";
 import { DURATION_MS_MAX } from "../../engine/world/quantities/quantity-text.ts";
 import { checkPolicyModule } from "../adapter/policy-shape.ts";
 import { createCacheSystem } from "../cache.ts";
-import type { NodeOptions } from "./script-cluster.ts";
+import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
+import { isSameSubject } from "../../engine/contract/subject-text.ts";
+import { ConfigurationError } from "../../engine/plan/scenario/scenario-configuration.ts";
+import type { DeployedOptions, NodeOptions } from "../configuration/deployed-options.ts";
+import { type Deployment, policyText, readDeployment } from "../configuration/deployment.ts";
+import { type ClusterChoice, nodeOptionsOf, scriptScenario, unappliedFields } from "./script-scenario.ts";
 
-export interface SimulateOptions extends ScriptLimits {
-  /** How many nodes, named n1, n2 and so on, or their names. Default: 3. */
-  readonly nodes?: number | readonly string[] | undefined;
-  /** Nodes that run but are not members until `changeMembers` adds them: how many, named s1, s2 and so on, or their names. */
-  readonly spares?: number | readonly string[] | undefined;
-  /** A name such as `"quorum(read=1)"`, the path of a policy file, or a policy object. Default: `abd`. */
+export interface SimulateOptions extends ClusterChoice, ScriptLimits {
+  /** A name such as `"quorum(read=1)"`, the path of a policy file, or a policy object. Default: the configured policy, or else `abd`. */
   readonly policy?: string | Policy | undefined;
-  /** How many nodes store each key. Default: 3, or all if there are fewer. */
-  readonly replication?: number | undefined;
-  /** With `journal`, nodes have a write-ahead log that survives a crash. Default: `memory`. */
-  readonly durability?: "memory" | "journal" | undefined;
-  /** With `connections`, nodes talk over simulated TCP. Default: `messages`. */
-  readonly transport?: "messages" | "connections" | undefined;
-  /** The latency and loss of the network, written as in a scenario. */
-  readonly network?: ScenarioInput["network"];
-  /** The database behind the cache, written as in a scenario. The script queries it through `sim.origin`. */
-  readonly origin?: ScenarioInput["origin"];
   /** How far apart nodes assume their wall clocks to be. Default: 0. */
   readonly clockSkewMs?: number | undefined;
-  /** Options of `createCache` for every node. */
-  readonly cache?: NodeOptions | undefined;
-  /** A scenario whose random faults run in the background. Its cluster and network become the defaults. Its workload is not used. */
+  /** The server's settings: the path of its `--config` file or env file, the settings themselves, or a list of these. */
+  readonly config?: ScenarioInput["config"];
+  /** Options of `createCache` or `joinCluster` for every node. They override `config`, and the options above override both. */
+  readonly cache?: DeployedOptions | undefined;
+  /** A scenario whose random faults run in the background. Its cluster, network and settings become the defaults. Its workload is not used. */
   readonly scenario?: ScenarioGiven | undefined;
   /** The number of seeds, from seed 1 on, or a range. Default: 20. */
   readonly seeds?: number | SeedRange | undefined;
@@ -63,6 +56,7 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   network: true,
   origin: true,
   clockSkewMs: true,
+  config: true,
   cache: true,
   scenario: true,
   seeds: true,
@@ -72,16 +66,6 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   report: true,
   limitMs: true,
   stepsMax: true,
-};
-
-const NODE_OPTIONS: Readonly<Record<keyof NodeOptions, true>> = {
-  timing: true,
-  health: true,
-  limits: true,
-  eviction: true,
-  nearCopies: true,
-  defaultTtlMs: true,
-  ttlJitter: true,
 };
 
 /** The invariants that need only the calls. The others rely on a plan's workload, or on knowing its faults in advance. */
@@ -107,13 +91,16 @@ export interface ScriptSetup {
   readonly seeds: SeedRange;
   /** The invariants that the user has asked for. They must hold even if the policy does not guarantee them. */
   readonly required: readonly string[];
+  /** Lines for the user about options and fields that have no effect. */
+  readonly notes: readonly string[];
   planFor(seed: number): Plan;
 }
 
 /** @throws RangeError */
 export async function setUpScript(builtIn: Registry, given: SimulateOptions): Promise<ScriptSetup> {
-  const options = checkedOptions(given);
-  const { policy = "abd", seed } = options;
+  const { options, deployment, base } = readOptions(builtIn, given);
+  const { policy, name: subject } = policyOf(options, deployment, base);
+  const { seed } = options;
   const seeds = seedsOf(seed === undefined ? (options.seeds ?? SEEDS_USUAL) : { first: seed, last: seed });
   const added = addInvariants(await withPolicy(builtIn, policy), options.invariants);
   const supported = [...CHECKED, ...ON_REQUEST];
@@ -124,12 +111,15 @@ export async function setUpScript(builtIn: Registry, given: SimulateOptions): Pr
     throw new RangeError(
       `simulate: ${other.name} can only be checked in a scenario. Scripts have ${supported.join(", ")}`,
     );
-  const registry = await withInvariantFiles(added.registry, added.names);
-  const job = {
-    scenario: scenarioFor(options, registry),
-    policy: typeof policy === "string" ? policy : policy.name,
-  };
-  const invariants = [...new Set([...CHECKED, ...added.names])];
+  const listed = base?.isShipped === true ? [] : (base?.invariants ?? []);
+  const inherited = listed.filter((name) => supported.includes(name) || isInvariantFile(name));
+  const unapplied = [
+    ...(base === undefined ? [] : unappliedFields(base)),
+    ...listed.filter((name) => !inherited.includes(name)).map((name) => `the invariant ${name}`),
+  ];
+  const invariants = [...new Set([...CHECKED, ...inherited, ...added.names])];
+  const registry = await withInvariantFiles(added.registry, invariants);
+  const job = { scenario: scriptScenario(options, deployment, base, registry), policy: subject };
   const draw = (each: number): Plan => scriptPlan(planOf(registry, job, each), options, invariants);
   const first = draw(seeds.first);
   return {
@@ -138,11 +128,48 @@ export async function setUpScript(builtIn: Registry, given: SimulateOptions): Pr
     policy: findSubject(registry.systems, job.policy)?.guarantees as Policy,
     seeds,
     required: added.names,
+    notes: [
+      ...deployment.notes,
+      ...(base?.configuration?.notes ?? []),
+      ...(unapplied.length === 0
+        ? []
+        : [`a script ignores these parts of ${base?.name}: ${unapplied.join(", ")}`]),
+    ],
     planFor: (each) => (options.scenario === undefined ? { ...first, seed: each } : draw(each)),
   };
 }
 
-function checkedOptions(given: SimulateOptions): ScriptSetup["options"] {
+function readOptions(
+  registry: Registry,
+  given: SimulateOptions,
+): { options: ScriptSetup["options"]; deployment: Deployment; base: Scenario | undefined } {
+  const { config, cache, ...others } = checkedOptions(given);
+  const base = others.scenario === undefined ? undefined : scenarioOf(others.scenario, registry);
+  try {
+    const deployment = readDeployment({ config, cache }, ".");
+    const { clockSkewMs = deployment.options.clockSkewMs } = others;
+    return { options: { ...others, clockSkewMs, cache: nodeOptionsOf(deployment, base) }, deployment, base };
+  } catch (error) {
+    throw error instanceof ConfigurationError
+      ? new RangeError(`simulate: ${error.field}: ${error.message}`)
+      : error;
+  }
+}
+
+/** The configured `policyOptions` apply unless the script chooses another policy, or parameters of its own. */
+function policyOf(
+  options: SimulateOptions,
+  { options: deployed }: Deployment,
+  base: Scenario | undefined,
+): { policy: string | Policy; name: string } {
+  const nameOf = (each: string | Policy): string => (typeof each === "string" ? each : (each.name ?? ""));
+  const policy = options.policy ?? deployed.policy ?? defaultPolicyOf(base);
+  const name = nameOf(policy);
+  const isDeployed = !name.endsWith(")") && isSameSubject(name, nameOf(deployed.policy ?? policy));
+  return { policy, name: isDeployed ? policyText(name, deployed.policyOptions) : name };
+}
+
+function checkedOptions(given: SimulateOptions): SimulateOptions {
   const options = optionsGiven("simulate", given, OPTIONS);
   for (const name of ["seed", "limitMs", "stepsMax", "clockSkewMs"] as const) {
     const { [name]: value = 0 } = options;
@@ -152,7 +179,7 @@ function checkedOptions(given: SimulateOptions): ScriptSetup["options"] {
   const { report = false } = options;
   if (report !== false && typeof report !== "string")
     throw new RangeError(`simulate: report: expected a folder or false, got ${shown(report)}`);
-  return { ...options, cache: optionsGiven("simulate: cache", options.cache, NODE_OPTIONS) };
+  return options;
 }
 
 async function withPolicy(registry: Registry, policy: string | Policy): Promise<Registry> {
@@ -160,43 +187,6 @@ async function withPolicy(registry: Registry, policy: string | Policy): Promise<
   const checked = checkPolicyModule({ policy });
   if ("problem" in checked) throw new RangeError(`simulate: ${checked.problem}`);
   return { ...registry, systems: [createCacheSystem([policy])] };
-}
-
-function scenarioFor(options: SimulateOptions, registry: Registry): Scenario {
-  const { nodes, spares, replication, durability, transport, network, origin } = options;
-  const base = options.scenario === undefined ? undefined : scenarioOf(options.scenario, registry);
-  const inherited = nodes === undefined ? base?.cluster : undefined;
-  const cluster = {
-    machines: nodes ?? inherited?.machines.filter((name) => !inherited.spares.includes(name)),
-    spares: spares ?? (inherited?.spares.length === 0 ? undefined : inherited?.spares),
-    zones: inherited?.zones,
-    replication: replication ?? inherited?.replication,
-    durability: durability ?? base?.cluster.durability,
-    transport: transport ?? base?.cluster.transport,
-  };
-  let own: Scenario;
-  try {
-    own = scenarioOf({ name: "script", story: "A script.", cluster, network, origin }, registry);
-  } catch (error) {
-    // The user wrote options, so positions and field names of a scenario file would mislead.
-    const message = (error as Error).message
-      .replaceAll(/^scenario[:\d]*/gm, "simulate:")
-      .replaceAll("cluster.machines", "nodes")
-      .replaceAll("cluster.", "");
-    throw new RangeError(message, { cause: error });
-  }
-  if (base === undefined) return own;
-  const { faults, phases, budget, swarm, disk } = base;
-  return {
-    ...own,
-    faults,
-    phases,
-    budget,
-    swarm,
-    disk,
-    origin: own.origin ?? base.origin,
-    network: network === undefined ? base.network : own.network,
-  };
 }
 
 function scriptPlan(drawn: Plan, { clockSkewMs, cache }: SimulateOptions, invariants: string[]): Plan {
@@ -211,7 +201,9 @@ function scriptPlan(drawn: Plan, { clockSkewMs, cache }: SimulateOptions, invari
   const plan: Plan = {
     ...rest,
     ...(clockSkewMs !== undefined && { clockSkewMs }),
-    ...(cache?.timing?.graceMs !== undefined && { timing: { graceMs: cache.timing.graceMs } }),
+    ...(cache?.timing?.graceMs !== undefined && {
+      timing: { ...drawn.timing, graceMs: cache.timing.graceMs },
+    }),
     clients: [],
     operations: [],
     phases: { healMs: DURATION_MS_MAX, settleMs: DURATION_MS_MAX, endMs: DURATION_MS_MAX },

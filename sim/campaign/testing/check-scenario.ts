@@ -46,7 +46,13 @@ import {
 import { missedExpectations } from "../search/expectations/missed-expectations.ts";
 import { reasonOf } from "../search/findings.ts";
 import { keepPage, type PlanStore, testStore } from "../search/plan-store.ts";
-import { completeScenarioOf, scenarioFileOf, type ScenarioGiven } from "./scenario-of.ts";
+import {
+  completeScenarioOf,
+  defaultPolicyOf,
+  scenarioFileOf,
+  scenarioOf,
+  type ScenarioGiven,
+} from "./scenario-of.ts";
 import type { GivenInvariant } from "../../engine/registry/given-invariants.ts";
 import { addInvariants, withInvariantNames, withoutInvariantObjects } from "./added-invariants.ts";
 import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
@@ -56,7 +62,7 @@ import { isTrialScenario } from "../trials/trials.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
 
 export interface CheckScenarioOptions {
-  /** As for `cache-sim run --policy`. Default: `abd`. */
+  /** As for `cache-sim run --policy`. Default: the policy of your scenario, or else `abd`. */
   readonly policy?: string | undefined;
   /** The path of your own system, and the name of its variant. */
   readonly system?: string | undefined;
@@ -82,9 +88,9 @@ const KEEPING: readonly string[] = ["keep", "until-passed", "never"];
 /** Where the plans of warnings go. A test that passes leaves nothing to commit. */
 const WARNINGS = "node_modules/.cache/cache-sim-warnings";
 
-function subjectOf({ policy, system, variant }: CheckScenarioOptions): string {
+function subjectOf({ policy, system, variant }: CheckScenarioOptions): string | undefined {
   if (system === undefined) {
-    if (variant === undefined) return policy ?? "abd";
+    if (variant === undefined) return policy;
     throw new RangeError(
       `variant: ${shown(variant)} needs a system: set the option system to the path of its file`,
     );
@@ -113,14 +119,15 @@ export async function checkScenario(
     throw new RangeError(`failingPlans: expected ${alternatives(KEEPING)}, got ${shown(failingPlans)}`);
   }
   const { first, last } = seedsOf(options.seeds ?? SEEDS_USUAL);
-  const subject = subjectOf(options);
   const added = addInvariants(among, options.invariants);
+  const isNamed = typeof scenario === "string" && isTrialScenario(scenario);
+  const trials = isNamed && !existsSync(scenarioFileOf(scenario)) ? scenario : undefined;
+  const subject =
+    subjectOf(options) ?? defaultPolicyOf(trials === undefined ? scenarioOf(scenario, added.registry) : {});
   const withSystem = await withSubjectFiles(added.registry, [subject]);
   const system = findSubject(withSystem.systems, subject)?.system;
   const { shortfall } = system ?? {};
   if (shortfall !== undefined) return outputText(shortfall);
-  const isNamed = typeof scenario === "string" && isTrialScenario(scenario);
-  const trials = isNamed && !existsSync(scenarioFileOf(scenario)) ? scenario : undefined;
   if (trials !== undefined && added.names.length > 0) {
     throw new RangeError(
       `invariants: ${trials} restores stored state between requests, so it cannot check them. Use a scenario such as crash-restart`,

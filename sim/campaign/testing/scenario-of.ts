@@ -9,6 +9,12 @@ import { type Registry, namesFor, namesOf } from "../../engine/registry/registry
 import { createRecordingReader } from "../../engine/files/recordings.ts";
 import { readScenarioFile } from "../../engine/files/scenario-file.ts";
 import { isShippedScenario, shippedFile, shippedFolder } from "../../engine/files/shipped-files.ts";
+import {
+  configurationRemarks,
+  isMapping,
+  OPTIONS_FIELD,
+} from "../../engine/plan/scenario/scenario-configuration.ts";
+import { warnOnce } from "./warn-once.ts";
 
 /**
  * A scenario as programs pass it: the path of a file, the name of a scenario in the folder `scenarios` or in
@@ -31,7 +37,37 @@ export function scenarioOf(given: ScenarioGiven, registry: Registry, subject?: s
     throw new RangeError(`expected a scenario, or the path of one, got ${shown(scenario)}`);
   }
   if (isRead(scenario)) return scenario;
-  return valueOf(loadScenario(JSON.stringify(scenario, null, 2), "scenario", known));
+  return valueOf(loadScenario(JSON.stringify(withoutCode(scenario, registry), null, 2), "scenario", known));
+}
+
+/** JSON would silently drop the functions among the options of `cache`. An empty mapping keeps the name of such an option. */
+function withoutCode(scenario: ScenarioInput, { systems }: Registry): ScenarioInput {
+  if (!isMapping(scenario[OPTIONS_FIELD])) return scenario;
+  function dataOf(value: unknown): unknown {
+    const builtIn = systems.flatMap(({ policies }) => policies).find((policy) => policy === value);
+    if (builtIn !== undefined) return builtIn.name;
+    try {
+      const text = JSON.stringify(value);
+      return text === undefined && value !== undefined ? {} : value;
+    } catch {
+      // A transport or a clock may refer to itself.
+      return {};
+    }
+  }
+  const options = Object.entries(scenario[OPTIONS_FIELD]).map(([name, value]) => [name, dataOf(value)]);
+  return { ...scenario, [OPTIONS_FIELD]: Object.fromEntries(options) };
+}
+
+/** As `scenarioOf`, for a caller that draws plans. It warns of the configured options that those plans ignore. */
+export function scenarioToDraw(given: ScenarioGiven, registry: Registry, subject?: string): Scenario {
+  const scenario = scenarioOf(given, registry, subject);
+  for (const remark of configurationRemarks(scenario)) warnOnce(remark);
+  return scenario;
+}
+
+/** The policy of a library function that was given none: `abd`, unless the user's scenario is meant only for others. */
+export function defaultPolicyOf({ isShipped, policies = [] }: Partial<Scenario> = {}): string {
+  return isShipped === true || policies.includes("abd") ? "abd" : (policies[0] ?? "abd");
 }
 
 /** A loaded scenario has all defaults, and its times are numbers. */
@@ -49,7 +85,7 @@ export async function completeScenarioOf(
   registry: Registry,
   subject?: string,
 ): Promise<Scenario> {
-  const found = scenarioOf(scenario, registry, subject);
+  const found = scenarioToDraw(scenario, registry, subject);
   if (typeof scenario !== "string") return found;
   try {
     return await createRecordingReader().complete(found, scenarioFileOf(scenario));

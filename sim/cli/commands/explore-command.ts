@@ -21,6 +21,7 @@ import { UsageError } from "../usage-error.ts";
 import { registryFor } from "../user-subjects.ts";
 import { writeStudyReports } from "./study-reports.ts";
 import { showStudyProgress } from "./study-progress.ts";
+import { configurationRemarks } from "../../engine/plan/scenario/scenario-configuration.ts";
 
 /** Runs each study, prints its results, and writes them to the folder of `--out`. */
 async function exploreStudies(
@@ -46,6 +47,7 @@ async function exploreStudies(
   if (flags.out !== undefined) refuseSameNames(studies);
   printLines(stderr, recordings.remarks());
   const scenarios = studies.flatMap(({ study }) => [...scenariosOf(study).values()]);
+  printLines(stderr, [...new Set(scenarios.flatMap(remarksOn))].map(visible));
   const registry = await registryFor(
     studies.flatMap(({ study }) => study.candidates.map(({ policy }) => policy)),
     { invariants: scenarios.flatMap(({ invariants = [] }) => invariants) },
@@ -89,6 +91,11 @@ async function exploreStudies(
     await pool.close();
   }
   return interrupt.exitCode ?? exitCode;
+}
+
+function remarksOn(scenario: Scenario): string[] {
+  const unchecked = `${scenario.name}: a study does not check scenario.expect: move those lines to bounds`;
+  return [...configurationRemarks(scenario), ...(scenario.expect.length > 0 ? [unchecked] : [])];
 }
 
 /** A report has the name of its study, so two studies of one name would overwrite each other. */

@@ -1,6 +1,6 @@
 import { mergeEvidence, missingEvidence } from "../../engine/contract/run-evidence.ts";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
-import { casesOf, type OrderCase, TooManyRows } from "../../experiments/orders/cases.ts";
+import { casesOf, type OrderCase, ordersScenario, TooManyRows } from "../../experiments/orders/cases.ts";
 import { createRow, type Found, type Row } from "../../experiments/orders/row.ts";
 import { MACHINES, OPERATIONS_MAX } from "../../experiments/orders/scope.ts";
 import { createTransitions } from "../../experiments/orders/transitions.ts";
@@ -16,12 +16,14 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
-import { subjectProblems } from "../known.ts";
+import { registry as builtIn, subjectProblems } from "../known.ts";
 import type { OrdersFlags } from "../routes/orders.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { subjectPath, registryFor, withSystem } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
+import { configurationRemarks } from "../../engine/plan/scenario/scenario-configuration.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 
 /** Most defects show early in a row, so each row gets up to this much time before one is searched to its end. */
 const FIRST_LOOK_MS = 1000;
@@ -29,7 +31,9 @@ const FIRST_LOOK_MS = 1000;
 /** Runs a few operations in every order, and prints for which of them that was possible. */
 async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags): Promise<ExitCode> {
   const { stdout, stderr } = process;
-  const rows = await rowsOf(flags, process.cwd());
+  const scenario = scenarioOf(flags);
+  printLines(stderr, configurationRemarks(scenario).map(visible));
+  const rows = await rowsOf(flags, scenario, process.cwd());
   const interrupt = catchInterrupt(process, takeOver);
   const status = createStatusLine(stderr);
   const endMs = performance.now() + flags.timeBudget;
@@ -71,12 +75,22 @@ async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags):
   return interrupt.exitCode ?? (isBroken || missing.length > 0 ? EXIT.violation : EXIT.ok);
 }
 
-async function rowsOf(flags: OrdersFlags, cwd: string): Promise<Row[]> {
-  const { registry, policy } = await subjectOf(flags, cwd);
+function scenarioOf({ config, system }: OrdersFlags): Scenario {
+  if (config !== undefined && system !== undefined)
+    throw new UsageError("--config applies only to the built-in cache: leave out --config or --system");
+  try {
+    return ordersScenario(builtIn, config);
+  } catch (error) {
+    throw error instanceof RangeError ? new UsageError(`--config: ${error.message}`) : error;
+  }
+}
+
+async function rowsOf(flags: OrdersFlags, scenario: Scenario, cwd: string): Promise<Row[]> {
+  const { registry, policy } = await subjectOf(flags, scenario, cwd);
   const { operations, atOnce = OPERATIONS_MAX, row: wanted = [], exact: isExact } = flags;
   const casesWith = (operationCount: number): readonly OrderCase[] => {
     try {
-      return casesOf(registry, policy, operationCount);
+      return casesOf(registry, policy, operationCount, scenario);
     } catch (error) {
       throw error instanceof TooManyRows
         ? new UsageError(`${error.message}; ask for fewer operations`)
@@ -116,9 +130,10 @@ function caseNamed(name: string, casesWith: (operationCount: number) => readonly
 
 async function subjectOf(
   flags: OrdersFlags,
+  { policies }: Scenario,
   cwd: string,
 ): Promise<{ readonly registry: Registry; readonly policy: string }> {
-  const { policy: named = "abd" } = await withSystem(flags, cwd);
+  const { policy: named = policies?.[0] ?? "abd" } = await withSystem(flags, cwd);
   const problems = subjectProblems("--policy", named, MACHINES);
   if (problems.length > 0) throw new UsageError(problems);
   const subject = subjectPath(named, cwd);

@@ -5,11 +5,11 @@ import { optionsGiven } from "../../engine/plan/given.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import { arbitraryPlan } from "../../campaign/testing/plan-arbitrary.ts";
-import { type ScenarioGiven, scenarioOf } from "../../campaign/testing/scenario-of.ts";
+import { defaultPolicyOf, type ScenarioGiven, scenarioToDraw } from "../../campaign/testing/scenario-of.ts";
 import { seedsOf } from "../../campaign/testing/seeds-of.ts";
 
 export interface PlanArbitraryOptions {
-  /** As for `cache-sim run --policy`. Default: `abd`. */
+  /** As for `cache-sim run --policy`. Default: the policy of your scenario, or else `abd`. */
   readonly policy?: string | undefined;
   /** The seeds from which plans are drawn: a number, counted from seed 1, or a range. Default: any. */
   readonly seeds?: number | SeedRange | undefined;
@@ -27,10 +27,11 @@ export interface PlanArbitraryOptions {
 export function planArbitrary(scenario: ScenarioGiven, options?: PlanArbitraryOptions): Arbitrary<Plan> {
   const given = optionsGiven("planArbitrary", options, { policy: true, seeds: true, harness: true });
   const registry = registryGiven(given.harness);
+  const loaded = scenarioToDraw(scenario, registry);
   return arbitraryPlan({
     registry,
-    scenario: scenarioOf(scenario, registry),
-    policy: given.policy ?? "abd",
+    scenario: loaded,
+    policy: given.policy ?? defaultPolicyOf(loaded),
     seeds: given.seeds === undefined ? undefined : seedsOf(given.seeds),
   });
 }

@@ -14,14 +14,14 @@ import { findSubject, invariantsOf, namesOf } from "../../engine/registry/regist
 import { type GivenSystem, systemGiven, workloadGiven } from "../../engine/registry/given-system.ts";
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { cacheSystem } from "../../cache/cache.ts";
-import { type ScenarioGiven, scenarioOf } from "../../campaign/testing/scenario-of.ts";
+import { defaultPolicyOf, type ScenarioGiven, scenarioToDraw } from "../../campaign/testing/scenario-of.ts";
 import { registry } from "./registry.ts";
 import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 
 export interface DrawOptions {
   /** A whole number, zero or more. Default: 1. */
   readonly seed?: number | undefined;
-  /** As for `cache-sim run --policy`. Default: `abd`. */
+  /** As for `cache-sim run --policy`. Default: the policy of your scenario, or else `abd`. */
   readonly policy?: string | undefined;
   /**
    * Default: the cache. A system object brings its hook points, its operations and its invariants. A name
@@ -55,9 +55,9 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
     releases: true,
   });
   const { system = cacheSystem, invariants, releases } = given;
-  const policy = given.policy ?? usualSubject(system);
   const seed = seedGiven(given.seed ?? 1);
-  const drawn = withReleasesGiven(scenarioOf(scenario, registry), releases);
+  const drawn = withReleasesGiven(scenarioToDraw(scenario, registry), releases);
+  const policy = given.policy ?? (system === cacheSystem ? defaultPolicyOf(drawn) : usualSubject(system));
   const names = invariants?.flatMap((each) => (typeof each === "string" ? each : usualNames([each])));
   const present = typeof system === "string" ? named(system) : systemGiven(system, registry.systems);
   const known = invariantsOf(registry, present).map(({ name }) => name);

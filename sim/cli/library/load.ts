@@ -18,7 +18,7 @@ import { knownNames } from "./registry.ts";
 
 /**
  * Reads a scenario from the text of a YAML or JSON file. Returns the scenario, or everything that is wrong
- * with it. Pure.
+ * with it. It reads no file but the one that `config` names.
  *
  * @param file the name for messages
  * @param known the names that it may use; by default those of the cache
@@ -88,8 +88,8 @@ export function fileGiven(file: unknown): string {
  */
 function namesGiven(known: Partial<KnownNames> | undefined): KnownNames {
   if (known === undefined || known === null) return knownNames;
-  const { systems, policies, invariants, planSchema } = knownNames;
-  const names = { systems, policies, invariants, planSchema, ...known };
+  const { systems, policies, invariants, planSchema, configure } = knownNames;
+  const names = { systems, policies, invariants, planSchema, configure, ...known };
   for (const what of ["systems", "policies", "invariants"] as const) {
     if (!Array.isArray(names[what])) {
       throw new RangeError(`known.${what}: expected a list of names, got ${shown(names[what])}`);

@@ -4,9 +4,7 @@ import { setUpScript, type SimulateOptions } from "../../cache/script/script-set
 import type { Script } from "../../cache/script/sim.ts";
 import { isSubstituting } from "../../engine/kernel/guard.ts";
 import { registry } from "./registry.ts";
-
-/** A property test calls `simulate()` hundreds of times, so each warning is printed once. */
-const warned = new Set<string>();
+import { warnOnce } from "../../campaign/testing/warn-once.ts";
 
 /**
  * Runs a fault test that is written as ordinary code, once for each seed, on a simulated cluster that has booted. Virtual time advances
@@ -28,13 +26,9 @@ export async function simulate(options: SimulateOptions, script: Script): Promis
     );
   if (isSubstituting()) throw new Error("simulate() cannot be called from inside another script");
   const setup = await setUpScript(registry, options);
+  for (const note of setup.notes) warnOnce(`simulate(): ${note}.`);
   const unchecked = new Set<string>();
   await runScript(setup, script, unchecked);
-  for (const calls of unchecked) (setup.options.onUnchecked ?? warnOnce)(calls);
-}
-
-function warnOnce(calls: string): void {
-  // oxlint-disable-next-line no-console -- Test runners show it under the name of the test.
-  if (!warned.has(calls)) console.warn(`simulate() did not check ${calls}.`);
-  warned.add(calls);
+  const { onUnchecked = (calls) => warnOnce(`simulate() did not check ${calls}.`) } = setup.options;
+  for (const calls of unchecked) onUnchecked(calls);
 }

@@ -28,7 +28,7 @@ export const PLAN_VERSION = 2;
 /** A point in virtual time or a duration: milliseconds, from 0 to 30 days. */
 const millis = z.number().min(0).max(2_592_000_000);
 /** Some thresholds are numbers of bytes. */
-const THRESHOLD_MAX = 1_000_000_000;
+export const THRESHOLD_MAX = 1_000_000_000;
 const thresholdCount = z.number().int().min(1).max(THRESHOLD_MAX);
 const name = z
   .string()
@@ -265,6 +265,14 @@ export const planSchema = z.strictObject({
   timing: z.record(z.string().min(1).max(64), millis).optional(),
   /** Thresholds of the system, by its own names for them. Default: those of the system. */
   thresholds: z.record(z.string().min(1).max(64), thresholdCount).optional(),
+  /** Further options of every node, from a deployed configuration. The limits among them are beyond the reach of the workload. */
+  nodeOptions: z
+    .strictObject({
+      limits: z.record(z.string().min(1).max(64), z.int().min(1)).optional(),
+      ttlJitter: probability.optional(),
+      eviction: z.literal("lru").optional(),
+    })
+    .optional(),
   /** The invariants to check: names, or paths of the user's files. */
   invariants: z.array(text),
   /** Which of the system's monitors check its internal state during the run: `all` (the default), or only the `basic` ones. */

@@ -1,7 +1,7 @@
 import { expectationProblem } from "../check/measures/expectations.ts";
 import { promisedUntil } from "../contract/conditional-promises.ts";
 import { type Invariant, usualNames } from "../contract/invariant.ts";
-import { type KnownNames, withMessages } from "../plan/load/load-names.ts";
+import { type Configurator, type KnownNames, withMessages } from "../plan/load/load-names.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isInvariantFile } from "../contract/invariant-file.ts";
 import {
@@ -25,7 +25,7 @@ import { preparePlan } from "./prepare-plan.ts";
  * because functions cannot be sent to it.
  */
 export interface Registry extends Pick<RunOptions, "exposePlan"> {
-  readonly systems: readonly System[];
+  readonly systems: readonly ConfigurableSystem[];
   readonly invariants: readonly Invariant[];
   /** The user's invariant objects among `invariants`. Every run except a trial checks them, whatever its plan lists. */
   readonly alwaysChecked?: readonly Invariant[] | undefined;
@@ -33,6 +33,11 @@ export interface Registry extends Pick<RunOptions, "exposePlan"> {
   readonly loaders?: readonly SystemLoader[] | undefined;
   /** Other releases of the systems, for plans that name them. */
   readonly releases?: LoadedReleases | undefined;
+}
+
+/** A system whose scenarios may name a deployed configuration. */
+export interface ConfigurableSystem extends System {
+  readonly configure?: Configurator;
 }
 
 /** Reads one kind of file that describes a system, such as a machine file. */
@@ -186,6 +191,7 @@ export function namesFor(registry: Registry, subject: string): KnownNames {
     invariants: invariants.map(({ name }) => name),
     hasAllInvariants: true,
   };
+  if (system !== undefined && !("configure" in system)) return { ...names, configure: undefined };
   if (!isOfPolicyFile({ policy: subject, system: system?.name })) return names;
   const own = guarantees?.messageKinds;
   return withMessages(names, own && [...own, ...(system?.messages ?? [])]);
@@ -199,6 +205,7 @@ export function namesOf({ systems, invariants, loaders }: Registry): KnownNames 
     systems: systems.map(({ name }) => name),
     policies: subjects,
     planSchema: loaders?.find(({ planSchema }) => planSchema)?.planSchema,
+    configure: systems.find(({ configure }) => configure)?.configure,
     cards: guarantees,
     invariants: invariants.map(({ name }) => name),
     crashpoints: systems.flatMap(({ hooks }) => Object.keys(hooks?.crashpoints ?? {})),

@@ -70,6 +70,22 @@ function withLeadersNamed(plan: Plan, { observed: { atLeader } }: Simulation): P
     : { ...plan, faults: plan.faults.map((fault) => atLeader.get(fault) ?? fault) };
 }
 
+/** How early values may expire, if that does not follow from the clock skew alone. */
+function earlyExpiryOf(
+  { nodeOptions, clockSkewMs = 0 }: Plan,
+  history: RunRecord["history"],
+  measuredUs: number | undefined,
+): Pick<RunRecord, "expiryAllowanceUs"> {
+  if (nodeOptions?.ttlJitter === undefined)
+    return measuredUs === undefined ? {} : { expiryAllowanceUs: measuredUs };
+  const longestMs = history.reduce((ms, { ttlMs }) => Math.max(ms, ttlMs ?? 0), 0);
+  return {
+    expiryAllowanceUs: Math.ceil(
+      (measuredUs ?? 2000 * clockSkewMs) + 1000 * nodeOptions.ttlJitter * longestMs,
+    ),
+  };
+}
+
 /** While no operation is open, this changes nothing, and the run can go on. */
 export function collectRecord(simulation: Simulation, phases: Phases): RunRecord {
   const { plan, system, host, guarantees, kernel, world, clients, meter } = simulation;
@@ -98,7 +114,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     ...(plan.application !== undefined && { origin: clients.originRecord() }),
     isKeyed: system.workload.isKeyed,
     standalone: system.workload.standalone,
-    ...(meter !== null && { expiryAllowanceUs: meter.allowanceUs(history, crashedAtUs.size) }),
+    ...earlyExpiryOf(plan, history, meter?.allowanceUs(history, crashedAtUs.size)),
     loads: clients.loads(),
     audit: audit.incarnations(),
     health: health.incarnations(),

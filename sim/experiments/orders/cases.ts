@@ -1,6 +1,7 @@
 import { type Plan, type PlanOperation, withFixedPhases } from "../../engine/contract/plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
-import { loadScenario } from "../../engine/plan/load/load-scenario.ts";
+import { parseScenario } from "../../engine/plan/load/parse-scenario.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { LATENCY_MS, MACHINES, OPERATIONS_MAX, START_MS } from "./scope.ts";
 import { crashingIn, isOrdered } from "./ordered-run.ts";
 import type { Scope } from "./step.ts";
@@ -13,15 +14,25 @@ const RESTART_MS = 1500;
 /** The search chooses when a disk has done its work. */
 const SYNC = { kind: "uniform", minMs: 0, maxMs: LATENCY_MS } as const;
 
-const SCENARIO = `
-name: orders
-story: A few clients use one key at the same time.
-network: { latency: { kind: uniform, min: 0ms, max: ${LATENCY_MS}ms }, reorder: 100% }
-cluster: { machines: ${MACHINES} }
-workload: { clients: ${OPERATIONS_MAX}, operations: 1, keys: 1 }
-detours: { share: 0% }
-phases: { safety: 2s, settle: 3s, audit: 2s }
-`;
+const SCENARIO = {
+  name: "orders",
+  story: "A few clients use one key at the same time.",
+  network: { latency: { kind: "uniform", min: "0ms", max: `${LATENCY_MS}ms` }, reorder: "100%" },
+  cluster: { machines: MACHINES },
+  workload: { clients: OPERATIONS_MAX, operations: 1, keys: 1 },
+  detours: { share: "0%" },
+  phases: { safety: "2s", settle: "3s", audit: "2s" },
+};
+
+/**
+ * @param config the path of a server's settings
+ * @throws RangeError if they cannot be used
+ */
+export function ordersScenario(registry: Registry, config?: string): Scenario {
+  const { scenario, problems } = parseScenario({ ...SCENARIO, config }, "orders.yaml", namesOf(registry));
+  if (scenario !== undefined && problems.length === 0) return scenario;
+  throw new RangeError(problems.map(({ message }) => message).join("; "));
+}
 
 /** Some operations on one key, called by a client each, and at most one crash. */
 export interface OrderCase {
@@ -43,8 +54,13 @@ export class TooManyRows extends Error {}
  *
  * @throws TooManyRows
  */
-export function casesOf(registry: Registry, subject: string, count: number): readonly OrderCase[] {
-  const { first, kinds, drawn } = drawOperations(registry, subject);
+export function casesOf(
+  registry: Registry,
+  subject: string,
+  count: number,
+  scenario = ordersScenario(registry),
+): readonly OrderCase[] {
+  const { first, kinds, drawn } = drawOperations(registry, subject, scenario);
   const clients = first.clients.map(({ id }) => id);
   const rows = kinds.length ** count * (MACHINES + 1);
   if (rows > ROWS_MAX)
@@ -78,15 +94,13 @@ export function casesOf(registry: Registry, subject: string, count: number): rea
 }
 
 /** Draws plans until each client has asked for each kind of operation, and keeps the first of each. */
-function drawOperations(registry: Registry, subject: string) {
-  const loaded = loadScenario(SCENARIO, "orders.yaml", namesOf(registry));
-  if (!loaded.ok) throw new Error(loaded.problems.map(({ message }) => message).join("; "));
+function drawOperations(registry: Registry, subject: string, scenario: Scenario) {
   const systems = registry.systems.map((each) => ({
     ...each,
     workload: each.workload.evened?.() ?? each.workload,
   }));
   const planWith = (seed: number): Plan =>
-    withFixedPhases(planOf({ ...registry, systems }, { scenario: loaded.value, policy: subject }, seed));
+    withFixedPhases(planOf({ ...registry, systems }, { scenario, policy: subject }, seed));
   const first = planWith(1);
   const drawn = new Map<string, PlanOperation>();
   const kinds = new Set<string>();

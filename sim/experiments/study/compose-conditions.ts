@@ -1,10 +1,10 @@
-import { findingsOf } from "../../engine/plan/load/load-issues.ts";
 import { type KnownNames, problem } from "../../engine/plan/load/load-names.ts";
 import type { ContentProblem, Path } from "../../engine/plan/load/load-problem.ts";
-import { checkScenario } from "../../engine/plan/scenario/scenario-check.ts";
-import { type Scenario, scenarioSchema } from "../../engine/plan/scenario/scenario.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Condition, namesOf, ONLY, type StudyInput } from "./study.ts";
 import { pointsOf } from "./sweep.ts";
+import { parseScenario } from "../../engine/plan/load/parse-scenario.ts";
+import { isMapping } from "../../engine/plan/scenario/scenario-configuration.ts";
 
 /**
  * Combines the axes of a study, and creates a scenario for every combination. Problems are reported at the
@@ -12,6 +12,7 @@ import { pointsOf } from "./sweep.ts";
  */
 export function composeConditions(
   { name, story, scenario, ...axes }: StudyInput,
+  file: string,
   known: KnownNames,
 ): { conditions: Condition[]; findings: ContentProblem[] } {
   const conditions: Condition[] = [];
@@ -52,18 +53,15 @@ export function composeConditions(
       const composed = withoutUnusedDisks(
         layers.reduce<Fields>((sofar, { changes }) => changed(sofar, changes), unswept),
       );
-      const parsed = scenarioSchema.safeParse(composed);
-      const wrong = parsed.success
-        ? checkScenario(parsed.data, known)
-        : findingsOf(scenarioSchema, composed, parsed.error.issues);
+      const parsed = parseScenario(composed, file, known);
       const origins: Origins = { ...chosen, setting: [setting, settingPart] };
-      for (const finding of wrong) {
+      for (const finding of parsed.problems) {
         const layer = layers.findLast(({ changes }) => says(changes, finding.path.slice(0, 2)));
         const path =
           layer === undefined ? pathInStudy(finding.path, origins) : [...layer.path, ...finding.path];
         findings.set(`${path.join("/")} ${finding.message}`, { ...finding, path });
       }
-      if (parsed.success) scenarios.set(setting, parsed.data);
+      if (parsed.scenario !== undefined) scenarios.set(setting, parsed.scenario);
     }
     if (scenarios.size === settings.length)
       conditions.push({ cluster, network, faults, workload, ...parts, scenarios });
@@ -114,6 +112,8 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** The fields of a scenario that settings may change, apart from those of `cluster`. */
 const BESIDE_CLUSTER: ReadonlySet<unknown> = new Set([
+  "config",
+  "cache",
   "timing",
   "thresholds",
   "cpu",
@@ -136,9 +136,11 @@ function set(scenario: Fields, part: unknown): Fields {
   };
 }
 
-/** A calibration and assumed CPU costs replace each other. */
+/** A calibration and assumed CPU costs replace each other. A configuration changes only the settings that it names. */
 function mergedSection(scenario: Fields, name: string, part: unknown): unknown {
   const base = scenario[name];
+  if (name === "config" && base !== undefined) return [base, part].flat();
+  if (name === "cache" && isMapping(base) && isMapping(part)) return changed(base, part);
   if (name !== "cpu" || !isMapping(base) || !isMapping(part)) return merged(base, part);
   const hasCosts = Object.keys(part).some((field) => field !== "cores");
   const isOtherKind = hasCosts && "calibration" in base !== "calibration" in part;
@@ -147,10 +149,6 @@ function mergedSection(scenario: Fields, name: string, part: unknown): unknown {
 
 function merged(base: unknown, part: unknown): unknown {
   return isMapping(base) && isMapping(part) ? { ...base, ...part } : part;
-}
-
-function isMapping(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** For each axis, the entry that the scenario contains. */

@@ -47,7 +47,7 @@ export const studyFile: FileKind = {
 
 /**
  * Reads a study from the text of a YAML or JSON file. Returns the study, or everything that is wrong with it,
- * with line numbers. Pure.
+ * with line numbers. It reads no files but those that `config` names.
  *
  * @param file the name for messages
  */
@@ -64,7 +64,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
   // This comes before any combinations are created, because a few lines can ask for more than fits in memory.
   const tooMany = checkSize(input);
   if (tooMany.length > 0) return refused(tooMany);
-  const { conditions, findings } = composeConditions(input, known);
+  const { conditions, findings } = composeConditions(input, file, known);
   if (findings.length > 0) return refused(findings);
   const scenarios = [...scenariosOf({ conditions }).values()];
   const replication = Math.min(...scenarios.map(({ cluster }) => cluster.replication));

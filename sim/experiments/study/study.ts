@@ -41,11 +41,11 @@ export const studySchema = z.strictObject({
     .optional()
     .describe("Parameter values for the listed policies. The study compares every combination."),
   settings: axis.describe(
-    "Named configurations to compare: `timing`, `thresholds`, `cpu`, `disk`, `origin`, `application` and fields of a scenario's `cluster`. Every policy " +
+    "Named configurations to compare: `config`, `cache`, `timing`, `thresholds`, `cpu`, `disk`, `origin`, `application` and fields of a scenario's `cluster`. Every policy " +
       "is compared with each of them.",
   ),
   clusters: axis.describe(
-    "Clusters by name, each as a scenario's `cluster`, with `timing`, `thresholds`, `cpu`, `disk`, `origin` and `application` besides; fields that are not there " +
+    "Clusters by name, each as a scenario's `cluster`, with `config`, `cache`, `timing`, `thresholds`, `cpu`, `disk`, `origin` and `application` besides; fields that are not there " +
       "are those of `scenario`.",
   ),
   networks: axis.describe("Networks by name, each as a scenario's `network`. Default: that of `scenario`."),

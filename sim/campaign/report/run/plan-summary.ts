@@ -165,10 +165,11 @@ function clockFacts(plan: Plan): Facts {
 }
 
 /** Only of plans that set the system otherwise than usual. */
-function settingFacts({ timing = {}, thresholds = {} }: Plan): Facts {
+function settingFacts({ timing = {}, thresholds = {}, nodeOptions = {} }: Plan): Facts {
+  const { limits, ...others } = nodeOptions;
   const words = [
     ...Object.entries(timing).map(([name, ms]) => `${name} ${exactSpan(ms)}`),
-    ...Object.entries(thresholds).map(([name, value]) => `${name} ${value}`),
+    ...Object.entries({ ...others, ...limits, ...thresholds }).map(([name, value]) => `${name} ${value}`),
   ];
   return words.length === 0 ? [] : [["settings", words.join(", ").split(" ")]];
 }

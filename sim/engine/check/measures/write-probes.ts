@@ -104,7 +104,7 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
   // The due times are those of the run, whose phases may have been longer than planned.
   const { phases } = record.plan;
   return withFinalReads(
-    { ...plan, operations, phases, thresholds: Object.fromEntries(thresholds) },
+    { ...plan, operations, phases, thresholds: Object.fromEntries(thresholds), nodeOptions: undefined },
     keys,
     read,
   );

@@ -122,6 +122,7 @@ function drawFields(given: Scenario, choice: PlanChoice, actionSeed: number): Pl
   const actions = createDraw(actionSeed);
   const { cluster, network, disk, workload, phases, budget, releases } = scenario;
   const { hooks, workload: api, protocols = {} } = system;
+  const { nodeOptions } = scenario.configuration ?? {};
   const isRelative = cluster.ttlMode === "relative";
   const healMs = phases.safetyMs;
   // The last request arrives in the middle of the settle phase. It must end before the final reads, and so must its last call to the system.
@@ -227,6 +228,7 @@ function drawFields(given: Scenario, choice: PlanChoice, actionSeed: number): Pl
     progress: drawProgress(scenario, scenario.invariants ?? invariants, draw.at("progress")),
     ...(scenario.timing !== undefined && { timing: { ...scenario.timing } }),
     ...(scenario.thresholds !== undefined && { thresholds: { ...scenario.thresholds } }),
+    ...(nodeOptions !== undefined && { nodeOptions: structuredClone(nodeOptions) }),
     ...(budget.clockSkewMs > 0 && { clockSkewMs: budget.clockSkewMs }),
     ...(isRelative && budget.clockDriftPpm > 0 && { clockDriftPpm: budget.clockDriftPpm }),
     invariants: [...(scenario.invariants ?? invariants)],

@@ -9,6 +9,7 @@ import type { Workload } from "../../contract/workload.ts";
 import type { StepNames } from "../../world/faults/when.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
 import { type ContentProblem, type Path, shown } from "./load-problem.ts";
+import type { ConfigurationFields, ScenarioConfiguration } from "../scenario/scenario-configuration.ts";
 
 /**
  * The names that a scenario or a plan may use. The caller passes them, because the code that reads files
@@ -38,7 +39,27 @@ export interface KnownNames {
   readonly workloads?: ReadonlyMap<string, Workload>;
   /** Says what is wrong with one of a scenario's expectations. Null if it is valid. */
   readonly expectationProblem?: (text: string, scenario: Scenario) => string | null;
+  readonly configure?: Configurator | undefined;
 }
+
+/**
+ * Interprets the fields `config` and `cache` of a scenario.
+ *
+ * @param folder where relative paths begin
+ * @throws ConfigurationError
+ */
+export type Configurator = (
+  fields: ConfigurationFields,
+  folder: string,
+) => Pick<ScenarioConfiguration, "options" | "notes"> & {
+  readonly policy: string | undefined;
+  /** By section of a scenario file: values for the fields that the scenario leaves out. */
+  readonly defaults: Readonly<Record<string, object>>;
+  /** Decides the settings that depend on the rest of the scenario. */
+  complete(
+    scenario: Scenario,
+  ): Pick<Scenario, "thresholds"> & Pick<ScenarioConfiguration, "nodeOptions" | "scriptOnly">;
+};
 
 /**
  * The names without those that a system's file has and that is not loaded yet: its hook points, messages,

@@ -1,10 +1,10 @@
-import { findingsOf, valueAt } from "./load-issues.ts";
+import { valueAt } from "./load-issues.ts";
 import type { KnownNames } from "./load-names.ts";
 import { failed, type Loaded, problemsOf } from "./load-problem.ts";
 import { type FileKind, readText } from "./load-text.ts";
 import { PLAN_FORMAT } from "../../contract/plan.ts";
-import { checkScenario } from "../scenario/scenario-check.ts";
-import { type Scenario, scenarioSchema } from "../scenario/scenario.ts";
+import type { Scenario } from "../scenario/scenario.ts";
+import { parseScenario } from "./parse-scenario.ts";
 
 export const scenarioFile: FileKind = {
   what: "a scenario",
@@ -14,7 +14,7 @@ export const scenarioFile: FileKind = {
 
 /**
  * Reads a scenario from the text of a YAML or JSON file. Returns the scenario, or everything that is wrong
- * with it. Pure.
+ * with it. It reads no file but the one that `config` names.
  *
  * @param file the name for messages
  */
@@ -31,10 +31,7 @@ export function loadScenario(
     const message = "this is a plan, not a scenario: give it to `cache-sim replay`";
     return failed(problemsOf(file, source, [{ path: ["format"], at: "value", message }]));
   }
-  const parsed = scenarioSchema.safeParse(source.value);
-  const findings = parsed.success
-    ? checkScenario(parsed.data, known)
-    : findingsOf(scenarioSchema, source.value, parsed.error.issues);
-  if (!parsed.success || findings.length > 0) return failed(problemsOf(file, source, findings));
-  return { ok: true, value: parsed.data };
+  const { scenario, problems } = parseScenario(source.value, file, known);
+  if (scenario === undefined || problems.length > 0) return failed(problemsOf(file, source, problems));
+  return { ok: true, value: scenario };
 }

@@ -13,6 +13,7 @@ import { scenarioLatency } from "./scenario-latency.ts";
 import { scenarioNetwork } from "./scenario-network.ts";
 import { scenarioWorkload, workloadFrom } from "./scenario-workload.ts";
 import { scenarioApplication, scenarioOrigin } from "./scenario-origin.ts";
+import { configurationFields, OPTIONS_FIELD, type ScenarioConfiguration } from "./scenario-configuration.ts";
 
 /**
  * A scenario says what may happen: the cluster, the network, what clients do, and which faults may occur, how
@@ -154,6 +155,7 @@ export const scenarioSchema = z
       .max(20)
       .default([])
       .describe("Words to choose scenarios by: `cache-sim run --tag network`."),
+    ...configurationFields,
     cluster: scenarioCluster.prefault({}),
     network: scenarioNetwork.prefault({}),
     disk: disk.prefault({}),
@@ -244,7 +246,8 @@ export const scenarioSchema = z
       .optional()
       .describe("The policies that the scenario is meant for. Default: those of the command line."),
   })
-  .transform((input) => ({
+  // `parseScenario` applies the configuration beforehand. It may hold secrets, so it is not kept.
+  .transform(({ config: _config, [OPTIONS_FIELD]: _options, ...input }) => ({
     ...input,
     cluster: inRegions(input.cluster, input.network.regions),
     /** The releases that the scenario names, once their paths are known. */
@@ -281,6 +284,7 @@ export const scenarioSchema = z
 export type Scenario = z.infer<typeof scenarioSchema> & {
   /** True for a scenario of this package. It is written for the built-in system, and is adapted to other systems. */
   readonly isShipped?: boolean | undefined;
+  readonly configuration?: ScenarioConfiguration | undefined;
 };
 
 /** The tags of the sets of shipped scenarios. */

@@ -1,0 +1,142 @@
+/** Turns a deployed configuration into the fields of a scenario, so that its plans need no other file. */
+import { DEFAULT_LIMITS, type Limits } from "../../../src/index.ts";
+import { resolveOptions } from "../../../src/node/resolve-options.ts";
+import { completeOptions } from "../../../src/node/setup.ts";
+import { type Plan, THRESHOLD_MAX } from "../../engine/contract/plan.ts";
+import type { Configurator } from "../../engine/plan/load/load-names.ts";
+import { ConfigurationError } from "../../engine/plan/scenario/scenario-configuration.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { THRESHOLDS } from "../adapter/cache-settings.ts";
+import { type DeployedOptions, type NodeOptions, nodeOptionsIn } from "./deployed-options.ts";
+import { inField, policyText, readDeployment } from "./deployment.ts";
+
+export const configureScenario: Configurator = (fields, folder) => {
+  const { options, cluster, clockDriftPpm, notes } = readDeployment(fields, folder);
+  const { serializer, onEvent, ...node } = nodeOptionsIn(options);
+  inField("cache", () => resolveOptions(completeOptions(node)));
+  const { deadlineMs, ...timing } = node.timing ?? {};
+  const code = Object.entries({ serializer, onEvent }).flatMap(([name, value]) =>
+    value === undefined ? [] : name,
+  );
+  return {
+    policy: policyOf(options),
+    defaults: {
+      cluster,
+      budget: { clockSkew: asDuration(options.clockSkewMs), clockDrift: clockDriftPpm },
+      workload: { deadline: asDuration(deadlineMs) },
+      timing: Object.fromEntries(Object.entries(timing).map(([name, ms]) => [name, asDuration(ms)])),
+      thresholds: { ...node.health },
+    },
+    notes: [
+      ...notes,
+      ...(code.length === 0
+        ? []
+        : [`a plan cannot hold code, so these options are ignored: ${code.join(", ")}`]),
+    ],
+    options: node,
+    complete: (scenario) => withNodeOptions(scenario, node),
+  };
+};
+
+const asDuration = (ms: number | undefined): string | undefined => (ms === undefined ? undefined : `${ms}ms`);
+
+function policyOf({ policy, policyOptions }: DeployedOptions): string | undefined {
+  if (policy === undefined) return policyOptions && policyText("abd", policyOptions);
+  if (typeof policy === "string") return policyText(policy, policyOptions);
+  throw new ConfigurationError(
+    "cache",
+    "policy: a plan cannot hold a policy object: give its name, or the path of its file",
+  );
+}
+
+/**
+ * The checks excuse misses and rejected writes if a plan's `thresholds` limit the capacity. So a limit goes there only if the workload
+ * can reach it. Otherwise it goes to `nodeOptions`: the nodes get it all the same, and it excuses nothing.
+ */
+function withNodeOptions(
+  scenario: Scenario,
+  node: NodeOptions,
+): ReturnType<ReturnType<Configurator>["complete"]> {
+  // The monitors read the audit log, and the clients store values without an expiry as the longest default TTL.
+  const { journalEntriesMax: _audit, ttlMsMax = Infinity, ...configured } = node.limits ?? {};
+  const capacity = reachableCapacity(scenario, node);
+  const thresholds: Record<string, number> = { ...capacity };
+  const limits: Record<string, number> = {};
+  for (const [name, value] of Object.entries(configured)) {
+    if (name in capacity || value === DEFAULT_LIMITS[name as keyof Limits]) continue;
+    const isThreshold = name in THRESHOLDS && !CAPACITY.has(name) && value <= THRESHOLD_MAX;
+    (isThreshold ? thresholds : limits)[name] = value;
+  }
+  Object.assign(thresholds, scenario.thresholds);
+  // The other operations assert exact expiry times.
+  const { ttlJitter = 0 } = node;
+  const hasJitter = ttlJitter > 0 && hasOnlySingleKeyOperations(scenario);
+  const nodeOptions: Plan["nodeOptions"] = {
+    ...(Object.keys(limits).length > 0 && { limits }),
+    ...(hasJitter && { ttlJitter }),
+    ...(node.eviction === "lru" && !("stubsMax" in thresholds) && { eviction: "lru" }),
+  };
+  return {
+    ...(Object.keys(thresholds).length > 0 && { thresholds }),
+    ...(Object.keys(nodeOptions).length > 0 && { nodeOptions }),
+    scriptOnly: [
+      ...(["nearCopies", "defaultTtlMs"] as const).filter((name) => node[name] !== undefined),
+      ...(ttlJitter > 0 && !hasJitter ? ["ttlJitter"] : []),
+      ...(ttlMsMax < DEFAULT_LIMITS.ttlMsMax ? ["limits.ttlMsMax"] : []),
+    ],
+  };
+}
+
+const CAPACITY: ReadonlySet<string> = new Set(["recordsMax", "bytesMax", "stubsMax"]);
+
+/** The thresholds that describe a node which may become full. Empty if the workload cannot fill it. */
+function reachableCapacity(scenario: Scenario, { limits, eviction }: NodeOptions): Record<string, number> {
+  const own = scenario.thresholds ?? {};
+  const { recordsMax, bytesMax, stubsMax } = { ...DEFAULT_LIMITS, ...limits, ...own };
+  const { records, bytes } = storageBoundOf(scenario);
+  const evicts = eviction === "lru";
+  const fillsBytes = bytesMax < bytes && bytesMax <= THRESHOLD_MAX;
+  const isReachable = fillsBytes || recordsMax < records || (evicts && stubsMax < records);
+  if (!isReachable && !("recordsMax" in own)) return {};
+  return {
+    recordsMax: Math.min(recordsMax, THRESHOLD_MAX),
+    ...(fillsBytes && { bytesMax }),
+    ...(evicts && { stubsMax: Math.min(stubsMax, THRESHOLD_MAX) }),
+  };
+}
+
+/** The operations that store nothing but one of the workload's keys. */
+const SINGLE_KEY: ReadonlySet<string> = new Set([
+  "get",
+  "set",
+  "delete",
+  "compareAndSet",
+  "touch",
+  "getOrLoad",
+]);
+
+function hasOnlySingleKeyOperations({ workload }: Pick<Scenario, "workload">): boolean {
+  return Object.entries(workload.mix).every(([name, weight = 0]) => weight === 0 || SINGLE_KEY.has(name));
+}
+
+/** An allowance for the keys that other operations, protocols, small worlds and recorded traces add. */
+const FURTHER = { records: 50_000, bytes: 50_000_000 };
+/** Covers the unique part of a value, and its quotes. */
+const VALUE_BYTES_MIN = 64;
+
+/** A generous estimate of what one node stores. If it were too low, an eviction would be reported as a lost write, not overlooked. */
+function storageBoundOf({ workload, cluster, worlds, thresholds }: Scenario): typeof FURTHER {
+  const { keys, valueLength, protocol = "redis", trace } = workload;
+  // A load also stores a lease, and each machine has a client that writes a key of its own to show progress.
+  const records = 2 * (keys.length + cluster.machines.length) + (thresholds?.["keysAtStart"] ?? 0);
+  const keyBytes = 3 * keys.reduce((longest, key) => Math.max(longest, key.length), 0);
+  const bytes = records * (keyBytes + VALUE_BYTES_MIN + (valueLength?.max ?? 0));
+  const hasOnlyOwnKeys =
+    worlds !== "small" &&
+    trace === undefined &&
+    protocol === "redis" &&
+    hasOnlySingleKeyOperations({ workload });
+  return hasOnlyOwnKeys
+    ? { records, bytes }
+    : { records: records + FURTHER.records, bytes: bytes + FURTHER.bytes };
+}

@@ -1,0 +1,149 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeEach, expect, test, vi } from "vitest";
+import { parse } from "yaml";
+import { evicts, refuses, settingsOf } from "../../sim/cache/adapter/cache-settings.ts";
+import { drawPlan } from "../../sim/cli/library/draw-plan.ts";
+import { loadPlan, loadScenario } from "../../sim/cli/library/load.ts";
+import { knownNames } from "../../sim/cli/library/registry.ts";
+import { valueOf } from "../../sim/engine/plan/load/load-problem.ts";
+import { configurationRemarks } from "../../sim/engine/plan/scenario/scenario-configuration.ts";
+import { loadStudy } from "../../sim/experiments/study/load-study.ts";
+import { scenariosOf } from "../../sim/experiments/study/study.ts";
+import { createInMemoryNetwork, policyNamed } from "../../src/index.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "configuration-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+beforeEach(() => {
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  return () => warn.mockRestore();
+});
+
+const BASE = { name: "own", story: "A story.", workload: { keys: 10, operations: 1 } };
+const load = (fields: object) =>
+  valueOf(loadScenario(JSON.stringify({ ...BASE, ...fields }), join(folder, "own.yaml")));
+const planWith = (fields: object) => drawPlan(load(fields));
+function saved(name: string, content: string | Buffer): string {
+  writeFileSync(join(folder, name), content);
+  return name;
+}
+
+const SERVER = "policy: multi-paxos\njournal: /data\nmax-memory: 128mb\npassword: hunter2\n";
+const compose = parse(readFileSync("examples/deploy/compose.yaml", "utf8"), { merge: true });
+
+test.each<[string, unknown]>([
+  ["a --config file", saved("server.yaml", SERVER)],
+  [
+    "a file from Windows",
+    saved("windows.yaml", Buffer.from(`\uFEFF${SERVER.replaceAll("\n", "\r\n")}`, "utf16le")),
+  ],
+  ["inline settings", parse(SERVER)],
+  ["the Compose example", compose.services["cache-1"].environment],
+  [
+    "the systemd example",
+    [join(process.cwd(), "examples/deploy/phyxius-cache.env"), { journal: "/data", maxMemory: "128mb" }],
+  ],
+])("the plan for %s has the server's options and no password", (_, config) => {
+  const scenario = load({ config });
+  const plan = valueOf(loadPlan(JSON.stringify(drawPlan(scenario))));
+  expect(plan).toMatchObject({ policy: "multi-paxos", cluster: { durability: "journal", replication: 3 } });
+  expect(settingsOf(plan)).toMatchObject({
+    eviction: "lru",
+    limits: { bytesMax: 128 * 2 ** 20, recordsMax: 20_000_000 },
+  });
+  expect(configurationRemarks(scenario).join()).toMatch(/ignored: .*password/);
+  expect(JSON.stringify([scenario, plan])).not.toContain("hunter2");
+});
+
+test.each<[object, object]>([
+  [{ config: {} }, { policy: "paxos" }],
+  [{ cache: {} }, { policy: "abd" }],
+  [{ config: { members: "a:1,b:1" } }, { cluster: { machines: ["n1", "n2"], replication: 2 } }],
+  [{ config: { members: "cache:1", expect: 4 } }, { cluster: { machines: { length: 4 }, replication: 3 } }],
+  [{ config: { "max-memory": "4gb" } }, { nodeOptions: { limits: { bytesMax: 2 ** 32 } } }],
+  [{ cache: { listen: 7400, folder: "/data" } }, { policy: "paxos", cluster: { durability: "journal" } }],
+  [{ cache: { policy: "quorum", policyOptions: { read: 1 } } }, { policy: "quorum(read=1)" }],
+  [
+    {
+      cache: {
+        members: [
+          { id: "a", zone: "x" },
+          { id: "b", zone: "y" },
+        ],
+      },
+    },
+    { cluster: { zones: { x: ["a"], y: ["b"] } } },
+  ],
+  [{ cache: { ttlMode: "relative", clockSkewMs: 5 } }, { clockDriftPpm: 1000, clockSkewMs: 5 }],
+  [
+    {
+      cache: {
+        timing: { deadlineMs: 300, retryMsMax: 200 },
+        health: { suspectedAfter: 4 },
+        limits: { hintsMax: 5 },
+      },
+    },
+    { deadlineMs: 300, timing: { retryMsMax: 200 }, thresholds: { suspectedAfter: 4, hintsMax: 5 } },
+  ],
+])("%j decides the plan", (fields, expected) => {
+  expect(planWith(fields)).toMatchObject(expected);
+});
+
+test.each([
+  [{ limits: { recordsMax: 1000 }, eviction: "lru" }, false, false],
+  [{ limits: { recordsMax: 1000 } }, false, false],
+  [{ limits: { recordsMax: 5 }, eviction: "lru" }, true, false],
+  [{ limits: { bytesMax: 50 } }, false, true],
+])(
+  "%j excuses evictions (%s) and rejections (%s) only if ten keys can fill a node",
+  (cache, mayEvict, mayReject) => {
+    const plan = planWith({ cache });
+    expect([evicts(plan), refuses(plan)]).toEqual([mayEvict, mayReject]);
+    expect(settingsOf(plan)).toMatchObject(cache);
+  },
+);
+
+test("overridden and unused options are named", () => {
+  const scenario = load({ cache: { replication: 2, nearCopies: {} }, cluster: { replication: 3 } });
+  expect(scenario.cluster.replication).toBe(3);
+  expect(configurationRemarks(scenario).join()).toMatch(/cluster.replication overrides.*ignored: nearCopies/);
+});
+
+test("a scenario object takes a program's options, and names those that are code", () => {
+  const transport = createInMemoryNetwork({ nodes: ["a"] }).join("a");
+  const cache = { policy: policyNamed("paxos"), transport, onEvent() {}, limits: { bytesMax: Infinity } };
+  expect(drawPlan({ ...BASE, cache }).policy).toBe("paxos");
+  // oxlint-disable-next-line no-console -- Only the mock is read.
+  expect(vi.mocked(console.warn).mock.calls.join()).toMatch(/transport.*onEvent/);
+});
+
+test.each<[object, RegExp]>([
+  [{ cache: { evicton: "lru" } }, /did you mean "eviction"/],
+  [{ cache: { limits: { bytesMax: -1 }, secret: "hunter2" } }, /limits.bytesMax: expected a whole number/],
+  [{ config: { "max-memroy": 1, password: "hunter2" } }, /did you mean "max-memory"/],
+  [{ config: "missing.yaml" }, /missing.yaml.*no such file/],
+  [{ config: SERVER }, /expected the path/],
+  [{ config: saved("comment.yaml", "password: a #hunter2\n") }, /comment.yaml: password: .*line 1/],
+  [{ config: { replication: 5 }, cluster: { machines: 3 } }, /config: cluster.replication/],
+])("%j is rejected without its secrets", (fields, message) => {
+  expect(() => load(fields)).toThrow(message);
+  expect(() => load(fields)).not.toThrow(/hunter2/);
+});
+
+test("a study's settings change single values of its configuration", () => {
+  const settings = { now: {}, larger: { config: { "max-memory": "1gb" } } };
+  const study = {
+    name: "own",
+    story: "A story.",
+    policies: ["paxos"],
+    scenario: { config: "server.yaml" },
+    settings,
+  };
+  const loaded = valueOf(loadStudy(JSON.stringify(study), join(folder, "study.yaml"), knownNames));
+  const plans = [...scenariosOf(loaded).values()].map((scenario) => drawPlan(scenario));
+  expect(plans.map((plan) => [plan.cluster.durability, settingsOf(plan).limits["bytesMax"]])).toEqual([
+    ["journal", 2 ** 27],
+    ["journal", 2 ** 30],
+  ]);
+});
