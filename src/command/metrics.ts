@@ -65,6 +65,16 @@ export function createMetrics(cache: Cache, server: CacheServer): Registry {
   );
   total("evictions", "Values that were evicted", () => cache.getStats().evictions);
   total("expirations", "Values that expired", () => cache.getStats().expirations);
+  total(
+    "evicted_clients",
+    "Clients that were disconnected because of their unread output",
+    () => server.counts.evictedClients,
+  );
+  level(
+    "client_output_bytes",
+    "Memory of the output that clients have not read yet",
+    () => server.outputBytes,
+  );
   level("clients", "Clients that are connected", () => server.clients);
   level(
     "records",

@@ -83,6 +83,7 @@ async function serve(
       host,
       port,
       password,
+      outputBytesMax: settings.maxMemoryClients,
       pipelineOrder: settings.pipelineOrder,
       splitTransactions: settings.splitTransactions,
       onWarning: (message) => log("warn", message),

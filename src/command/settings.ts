@@ -63,6 +63,7 @@ export const SETTINGS = {
   journal: setting("FOLDER", "Folder for the write-ahead log, to survive a crash", parsePath),
   policy: setting("NAME", "Replication policy (the journal's, or paxos)", parsePolicy),
   maxMemory: setting("SIZE", "Memory limit for values, with LRU eviction", parseBytes),
+  maxMemoryClients: setting("SIZE", "Memory limit for all unread replies (64mb)", parseBytes),
   notifyKeyspaceEvents: setting("FLAGS", "Keyspace notifications, such as KEA (none)", parseEventFlags),
   pipelineOrder: setting(
     "ORDER",

@@ -2,10 +2,12 @@
  * One client's connection: runs its commands and sends the replies in the order of the commands.
  *
  * `turns.ts` says when they run, and `pipeline.ts` how many at a time.
- * From a client that does not take its replies nothing more is read, so it delays nobody but itself.
+ * From a client that does not take its replies nothing more is read, so it delays nobody but itself. `output-buffers.ts` bounds
+ * the memory of those replies.
  */
 import type { Connection, Endpoint } from "../cluster/sockets.ts";
 import type { Buffers, Client, Transaction } from "./client.ts";
+import { ClientOutput } from "./client-output.ts";
 import { ClusterOrder } from "./cluster-order.ts";
 import type { CommandWindow } from "./command-window.ts";
 import { failureOf } from "./commands/failures.ts";
@@ -21,9 +23,7 @@ import type { Turner } from "./turns.ts";
 
 /** With more commands that wait, nothing is read before some of them are done. */
 const WAITING_MAX = 1024;
-/** More replies than that do not wait for each other. */
-const WRITTEN_AT_ONCE = 65_536;
-/** A subscriber that leaves more than that untaken is let go. */
+/** A subscriber with more unread output than this is disconnected. */
 const UNTAKEN_BYTES_MAX = 33_554_432;
 
 export interface ConnectionParts {
@@ -42,7 +42,7 @@ export class ClientConnection implements Client, Turner {
   readonly remote: Endpoint;
   readonly local: Endpoint;
   readonly sinceMs: number;
-  readonly writer = new ReplyWriter();
+  readonly writer = new ReplyWriter(() => this.flush());
   database = 0;
   name: Text = "";
   library: Client["library"] = { name: "", version: "" };
@@ -57,6 +57,7 @@ export class ClientConnection implements Client, Turner {
   lastMs: number;
   private readonly parts: ConnectionParts;
   private readonly connection: Connection;
+  private readonly output: ClientOutput;
   private readonly reader: RequestReader;
   private requests: Request[] = [];
   /** The next of them. */
@@ -65,8 +66,6 @@ export class ClientConnection implements Client, Turner {
   private readonly order = new ClusterOrder();
   private hasRead = false;
   private isPaused = false;
-  /** The client takes nothing at the moment. */
-  private isFull = false;
   private isClosed = false;
   private isFlushing = false;
   /** Nothing more is run. Null: the end has not come in sight. */
@@ -78,6 +77,7 @@ export class ClientConnection implements Client, Turner {
     this.id = id;
     this.parts = parts;
     this.connection = connection;
+    this.output = new ClientOutput(connection, host.output, () => this.evict());
     this.remote = connection.remote;
     this.local = connection.local ?? host.endpoint;
     this.sinceMs = host.clock.now().monoMs;
@@ -96,8 +96,8 @@ export class ClientConnection implements Client, Turner {
     connection.open({
       onBytes: (bytes) => this.take(bytes),
       onDrain: () => {
-        this.isFull = false;
-        this.advance();
+        this.output.onDrain();
+        if (this.output.queuedBytes === 0) this.advance();
       },
       onEnd: () => {
         this.end ??= "after-all";
@@ -106,6 +106,7 @@ export class ClientConnection implements Client, Turner {
       onClose: () => {
         this.end = "now";
         this.isClosed = true;
+        this.output.close();
         onClose(this);
       },
     });
@@ -124,20 +125,18 @@ export class ClientConnection implements Client, Turner {
   }
 
   get buffers(): Buffers {
-    const { pipeline, connection, reader, writer } = this;
+    const { pipeline, output, reader, writer } = this;
     return {
       ...reader.buffers,
       unwritten: writer.size,
-      untaken: connection.waitingBytes,
+      untaken: output.unreadBytes,
       replies: pipeline.length,
     };
   }
 
   push(reply: Reply): void {
-    if (this.connection.waitingBytes > UNTAKEN_BYTES_MAX) {
-      this.kill();
-      return;
-    }
+    if (this.output.isClosed) return;
+    if (this.output.unreadBytes > UNTAKEN_BYTES_MAX) return this.evict();
     this.writer.write(reply);
     this.flushSoon();
   }
@@ -157,6 +156,7 @@ export class ClientConnection implements Client, Turner {
 
   kill(): void {
     this.end = "now";
+    this.output.close();
     this.connection.destroy();
   }
 
@@ -207,7 +207,7 @@ export class ClientConnection implements Client, Turner {
     const { pipeline, order } = this;
     const { commands, host } = this.parts;
     while (this.next < this.requests.length) {
-      if (this.end === "now" || this.isFull) return;
+      if (this.end === "now" || this.output.isBlocked) return;
       const request = this.requests[this.next] as Request;
       const isAlone = pipeline.length === 0 && this.next + 1 === this.requests.length;
       const overlap = commands.overlapOf(this, request.words, isAlone);
@@ -215,7 +215,6 @@ export class ClientConnection implements Client, Turner {
       if (!order.admits(overlap, pipeline.length === 0)) return;
       this.next++;
       pipeline.add(this.run(request), overlap, host.turns.now().monoMs);
-      if (this.writer.size >= WRITTEN_AT_ONCE) this.flush();
       // What is cut off from a batch waits for its round trips.
       if (host.turns.isOver && (overlap.isBatched !== true || pipeline.length === 0)) return this.advance();
     }
@@ -238,6 +237,7 @@ export class ClientConnection implements Client, Turner {
       this.parts.host.counts.failures++;
       this.parts.host.uses.noteError(reply.message);
     }
+    if (this.output.isClosed) return;
     // What was not asked for is no answer.
     const isSilent = this.silence > 0 && !(reply instanceof Push);
     if (isSilent) this.silence--;
@@ -256,15 +256,19 @@ export class ClientConnection implements Client, Turner {
     this.flush();
     if (this.end === "now" || (this.end === "after-all" && this.next === this.requests.length)) {
       this.end = "now";
-      this.connection.end();
+      if (this.output.queuedBytes === 0) this.connection.end();
     }
   }
 
   private flush(): void {
     if (this.writer.size === 0) return;
-    const bytes = this.writer.take();
-    this.parts.host.counts.writtenBytes += bytes.length;
-    if (!this.connection.write(bytes, true)) this.isFull = true;
+    this.parts.host.counts.writtenBytes += this.writer.size;
+    this.output.send(this.writer);
+  }
+
+  private evict(): void {
+    this.parts.host.counts.evictedClients++;
+    this.kill();
   }
 
   private flushSoon(): void {
@@ -277,7 +281,7 @@ export class ClientConnection implements Client, Turner {
   }
 
   private regulate(): void {
-    const mustWait = this.isFull || this.requests.length - this.next > WAITING_MAX;
+    const mustWait = this.output.isBlocked || this.requests.length - this.next > WAITING_MAX;
     if (mustWait === this.isPaused) return;
     this.isPaused = mustWait;
     if (mustWait) this.connection.pause();

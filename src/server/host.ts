@@ -9,6 +9,7 @@ import type { Database } from "./commands/execute.ts";
 import type { Messages } from "./messages.ts";
 import type { Monitors } from "./monitors.ts";
 import type { Notifications } from "./notifications.ts";
+import type { OutputBuffers } from "./output-buffers.ts";
 import type { Pause } from "./pause.ts";
 import type { Rates } from "./rates.ts";
 import type { KeptScripts } from "./scripts/kept-scripts.ts";
@@ -23,6 +24,8 @@ import type { Turns } from "./turns.ts";
 export interface ServerCounts {
   connections: number;
   refusedConnections: number;
+  /** Clients that were disconnected because of their unread output. */
+  evictedClients: number;
   commands: number;
   failures: number;
   readBytes: number;
@@ -63,6 +66,7 @@ export interface Host {
   readonly tunables: Tunables;
   readonly isDurable: boolean;
   readonly clients: ReadonlyMap<number, Client>;
+  readonly output: OutputBuffers;
   readonly messages: Messages;
   readonly notifications: Notifications;
   readonly monitors: Monitors;

@@ -24,6 +24,7 @@ import { createMessages } from "./messages.ts";
 import { createMonitors } from "./monitors.ts";
 import { parseFlags } from "./notification-flags.ts";
 import { createNotifications } from "./notifications.ts";
+import { OUTPUT_BYTES_MAX, OutputBuffers } from "./output-buffers.ts";
 import { createPause } from "./pause.ts";
 import { createRates } from "./rates.ts";
 import { createKeptScripts } from "./scripts/kept-scripts.ts";
@@ -51,6 +52,11 @@ export interface ServerOptions {
   readonly databases?: number | undefined;
   /** 10,000 by default. */
   readonly clientsMax?: number | undefined;
+  /**
+   * When the unread output of all clients takes more memory than this, clients that have stopped reading are disconnected. 64 MiB by
+   * default; 0 for no limit.
+   */
+  readonly outputBytesMax?: number | undefined;
   /** The longest argument, in bytes; 64 MiB by default. The cache has limits of its own (`limits.valueBytesMax`). */
   readonly wordBytesMax?: number | undefined;
   /** What INFO reports the process. */
@@ -77,6 +83,8 @@ export interface CacheServer {
   readonly endpoint: Endpoint;
   readonly counts: Readonly<ServerCounts>;
   readonly clients: number;
+  /** The memory of the output that clients have not read yet. */
+  readonly outputBytes: number;
   /** Accepts nobody any more, finishes what clients have asked, and ends their connections; at once after `withinMs`. */
   stop(withinMs?: number): Promise<void>;
 }
@@ -98,6 +106,11 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     const problem = `splitTransactions must be "warn" or "reject"; got "${splitTransactions}"`;
     throw new InvalidArgumentError("invalid-options", problem);
   }
+  const { outputBytesMax = OUTPUT_BYTES_MAX } = options;
+  if (!Number.isSafeInteger(outputBytesMax) || outputBytesMax < 0) {
+    const problem = `outputBytesMax must be a whole number of bytes, or 0 for no limit; got "${outputBytesMax}"`;
+    throw new InvalidArgumentError("invalid-options", problem);
+  }
   const sequence = createScriptRandom();
   const { random = () => sequence.next() } = options;
   const queues: KeyQueues[] = [];
@@ -108,6 +121,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
   const counts: ServerCounts = {
     connections: 0,
     refusedConnections: 0,
+    evictedClients: 0,
     commands: 0,
     failures: 0,
     readBytes: 0,
@@ -143,6 +157,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     tunables: { ...TUNABLES },
     isDurable: settings.isDurable ?? false,
     clients,
+    output: new OutputBuffers(clock, outputBytesMax, () => replica?.bytes() ?? 0),
     messages,
     notifications,
     monitors: createMonitors(clock),
@@ -211,6 +226,9 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     counts,
     get clients() {
       return clients.size;
+    },
+    get outputBytes() {
+      return host.output.bytes;
     },
     async stop(withinMs = 5000) {
       await listener.close();

@@ -18,6 +18,7 @@ function settingsOf({
   isDurable,
   notifications,
   clientsMax,
+  output,
   tunables,
 }: Host): readonly (readonly [string, string])[] {
   return [
@@ -25,6 +26,7 @@ function settingsOf({
     ["databases", String(databases)],
     ["maxmemory", String(bytesMax)],
     ["maxmemory-policy", bytesMax === 0 ? "noeviction" : "allkeys-lru"],
+    ["maxmemory-clients", String(output.bytesMax)],
     ["appendonly", isDurable ? "yes" : "no"],
     ["maxclients", String(clientsMax)],
     ...Object.entries(tunables).flatMap(([name, value]) =>

@@ -56,10 +56,11 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     tracking_clients: tracking.clients,
     pubsub_clients: [...clients.values()].filter(isSubscriber).length,
   }),
-  memory: ({ cache, processInfo, bytesMax, scripts }) => ({
+  memory: ({ cache, processInfo, bytesMax, scripts, output }) => ({
     // Dashboards divide it by `maxmemory`, so it counts what that limits.
     ...sizeFields("used_memory", replicaOf(cache)?.bytes() ?? 0),
     ...sizeFields("used_memory_rss", processInfo().usedBytes),
+    mem_clients_normal: output.bytes,
     number_of_cached_scripts: scripts.size(),
     ...sizeFields("maxmemory", bytesMax),
     maxmemory_policy: bytesMax === 0 ? "noeviction" : "allkeys-lru",
@@ -86,6 +87,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       rejected_connections: counts.refusedConnections,
       expired_keys: notifications.expired(),
       evicted_keys: cache.getStats().evictions,
+      evicted_clients: counts.evictedClients,
       keyspace_hits: counts.hits,
       keyspace_misses: counts.misses,
       pubsub_channels: messages.sizeOf("channels"),

@@ -18,8 +18,8 @@ export type ProtocolVersion = 2 | 3;
 
 /** Longer texts are not copied together with others. */
 const JOINED_LENGTH_MAX = 16_384;
-/** Then the last part is ended: a reply may be longer than a string can be. */
-const PART_LENGTH_MAX = 1_048_576;
+/** More output than this is flushed even in the middle of a reply, which may be longer than a string can be. */
+const FLUSH_BYTES = 65_536;
 
 export class ReplyWriter {
   protocol: ProtocolVersion = 2;
@@ -27,6 +27,12 @@ export class ReplyWriter {
   private partBytes = 0;
   /** The last part, each byte as one character. */
   private text = "";
+  private readonly flush: (() => void) | undefined;
+
+  /** @param flush called to take the output as soon as much of it has collected */
+  constructor(flush?: () => void) {
+    this.flush = flush;
+  }
 
   /** How many bytes wait. */
   get size(): number {
@@ -34,15 +40,16 @@ export class ReplyWriter {
   }
 
   take(): Uint8Array {
-    const last = Buffer.from(this.text, "latin1");
-    this.text = "";
+    return this.parts.length === 0 ? this.takeText() : Buffer.concat(this.takeParts());
+  }
+
+  /** The same bytes as `take`, without copying long values. */
+  takeParts(): Buffer[] {
     this.partBytes = 0;
-    if (this.parts.length === 0) return last;
-    return Buffer.concat([...this.parts.splice(0), last]);
+    return [...this.parts.splice(0), this.takeText()];
   }
 
   write(reply: Reply): void {
-    if (this.text.length > PART_LENGTH_MAX) this.endPart();
     if (reply === OK) this.text += "+OK\r\n";
     else if (typeof reply === "string" || reply instanceof Uint8Array) this.writeText(reply);
     else if (typeof reply === "number" || typeof reply === "bigint") this.text += `:${reply}\r\n`;
@@ -60,12 +67,13 @@ export class ReplyWriter {
     else if (reply === NO_LIST) this.text += this.protocol === 3 ? "_\r\n" : "*-1\r\n";
     else if ("status" in reply) this.text += `+${byBytes(reply.status)}\r\n`;
     else this.writeList("*", reply);
+    if (this.size >= FLUSH_BYTES) this.flush?.();
   }
 
-  private endPart(): void {
-    this.parts.push(Buffer.from(this.text, "latin1"));
-    this.partBytes += this.text.length;
+  private takeText(): Buffer {
+    const bytes = Buffer.from(this.text, "latin1");
     this.text = "";
+    return bytes;
   }
 
   private writeDecimal({ text, isWhole }: Decimal): void {
