@@ -12,6 +12,7 @@ import { compareMaybeVersions, type Version } from "../../base/version.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { FOREVER_MS } from "../../storage/ttl/forever.ts";
+import { isLarge } from "../transaction.ts";
 import type { Json } from "../../base/messages.ts";
 
 /** The index is counted back from the entry's position, since short numbers are faster to print. */
@@ -67,6 +68,36 @@ export function entryOf(
 export function tailOf({ store }: PolicyKit): { entry: CacheRecord | null; last: number } {
   const records = store.observed();
   return { entry: records.get(LOG_KEY) ?? null, last: records.counterMax };
+}
+
+interface LargeEntry {
+  readonly position: number;
+  readonly keys: number;
+  /** Whether this node has stored all of its records too. */
+  readonly isApplied: boolean;
+}
+
+/** The entry at the end of this node's log, if it is so large that a new leader should avoid repeating it. O(keys). */
+export function largeEntryOf(kit: PolicyKit): LargeEntry | null {
+  const { entry, last } = tailOf(kit);
+  if (entry === null || entry.value === null || entry.version.counter < last) return null;
+  const [, , rows] = JSON.parse(entry.value) as Content;
+  if (!isLarge(rows.length)) return null;
+  const position = entry.version.counter;
+  const isApplied = rows.every(
+    ([key, , , , back]) => kit.store.peek(key)?.version.counter === position - back,
+  );
+  return { position, keys: rows.length, isApplied };
+}
+
+/**
+ * The position of the last entry, if it is large and the whole quorum has applied it; otherwise null. Its records exist only because the
+ * entry was committed in its own term, and now a quorum holds them all. So they are committed, and need not be appended again.
+ */
+export function finishedPosition(kit: PolicyKit, votes: ReadonlyMap<string, Vote>): number | null {
+  const { last } = tailOf(kit);
+  for (const [node, { body }] of votes) if (node !== kit.self && body["applied"] !== last) return null;
+  return hasLog(kit) && largeEntryOf(kit)?.isApplied === true ? last : null;
 }
 
 interface Vote {

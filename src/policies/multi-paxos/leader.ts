@@ -137,9 +137,16 @@ export class Leader {
   repeat(records: readonly CacheRecord[]): void {
     if (records.length === 0) return;
     this.entryMs = this.sinceMs;
+    this.group.pace.begin("entry", records.length);
     this.log.keepTogether(0, "repeated", () => {
       for (const record of records) this.log.append(this.renewed(record));
     });
+  }
+
+  /** Takes over an entry of an earlier term that is known to be finished. The next tick deletes it. */
+  adopt(position: number): void {
+    this.group.commits.note(position);
+    this.entryMs = this.sinceMs;
   }
 
   /** The record, if it may be served without asking anybody. */

@@ -6,6 +6,7 @@ import { BriefMap } from "../../base/brief-map.ts";
 import { IN_FLIGHT } from "../../base/in-flight.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
+import { isLarge } from "../transaction.ts";
 import { Appends, type AppendsOwner } from "./appends.ts";
 import { hasLog } from "./entries.ts";
 import { Recovery } from "./recovery.ts";
@@ -40,6 +41,8 @@ export class Log {
   private readonly reports = new Map<string, Body>();
   private readonly silenceMsMax: number;
   private heardMs = -Infinity;
+  /** When the last large entry committed. */
+  private largeCommitMs = -Infinity;
   private leasedMs = -Infinity;
   private leasedWallMs = -Infinity;
 
@@ -192,7 +195,8 @@ export class Log {
     const slowdown = this.group.pace.slowdown();
     return (
       nowMs - Math.max(sinceMs, this.heardMs) < slowdown * this.silenceMsMax &&
-      nowMs - sinceMs < slowdown * (this.silenceMsMax + deadlineMs)
+      // The time that work has spent behind a large entry is no sign of a missing quorum.
+      nowMs - Math.max(sinceMs, this.largeCommitMs) < slowdown * (this.silenceMsMax + deadlineMs)
     );
   }
 
@@ -227,6 +231,7 @@ export class Log {
     const { witness } = kit.hooks;
     this.committed = records.at(-1)?.version.counter ?? this.committed;
     commits.note(this.committed);
+    if (isLarge(records.length)) this.largeCommitMs = kit.clock.now().monoMs;
     if (witness !== undefined) for (const record of records) witness.confirmed(record);
     if (began.monoMs > this.leasedMs) ({ monoMs: this.leasedMs, wallMs: this.leasedWallMs } = began);
     this.recovery.advance(answers);

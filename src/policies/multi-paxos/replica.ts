@@ -9,7 +9,7 @@ import type { CacheRecord } from "../../base/record.ts";
 import { recordsOf } from "../../base/state.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 import { listOf } from "./commands.ts";
-import { tailOf, unfinishedRecords } from "./entries.ts";
+import { finishedPosition, largeEntryOf, tailOf, unfinishedRecords } from "./entries.ts";
 import { Leader } from "./leader.ts";
 import type { Resignation } from "./log.ts";
 import { type Body, type GroupKit, Round } from "./round.ts";
@@ -206,7 +206,7 @@ export class Replica {
   }
 
   private vote(from: string, term: number, after: Json | undefined, reply: Reply): void {
-    const { kit, commits } = this.group;
+    const { kit, commits, pace } = this.group;
     // Only a candidate counts its own vote, so it may withdraw and vote again. That settles most split votes.
     const withdraws = this.followed === kit.self && this.leader === null && from < kit.self;
     if (
@@ -223,7 +223,12 @@ export class Replica {
     kit.keepPromise(startOf(term), () => {
       if (this.isClosed) return;
       const { entry, last } = tailOf(kit);
-      reply({ ok: true, commits: commits.all(), isEmpty: kit.state.deref().records.size === 0, last }, entry);
+      const body = { ok: true, commits: commits.all(), isEmpty: kit.state.deref().records.size === 0, last };
+      // Inspecting the entry for each retry of the candidate would delay the election further.
+      const large = isRepeated ? null : largeEntryOf(kit);
+      // The winner may have to repeat the entry, and is silent while it prepares that.
+      if (large !== null) pace.begin("leader", large.keys);
+      reply(large?.isApplied === true ? { ...body, applied: large.position } : body, entry);
     });
   }
 
@@ -306,7 +311,9 @@ export class Replica {
       if (node === group.kit.self || isCount(body["last"])) group.withoutLog.delete(node);
       else group.withoutLog.add(node);
     }
-    leader.repeat(unfinishedRecords(group.kit, election.answers));
+    const finished = finishedPosition(group.kit, election.answers);
+    if (finished === null) leader.repeat(unfinishedRecords(group.kit, election.answers));
+    else leader.adopt(finished);
     leader.log.drain(() => {});
     this.owner.learn(group.kit.self, term);
   }
