@@ -2,7 +2,7 @@
  * A replica that does not respond to a listing may still have values that the others have evicted. If the listing just left those keys out,
  * a client that deletes all listed keys would see them return with that replica.
  */
-import { CacheError } from "../../base/errors.ts";
+import { explainEnd, isPolicyBug } from "../../replication/operation.ts";
 import type { OperationHost } from "../host.ts";
 import type { Survey } from "./survey.ts";
 
@@ -17,12 +17,12 @@ export async function possiblyPresent(
 ): Promise<readonly string[]> {
   const unconfirmed = new Set(keys);
   async function read(key: string, deadlineMs: number): Promise<void> {
+    const operation = operations.begin("get", prefix + key, deadlineMs);
     try {
-      const operation = operations.begin("get", prefix + key, deadlineMs);
       if ((await operations.run(operation, (running) => policy.get(running))) === null)
         unconfirmed.delete(key);
     } catch (error) {
-      if (!(error instanceof CacheError)) throw error;
+      if (isPolicyBug(error)) throw explainEnd(operation, error);
     }
   }
   for (let start = 0; start < keys.length; start += READS_AT_ONCE) {
