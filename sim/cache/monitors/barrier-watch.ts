@@ -23,7 +23,7 @@ export function noteBarrier(
   barriers.set(link, { incarnation, request, isReported: body !== null });
 }
 
-/** Notes the epoch of any request. Call it only if nodes evict, because no others may fence. */
+/** Notes the epoch of any request. Call it only if nodes can fill up, because no others may fence. */
 export function noteContact(
   { contactEpochs }: ClusterView,
   self: SeenNode,
