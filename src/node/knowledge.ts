@@ -27,7 +27,7 @@ export interface Knowledge {
   readonly incarnation: number;
   readonly state: Atom<CacheState>;
   readonly membership: Membership;
-  /** Only where nodes evict, and forget stubs early. */
+  /** Only under policies that can forget tombstones early. */
   readonly fence: Fence | undefined;
   readonly steps: Steps;
   readonly trees: SharedTrees;
@@ -72,7 +72,7 @@ export function createKnowledge(
   const { self, peers } = transport;
   const { hasFixedOwners } = policy;
   const steps = new Steps(clock, sizeOf(hooks, "recordsPerStep"));
-  const fences = eviction === "lru" && hasFixedOwners && policy.endsWithOperations === true;
+  const fences = hasFixedOwners && policy.endsWithOperations === true;
   const membership = parts.createMembership({
     self,
     peers,

@@ -81,14 +81,14 @@ describe("when room is short", () => {
     expect(held().map(({ records }) => records.get("old")?.version.counter)).toEqual(versions);
   });
 
-  test("what has ended stays while a node cannot be heard, and goes when it is back", async () => {
+  test("expired keys make way while a node is cut off", async () => {
     cluster = createCluster(3, { limits: { recordsMax: ROOM }, timing: TIMING });
     const write = (key: string): Promise<void> => cluster.node("n1").set(key, "v", 1000);
     cluster.network.cut(["n3"], ["n1", "n2"]);
     for (let index = 0; index < ROOM; index++) await cluster.await(write(`k${index}`));
     await cluster.pass(60_000);
-    await expect(cluster.await(write("new"))).rejects.toMatchObject({ code: "store-full" });
-    // Those who wait for it do not collect what they have asked it.
+    await cluster.await(write("new"));
+    // Requests to the absent node do not pile up.
     for (const name of ["n1", "n2"]) expect(cluster.node(name).getStats().unanswered).toBeLessThan(10);
     cluster.network.heal();
     await cluster.pass(60_000);

@@ -23,10 +23,12 @@ export interface Discard {
    * - `damaged-log`: the write-ahead log was damaged, so its values may have been outdated.
    * - `lost-majority`: too few replicas kept their data to know the latest values.
    * - `superseded`: the cluster went on without this incarnation of the node.
+   * - `fenced`: the node missed several membership changes, so the others may have forgotten what replaced its records.
    * - `other-cluster`: the data belonged to another cluster.
    * - `outdated-log`: the write-ahead log was an older copy of the node's own log.
    */
-  readonly reason: "damaged-log" | "lost-majority" | "superseded" | "other-cluster" | "outdated-log";
+  readonly reason:
+    "damaged-log" | "lost-majority" | "superseded" | "fenced" | "other-cluster" | "outdated-log";
   /** How many records were dropped. For a damaged log, only the readable ones count. */
   readonly records: number;
   /** An explanation for the operator. */

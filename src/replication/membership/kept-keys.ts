@@ -7,9 +7,20 @@
  *
  * A flush changes no replicas, and ends the keys that it deletes.
  */
-import { type KeptKeys, includes, epochsBetween, FLUSH_EPOCHS } from "../../base/configuration.ts";
+import {
+  type Configuration,
+  type KeptKeys,
+  includes,
+  epochsBetween,
+  FLUSH_EPOCHS,
+} from "../../base/configuration.ts";
 import { createReplicaSets } from "./placement.ts";
 import { isFlushable } from "../../base/key-names.ts";
+
+/** Whether more than one whole change lies between the two configurations. */
+export function hasMissedChanges(from: Configuration, to: Configuration): boolean {
+  return to.epoch - (to.previous === null ? 0 : 1) > from.epoch + (from.previous === null ? 0 : 1) + 2;
+}
 
 /** @param hasFixedOwners false for a policy in which any node may hold any key */
 export function createKeptKeys(replication: number, hasFixedOwners: boolean): KeptKeys {
@@ -30,7 +41,7 @@ export function createKeptKeys(replication: number, hasFixedOwners: boolean): Ke
       const isReplicaHere = keptKeys(self, from, first);
       return (key) => !isFlushable(key) && isReplicaHere?.(key) !== false;
     }
-    if (last.epoch > first.epoch + 2) return () => false;
+    if (hasMissedChanges(from, to)) return () => false;
     const between = last.epoch === first.epoch ? [last] : [first, last];
     // It owns every key.
     if (between.every(({ members }) => members.length <= replication && includes(members, self))) return null;

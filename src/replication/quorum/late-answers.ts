@@ -39,6 +39,7 @@ export function createLateAnswers(
 ): LateAnswers {
   /** The oldest first. */
   const waiting = new Set<Waiting>();
+  const isFenced = (node: string): boolean => fence?.excludes(node) === true;
   let timer: TimerHandle | null = null;
 
   function giveUp(one: Waiting): void {
@@ -49,7 +50,7 @@ export function createLateAnswers(
   /** Ends the waits that began before the fence was sealed. */
   function giveUpOnFenced(): void {
     for (const one of waiting) {
-      if (!one.silent.some((node) => fence?.excludes(node))) return;
+      if (!one.silent.some(isFenced)) return;
       giveUp(one);
     }
   }
@@ -69,7 +70,7 @@ export function createLateAnswers(
     add(quorumCall, listener, sinceMs) {
       const { request } = quorumCall.request;
       const unanswered = quorumCall.unanswered();
-      const silent = fence === undefined ? unanswered : unanswered.filter((node) => !fence.excludes(node));
+      const silent = unanswered.some(isFenced) ? unanswered.filter((node) => !isFenced(node)) : unanswered;
       if (silent.length < unanswered.length) giveUpOnFenced();
       if (silent.length === 0) {
         quorumCall.abandon();

@@ -14,7 +14,7 @@
  * one grace later for each place among the replicas.
  *
  * When room is short nobody waits that long: neither for the grace, nor for messages that may be under way. These are made
- * harmless instead, see `early-end.ts`. Where values are evicted, an absent replica is fenced at last, and then left out: see `Fence`.
+ * harmless instead, see `early-end.ts`. Before the store fills up, an absent replica is fenced, and then left out: see `Fence`.
  */
 import { type CacheRecord, isLive } from "../../base/record.ts";
 import type { HeldVersion } from "../../base/messages.ts";
@@ -71,7 +71,7 @@ export function createTombstoneCollection(kit: BackgroundKit): () => CollectionS
 
   function replicasOf(key: string): readonly string[] {
     const replicas = membership.ownersOf(key);
-    return fence === undefined ? replicas : replicas.filter((replica) => !fence.excludes(replica));
+    return isFenced() ? replicas.filter((replica) => fence?.excludes(replica) !== true) : replicas;
   }
 
   function isDue(record: CacheRecord, nowMs: number): boolean {

@@ -114,7 +114,12 @@ export class Room {
   }
 
   stubShare(records: RecordMap): number {
-    return Math.max(1 - this.freeShare(records), (2 * this.tombstoneBytesOf(records)) / this.heapBytesMax);
+    const tombstoneBytes = this.tombstoneBytesOf(records);
+    if (this.evicts) return Math.max(1 - this.freeShare(records), (2 * tombstoneBytes) / this.heapBytesMax);
+    const keysLeft = this.recordsMax - records.valueCount;
+    const heapBytesLeft = this.heapBytesMax - (this.heapBytesIn(records) - tombstoneBytes);
+    if (keysLeft <= 0 || heapBytesLeft <= 0) return 0;
+    return Math.max((records.size - records.valueCount) / keysLeft, tombstoneBytes / heapBytesLeft);
   }
 
   isHeapShort(records: RecordMap): boolean {

@@ -52,7 +52,10 @@ export interface Store {
    * their number, and what they leave of it is no room: there is no memory for it.
    */
   freeStubShare(): number;
-  /** With eviction: the share of their capacity that stubs and tombstones use, by count or by heap. At 1, new keys are rejected. */
+  /**
+   * The share of their capacity that stubs and tombstones use, by count or by heap. At 1, new keys are rejected. Without eviction, their
+   * capacity is what the values leave. If the values leave none, the share is 0, because dropping tombstones would not help.
+   */
   stubShare(): number;
   /** Whether the records take so much of the heap that nothing should be kept longer than it must. */
   isHeapShort(): boolean;
