@@ -110,7 +110,7 @@ function lossText({ systems }: Registry, plan: Plan): string {
 }
 
 /** The findings of a campaign: what tested nothing, then row by row errors, violations by invariant, and missed bounds. */
-export function findingsOf(report: CampaignReport, isExpected: IsExpected): Finding[] {
+export function findingsOf(report: Pick<CampaignReport, "rows">, isExpected: IsExpected): Finding[] {
   return [...untestedFindings(report.rows), ...report.rows.flatMap((row) => rowFindings(row, isExpected))];
 }
 

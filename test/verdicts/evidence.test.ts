@@ -1,0 +1,174 @@
+import { describe, expect, test } from "vitest";
+import { cacheSystem, createCacheSystem } from "../../sim/cache/cache.ts";
+import { countHits } from "../../sim/cache/invariants/count-hits.ts";
+import { invariants } from "../../sim/cache/invariants/index.ts";
+import { untestedFindings } from "../../sim/campaign/search/findings.ts";
+import { emptyTally, mergeTallies } from "../../sim/campaign/search/tally.ts";
+import { checkScenario } from "../../sim/campaign/testing/check-scenario.ts";
+import { simulate } from "../../sim/cli/entries/index.ts";
+import type { RunRecord } from "../../sim/engine/contract/invariant.ts";
+import type { RunEvidence } from "../../sim/engine/contract/run-evidence.ts";
+import { collectEvidence } from "../../sim/engine/run/collect-evidence.ts";
+import { type Policy, policyNamed } from "../../src/index.ts";
+import { history, record } from "../engine/check/history-builder.ts";
+import { defined } from "../support/defined.ts";
+
+describe("the counts of a run", () => {
+  const run = record(
+    history(
+      "c2 get - 0..1",
+      "c1 set a 2..3",
+      "c1 get a 4..5",
+      "c1 delete 6..7",
+      "c2 get - 8..9",
+      "c2 get - 10..11!",
+      "c1 set b 12..13 ttl=5",
+      "c3 get - 30..31",
+    ),
+    { settleMs: 20 },
+  );
+  const overBudget = { ...run, plan: { ...run.plan, overBudget: { forgettingFromMs: 10 } } };
+
+  function countsIn(judged: RunRecord, required: string[] = []) {
+    const { guarantees } = collectEvidence(
+      judged,
+      { system: cacheSystem, invariants, required },
+      policyNamed("abd"),
+    );
+    return Object.fromEntries(guarantees.map(({ name, checked, waived }) => [name, [checked, waived]]));
+  }
+
+  test("include only the operations that could have violated each guarantee", () => {
+    expect(countsIn(run)).toMatchObject({
+      linearizable: [3, 0],
+      "no-thin-air": [1, 0],
+      "no-resurrection": [2, 0],
+      "no-expired-hit": [1, 0],
+      "read-your-writes": [1, 0],
+      "monotonic-reads": [0, 0],
+      "acknowledged-writes-survive": [1, 0],
+      "operations-end": [8, 0],
+      increments: [0, 0],
+    });
+  });
+
+  test("follow the waivers of the fault budget, unless the caller enforces the invariant anyway", () => {
+    expect(countsIn(overBudget)).toMatchObject({
+      linearizable: [2, 1],
+      "acknowledged-writes-survive": [0, 1],
+      "no-expired-hit": [1, 0],
+    });
+    expect(countsIn(overBudget, ["linearizable"])).toMatchObject({ linearizable: [3, 0] });
+  });
+
+  test.each([
+    [1, ["c1 set a 0..1"]],
+    [1, ["c1 delete 0..1", "c1 set a 2..3"]],
+    [1, ["c1 set a 0..1", "c1 compareAndSet b 2..3 found=a"]],
+    [1, ["c1 getOrLoad a 0..3", "c3 getOrLoad b 1..3 found=a"]],
+    [0, ["c1 getOrLoad a 0..3", "c3 getOrLoad b 4..5 found=a"]],
+    [0, ["c1 set a 0..1?"]],
+    [0, ["c1 set a 0..1 ttl=5"]],
+    [0, ["c1 set a 0..1", "c1 delete 2..3?"]],
+    [0, ["c1 set a 0..1 key=other"]],
+  ])("have %i unexplained misses if a miss follows %j", (count, lines) => {
+    expect(countHits(record(history(...lines, "c2 get - 10..11"))).unexplainedMisses).toBe(count);
+  });
+
+  test("let a fault explain a few misses, but not many", () => {
+    const faults = [{ kind: "crash", machine: "n1", startMs: 2, endMs: 3 }] as RunRecord["plan"]["faults"];
+    const unexplained = (length: number): number => {
+      const misses = Array.from({ length }, (_, index) => `c${index} get - 10..11`);
+      return countHits(record(history("c1 set a 0..1", ...misses), { faults })).unexplainedMisses;
+    };
+    expect([unexplained(9), unexplained(10)]).toEqual([0, 10]);
+  });
+});
+
+describe("the verdict of a campaign", () => {
+  const counts = (checked: number, waived: number, isRequested?: true): RunEvidence => ({
+    hits: 1,
+    unexplainedMisses: 0,
+    guarantees: [{ name: "linearizable", checked, waived, isRequested }],
+  });
+  const misses = { ...counts(1, 0), hits: 0, unexplainedMisses: 1 };
+  const rowOf = (policy: string, ...runs: RunEvidence[]) => ({
+    scenario: "any",
+    policy,
+    replication: 3,
+    isComplete: true,
+    tally: runs
+      .map((evidence) => ({ ...emptyTally, seedCount: 1, evidence }))
+      .reduce(mergeTallies, emptyTally),
+  });
+
+  test.each([
+    ["no run hits", [rowOf("a", misses, misses)], ["a no-hit"]],
+    ["another seed hits", [rowOf("a", misses, counts(1, 0))], []],
+    ["another scenario hits", [rowOf("a", misses), rowOf("a", counts(1, 0))], []],
+    ["only another policy hits", [rowOf("a", misses), rowOf("b", counts(1, 0))], ["a no-hit"]],
+    [
+      "a requested check is always waived",
+      [rowOf("a", counts(0, 1, true), counts(0, 0, true))],
+      ["a always-waived"],
+    ],
+    ["a requested check is sometimes waived", [rowOf("a", counts(0, 9, true), counts(1, 0, true))], []],
+    ["a requested check has nothing to check", [rowOf("a", counts(0, 0, true))], []],
+    ["a check that nobody requested is always waived", [rowOf("a", counts(0, 1))], []],
+  ])("if %s", (_, rows, expected) => {
+    expect(untestedFindings(rows).map(({ policy, name }) => `${policy} ${name}`)).toEqual(expected);
+  });
+});
+
+describe("replicas-converge under a policy with its own storage", () => {
+  /** @param shared true if all nodes use one map, which is perfect replication */
+  function ownStorage(shared: boolean, show?: (value: string, node: string) => unknown): Policy {
+    const common = new Map<string, string>();
+    return {
+      name: "own",
+      summary: "stores values in a map",
+      promises: ["replicas-converge"],
+      faultBudget: { summary: "none", ownersLost: () => 0 },
+      background: [],
+      durability: ["memory"],
+      honoursDeadlines: true,
+      hasFixedOwners: true,
+      create({ self }) {
+        const data = shared ? common : new Map<string, string>();
+        return {
+          set: async ({ key }, value) => void data.set(key, value),
+          delete: async ({ key }) => void data.delete(key),
+          get: async ({ key }) =>
+            data.has(key) ? { value: defined(data.get(key)), source: "local", version: null } : null,
+          answer: () => null,
+          ...(show && { copyOf: (key) => (data.has(key) ? show(defined(data.get(key)), self) : null) }),
+        };
+      },
+    };
+  }
+  const write = (policy: Policy) =>
+    simulate({ policy, seed: 1, invariants: ["replicas-converge"], report: false }, (sim) =>
+      sim.node("n1").set("k", "a"),
+    );
+
+  test.each([
+    ["the value", (value: string) => value],
+    ["a record with local fields", (value: string, node: string) => ({ value, node })],
+    ["a description", (value: string) => `holds ${value}`],
+  ])("compares copies that are %s", async (_, show) => {
+    await expect(write(ownStorage(false, show))).rejects.toThrow('The copies of "k" differ');
+    await expect(write(ownStorage(true, show))).resolves.toBeUndefined();
+  });
+
+  test("is untested without copyOf, even if the scenario does not request it", async () => {
+    const registry = { systems: [createCacheSystem([ownStorage(true)])], invariants };
+    const scenario = {
+      name: "quiet",
+      story: "No faults.",
+      workload: { operations: 2, keys: 1, mix: { set: 1 } },
+    };
+    expect(
+      await checkScenario(registry, "", scenario, { policy: "own", seeds: 1, failingPlans: "never" }),
+    ).toMatch(/replicas-converge could not be checked: .* needs copyOf/);
+  });
+});
