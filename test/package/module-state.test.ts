@@ -37,6 +37,9 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/cache/adapter/message-names.ts utf8": "a text decoder that never streams, so it keeps nothing",
   "sim/engine/kernel/guard.ts alarm": "set while events run",
   "sim/engine/kernel/guard.ts substitutes": "null again after each run of a script",
+  "sim/engine/check/decisive-reads.ts readsByRun": "weak, and by the record of one run",
+  "sim/cache/adapter/own-copies.ts writtenByPlan":
+    "weak, and by the plan; each of its runs writes the same values",
   "sim/engine/check/key-sample.ts sampled": "weak, and by the record of one run",
   "sim/engine/contract/shared-views.ts viewsOf": "empty again after each run is judged",
   "sim/engine/kernel/guards.ts guards": "does the same whoever made it",

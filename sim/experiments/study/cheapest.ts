@@ -95,7 +95,7 @@ export function searchCheapest(
     return {
       policy: name,
       cost: costOf(study, own),
-      eliminatedBy: exclusion ?? eliminationOf(bounds),
+      eliminatedBy: exclusion ?? failureIn(own) ?? eliminationOf(bounds),
       bounds,
     };
   });
@@ -143,6 +143,11 @@ function exclusionOf(rows: readonly StudyRow[]): Elimination | null {
     if (unsupported !== undefined)
       return { bound: null, condition, value: null, unsupported, isCertain: true };
   }
+  return null;
+}
+
+/** The measurements of such a candidate are valid, so its bounds are still reported. */
+function failureIn(rows: readonly StudyRow[]): Elimination | null {
   const [first] = rows;
   const failure = first && failureOf(rows, first.policy);
   return failure ? { bound: null, condition: first.condition, value: null, failure, isCertain: true } : null;
