@@ -24,8 +24,11 @@ const BLOCK = /^( *)```(\w*)\n([\s\S]*?)^\1```$/gm;
 const COMMAND =
   /^(?:\$ )?((?:npx )?cache-sim .*|npx phyxius-cache\b.*|redis-cli .*|npm .*|node --test|npx vitest .*)$/;
 const FILE_NAME = /^(?:\/\/|#) ([\w.-]+\.(?:ts|mjs|yaml))$/;
-/** Blocks that are not run: pictures, settings of other programs, code fragments, and the log of an interactive session. */
-const NOT_OUTPUT = new Set(["mermaid", "jsonc", "javascript", "log"]);
+/**
+ * Blocks that are not run here: pictures, settings of other programs, code fragments, the log of an interactive session, and the
+ * `bash` blocks of the runbooks, which have their own test.
+ */
+const NOT_OUTPUT = new Set(["mermaid", "jsonc", "javascript", "log", "bash"]);
 
 export function stepsOf(page: string): Step[] {
   const text = readFileSync(join(root, page), "utf8").replaceAll("\r\n", "\n");
