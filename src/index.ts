@@ -2,7 +2,14 @@
 export { type AuditEntry, type AuditFilters } from "./base/observe/audit-log.ts";
 export { type Cache, type CacheStatistics, createCache } from "./node/cache.ts";
 export type { Configuration, Member, MemberChange, Owners } from "./base/configuration.ts";
-export { type Disk, DiskError, type DiskErrorCode, isDiskFull } from "./storage/wal/disk.ts";
+export {
+  type AppendPurpose,
+  type Disk,
+  DiskError,
+  type DiskErrorCode,
+  type DiskReserve,
+  isDiskFull,
+} from "./storage/wal/disk.ts";
 export {
   AbortedError,
   CacheError,

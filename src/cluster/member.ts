@@ -8,6 +8,7 @@ import { frameBytesMax } from "../wire/frame-bytes.ts";
 import type { CacheNode } from "../node/cache-node.ts";
 import { createNode } from "../node/node.ts";
 import { PARTS } from "../node/parts.ts";
+import { withStorageTrouble } from "./storage-trouble.ts";
 import { openNode, readJournal, requireOwnLog } from "../node/open-cache.ts";
 import type { CacheOptions } from "../node/cache-options.ts";
 import { DEFAULT_LIMITS } from "../base/options.ts";
@@ -206,6 +207,7 @@ async function tryToJoin(options: MemberOptions): Promise<ClusterCache | null> {
     neighbours.identify(clusterId);
     neighbours.screenWith(createPeerScreen(name, () => running?.cache.members() ?? configuration, notify));
     const discard = defect && { ...defect, records: found?.records.size ?? 0 };
+    if (discard !== undefined && found?.status === "damaged") await disk?.keepDamaged?.();
     if (discard !== undefined) found = emptyLog();
     const identity = createIdentityKeeper({ clock, random, self, neighbours }, found?.life?.cluster);
     const others = nodesOf(configuration).filter((node) => node !== name);
@@ -269,7 +271,7 @@ async function tryToJoin(options: MemberOptions): Promise<ClusterCache | null> {
         maintenance,
         createWelcome(clock, neighbours.mesh),
         clock,
-        report,
+        (problem) => report(withStorageTrouble(problem, node.state.deref().stats)),
         signal,
         quietUntilMs,
       ))

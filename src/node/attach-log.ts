@@ -6,6 +6,7 @@ import type { VoteLog } from "../storage/wal/vote-log.ts";
 import { countDisk, withDiskProblem } from "../base/observe/counting.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
+import { purposeOf } from "./append-purpose.ts";
 import type { Knowledge } from "./knowledge.ts";
 import { recordsOf } from "../base/state.ts";
 
@@ -39,6 +40,8 @@ export function attachLog(
     live: () => state.deref().records.values(),
     liveOf: (key) => recordsOf(state).get(key),
     liveBytes: () => recordsOf(state).heapBytes,
+    liveSize: () => recordsOf(state),
+    purposeOf: (records) => purposeOf(records, recordsOf(state)),
     isVote: votes.has,
     epoch: () => membership.epoch,
     mayHold: (key, sinceEpoch) => membership.mayHold(key) && !membership.isFlushed(key, sinceEpoch),

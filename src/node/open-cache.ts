@@ -1,12 +1,13 @@
 import { type Cache, cacheOf, createCacheOf } from "./cache.ts";
 import { NO_VOTES } from "../base/votes.ts";
 import { type ClusterStamp, createLogFormat, type IncarnationState } from "../storage/wal/log-format.ts";
-import { type FoundLog, readLog } from "../storage/wal/read-log.ts";
+import { type FoundLog, readLog, withoutOutdated } from "../storage/wal/read-log.ts";
 import { type RecordLog, startRecordLog } from "../storage/wal/record-log.ts";
 import type { Disk } from "../storage/wal/disk.ts";
 import type { CacheNode } from "./cache-node.ts";
 import { SIZES } from "../base/sizes.ts";
 import { sizeOf } from "../base/hooks.ts";
+import { reportDiscard } from "./report-discard.ts";
 import { createNode } from "./node.ts";
 import { type NodeParts, PARTS } from "./parts.ts";
 import type { CacheOptions } from "./cache-options.ts";
@@ -38,7 +39,7 @@ const READ_HEAP_SHARE = 0.7;
  * dropped, as if nobody were there.
  *
  * A node whose journal is damaged, or gone though `start` says that there was one, catches up from the others
- * before it votes, as one that keeps nothing does.
+ * before it votes, as one that keeps nothing does. It uses no value of a damaged journal, so without peers it starts empty.
  *
  * @throws InvalidArgumentError
  * @throws DiskError, or what else the disk rejects with
@@ -67,7 +68,7 @@ export async function readJournal(
   { policy = abd, hooks, eviction, clock }: Pick<CacheOptions, "policy" | "hooks" | "eviction" | "clock">,
 ): Promise<FoundLog> {
   const keptKeys = createKeptKeys(replication, policy.hasFixedOwners);
-  const found = await readLog(
+  const read = await readLog(
     disk,
     createLogFormat(),
     sizeOf(hooks ?? {}, "journalBytesPerRead"),
@@ -75,6 +76,7 @@ export async function readJournal(
     (records) => withinHeap(records, () => (eviction === "lru" ? Number.MAX_VALUE : clock.now().wallMs)),
     clock.giveWay,
   );
+  const found = withoutOutdated(read);
   hooks?.journal?.found(found);
   return found;
 }
@@ -151,6 +153,7 @@ export async function openNode(
     policyState,
     cluster: clusterStamp(),
   };
+  const keptPath = found.status === "damaged" ? await disk.keepDamaged?.() : null;
   const started = await startRecordLog(
     {
       disk,
@@ -181,6 +184,11 @@ export async function openNode(
     droppedBytes: found.droppedBytes,
     problem: found.problem,
   });
+  if (found.discarded !== undefined) {
+    const kept = typeof keptPath === "string" ? `; the damaged file is kept as ${keptPath}` : "";
+    const detail = `its write-ahead log is damaged (${found.problem}), so any value in it may be outdated${kept}`;
+    reportDiscard(node, { reason: "damaged-log", records: found.discarded, detail });
+  }
   return { node, resolved, log: started };
 }
 
@@ -189,7 +197,7 @@ export async function openNode(
  * where there is none, `start` says whether there should be.
  */
 function nextIncarnation(
-  { status, life }: FoundLog,
+  { status, life, discarded }: FoundLog,
   { incarnation, start }: CacheOptions,
   wallMs: number,
 ): Pick<CacheOptions, "incarnation" | "start"> {
@@ -205,7 +213,7 @@ function nextIncarnation(
   if (status === "none" && start === "rejoin") return { incarnation, start };
   if (status === "none") return { incarnation: incarnation ?? 1, start: "new" };
   const isWhole = status === "whole" && life?.isWhole === true;
-  // Incarnations are counted from 1, so the time is above every incarnation before, if the journal lost their number.
-  const next = life === null ? Math.trunc(wallMs) : last + 1;
+  // Incarnations are counted from 1, so the time is above every incarnation before, if the journal may have lost their number.
+  const next = life === null || discarded !== undefined ? Math.max(last + 1, Math.trunc(wallMs)) : last + 1;
   return { incarnation: incarnation ?? next, start: isWhole ? "new" : "rejoin" };
 }

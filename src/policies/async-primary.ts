@@ -173,7 +173,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     const { answer, from, record: held } = await ask(operation, kind, record, expected);
     if (answer.outcome === "done" || answer.outcome === "differs") return { ...answer, held };
     throw new StoreFullError(
-      `${from}, the primary of ${keyText(key)}, has no room for it; drop keys, or raise recordsMax or bytesMax, or the heap limit`,
+      `${from}, the primary of ${keyText(key)}, has no room for it; drop keys, or raise recordsMax or bytesMax, or the heap limit, or make room on its disk`,
     );
   }
 

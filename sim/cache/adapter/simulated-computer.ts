@@ -200,6 +200,8 @@ export function createSimulatedComputer(
         }
       },
       async truncate(length: number) {
+        const freedBefore = free.atUs === tree.nowUs ? free.bytes : 0;
+        free = { atUs: tree.nowUs, bytes: freedBefore + Math.max(0, file().length - length) };
         file().truncate(length, tree.nowUs);
       },
       stat: async () => ({ size: file().length }),

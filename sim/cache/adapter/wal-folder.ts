@@ -48,7 +48,8 @@ export function openFolder(
         await ready;
         return own.read(offset, bytesMax);
       },
-      append: (bytes) => own.append(bytes).catch(failAsOthers),
+      append: (bytes, purposeOf) => own.append(bytes, purposeOf).catch(failAsOthers),
+      reserve: own.reserve,
       appendFirst: (bytes) =>
         (own.appendFirst === undefined ? own.append(bytes) : own.appendFirst(bytes)).catch(failAsOthers),
       sync: () => own.sync().catch(failAsOthers),

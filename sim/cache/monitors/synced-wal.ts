@@ -65,7 +65,8 @@ export function watchSafeJournal(disk: Disk): SafeJournal {
   return {
     disk: {
       read: (offset, bytesMax) => disk.read(offset, bytesMax),
-      append: (bytes) => add(bytes, disk.append(bytes)),
+      append: (bytes, purposeOf) => add(bytes, disk.append(bytes, purposeOf)),
+      reserve: disk.reserve,
       ...(appendFirst && { appendFirst: (bytes) => add(bytes, appendFirst(bytes)) }),
       sync() {
         const before = [...pieces];

@@ -43,7 +43,8 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
   const appendFirst = disk.appendFirst?.bind(disk);
   const watched: Disk = {
     read: (offset, bytesMax) => disk.read(offset, bytesMax),
-    append: (added) => append(added, disk.append(added)),
+    append: (added, purposeOf) => append(added, disk.append(added, purposeOf)),
+    reserve: disk.reserve,
     ...(appendFirst && { appendFirst: (added) => append(added, appendFirst(added)) }),
     sync() {
       const before = lateSyncs;

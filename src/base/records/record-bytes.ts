@@ -1,4 +1,5 @@
 /** How much room a record takes. */
+import { isGenerationKey } from "../key-names.ts";
 import type { CacheRecord } from "../record.ts";
 
 export type Content = Pick<CacheRecord, "key" | "value">;
@@ -31,4 +32,9 @@ function utf8Length(text: string): number {
   for (let index = 0; index < text.length; index++)
     if (text.charCodeAt(index) > 0x7f) return Buffer.byteLength(text);
   return text.length;
+}
+
+/** Whether writing this deletes data: it is a tombstone, or the new generation that clears a namespace or a tag. */
+export function isDeletion({ key, value }: Content): boolean {
+  return value === null || isGenerationKey(key);
 }

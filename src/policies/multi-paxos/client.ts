@@ -13,6 +13,7 @@ import type { Change, Decide } from "../register/changes.ts";
 import { createPuts, type Put } from "../register/puts.ts";
 import { createTurns } from "../register/turns.ts";
 import { baseOf, type Command, type Result } from "./commands.ts";
+import { diskFullError } from "./full-disks.ts";
 import type { Request } from "./group.ts";
 import type { Groups } from "./groups.ts";
 import { sequenceAfter } from "./sessions.ts";
@@ -79,6 +80,7 @@ export function createClient(kit: PolicyKit, groups: Groups): Client {
       let isOpen = true;
       function done(result: Result, { terms }: Request): void {
         isOpen = false;
+        if (result.outcome === "disk-full") return reject(diskFullError(command));
         if (result.outcome === "unknown") return reject(lostSight(operation));
         if (result.outcome === "full" && terms > 1) {
           return reject(

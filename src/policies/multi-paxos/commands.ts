@@ -9,7 +9,7 @@ import { isCount } from "../../replication/policy-bodies.ts";
  * - `expire` deletes a value that has expired or was evicted, without counting as a new write.
  */
 const KINDS = ["read", "reserve", "release", "write", "touch", "expire"] as const;
-const OUTCOMES = ["holds", "written", "full", "unknown", "declined"] as const;
+const OUTCOMES = ["holds", "written", "full", "unknown", "declined", "disk-full"] as const;
 /** Added to the kinds of a transaction's parts, so that earlier releases skip them. */
 const PART = 16;
 

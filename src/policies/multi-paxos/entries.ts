@@ -8,6 +8,7 @@
 import { type Configuration, FLUSH_EPOCHS } from "../../base/configuration.ts";
 import { ENTRY, isFlushable, LOG_KEY } from "../../base/key-names.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
+import { isDeletion } from "../../base/records/record-bytes.ts";
 import { compareMaybeVersions, type Version } from "../../base/version.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
@@ -62,6 +63,12 @@ export function entryOf(
     expireAtMs: nowMs + FOREVER_MS,
     operation: ENTRY[kind],
   };
+}
+
+/** @param content the value of an entry */
+export function onlyDeletes(content: string): boolean {
+  const [, , rows] = JSON.parse(content) as Content;
+  return rows.every(([key, value]) => isDeletion({ key, value }));
 }
 
 /** What a voter tells a candidate: its last entry, and the position of its last record. */

@@ -207,7 +207,7 @@ export class Group implements ReplicaOwner {
       );
     }
     this.review();
-    if (this.isNeeded(nowMs)) return true;
+    if (this.isNeeded(nowMs) || this.replica?.leader?.isReadOnly === true) return true;
     // Somebody who retries slowly must still reach the election timeout.
     if (nowMs < this.askedUntilMs + kit.timing.retryMsMax) return true;
     this.hear();

@@ -19,6 +19,7 @@ export class Groups implements Standing {
   /** The group of all keys, if there is only one. */
   private only: Group | null = null;
   private readonly withoutLog = new Set<string>();
+  private readonly fullDisks = new Set<string>();
   private readonly growth: Growth;
   private readonly busy = new Set<Group>();
   private timer: TimerHandle | null = null;
@@ -61,6 +62,7 @@ export class Groups implements Standing {
           replicas,
           leaseMs,
           withoutLog,
+          fullDisks: this.fullDisks,
           growth,
           pace: new Pace(kit.clock, ELECTION_TIMEOUT * kit.timing.retryMs),
           commits: new Commits(),

@@ -15,6 +15,7 @@ import {
   type Result,
   wireBytesOf,
 } from "./commands.ts";
+import { lacksDiskSpace, ReadOnlyTerm, rejectForFullDisks, storesValue } from "./full-disks.ts";
 import { Log, type Resignation } from "./log.ts";
 import type { EntryRoom } from "../../storage/store/room.ts";
 import { type GroupKit, Round } from "./round.ts";
@@ -56,6 +57,8 @@ type Fetched = ReadonlyMap<string, CacheRecord | null>;
 const SESSIONS = { each: 4, more: 1024 };
 /** Commands are valid in one term only, so the next term may forget them. */
 const REFUSED_MAX = 65_536;
+/** In deadlines of an operation: how long a term on full disks lasts at least, unless a deletion needs the next one. */
+const FULL_TERM_MIN = 10;
 const FETCHED_TOGETHER = 128;
 
 export class Leader {
@@ -73,14 +76,23 @@ export class Leader {
   /** When the last entry began, while replicas still hold it. */
   private entryMs = Infinity;
   private isOver = false;
+  private readOnly: ReadOnlyTerm | null = null;
+  private readonly beganOnFullDisks: boolean;
 
   constructor(group: GroupKit, term: number, election: Round, resign: Leader["resign"]) {
     const { self, state, clock } = group.kit;
     this.sinceMs = clock.now().monoMs;
     this.group = group;
     this.resign = resign;
-    this.log = new Log(group, term, election, resign);
+    this.log = new Log(group, term, election, (why) =>
+      why === "disk-full" ? this.becomeReadOnly() : resign(why),
+    );
+    this.beganOnFullDisks = lacksDiskSpace(group);
     this.sessions = new Sessions((node) => node === self || state.deref().nodes.has(node));
+  }
+
+  get isReadOnly(): boolean {
+    return this.readOnly !== null;
   }
 
   /** @param fetched the newest record of a quorum, if that was just asked */
@@ -88,6 +100,8 @@ export class Leader {
     const { log, reservations } = this;
     const { key, kind, node } = job.command;
     if (this.isOver) return;
+    if (this.readOnly === null && lacksDiskSpace(this.group) && storesValue(job.command))
+      return this.rejectUnlessSpaceReturned(job);
     if (job.command.parts !== undefined) return this.transact(job, job.command.parts);
     const reservation = kind === "read" || reservations.size === 0 ? undefined : reservations.get(key);
     const isHolder = reservation?.holder.command.node === node;
@@ -97,7 +111,9 @@ export class Leader {
       if (held !== null && held.version.counter > log.last) return this.resign(termOf(held.version.counter));
       if (fetched === undefined && !log.recovery.isComplete && !log.owns(held))
         return this.fetch(key, this.group.kit.clock.now().monoMs, (newest) => this.execute(job, newest));
-      if (isWrite(job.command)) this.write(job, held);
+      if (this.readOnly !== null && this.needsWrite(job, [held]))
+        this.readOnly.postpone(job.command, job.done);
+      else if (isWrite(job.command)) this.write(job, held);
       else this.read(job, held);
     }
     if (isHolder && job.id > reservation.holder.id) this.release(key, reservation);
@@ -171,6 +187,7 @@ export class Leader {
     if (this.entryMs !== Infinity && !this.log.hasOpenEntry() && !this.isOver) this.clearEntry();
     if (!this.log.isAlive(this.oldestMs(), nowMs)) return this.resign("no-quorum");
     this.log.tick(nowMs);
+    this.readOnly?.tick(nowMs);
     for (const { round } of this.fetches.values()) round.tick(nowMs);
     for (const [key, reservation] of this.reservations)
       if (nowMs >= reservation.untilMs) this.release(key, reservation);
@@ -179,8 +196,48 @@ export class Leader {
   close(): void {
     this.isOver = true;
     this.log.close();
+    this.readOnly?.close();
     for (const { round } of this.fetches.values()) round.close();
     this.fetches.clear();
+  }
+
+  private rejectUnlessSpaceReturned(job: Job): void {
+    const { group, log } = this;
+    const decide = (): void =>
+      lacksDiskSpace(group) ? rejectForFullDisks(group.kit, job.done) : this.execute(job);
+    // A round ends with the fastest follower, and the second gives the others time to report their disks.
+    log.drain(() => log.drain(decide));
+  }
+
+  /** See `full-disks.ts`. */
+  private becomeReadOnly(): void {
+    if (this.isOver) return this.resign("unfit");
+    if (this.readOnly !== null) return;
+    const { log } = this;
+    const { self, clock, timing } = this.group.kit;
+    log.abandonWrites();
+    this.entryMs = Infinity;
+    // Their holders may be waiting for an abandoned write.
+    for (const reservation of this.reservations.values()) reservation.untilMs = -Infinity;
+    this.readOnly = new ReadOnlyTerm(this.group, {
+      term: log.term,
+      mayElectionHelp: () =>
+        !this.beganOnFullDisks || clock.now().monoMs > this.sinceMs + FULL_TERM_MIN * timing.deadlineMs,
+      hear: (from, answer) => log.hear(from, answer),
+      handOver: (successor) => {
+        log.successor = successor;
+        this.resign(successor === self ? "used-up" : "unfit");
+      },
+    });
+    this.readOnly.prepareElection();
+  }
+
+  /** Reading a record that is not known to be committed takes a write too. */
+  private needsWrite({ command }: Job, held: readonly (CacheRecord | null)[]): boolean {
+    return (
+      isWrite(command) ||
+      held.some((record) => record !== null && !this.group.commits.has(record.version.counter))
+    );
   }
 
   private read(job: Job, record: CacheRecord | null): void {
@@ -252,6 +309,8 @@ export class Leader {
         parts.filter((_, place) => !log.owns(held[place] ?? null)),
         (all) => this.transact(job, parts, all),
       );
+    if (this.readOnly !== null && (this.needsWrite(job, held) || !log.takesEntries()))
+      return this.readOnly.postpone(command, job.done);
     // Each part takes one position at most, and a fence another.
     if (log.last + parts.length + 2 >= startOf(log.term + 1)) return this.endTerm("used-up");
     const keepsKeys = this.decide(job, parts, held);

@@ -9,6 +9,7 @@ import { isCount } from "../../replication/policy-bodies.ts";
 import { isLarge } from "../transaction.ts";
 import { Appends, type AppendsOwner } from "./appends.ts";
 import { hasLog } from "./entries.ts";
+import { isDiskFull, lacksDiskSpace } from "./full-disks.ts";
 import { Recovery } from "./recovery.ts";
 import { type RoundReply, type Body, type GroupKit, isQuorum, isThere, type Round } from "./round.ts";
 import { startOf } from "./terms.ts";
@@ -30,11 +31,14 @@ export class Log {
   successor: string | null = null;
   private committed: number;
   private readonly group: GroupKit;
-  private readonly resign: (why: Resignation) => void;
+  private readonly resign: (why: Resignation | "disk-full") => void;
   private readonly writes: Appends;
   /** Apart from writes, so that reads wait for no disk. */
   private readonly heartbeats: Appends;
   private readonly unstored = new BriefMap<string, CacheRecord>();
+  /** The last position of each batch that was sent, and that this node has not stored. */
+  private readonly unstoredBatches: number[] = [];
+  private isAbandoned = false;
   private readonly heard = new Set<string>();
   private readonly unpaced = new Set<string>();
   /** Of those that are full. */
@@ -92,7 +96,11 @@ export class Log {
   /** Whether recovery is complete, no follower is full, and the term has positions for so many records. */
   isReadyFor(count: number): boolean {
     return (
-      this.recovery.isComplete && this.reports.size === 0 && this.last + count + 2 < startOf(this.term + 1)
+      this.recovery.isComplete &&
+      this.reports.size === 0 &&
+      !this.isAbandoned &&
+      !lacksDiskSpace(this.group) &&
+      this.last + count + 2 < startOf(this.term + 1)
     );
   }
 
@@ -106,7 +114,7 @@ export class Log {
   }
 
   isStored(): boolean {
-    return this.unstored.size === 0;
+    return this.unstored.size === 0 && !this.isAbandoned;
   }
 
   /** Whether it is an entry of this term. */
@@ -180,6 +188,18 @@ export class Log {
     else this.unpaced.add(from);
     if (isFull === true) this.reports.set(from, body);
     else this.reports.delete(from);
+    if (body["isDiskFull"] === true) this.group.fullDisks.add(from);
+    else this.group.fullDisks.delete(from);
+    if (ok === false && lacksDiskSpace(this.group)) this.resign("disk-full");
+  }
+
+  /** Nothing more commits in this term. As after a crash of the leader, a later term may or may not find the uncommitted writes. */
+  abandonWrites(): void {
+    this.isAbandoned = true;
+    this.writes.close();
+    // Followers can commit a write without this node, whose store then has an outdated record.
+    if (this.unstoredBatches.some((position) => position <= this.committed)) return;
+    for (const { key } of this.unstored.values()) this.unstored.delete(key);
   }
 
   oldestMs(): number {
@@ -218,9 +238,12 @@ export class Log {
   }
 
   private keep(records: readonly CacheRecord[], done: () => void): void {
-    const { unstored } = this;
+    const { unstored, unstoredBatches } = this;
+    const position = (records.at(-1) as CacheRecord).version.counter;
+    unstoredBatches.push(position);
     this.group.kit.keepAll(records, (isWhole) => {
-      if (!isWhole) return this.resign("unfit");
+      if (!isWhole) return this.resign(isDiskFull(this.group.kit) ? "disk-full" : "unfit");
+      unstoredBatches.splice(unstoredBatches.indexOf(position), 1);
       for (const record of records) if (unstored.get(record.key) === record) unstored.delete(record.key);
       if (!this.group.growth.refuses(records)) done();
     });

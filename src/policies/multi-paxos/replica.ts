@@ -7,9 +7,10 @@
 import type { Json, PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { recordsOf } from "../../base/state.ts";
-import { isCount } from "../../replication/policy-bodies.ts";
+import { isCount, isObject } from "../../replication/policy-bodies.ts";
 import { listOf } from "./commands.ts";
 import { finishedPosition, largeEntryOf, tailOf, unfinishedRecords } from "./entries.ts";
+import { isDiskFull } from "./full-disks.ts";
 import { Leader } from "./leader.ts";
 import type { Resignation } from "./log.ts";
 import { type Body, type GroupKit, Round } from "./round.ts";
@@ -232,14 +233,17 @@ export class Replica {
     });
   }
 
-  private follow(from: string, term: number, { kind, key, records }: PolicyRequest, reply: Reply): void {
+  private follow(from: string, term: number, request: PolicyRequest, reply: Reply): void {
+    const { kind, key, records } = request;
     const { store, hooks, keepPromise, keepAll } = this.group.kit;
     if (term < this.term || term <= this.floor) return reply({ term: this.term });
     if (this.owner.stalls.has(term)) return;
     this.defer(from, term);
     this.lastAppend = { from, term, atMs: this.nowMs() };
     this.owner.hear();
-    const { growth } = this.group;
+    const { growth, kit } = this.group;
+    // A read-only leader asks for the next term to be stored: see `full-disks.ts`.
+    const next = isObject(request.body) ? request.body["next"] : undefined;
     const acknowledge = (ok: boolean): void => {
       if (this.isClosed || (records !== undefined && growth.refuses(records))) return;
       // A later leader may have looked at the store while the entries were on their way to the disk.
@@ -249,9 +253,13 @@ export class Replica {
       const body = store.isFull()
         ? { ok, log, pace: true, isFull: true, isShort: store.isFull(HELD) }
         : { ok, log, pace: true };
-      reply(body, kind === "recover" ? store.get(key) : null);
+      reply(
+        isDiskFull(kit) ? { ...body, isDiskFull: true } : body,
+        kind === "recover" && next === undefined ? store.get(key) : null,
+      );
     };
-    keepPromise(startOf(term), () => {
+    if (next === "with-space" && isDiskFull(kit)) return acknowledge(false);
+    keepPromise(startOf(next === undefined ? term : term + 1), () => {
       if (records === undefined || this.isClosed || term < this.term || growth.refuses(records))
         acknowledge(true);
       else keepAll(records, acknowledge);

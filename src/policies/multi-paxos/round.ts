@@ -22,6 +22,8 @@ export interface GroupKit {
   readonly leaseMs: number;
   /** The peers that take no entries, as far as this node knows: they run an earlier release, or the cluster is about to grow. */
   readonly withoutLog: Set<string>;
+  /** The peers whose last response to this node said that their disk is full. */
+  readonly fullDisks: Set<string>;
   readonly growth: Growth;
   readonly pace: Pace;
   /** Starts the ticks, which go on while the group is busy. */

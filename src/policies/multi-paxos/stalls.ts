@@ -3,6 +3,7 @@
  * commands are overdue says so when it repeats them. A follower that hears this twice ignores the leader, for the time of an election.
  */
 import { LOG_KEY } from "../../base/key-names.ts";
+import { isDiskFull } from "./full-disks.ts";
 import type { GroupKit } from "./round.ts";
 
 /** In units of `retryMs`. The pause keeps an overloaded group from electing all the time. */
@@ -41,6 +42,8 @@ export class Stalls {
     const { kit, leaseMs } = this.group;
     const { retryMs } = kit.timing;
     const nowMs = kit.clock.now().monoMs;
+    // Commands are slow then because of the disks, and an election may be impossible.
+    if (isDiskFull(kit)) return;
     if (nowMs < this.untilMs + TIMES.pause * retryMs) return;
     if (term !== this.term || nowMs > this.firstMs + TIMES.repeatedMax * retryMs) this.firstMs = nowMs;
     else if (nowMs >= this.firstMs + TIMES.repeatedMin * retryMs)

@@ -13,6 +13,7 @@ import { lostSight } from "../register/lost-sight.ts";
 import type { Turns } from "../register/turns.ts";
 import { type Access, DECLINED, type PolicyTransaction } from "../transaction.ts";
 import { baseOf, type Command, hasSession, isWrite, type Result } from "./commands.ts";
+import { diskFullError } from "./full-disks.ts";
 import type { Request } from "./group.ts";
 import type { Groups } from "./groups.ts";
 
@@ -204,6 +205,10 @@ class Run {
     const { command, terms } = request;
     const { parts } = command;
     if (outcome === "written") return this.acknowledge();
+    if (outcome === "disk-full") {
+      this.transaction.mayHaveHappened = hasSession(command);
+      return this.end(diskFullError(command));
+    }
     if (outcome === "holds" && parts === undefined) (this.transaction.accesses[0] as Access).held = record;
     else if (outcome === "holds" && differing !== undefined)
       for (const [place, held] of differing) (this.transaction.accesses[place] as Access).held = held;

@@ -12,6 +12,7 @@ import type { PlainCommands } from "./plain-command.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
 import { dropAllOf } from "../../node/drop-all.ts";
 import { StoreFullError } from "../../base/errors.ts";
+import { SIZES } from "../../base/sizes.ts";
 import { flusherOf } from "../../node/flush.ts";
 
 const CONCURRENCY = 64;
@@ -103,6 +104,10 @@ async function randomKey(host: Host, database: number): Promise<Reply> {
 async function flush(host: Host, database: number): Promise<void> {
   const namespace = namespaceOf(database);
   const named = namespace === undefined ? null : host.cache.namespace(namespace);
+  // A small store keeps the values of an ended generation, so that alone would free no disk space.
+  const { stats, records } = host.cache.getStateSnapshot();
+  if (named !== null && stats.disk?.problem === "full" && records.size <= SIZES.recordsPerStep)
+    await deleteEach(host, database, named).catch(() => {});
   try {
     if (named !== null) return await named.clear();
   } catch (error) {
@@ -111,10 +116,14 @@ async function flush(host: Host, database: number): Promise<void> {
   }
   const flusher = named === null ? flusherOf(host.cache) : null;
   if (flusher?.isWorthwhile() === true && (await flusher.flush())) return;
+  await deleteEach(host, database, named ?? host.cache);
+}
+
+async function deleteEach(host: Host, database: number, keyed: Pick<Host["cache"], "delete">): Promise<void> {
   let hasDeleted = false;
   try {
     for await (const keys of pagesOf(host, database)) {
-      const remove = (key: string): Promise<Reply> => (named ?? host.cache).delete(key).then(() => OK);
+      const remove = (key: string): Promise<Reply> => keyed.delete(key).then(() => OK);
       // One late answer should not end a long flush.
       const insist = (key: string): Promise<Reply> => remove(key).catch(() => remove(key));
       await changeEach(keys, CONCURRENCY, hasDeleted ? insist : remove);

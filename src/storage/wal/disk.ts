@@ -16,8 +16,10 @@ export interface Disk {
    * Adds to the end of the file. From here on nobody changes the bytes. Survives a crash for certain only when a
    * `sync` asked for later has succeeded. A rejection that is `isDiskFull` has added nothing; any other may have
    * added anything.
+   *
+   * @param purposeOf a full disk with a `reserve` calls this, and uses the reserve unless the result is null
    */
-  append(bytes: Uint8Array): Promise<void>;
+  append(bytes: Uint8Array, purposeOf?: () => AppendPurpose | null): Promise<void>;
   /**
    * The same for what a node needs to start, once there is no room: the disk may have kept some for that. `append` is used
    * where this is left out.
@@ -41,6 +43,26 @@ export interface Disk {
    * replaces the file meanwhile. `replace` is used where this is left out.
    */
   compact?(parts: Iterable<Uint8Array>): Promise<void>;
+  /** Without a reserve, a log that has filled its disk cannot be compacted until something else frees space. */
+  readonly reserve?: DiskReserve | undefined;
+  /** Preserves the present file, which is damaged and about to be replaced. Resolves to where it is kept, or null. */
+  keepDamaged?(): Promise<string | null>;
+}
+
+/**
+ * Why an append may use the reserve of a full disk, from the most to the least important.
+ * - `state`: the node's own state, such as a vote or a flush.
+ * - `deletion`: it lets the next compaction free space.
+ * - `renewal`: it stores existing values again, as some reads must.
+ */
+export type AppendPurpose = "state" | "deletion" | "renewal";
+
+/** Space that a disk sets aside for `replace`, `compact`, and appends with a purpose. Neither method rejects. */
+export interface DiskReserve {
+  /** Sets aside space for a file of `bytes`. If not even `bytesMin` are available, resolves to false and takes no more space. */
+  resize(size: { readonly bytes: number; readonly bytesMin: number }): Promise<boolean>;
+  /** Whether so many bytes could be appended now without using the reserve. */
+  hasSpaceFor(bytes: number): Promise<boolean>;
 }
 
 /** `disk-full`: there is no room. `disk-failed`: anything else. */

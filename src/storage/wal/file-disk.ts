@@ -10,11 +10,12 @@ import { InvalidArgumentError } from "../../base/errors.ts";
 import { describe } from "../../base/names.ts";
 import { SIZES } from "../../base/sizes.ts";
 import { COMPUTER, type Computer, type OpenFile } from "./file-system.ts";
-import { type Disk, DiskError, UnopenedError } from "./disk.ts";
+import { keepDamagedFile } from "./damaged-file.ts";
+import { type AppendPurpose, type Disk, DiskError, type DiskReserve, UnopenedError } from "./disk.ts";
 import { errorCode } from "./error-code.ts";
 import { FolderInUseError, type FolderLock, lockFolder } from "./folder-lock.ts";
 import { isNoRoom, makeFolder, syncFolder } from "./folders.ts";
-import { keepSpareRoom, useSpareRoom } from "./reserved-space.ts";
+import { BASE_BYTES, ReservedSpace } from "./reserved-space.ts";
 
 export interface FileDisk extends Disk {
   /** Waits for what was asked for, then lets go of the file. Everything asked for later is rejected. */
@@ -26,12 +27,21 @@ interface Job {
   readonly kind: "append" | "sync" | "other";
   readonly bytes: Uint8Array;
   readonly run: () => Promise<void>;
+  readonly purposeOf: (() => AppendPurpose | null) | undefined;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
 
+interface AppendRun {
+  readonly purpose: AppendPurpose | null;
+  readonly members: Job[];
+}
+
 /** Why a file that may be as it should be cannot be opened. */
 const NOT_NOW: ReadonlySet<string> = new Set(["EACCES", "EPERM", "EROFS", "EBUSY", "EMFILE", "ENFILE"]);
+
+/** The reserve grows in steps, between which appends go on. */
+const RESERVE_STEP_BYTES = 1_048_576;
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -50,7 +60,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
   }
   const path = join(folder, "log");
   const freshPath = join(folder, "log.new");
-  const sparePath = join(folder, "spare");
+  const spare = new ReservedSpace(computer, join(folder, "spare"));
   let file: OpenFile | null = null;
   /** Bytes of the file as far as it is as it should be. */
   let length = 0;
@@ -71,10 +81,11 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     kind: Job["kind"],
     bytes: Uint8Array = NO_BYTES,
     run: () => Promise<void> = async () => {},
+    purposeOf?: Job["purposeOf"],
   ): Promise<void> {
     if (closed !== null) return Promise.reject(new DiskError("disk-failed", `${path} was closed`));
     return new Promise((resolve, reject) => {
-      jobs.push({ kind, bytes, run, resolve, reject });
+      jobs.push({ kind, bytes, run, purposeOf, resolve, reject });
       if (!isBusy) void work();
     });
   }
@@ -93,11 +104,68 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
   async function carryOut(together: readonly Job[]): Promise<void> {
     const appends = together.filter(({ kind }) => kind === "append");
     const syncs = together.filter(({ kind }) => kind === "sync");
-    if (appends.length > 0) {
-      await settle(appends, () => write(Buffer.concat(appends.map(({ bytes }) => bytes))));
-    }
+    if (appends.length > 0) await appendAll(appends);
     if (syncs.length > 0) await settle(syncs, syncFile);
   }
+
+  async function appendAll(appends: readonly Job[]): Promise<void> {
+    try {
+      if (spare.hasLent && appends.some((job) => purposeFor(job) === null)) await repayReserve();
+      await write(Buffer.concat(appends.map(({ bytes }) => bytes)));
+    } catch (error) {
+      return appendFromReserve(appends, explain(error));
+    }
+    for (const { resolve } of appends) resolve();
+  }
+
+  /** Otherwise new data would take the space that was freed for deletions. */
+  async function repayReserve(): Promise<void> {
+    await spare.restore();
+    if (spare.hasLent) throw new DiskError("disk-full", `${path}: no space left besides the reserve`);
+  }
+
+  /** Rejects the appends that may not use the reserve, and all of them if the disk has failed. */
+  async function appendFromReserve(appends: readonly Job[], firstProblem: DiskError): Promise<void> {
+    let problem = firstProblem;
+    for (const { purpose, members } of runsOf(appends, purposeFor)) {
+      try {
+        if (problem.code !== "disk-full" || purpose === null) throw problem;
+        const bytes = Buffer.concat(members.map((job) => job.bytes));
+        await spare.lendTo(purpose, bytes.length, () => write(bytes));
+        for (const { resolve } of members) resolve();
+      } catch (error) {
+        problem = explain(error);
+        for (const { reject } of members) reject(problem);
+      }
+    }
+  }
+
+  /** A background compaction may take all free space for a moment, which must not fail other writes. */
+  function purposeFor({ purposeOf }: Job): AppendPurpose | null {
+    return purposeOf?.() ?? (tail === null ? null : "deletion");
+  }
+
+  /** Runs work on the reserve between two writes. Resolves to false if the disk is closed. */
+  async function inTurn(run: () => Promise<boolean>): Promise<boolean> {
+    let result = false;
+    await ask("other", NO_BYTES, async () => void (result = await run())).catch(() => {});
+    return result;
+  }
+
+  const resizeReserve: DiskReserve["resize"] = async ({ bytes, bytesMin }) => {
+    const wanted = BASE_BYTES + bytes;
+    // Resolves to whether another step is needed.
+    const step = async (): Promise<boolean> => {
+      if (tail !== null) return false;
+      const hasGrown = await spare.growTo(Math.min(wanted, spare.bytes + RESERVE_STEP_BYTES));
+      if (hasGrown && spare.bytes < wanted) return true;
+      // A reserve that is too small for a compaction would only take space from the log.
+      await (spare.bytes >= Math.max(BASE_BYTES, bytesMin) ? spare.claim(wanted) : spare.restore());
+      return false;
+    };
+    while (await inTurn(step));
+    return spare.bytes >= bytesMin;
+  };
 
   async function syncFile(): Promise<void> {
     try {
@@ -224,7 +292,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     try {
       for (const part of joined(parts, bytesPerPart)) {
         if (closed !== null) break;
-        await fresh.writeFile(part);
+        await writePart(fresh, freshLength, part);
         freshLength += part.length;
       }
       await fresh.sync();
@@ -236,9 +304,20 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     await ask("other", NO_BYTES, () => install(fresh, freshLength, appended));
   }
 
+  function writePart(fresh: OpenFile, offset: number, part: Uint8Array): Promise<void> {
+    return spare.lendTo("rewrite", part.length, async (isRetry) => {
+      const written = isRetry ? (await fresh.stat()).size - offset : 0;
+      await fresh.writeFile(part.subarray(written));
+    });
+  }
+
   async function discard(fresh: OpenFile): Promise<void> {
     await fresh.close();
     await computer.rm(freshPath, { force: true });
+    await spare.restore();
+    // On a disk that filled up without a reserve, the last free bytes are saved for deletions.
+    await spare.growTo(BASE_BYTES);
+    await spare.claim();
   }
 
   /** Adds the last parts to the new file, which takes the place of the old one. */
@@ -246,7 +325,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     let freshLength = lengthSoFar;
     try {
       for (const part of joined(parts, bytesPerPart)) {
-        await fresh.writeFile(part);
+        await writePart(fresh, freshLength, part);
         freshLength += part.length;
       }
       await fresh.sync();
@@ -264,7 +343,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
       await old?.close();
       await syncName();
     });
-    await keepSpareRoom(computer, sparePath);
+    await ((await spare.growTo(BASE_BYTES)) ? spare.claim() : spare.restore());
   }
 
   async function readAt(offset: number, bytesMax: number): Promise<Uint8Array> {
@@ -291,17 +370,17 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
       });
       return found;
     },
-    append: (bytes) => ask("append", bytes),
-    appendFirst: (bytes) =>
-      ask("other", NO_BYTES, async () => {
-        try {
-          await write(bytes);
-        } catch (error) {
-          if (!isNoRoom(error)) throw error;
-          await useSpareRoom(computer, sparePath);
-          await write(bytes);
-        }
-      }),
+    append: (bytes, purposeOf) => ask("append", bytes, undefined, purposeOf),
+    appendFirst: (bytes) => ask("append", bytes, undefined, () => "state"),
+    reserve: { resize: resizeReserve, hasSpaceFor: (bytes) => inTurn(() => spare.probe(bytes)) },
+    async keepDamaged() {
+      let keptPath: string | null = null;
+      await ask("other", NO_BYTES, async () => {
+        keptPath = await keepDamagedFile(computer, path);
+        await syncName();
+      });
+      return keptPath;
+    },
     sync: () => ask("sync"),
     replace: (parts) => ask("other", NO_BYTES, () => replace(parts)),
     async compact(parts) {
@@ -318,6 +397,20 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     },
     close,
   };
+}
+
+/** Groups consecutive appends that have the same purpose. */
+function runsOf(
+  appends: readonly Job[],
+  purposeFor: (job: Job) => AppendPurpose | null,
+): readonly AppendRun[] {
+  const runs: AppendRun[] = [];
+  for (const job of appends) {
+    const [purpose, last] = [purposeFor(job), runs.at(-1)];
+    if (last?.purpose === purpose) last.members.push(job);
+    else runs.push({ purpose, members: [job] });
+  }
+  return runs;
 }
 
 /** The same bytes in fewer, larger parts. */

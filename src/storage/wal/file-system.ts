@@ -1,6 +1,8 @@
 /** What journals and snapshots need of the computer that they are on: files, and sockets in folders. A simulation has its own. */
 import { randomUUID } from "node:crypto";
 import {
+  copyFile,
+  link,
   lstat,
   mkdir,
   open,
@@ -52,6 +54,8 @@ export interface Computer {
   symlink(target: string, path: string): Promise<void>;
   mkdir(path: string, options: { readonly recursive: true }): Promise<string | undefined>;
   rename(from: string, to: string): Promise<void>;
+  /** Makes a hard link, which needs no space, or a copy where the file system has no links. */
+  duplicate?(from: string, to: string): Promise<void>;
   rm(path: string, options?: { readonly force: boolean }): Promise<void>;
   readFile(path: string, encoding: "utf8"): Promise<string>;
   writeFile(path: string, text: string): Promise<void>;
@@ -78,6 +82,7 @@ export const COMPUTER: Computer = {
   rm,
   readFile,
   writeFile,
+  duplicate: (from, to) => link(from, to).catch(() => copyFile(from, to)),
   listen: (path) =>
     new Promise((resolve, reject) => {
       const server = createServer((socket) => socket.destroy());

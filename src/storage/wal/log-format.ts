@@ -103,7 +103,7 @@ export interface LogFormat {
 const INCARNATION = 1;
 const RECORD = 2;
 
-const PREFIX_BYTES = 8;
+export const PREFIX_BYTES = 8;
 /** Keeps a length of zero from having a check of zero: a stretch of zeros is no entry. */
 const LENGTH_SALT = 0x6a09e667;
 /** The length is 32 bits, so nothing longer was ever written. */

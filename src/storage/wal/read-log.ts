@@ -4,19 +4,21 @@
  * It is read to its first entry that is not as it was written. Two things may be wrong there:
  * - The file *ends within the entry*, or holds nothing but zeros from there on. A crash leaves just that of what
  *   was appended and not synced. Nobody was notified of it, so nothing is lost: the log is whole.
- * - The entry is *damaged*: all of it is there, but a checksum does not match. A crash alone never leaves that,
- *   so what was synced has changed since, this entry and perhaps any after it. What the log lost may have been
- *   confirmed, so its node must not vouch for what is left.
+ * - The entry is *damaged*: all of it is there, but a checksum does not match. What was synced may have changed since, in this
+ *   entry and any after it. The lost entries may have replaced or deleted any earlier value, so none of those may be served.
+ *
+ * One kind of damage is a torn tail too: zeros from a sector boundary within the last entry, as a power cut leaves them when the file's
+ * length reached the disk before its data. The earlier values stay then, but a node with peers still catches up before it votes.
  *
  * No mark of how much was synced is needed, and none would do: the mark for the last sync would itself have to be
  * synced. The price is an assumption about the disk: what it loses of unsynced bytes is their end, or it reads as
- * zeros. If a crash leaves other bytes there, the log counts as damaged, which costs time and breaks no word.
+ * zeros. If a crash leaves other bytes there, the log counts as damaged, which costs its data but yields no wrong value.
  */
 import type { Clock } from "@phyxius/clock";
 import { type Disk, UnopenedError } from "./disk.ts";
 import type { KeptKeys } from "../../base/configuration.ts";
 import { SIZES } from "../../base/sizes.ts";
-import type { IncarnationState, LogFormat } from "./log-format.ts";
+import { type IncarnationState, type LogFormat, PREFIX_BYTES } from "./log-format.ts";
 import type { RecordMap } from "../../base/records/record-map.ts";
 import { type PatchChain, PatchReader } from "./patch-reader.ts";
 import { ReplayedRecords } from "./replayed-records.ts";
@@ -34,10 +36,15 @@ export interface FoundLog {
   readonly droppedBytes: number;
   /** Earlier releases cannot read it then. */
   readonly hasPatches?: boolean;
+  /** The damage is what a power cut can leave of an unsynced append, so the records are up to date. */
+  readonly isTorn?: boolean;
+  /** How many readable records were left out of `records`, because damage may have hidden later writes. */
+  readonly discarded?: number;
   /** What is wrong with a damaged one. */
   readonly problem: string | null;
 }
 
+const SECTOR_BYTES = 512;
 const NO_BYTES = new Uint8Array(0);
 
 /** One getter for all logs. A getter in a literal would keep the node alive until V8's next full collection. */
@@ -90,6 +97,7 @@ export async function readLog(
     status: FoundLog["status"],
     droppedBytes: number,
     problem: string | null,
+    isTorn = false,
   ): Promise<FoundLog> {
     for (const chain of patches.open()) await applyPatches(chain);
     const found = {
@@ -98,6 +106,7 @@ export async function readLog(
       records: makeRoom(await replayed.all(giveWay)),
       droppedBytes,
       ...(patches.hasPatches && { hasPatches: true }),
+      ...(isTorn && unpatched === null && { isTorn }),
       problem: problem ?? unpatched,
     };
     return Object.defineProperty(found, "votes", VOTES) as FoundLog;
@@ -135,7 +144,10 @@ export async function readLog(
           entry === null && life !== null && (await isBlankToTheEnd(disk, left, offset, bytesPerRead));
         if (isBlank) return result("whole", left.length, null);
         const place = offset - bytes.length + position;
-        return result("damaged", left.length, `the entry at byte ${place} is not as it was written`);
+        const lastByte = place + (size === "damaged" ? PREFIX_BYTES : size) - 1;
+        const lastSector = left.subarray(Math.max(0, lastByte - (lastByte % SECTOR_BYTES) - place));
+        const isTorn = life !== null && (await isBlankToTheEnd(disk, lastSector, offset, bytesPerRead));
+        return result("damaged", left.length, `the entry at byte ${place} is not as it was written`, isTorn);
       }
       if (entry.type === "record") {
         const ended = patches.noteWhole(entry.record, offset - bytes.length + position, size);
@@ -158,6 +170,22 @@ export async function readLog(
   // A log is created whole, with an incarnation at its beginning.
   if (life === null) return result("damaged", rest.length, "the log ends within its first entry");
   return result("whole", rest.length, null);
+}
+
+/** Drops the records of a damaged log, since the unreadable part may have replaced or deleted any of them. */
+export function withoutOutdated(found: FoundLog): FoundLog {
+  const { status, isTorn, life, records, droppedBytes, problem } = found;
+  if (status !== "damaged" || isTorn === true) return found;
+  return {
+    status,
+    // Later writes must not get the versions of the dropped records again.
+    life: life && { ...life, forgotten: Math.max(life.forgotten, records.counterMax) },
+    records: records.emptied(),
+    votes: new Set(),
+    droppedBytes,
+    discarded: records.size,
+    problem,
+  };
 }
 
 async function isBlankToTheEnd(

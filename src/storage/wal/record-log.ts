@@ -6,6 +6,7 @@
  * - at the start of an incarnation, so whatever a crash left at its end is gone before anything is appended (where there is no
  *   room for two logs, and a crash left nothing, the old one goes on; a long one goes on while it is rewritten);
  * - when it has grown to several times that;
+ * - when the disk is full, and a rewrite may free space. The disk keeps a reserve for that, and rejected writes wait for the new file;
  * - after any failure but a full disk. The writes that waited then fail, and nothing more is written to the
  *   old file: after a failed sync nobody knows what of it is on the disk, and no later sync tells.
  *
@@ -13,12 +14,15 @@
  * without being confirmed, as when a confirmation is lost on its way.
  */
 import { type Clock, inBackground, type TimerHandle, ms } from "@phyxius/clock";
-import { type Disk, isDiskFull } from "./disk.ts";
+import { type AppendPurpose, type Disk, isDiskFull } from "./disk.ts";
 import { Backoff } from "../../base/backoff.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import { tapped } from "../../base/iterables.ts";
+import { bytesOf } from "../../base/records/record-bytes.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { IncarnationState, LogFormat } from "./log-format.ts";
+import { after } from "../../base/timers.ts";
+import { type LiveSize, LogSpace } from "./log-space.ts";
 import { type PatchedWrite, PatchWriter } from "./patch-writer.ts";
 import { signOf, VOTES_MAX } from "./vote-log.ts";
 
@@ -31,6 +35,10 @@ export interface LogOwner {
   readonly liveOf?: (key: string) => CacheRecord | undefined;
   /** About how much room those take. A long log is not rewritten while it takes less. */
   readonly liveBytes?: () => number;
+  /** The size of `live`, for which the disk reserves space. O(1). */
+  readonly liveSize?: () => LiveSize;
+  /** Why these records may use the reserve of a full disk; by default they may not. */
+  readonly purposeOf?: (records: readonly CacheRecord[]) => AppendPurpose | null;
   /** Whether the node has voted for the record; never by default. */
   readonly isVote?: ((record: CacheRecord) => boolean) | undefined;
   /** The epoch of the configuration in `life`, where that may change. */
@@ -95,8 +103,9 @@ export interface RecordLogOptions {
   readonly onWork?: Hooks["onWork"];
 }
 
-/** Rewritten when it is longer than this many times what was live when it was rewritten last, and the slack. */
-const GROWTH_MAX = 2;
+/** A full disk counts as writable again when it has space for the last rejected write, within these bounds. */
+const PROBE_BYTES = { min: 4096, max: 1_048_576 };
+const NO_SIZE: LiveSize = { size: 0, bytes: 0 };
 /** Writes can wait until a shorter log is rewritten. */
 const ASIDE_BYTES_MIN = 1_048_576;
 const ASIDE_RECORDS_MIN = 20_000;
@@ -118,13 +127,14 @@ interface Write {
 export async function startRecordLog(
   options: RecordLogOptions,
   incarnationState: IncarnationState,
-  records: { readonly size: number; values(): Iterable<CacheRecord> },
+  records: { readonly size: number; readonly bytes?: number; values(): Iterable<CacheRecord> },
   mayGoOn: boolean,
   isVote?: LogOwner["isVote"],
 ): Promise<RecordLog> {
   const log = new DiskLog(options, {
     life: () => incarnationState,
     live: () => records.values(),
+    liveSize: () => ({ size: records.size, bytes: records.bytes ?? 0 }),
     isVote,
     onFailure() {},
     onRewritten() {},
@@ -162,8 +172,16 @@ class DiskLog implements RecordLog {
   private unpatchedWrites = 0;
   private keptIncarnation: IncarnationState | null = null;
   private incarnationWrite: Write | null = null;
-  private bytes = 0;
-  private rewriteAtBytes = 0;
+  private readonly space: LogSpace;
+  /** Unsettled writes that the full disk has rejected, with its errors. They wait for a rewrite that includes them. */
+  private readonly parked = new Map<Write, unknown>();
+  private rejectedBytes = 0;
+  /** Runs while the disk is full. */
+  private spaceTimer: TimerHandle | null = null;
+  private isProbing = false;
+  /** Only an append can tell whether a disk without a reserve has space. */
+  private probeWrite: Write | null = null;
+  private isReserving = false;
   private isBroken = false;
   private isFull = false;
   private isRewriting = false;
@@ -175,12 +193,14 @@ class DiskLog implements RecordLog {
     this.options = options;
     this.owner = owner;
     this.patches = new PatchWriter(options.format);
+    this.space = new LogSpace(options);
     this.patchedWrites = options.hasPatches === true ? 1 : 0;
   }
 
   follow(owner: LogOwner): void {
     this.owner = owner;
     if (this.isDue) void this.compact(true);
+    else void this.reserve();
     this.isDue = false;
   }
 
@@ -217,6 +237,7 @@ class DiskLog implements RecordLog {
     while (this.isRewriting && !this.isClosed) await this.options.clock.sleep(ms(1));
     try {
       if (!this.isClosed) await this.rewrite();
+      this.afterRewrite();
       return !this.isClosed;
     } catch (error) {
       this.fail(error);
@@ -238,6 +259,8 @@ class DiskLog implements RecordLog {
   close(): void {
     this.isClosed = true;
     this.unsettled.clear();
+    this.parked.clear();
+    this.spaceTimer?.cancel();
     this.stopMending();
   }
 
@@ -248,12 +271,13 @@ class DiskLog implements RecordLog {
    * @param isAside writes need not wait for it
    */
   async rewrite(isAside = false): Promise<void> {
-    const { disk, format } = this.options;
+    const { format } = this.options;
     const incarnationState = this.owner.life();
     const records = this.owner.live();
     const { isVote = () => false, mayHold = () => true } = this.owner;
     // An incarnation on its way is older than the one at the beginning, or the same.
-    const underWay = [...this.unsettled].flatMap((write) =>
+    const included = [...this.unsettled];
+    const underWay = included.flatMap((write) =>
       write.records.filter(({ key }) => mayHold(key, write.epoch)),
     );
     const { patchedWrites } = this;
@@ -261,11 +285,8 @@ class DiskLog implements RecordLog {
       (key) => underWay.findLast((record) => record.key === key) ?? this.owner.liveOf?.(key),
     );
     this.isRewriting = true;
-    this.bytes = 0;
-    const parts = partsOf(format, incarnationState, records, isVote, underWay);
     try {
-      const counted = tapped(parts, ({ length }) => (this.bytes += length));
-      await (isAside ? disk.compact?.(counted) : disk.replace(counted));
+      await this.writeFile(partsOf(format, incarnationState, records, isVote, underWay), underWay, isAside);
     } finally {
       this.isRewriting = false;
     }
@@ -276,21 +297,47 @@ class DiskLog implements RecordLog {
       this.keptIncarnation = incarnationState;
       if (this.isBroken) this.noteWritable();
     }
-    this.rewriteAtBytes = this.bytes * GROWTH_MAX + this.options.slackBytes;
-    this.owner.onRewritten(this.bytes);
+    this.owner.onRewritten(this.space.bytes);
+    for (const write of included) if (this.parked.has(write)) this.settle(write, "kept");
+  }
+
+  /** Replaces the file, and keeps account of its size. */
+  private async writeFile(
+    parts: Iterable<Uint8Array>,
+    underWay: readonly CacheRecord[],
+    isAside: boolean,
+  ): Promise<void> {
+    const {
+      space,
+      options: { disk },
+    } = this;
+    const { size, bytes } = this.liveSize();
+    const live = {
+      size: size + underWay.length,
+      bytes: underWay.reduce((sum, record) => sum + bytesOf(record), bytes),
+    };
+    const [oldBytes, beganMs] = [space.bytes, this.nowMs()];
+    let written = 0;
+    try {
+      const counted = tapped(parts, ({ length }) => (written += length));
+      await (isAside ? disk.compact?.(counted) : disk.replace(counted));
+    } catch (error) {
+      if (isDiskFull(error)) space.noteRewrite({ size, bytes }, null, { beganMs, endedMs: this.nowMs() });
+      throw error;
+    }
+    space.bytes = written + Math.max(0, space.bytes - oldBytes);
+    space.noteRewrite(live, written, { beganMs, endedMs: this.nowMs() });
   }
 
   /** Begins an incarnation at the end of the log of the one before. */
   async goOn(): Promise<void> {
-    const { disk, format, slackBytes } = this.options;
+    const { disk, format } = this.options;
     const incarnationState = this.owner.life();
     const bytes = format.life(incarnationState);
     await (disk.appendFirst?.(bytes) ?? disk.append(bytes));
     await disk.sync();
     this.keptIncarnation = incarnationState;
-    // `bytes` is what was to be written: the live part. The next rewrite may find room.
-    this.rewriteAtBytes = this.bytes * GROWTH_MAX + slackBytes;
-    this.bytes += bytes.length;
+    this.space.bytes += bytes.length;
   }
 
   private start(
@@ -316,7 +363,7 @@ class DiskLog implements RecordLog {
     };
     this.unsettled.add(write);
     this.options.onWork?.(0, bytes.length);
-    this.bytes += bytes.length;
+    this.space.bytes += bytes.length;
     void this.carryOut(write);
     return write;
   }
@@ -324,7 +371,7 @@ class DiskLog implements RecordLog {
   private async carryOut(write: Write): Promise<void> {
     const { disk } = this.options;
     // Both are asked for at once, and neither may be left without somebody who takes its failure.
-    const appending = failureOf(disk.append(write.bytes));
+    const appending = failureOf(disk.append(write.bytes, () => this.purposeOf(write)));
     const syncing = failureOf(disk.sync());
     const notAppended = await appending;
     const notSynced = await syncing;
@@ -337,35 +384,137 @@ class DiskLog implements RecordLog {
     }
     if (notSynced !== null) this.fail(notSynced.reason);
     else if (notAppended === null) {
-      if (this.isFull) this.noteWritable();
+      if (this.isFull && disk.reserve === undefined) this.noteWritable();
       this.settle(write, write.patched?.hasBases() === false ? "failed" : "kept");
-      if (this.bytes > this.rewriteAtBytes && !this.isRewriting && !this.isMostlyLive()) void this.compact();
+      this.afterAppend();
     } else if (isDiskFull(notAppended.reason)) {
-      this.bytes -= write.bytes.length;
-      this.isFull = true;
-      this.owner.onFull?.(notAppended.reason);
-      this.settle(write, "full");
+      this.space.bytes -= write.bytes.length;
+      if (write === this.probeWrite) return this.settle(write, "full");
+      this.parked.set(write, notAppended.reason);
+      this.resolveParked();
     } else this.fail(notAppended.reason);
+  }
+
+  private purposeOf({ records, incarnationState }: Write): AppendPurpose | null {
+    return incarnationState === null ? (this.owner.purposeOf?.(records) ?? null) : "state";
+  }
+
+  private afterAppend(): void {
+    if (!this.isIdle()) return;
+    const { space } = this;
+    const live = this.liveSize();
+    if (space.isOvergrown() && !this.isMostlyLive() && !space.isPaused(live, this.nowMs()))
+      void this.compact();
+    else if (this.isFull) this.reclaim();
+    else if (space.hasOutgrownReserve(live)) void this.reserve();
+  }
+
+  private afterRewrite(): void {
+    this.resolveParked();
+    if (!this.isIdle()) return;
+    void this.reserve();
+    if (this.isFull) this.seekSpace();
+  }
+
+  /** Starts a compaction for the parked writes, or rejects them if that would not help. */
+  private resolveParked(): void {
+    if (this.parked.size === 0 || this.isRewriting || this.reclaim()) return;
+    for (const [write, error] of this.parked) {
+      this.isFull = true;
+      this.rejectedBytes = write.bytes.length;
+      this.watchSpace();
+      this.owner.onFull?.(error);
+      this.settle(write, "full");
+    }
+  }
+
+  /** Starts a compaction if that may free space. Writes wait for it, since they would compete for the space. */
+  private reclaim(): boolean {
+    if (!this.isIdle() || !this.space.mayReclaim(this.liveSize(), this.nowMs())) return false;
+    void this.compact(false);
+    return true;
+  }
+
+  /** Fits the disk's reserve to the live data. If there is no space for that, now is the last chance to compact. */
+  private async reserve(): Promise<void> {
+    const { reserve } = this.options.disk;
+    if (reserve === undefined || this.isReserving) return;
+    this.isReserving = true;
+    const isEnough = await reserve.resize(this.space.nextReservation(this.liveSize()));
+    this.isReserving = false;
+    if (!isEnough) this.reclaim();
+  }
+
+  /** A policy may stop writing to a full disk, so the log must notice by itself when space returns. */
+  private watchSpace(): void {
+    const { clock, retryMs } = this.options;
+    this.spaceTimer ??= after(inBackground(clock), retryMs, () => {
+      this.spaceTimer = null;
+      this.watchSpace();
+      this.seekSpace();
+    });
+  }
+
+  private seekSpace(): void {
+    if (this.isIdle() && !this.reclaim() && !this.isProbing) void this.probe();
+  }
+
+  private async probe(): Promise<void> {
+    const { disk, format } = this.options;
+    this.isProbing = true;
+    if (disk.reserve === undefined) {
+      const incarnationState = this.owner.life();
+      this.probeWrite = this.start(
+        format.life(incarnationState),
+        incarnationState,
+        () => (this.isProbing = false),
+      );
+      return;
+    }
+    const hasSpace = await disk.reserve.hasSpaceFor(
+      Math.min(PROBE_BYTES.max, Math.max(PROBE_BYTES.min, this.rejectedBytes)),
+    );
+    this.isProbing = false;
+    if (hasSpace && this.isFull && this.isIdle()) this.noteWritable();
   }
 
   private noteWritable(): void {
     this.isBroken = this.isFull = false;
+    this.spaceTimer?.cancel();
+    this.spaceTimer = null;
     this.owner.onWritable?.();
   }
 
+  /** Whether a rewrite could begin now. */
+  private isIdle(): boolean {
+    return !this.isRewriting && !this.isBroken && !this.isClosed;
+  }
+
+  private liveSize(): LiveSize {
+    return this.owner.liveSize?.() ?? NO_SIZE;
+  }
+
+  private nowMs(): number {
+    return this.options.clock.now().monoMs;
+  }
+
   private isMostlyLive(): boolean {
-    return this.bytes > ASIDE_BYTES_MIN && this.bytes < (this.owner.liveBytes?.() ?? 0);
+    const { bytes } = this.space;
+    return bytes > ASIDE_BYTES_MIN && bytes < (this.owner.liveBytes?.() ?? 0);
   }
 
   private settle(write: Write, end: WriteEnd): void {
     this.unsettled.delete(write);
     if (end === "kept" && write.records.length > 0) this.recordWrites++;
+    // The rewrite that keeps a parked write has a later state.
+    const wasParked = this.parked.delete(write);
     if (write.patched !== null) this.patches.end(write.patched, end === "kept");
     if (write === this.incarnationWrite) this.incarnationWrite = null;
-    if (write.incarnationState !== null && end === "kept") this.keptIncarnation = write.incarnationState;
+    if (write.incarnationState !== null && end === "kept" && !wasParked)
+      this.keptIncarnation = write.incarnationState;
     for (const done of write.waiting) done(end);
     // Nobody may ask again, yet it must become known some time.
-    if (write.incarnationState !== null && end === "full") this.startMending();
+    if (write.incarnationState !== null && end === "full" && write !== this.probeWrite) this.startMending();
   }
 
   private fail(error: unknown): void {
@@ -379,13 +528,15 @@ class DiskLog implements RecordLog {
     void this.mend();
   }
 
-  private async compact(isLong = this.bytes > ASIDE_BYTES_MIN): Promise<void> {
+  private async compact(isLong = this.space.bytes > ASIDE_BYTES_MIN): Promise<void> {
     try {
       await this.rewrite(isLong && this.options.disk.compact !== undefined);
+      this.afterRewrite();
     } catch (error) {
-      // Without room the old file simply goes on, until it has doubled again.
-      if (isDiskFull(error)) this.rewriteAtBytes = this.bytes * GROWTH_MAX;
-      else this.fail(error);
+      if (!isDiskFull(error)) return this.fail(error);
+      // The old file goes on, and may have space for appends.
+      this.resolveParked();
+      if (this.isFull && this.isIdle() && !this.isProbing) void this.probe();
     }
   }
 

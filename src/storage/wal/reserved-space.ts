@@ -1,28 +1,142 @@
 /**
- * Room on a disk for the few bytes without which a node cannot start: a file that can be given up when there is none left.
+ * Disk space that a node sets aside, as a file that it shortens when the disk is full. The file has space for a compacted copy of the
+ * log, and for the small writes that a node needs to start, to elect a leader and to delete keys.
+ *
+ * Asking the file system for its free space would not do: the answer ignores quotas, and another program can take that space at any time.
  */
-import type { Computer } from "./file-system.ts";
+import { mix32 } from "../../base/hash.ts";
+import type { AppendPurpose } from "./disk.ts";
+import type { Computer, OpenFile } from "./file-system.ts";
+import { isNoRoom } from "./folders.ts";
 
-const BYTES = 65_536;
+/** The size of the reserve of an empty log. */
+export const BASE_BYTES = 65_536;
+/** File systems free whole blocks. */
+const BLOCK_BYTES = 4096;
+/** Another writer may take the space that was just freed. */
+const ATTEMPTS_MAX = 3;
 
-/** Makes the file, unless it is there. Does nothing where there is no room for it. */
-export async function keepSpareRoom(computer: Computer, path: string): Promise<void> {
-  try {
-    const file = await computer.open(path, "wx");
-    try {
-      // Written, since a file that is only long takes no room.
-      await file.writeFile(Buffer.alloc(BYTES, 1));
-      await file.sync();
-    } catch {
-      await computer.rm(path, { force: true });
-    } finally {
-      await file.close();
-    }
-  } catch {
-    // It is there, or nothing can be made here; then whoever needs the room will hear why.
-  }
+let filler: Uint8Array | undefined;
+
+/** Pseudo-random bytes, because a sparse or compressible file would take no space. */
+function fillerBytes(): Uint8Array {
+  return (filler ??= new Uint8Array(new Uint32Array(BASE_BYTES).map((_, index) => mix32(index)).buffer));
 }
 
-export async function useSpareRoom(computer: Computer, path: string): Promise<void> {
-  await computer.rm(path, { force: true });
+export class ReservedSpace {
+  /** The length of the file. */
+  bytes = 0;
+  /** The length that the file returns to after it has lent space. */
+  private claimedBytes = 0;
+  private isMeasured = false;
+  private readonly computer: Computer;
+  private readonly path: string;
+  /** A background compaction and an append may both need space, so changes take turns. */
+  private lastChange: Promise<void> = Promise.resolve();
+
+  constructor(computer: Computer, path: string) {
+    this.computer = computer;
+    this.path = path;
+  }
+
+  get hasLent(): boolean {
+    return this.bytes < this.claimedBytes;
+  }
+
+  /** Runs a write of about so many bytes. If the disk is full, frees that much and runs it again. */
+  async lendTo(
+    purpose: AppendPurpose | "rewrite",
+    bytes: number,
+    write: (isRetry: boolean) => Promise<void>,
+  ): Promise<void> {
+    for (let attempt = 0; ; attempt++) {
+      try {
+        return await write(attempt > 0);
+      } catch (error) {
+        if (!isNoRoom(error) || attempt === ATTEMPTS_MAX || !(await this.free(purpose, bytes))) throw error;
+      }
+    }
+  }
+
+  /** Takes back lent space, as far as the disk has it. Also undoes growth that was not claimed. */
+  restore(): Promise<void> {
+    return this.change(() => this.claimedBytes);
+  }
+
+  /** Resolves to false if the disk had too little space. The file then keeps what it got. */
+  async growTo(bytes: number): Promise<boolean> {
+    await this.change(() => Math.max(this.bytes, bytes));
+    return this.bytes >= bytes;
+  }
+
+  /** Makes the present length permanent, up to a limit. */
+  claim(bytesMax = Infinity): Promise<void> {
+    return this.change(() => {
+      this.claimedBytes = Math.min(bytesMax, Math.max(this.claimedBytes, this.bytes));
+      return Math.min(this.bytes, bytesMax);
+    });
+  }
+
+  /** Whether the disk has so many free bytes besides the whole reserve. */
+  async probe(bytes: number): Promise<boolean> {
+    await this.change(() => this.claimedBytes + bytes);
+    const hasSpace = this.bytes >= this.claimedBytes + bytes;
+    await this.change(() => Math.min(this.bytes, this.claimedBytes));
+    return hasSpace;
+  }
+
+  private async free(purpose: AppendPurpose | "rewrite", bytes: number): Promise<boolean> {
+    let isFreed = false;
+    await this.change(() => {
+      const left = Math.max(0, Math.floor((this.bytes - bytes) / BLOCK_BYTES) * BLOCK_BYTES);
+      isFreed = this.bytes > 0 && left >= this.floorFor(purpose);
+      return isFreed ? left : this.bytes;
+    });
+    return isFreed;
+  }
+
+  /** How much a write must leave for more important ones. */
+  private floorFor(purpose: AppendPurpose | "rewrite"): number {
+    if (purpose === "renewal") return (7 / 8) * this.claimedBytes;
+    return purpose === "deletion" ? Math.min(BASE_BYTES, this.claimedBytes) / 8 : 0;
+  }
+
+  /** Never rejects: the log works without a reserve, and reports the disk's errors itself. */
+  private change(lengthOf: () => number): Promise<void> {
+    const run = async (): Promise<void> => {
+      if (!this.isMeasured) {
+        const found = await this.computer.stat(this.path).catch(() => null);
+        this.bytes = this.claimedBytes = found?.size ?? 0;
+        this.isMeasured = true;
+      }
+      const length = lengthOf();
+      if (length === this.bytes) return;
+      // An operator who needs space may have deleted the file.
+      const file = await this.computer.open(this.path, "r+").catch(() => this.computer.open(this.path, "wx"));
+      await this.resize(file, length).finally(() => file.close());
+    };
+    return (this.lastChange = this.lastChange.then(run).catch(() => {}));
+  }
+
+  private async resize(file: OpenFile, length: number): Promise<void> {
+    const { size } = await file.stat();
+    this.bytes = size;
+    if (length < size) {
+      await file.truncate(length);
+      this.bytes = length;
+    }
+    // A quota may reject a write as a whole, so the last of the space is taken block by block.
+    for (const stepBytes of [Infinity, BLOCK_BYTES]) {
+      try {
+        while (this.bytes < length) {
+          const piece = fillerBytes().subarray(0, Math.min(stepBytes, length - this.bytes));
+          this.bytes += (await file.write(piece, 0, piece.length, this.bytes)).bytesWritten;
+        }
+      } catch (error) {
+        if (!isNoRoom(error)) throw error;
+      }
+    }
+    // A start after a power cut needs the base, and reserves the rest again.
+    if (size < BASE_BYTES && this.bytes >= BASE_BYTES) await file.sync();
+  }
 }

@@ -184,7 +184,7 @@ describe("a node with a journal", () => {
 });
 
 describe("a journal that cannot be vouched for", () => {
-  test("is damaged: the node keeps what it has, and catches up before it votes", async () => {
+  test("is damaged: the node catches up before it votes", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     for (const key of ["a", "b", "c"]) await cluster.await(cluster.node("n1").set(key, key));

@@ -12,7 +12,7 @@ import {
 } from "../../../../src/index.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
-import type { FakeDisk } from "./fake-disk.ts";
+import { FakeDisk } from "./fake-disk.ts";
 import type { RandomInt } from "./random.ts";
 
 /** The options of all nodes, and in what single nodes differ. */
@@ -37,8 +37,7 @@ export interface TestClusterOptions extends NodeOptions {
 }
 
 /** The options of one start of a node. With a disk, it has a write-ahead log. */
-export interface Start extends Omit<CacheSetup, "transport" | "clock" | "disk"> {
-  readonly disk?: FakeDisk | undefined;
+export interface Start extends Omit<CacheSetup, "transport" | "clock"> {
   /** The network knows how often a node has started, and a real one does not. This keeps it from telling. */
   readonly hidesStarts?: boolean;
 }
@@ -96,7 +95,7 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
   function add(node: string, cache: Cache, start?: Start): Cache {
     started.push(cache);
     up.set(node, cache);
-    disks.set(node, start?.disk);
+    disks.set(node, start?.disk instanceof FakeDisk ? start.disk : undefined);
     return cache;
   }
 

@@ -1,0 +1,26 @@
+import { ENTRY, LOG_KEY } from "../base/key-names.ts";
+import type { CacheRecord } from "../base/record.ts";
+import { isDeletion } from "../base/records/record-bytes.ts";
+import type { RecordMap } from "../base/records/record-map.ts";
+import { onlyDeletes } from "../policies/multi-paxos/entries.ts";
+import type { AppendPurpose } from "../storage/wal/disk.ts";
+
+/** Why these records may use the reserve of a full disk; null if they add data. */
+export function purposeOf(records: readonly CacheRecord[], held: RecordMap): AppendPurpose | null {
+  // No deletion can pass a transaction of `multi-paxos` that has begun, so finishing it is just as urgent.
+  const entry = held.get(LOG_KEY);
+  if (
+    entry !== undefined &&
+    entry.value !== null &&
+    entry.version.counter === records.at(-1)?.version.counter
+  )
+    return "deletion";
+  const values = records.filter(
+    ({ key, value, operation }) =>
+      value !== null &&
+      !isDeletion({ key, value }) &&
+      !(key === LOG_KEY && (operation === ENTRY.repeated || onlyDeletes(value))),
+  );
+  if (values.length === 0) return "deletion";
+  return values.every(({ key, value }) => held.get(key)?.value === value) ? "renewal" : null;
+}

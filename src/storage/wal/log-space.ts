@@ -1,0 +1,96 @@
+/** Keeps account of the size of a log and of its live data. Decides when a compaction is worthwhile, and how much space to reserve for it. */
+
+export interface LiveSize {
+  /** The number of records, including tombstones. */
+  readonly size: number;
+  /** The UTF-8 length of all values and their keys. */
+  readonly bytes: number;
+}
+
+/** A log is compacted when it exceeds this many times its last compacted size, plus the slack. */
+const GROWTH_MAX = 2;
+/** When space is short, growth by this share justifies a compaction. */
+const CHANGE_MIN = 1 / 16;
+/** The bytes of an entry besides its key and value, until a rewrite of enough records has measured them. */
+const OVERHEAD = { bytes: 64, recordsMin: 16 };
+/** The reserve is larger than the live data, and grows before the data has caught up. Every disk's reserve holds `smallBytes`. */
+const RESERVE = { factor: 1.25, growsAt: 1.125, smallBytes: 16_384 };
+/** Compactions on a full disk take at most about a tenth of the time. */
+const PAUSE_FACTOR = 10;
+/** A pause ends early when the live data has shrunk to this share. */
+const PAUSE_ENDS_AT = 1 / 4;
+
+export class LogSpace {
+  /** The length of the log, including appends in flight. */
+  bytes = 0;
+  private compactedBytes = 0;
+  private overheadBytes = OVERHEAD.bytes;
+  /** The estimates of live data at the last successful rewrite, the last attempt, and the last reservation. */
+  private liveAtRewrite = 0;
+  private liveAtAttempt = 0;
+  private liveAtReservation = 0;
+  private bytesAtAttempt = 0;
+  private hasFailed = false;
+  private pausedUntilMs = -Infinity;
+  private readonly slackBytes: number;
+  private readonly pauseMsMin: number;
+
+  constructor({ slackBytes, retryMs }: { readonly slackBytes: number; readonly retryMs: number }) {
+    this.slackBytes = slackBytes;
+    this.pauseMsMin = retryMs;
+  }
+
+  /** Whether the log is due for a compaction even on a disk with plenty of space. */
+  isOvergrown(): boolean {
+    return this.bytes > this.compactedBytes * GROWTH_MAX + this.slackBytes;
+  }
+
+  /** Whether the last attempt failed for lack of space so recently that another would fail too. */
+  isPaused(live: LiveSize, nowMs: number): boolean {
+    return (
+      this.hasFailed &&
+      this.bytes <= this.bytesAtAttempt * GROWTH_MAX &&
+      nowMs < this.pausedUntilMs &&
+      this.estimate(live) >= this.liveAtAttempt * PAUSE_ENDS_AT
+    );
+  }
+
+  /** Whether a compaction may free enough to be worth its cost, given that space is short. */
+  mayReclaim(live: LiveSize, nowMs: number): boolean {
+    if (this.isPaused(live, nowMs)) return false;
+    if (this.hasFailed || this.bytes > this.compactedBytes * (1 + CHANGE_MIN)) return true;
+    return this.estimate(live) < this.liveAtRewrite * (nowMs < this.pausedUntilMs ? PAUSE_ENDS_AT : 1);
+  }
+
+  /** @param writtenBytes the length of the new file; null if the disk had no space for it */
+  noteRewrite(
+    live: LiveSize,
+    writtenBytes: number | null,
+    { beganMs, endedMs }: { beganMs: number; endedMs: number },
+  ): void {
+    this.hasFailed = writtenBytes === null;
+    this.pausedUntilMs = endedMs + Math.max(this.pauseMsMin, PAUSE_FACTOR * (endedMs - beganMs));
+    if (writtenBytes !== null) {
+      if (live.size >= OVERHEAD.recordsMin)
+        this.overheadBytes = Math.max(0, writtenBytes - live.bytes) / live.size;
+      this.compactedBytes = this.bytes;
+      this.liveAtRewrite = this.estimate(live);
+    }
+    this.bytesAtAttempt = this.bytes;
+    this.liveAtAttempt = this.estimate(live);
+  }
+
+  hasOutgrownReserve(live: LiveSize): boolean {
+    return this.estimate(live) > Math.max(RESERVE.smallBytes, this.liveAtReservation * RESERVE.growsAt);
+  }
+
+  /** The argument for `DiskReserve.resize`. */
+  nextReservation(live: LiveSize): { readonly bytes: number; readonly bytesMin: number } {
+    const bytesMin = (this.liveAtReservation = this.estimate(live));
+    return { bytes: bytesMin > RESERVE.smallBytes ? Math.ceil(bytesMin * RESERVE.factor) : 0, bytesMin };
+  }
+
+  private estimate({ size, bytes }: LiveSize): number {
+    return bytes + size * this.overheadBytes;
+  }
+}
