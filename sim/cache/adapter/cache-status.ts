@@ -1,6 +1,7 @@
 /** Reads what the server publishes for operators: readiness, metrics and events. */
 import type { Cache, CacheEvent, Disk } from "../../../src/index.ts";
 import { watchReadiness } from "../../../src/node/readiness.ts";
+import { isDiskFull } from "../../../src/storage/wal/disk.ts";
 import type { NodeStatus } from "../../engine/contract/node-status.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 
@@ -23,17 +24,27 @@ export function createStatusWatch(): StatusWatch {
   const events = { writeFailures: 0, discards: 0 };
   let isWriteAlarmOn = false;
   let rejectedWrites = 0;
+  /**
+   * Appends that found the disk full, since the last poll and in the interval before it. They count only after that, and not at all if
+   * the node has compacted its log by then: such a node can write.
+   */
+  let withoutSpace = { latest: 0, earlier: 0 };
 
   function count(writing: Promise<void>): Promise<void> {
     // A node that cannot write during its start ends with that error.
-    if (running !== null) writing.catch(() => rejectedWrites++);
+    if (running !== null)
+      writing.catch((error) => (isDiskFull(error) ? withoutSpace.latest++ : rejectedWrites++));
     return writing;
   }
 
   return {
     counted: (disk) => ({
       ...disk,
-      append: (bytes) => count(disk.append(bytes)),
+      append: (bytes, purposeOf) => count(disk.append(bytes, purposeOf)),
+      async replace(parts) {
+        await disk.replace(parts);
+        withoutSpace = { latest: 0, earlier: 0 };
+      },
       sync: () => count(disk.sync()),
     }),
     note({ type }) {
@@ -49,6 +60,8 @@ export function createStatusWatch(): StatusWatch {
     },
     read() {
       if (running === null) return null;
+      rejectedWrites += withoutSpace.earlier;
+      withoutSpace = { latest: 0, earlier: withoutSpace.latest };
       const { disk, discards = 0 } = running.cache.getStats();
       return {
         whyNotReady: running.whyNotReady(),
