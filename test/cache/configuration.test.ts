@@ -123,6 +123,7 @@ test.each<[object, RegExp]>([
   [{ cache: { limits: { bytesMax: -1 }, secret: "hunter2" } }, /limits.bytesMax: expected a whole number/],
   [{ config: { "max-memroy": 1, password: "hunter2" } }, /did you mean "max-memory"/],
   [{ config: "missing.yaml" }, /missing.yaml.*no such file/],
+  [{ config: { "password:hunter2": null } }, /has no value/],
   [{ config: SERVER }, /expected the path/],
   [{ config: saved("comment.yaml", "password: a #hunter2\n") }, /comment.yaml: password: .*line 1/],
   [{ config: { replication: 5 }, cluster: { machines: 3 } }, /config: cluster.replication/],

@@ -1,4 +1,6 @@
 /** The entry points must agree on a run's settings, its fault budget and its verdict. */
+import { readFileSync } from "node:fs";
+import { parse } from "yaml";
 import { describe, expect, test } from "vitest";
 import { createCacheSystem } from "../../sim/cache/cache.ts";
 import type { SimulateOptions } from "../../sim/cache/script/script-setup.ts";
@@ -141,4 +143,14 @@ test("the early expiry that ttlJitter causes is no violation", async () => {
     return record.history.filter(({ kind, value }) => kind === "get" && value === null).length;
   };
   expect(await missesWith(0.9)).toBeGreaterThan(await missesWith(0));
+});
+
+test.each([
+  ["forgetful-restarts", "abd", 2],
+  ["replace-dead-node", "multi-paxos", 4],
+  ["small-journals", "multi-paxos", 5],
+])("%s raises no false alarm with a server's limits", async (name, policy, seed) => {
+  const fields = parse(readFileSync(`scenarios/${name}.yaml`, "utf8"));
+  const config = { journal: "/data", "max-memory": "128mb" };
+  expect((await run(drawPlan({ ...fields, config }, { policy, seed }))).violations).toEqual([]);
 });

@@ -161,6 +161,13 @@ describe("imports run one way", () => {
   });
 });
 
+test("every entry point draws its plans through preparePlan", () => {
+  const drawing = files.filter((file) =>
+    readFileSync(join(root, file), "utf8").includes('draw/draw-plan.ts"'),
+  );
+  expect(drawing).toEqual(["sim/engine/registry/prepare-plan.ts"]);
+});
+
 describe("the cache is one system among others", () => {
   /** Data of production clusters that were caches. */
   const CREDITED = "sim/engine/plan/scenario/twitter-clusters.ts";

@@ -275,6 +275,11 @@ export function evicts({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return thresholds?.["stubsMax"] !== undefined;
 }
 
+/** Whether nodes are configured to evict, even if they never become full. They then share their hits, and fence off absent members. */
+export function usesLru(plan: Pick<Plan, "thresholds" | "nodeOptions">): boolean {
+  return evicts(plan) || plan.nodeOptions?.eviction === "lru";
+}
+
 /** Whether nodes announce the values that they lose. A server does not: it listens to its node by itself. */
 export function announces({ thresholds, protocol }: Pick<Plan, "thresholds" | "protocol">): boolean {
   return thresholds?.["announces"] !== undefined && protocol !== "redis";
@@ -362,7 +367,7 @@ export function settingsOf(
     health: those(HEALTH),
     sizes: those(SIZE_TEXTS),
     limits: { ...plan.nodeOptions?.limits, ...those(LIMITS) },
-    eviction: evicts(plan) ? "lru" : (plan.nodeOptions?.eviction ?? "refuse"),
+    eviction: usesLru(plan) ? "lru" : "refuse",
     parameters: parametersOf(plan, parameters),
   };
 }

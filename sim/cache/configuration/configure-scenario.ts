@@ -57,20 +57,24 @@ function withNodeOptions(
   scenario: Scenario,
   node: NodeOptions,
 ): ReturnType<ReturnType<Configurator>["complete"]> {
-  // The monitors read the audit log, and the clients store values without an expiry as the longest default TTL.
-  const { journalEntriesMax: _audit, ttlMsMax = Infinity, ...configured } = node.limits ?? {};
+  // The monitors need the audit log.
+  const { journalEntriesMax: _audit, ...configured } = node.limits ?? {};
+  // Clients store a lasting value with the longest default TTL. API operations assert exact expiry times and default sizes.
+  const isPlain = hasOnlySingleKeyOperations(scenario);
+  const fixed: (keyof Limits)[] = isPlain ? ["ttlMsMax"] : ["ttlMsMax", "keyBytesMax", "valueBytesMax"];
   const capacity = reachableCapacity(scenario, node);
   const thresholds: Record<string, number> = { ...capacity };
   const limits: Record<string, number> = {};
   for (const [name, value] of Object.entries(configured)) {
-    if (name in capacity || value === DEFAULT_LIMITS[name as keyof Limits]) continue;
+    // A plan cannot hold 0 or Infinity, which are valid only as defaults.
+    if (name in capacity || value === 0 || value === Infinity || fixed.includes(name as keyof Limits))
+      continue;
     const isThreshold = name in THRESHOLDS && !CAPACITY.has(name) && value <= THRESHOLD_MAX;
     (isThreshold ? thresholds : limits)[name] = value;
   }
   Object.assign(thresholds, scenario.thresholds);
-  // The other operations assert exact expiry times.
   const { ttlJitter = 0 } = node;
-  const hasJitter = ttlJitter > 0 && hasOnlySingleKeyOperations(scenario);
+  const hasJitter = ttlJitter > 0 && isPlain;
   const nodeOptions: Plan["nodeOptions"] = {
     ...(Object.keys(limits).length > 0 && { limits }),
     ...(hasJitter && { ttlJitter }),
@@ -82,7 +86,9 @@ function withNodeOptions(
     scriptOnly: [
       ...(["nearCopies", "defaultTtlMs"] as const).filter((name) => node[name] !== undefined),
       ...(ttlJitter > 0 && !hasJitter ? ["ttlJitter"] : []),
-      ...(ttlMsMax < DEFAULT_LIMITS.ttlMsMax ? ["limits.ttlMsMax"] : []),
+      ...fixed
+        .filter((name) => (node.limits?.[name] ?? Infinity) < DEFAULT_LIMITS[name])
+        .map((name) => `limits.${name}`),
     ],
   };
 }

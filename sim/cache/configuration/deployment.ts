@@ -70,7 +70,7 @@ function joinedMachines({ members = [], expect, replication = 0 }: DeployedOptio
 /** The members keep their names, which decide the placement of keys, if a simulated machine can have them. */
 function namedMachines({ members }: DeployedOptions): Deployment["cluster"] {
   const listed = typeof members === "object" && "members" in members ? members.members : members;
-  if (!Array.isArray(listed))
+  if (!Array.isArray(listed) || listed.some((each) => typeof (each?.id ?? each) !== "string"))
     throw new RangeError("members: expected a list of nodes, each its name or { id, zone }");
   const nodes: { id: string; zone?: string | null }[] = listed.map((each) =>
     typeof each === "string" ? { id: each } : each,

@@ -66,6 +66,11 @@ function inlineSettings(given: Readonly<Record<string, unknown>>): Settings {
       throw new RangeError(
         `${written} is a path on the server: list a copy of that file before these settings instead`,
       );
+    // In YAML, `{ password:abc }` is one name without a value, so the message must not repeat it.
+    if (name === undefined && value === null && !/^[A-Z\d_]+$/.test(written))
+      throw new RangeError(
+        'a setting has no value: write "name: value", with quotes around a value that has punctuation',
+      );
     // The environment of a container also has the variables of other programs, such as NODE_OPTIONS.
     if (
       value === undefined ||

@@ -5,6 +5,7 @@ import { steadyLoss } from "../../engine/run/loss-budget.ts";
 import { hasApiOperations } from "../adapter/uses.ts";
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { defineInvariant } from "../../engine/check/counterexample.ts";
+import { usesLru } from "../adapter/cache-settings.ts";
 
 /** The messages that operations need. All others belong to background work. */
 const REQUESTS = ["read", "store", "policy"] as const;
@@ -26,8 +27,8 @@ export const noNeedlessMessages = defineInvariant({
     const { plan, roundTrips, sentWhenSettled } = run;
     if (roundTrips === undefined || sentWhenSettled === undefined) return [];
     if (plan.protocol !== undefined || hasApiOperations(plan) || steadyLoss(plan) > 0) return [];
-    // Where room is short, nodes also ask each other what they may forget.
-    if (plan.thresholds !== undefined || plan.timing !== undefined) return [];
+    // Where room is short, nodes also ask each other what they may forget. With LRU eviction, they share their hits.
+    if (plan.thresholds !== undefined || plan.timing !== undefined || usesLru(plan)) return [];
     const { get, set, help = 0, asked = Number.POSITIVE_INFINITY } = roundTrips;
     const settleUs = Math.round(plan.phases.settleMs * 1000);
     // Requests count when they arrive, so those that earlier operations have sent must not be under way any more.

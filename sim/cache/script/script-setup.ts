@@ -17,7 +17,6 @@ import { DURATION_MS_MAX } from "../../engine/world/quantities/quantity-text.ts"
 import { checkPolicyModule } from "../adapter/policy-shape.ts";
 import { createCacheSystem } from "../cache.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
-import { isSameSubject } from "../../engine/contract/subject-text.ts";
 import { ConfigurationError } from "../../engine/plan/scenario/scenario-configuration.ts";
 import type { DeployedOptions, NodeOptions } from "../configuration/deployed-options.ts";
 import { type Deployment, policyText, readDeployment } from "../configuration/deployment.ts";
@@ -156,16 +155,15 @@ function readOptions(
   }
 }
 
-/** The configured `policyOptions` apply unless the script chooses another policy, or parameters of its own. */
+/** As with `--policy`, the option `policy` replaces a configured policy together with its parameters. */
 function policyOf(
   options: SimulateOptions,
   { options: deployed }: Deployment,
   base: Scenario | undefined,
 ): { policy: string | Policy; name: string } {
-  const nameOf = (each: string | Policy): string => (typeof each === "string" ? each : (each.name ?? ""));
   const policy = options.policy ?? deployed.policy ?? defaultPolicyOf(base);
-  const name = nameOf(policy);
-  const isDeployed = !name.endsWith(")") && isSameSubject(name, nameOf(deployed.policy ?? policy));
+  const name = typeof policy === "string" ? policy : policy.name;
+  const isDeployed = options.policy === undefined || deployed.policy === undefined;
   return { policy, name: isDeployed ? policyText(name, deployed.policyOptions) : name };
 }
 

@@ -22,6 +22,7 @@ import { registryFor } from "../user-subjects.ts";
 import { writeStudyReports } from "./study-reports.ts";
 import { showStudyProgress } from "./study-progress.ts";
 import { configurationRemarks } from "../../engine/plan/scenario/scenario-configuration.ts";
+import { isSameSubject } from "../../engine/contract/subject-text.ts";
 
 /** Runs each study, prints its results, and writes them to the folder of `--out`. */
 async function exploreStudies(
@@ -47,7 +48,7 @@ async function exploreStudies(
   if (flags.out !== undefined) refuseSameNames(studies);
   printLines(stderr, recordings.remarks());
   const scenarios = studies.flatMap(({ study }) => [...scenariosOf(study).values()]);
-  printLines(stderr, [...new Set(scenarios.flatMap(remarksOn))].map(visible));
+  printLines(stderr, [...new Set(studies.flatMap(({ study }) => remarksOn(study)))].map(visible));
   const registry = await registryFor(
     studies.flatMap(({ study }) => study.candidates.map(({ policy }) => policy)),
     { invariants: scenarios.flatMap(({ invariants = [] }) => invariants) },
@@ -93,9 +94,22 @@ async function exploreStudies(
   return interrupt.exitCode ?? exitCode;
 }
 
-function remarksOn(scenario: Scenario): string[] {
-  const unchecked = `${scenario.name}: a study does not check scenario.expect: move those lines to bounds`;
-  return [...configurationRemarks(scenario), ...(scenario.expect.length > 0 ? [unchecked] : [])];
+/** Names the parts of its scenarios that a study does not test. */
+function remarksOn(study: Study): string[] {
+  const isCompared = (policy: string): boolean =>
+    study.candidates.some((each) => isSameSubject(each.policy, policy));
+  return [...scenariosOf(study).values()].flatMap((scenario) => [
+    ...configurationRemarks(scenario),
+    ...(scenario.policies ?? [])
+      .filter((policy) => !isCompared(policy))
+      .map(
+        (policy) =>
+          `${study.name}: the scenario is configured for ${policy}, which is not among the study's policies`,
+      ),
+    ...(scenario.expect.length > 0
+      ? [`${study.name}: a study does not check scenario.expect: move those lines to bounds`]
+      : []),
+  ]);
 }
 
 /** A report has the name of its study, so two studies of one name would overwrite each other. */
