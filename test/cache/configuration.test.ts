@@ -148,3 +148,12 @@ test("a study's settings change single values of its configuration", () => {
     ["journal", 2 ** 30],
   ]);
 });
+
+test.each(["*hunter2", "!hunter2", "|hunter2"])(
+  "a syntax error does not quote the password %s",
+  (password) => {
+    expect(loadScenario(`config:\n  password: ${password}\n`)).toMatchObject({
+      problems: [{ message: "invalid YAML in or after a secret: put its value in single quotes" }],
+    });
+  },
+);

@@ -118,6 +118,16 @@ describe("a script", () => {
     });
   });
 
+  test("pays the calibrated CPU costs of its scenario", () => {
+    const scenario = scenarioWith({ cpu: { calibration: "studies/cpu-costs.json" } });
+    const network = { latency: { kind: "constant", delay: "0ms" } } as const;
+    return simulate({ ...ONCE, policy: "paxos", scenario, network }, async (sim) => {
+      const startMs = sim.now();
+      await sim.node("n1").set("k", 1);
+      expect(sim.now() - startMs).toBeGreaterThan(0.02);
+    });
+  });
+
   test("uses the program's policy options, serializer and listener", async () => {
     const events: unknown[] = [];
     const cache: SimulateOptions["cache"] = {

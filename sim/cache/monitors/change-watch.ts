@@ -1,6 +1,6 @@
 /** Compares changes of members with what operators asked for. */
 import { isAtomicAcrossKeys } from "../adapter/atomic-policies.ts";
-import { evicts, refuses } from "../adapter/cache-settings.ts";
+import { refuses, usesLru } from "../adapter/cache-settings.ts";
 import type { Cache, CacheEvent, Configuration } from "../../../src/index.ts";
 import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
 import { hasPart } from "../../../src/replication/membership/membership.ts";
@@ -67,7 +67,7 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       if (come.length + gone.length === 0) {
         const isFlush = plan.protocol === "flushes" && stableEpochs.has(epoch + 1 - FLUSH_EPOCHS);
         // Nodes that can fill up make such changes to fence an absent one.
-        const mayBeFence = (evicts(plan) || refuses(plan)) && absentees.size > 0;
+        const mayBeFence = (usesLru(plan) || refuses(plan)) && absentees.size > 0;
         if (!isFlush && !mayBeFence) report(`the members have agreed in epoch ${epoch} to change nothing`);
         return;
       }

@@ -8,7 +8,7 @@ import { DEPTH_MAX } from "../../../src/base/tree-path.ts";
 import { SIZES, type Sizes } from "../../../src/base/sizes.ts";
 import type { NodeInfo } from "../../../src/base/state.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
-import { evicts, refuses } from "../adapter/cache-settings.ts";
+import { refuses, usesLru } from "../adapter/cache-settings.ts";
 import { exemptsItself, noteBarrier, noteContact } from "./barrier-watch.ts";
 import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
 import { votesUninformed } from "./decisions.ts";
@@ -30,7 +30,7 @@ export function requestHooks(
       votes.heard(peer, request, epoch);
       report(oversized(peer, request, plan));
       answered.heard(peer, request);
-      if (evicts(plan) || refuses(plan)) noteContact(view, self, peer, request, epoch);
+      if (usesLru(plan) || refuses(plan)) noteContact(view, self, peer, request, epoch);
       noteBarrier(view, self, peer, request);
       report(lookAtBallot(peer, request) ?? votesUninformed(self) ?? exemptsItself(view, peer, request));
     },

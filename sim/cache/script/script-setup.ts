@@ -1,6 +1,12 @@
 /** Reads the options of `simulate()`, and makes the plan that gives a script its cluster, network and background faults. */
 import type { Policy } from "../../../src/index.ts";
-import { defaultPolicyOf, type ScenarioGiven, scenarioOf } from "../../campaign/testing/scenario-of.ts";
+import {
+  defaultPolicyOf,
+  scenarioFileOf,
+  type ScenarioGiven,
+  scenarioOf,
+  withNamedFiles,
+} from "../../campaign/testing/scenario-of.ts";
 import { addInvariants } from "../../campaign/testing/added-invariants.ts";
 import { SEEDS_USUAL, seedsOf } from "../../campaign/testing/seeds-of.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -118,7 +124,9 @@ export async function setUpScript(builtIn: Registry, given: SimulateOptions): Pr
   ];
   const invariants = [...new Set([...CHECKED, ...inherited, ...added.names])];
   const registry = await withInvariantFiles(added.registry, invariants);
-  const job = { scenario: scriptScenario(options, deployment, base, registry), policy: subject };
+  const file = typeof options.scenario === "string" ? scenarioFileOf(options.scenario) : "scenario";
+  const scenario = await withNamedFiles(scriptScenario(options, deployment, base, registry), file);
+  const job = { scenario, policy: subject };
   const draw = (each: number): Plan => scriptPlan(planOf(registry, job, each), options, invariants);
   const first = draw(seeds.first);
   return {

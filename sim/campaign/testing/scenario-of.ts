@@ -86,9 +86,13 @@ export async function completeScenarioOf(
   subject?: string,
 ): Promise<Scenario> {
   const found = scenarioToDraw(scenario, registry, subject);
-  if (typeof scenario !== "string") return found;
+  return typeof scenario === "string" ? withNamedFiles(found, scenarioFileOf(scenario)) : found;
+}
+
+/** Reads the recorded trace and the CPU calibration that a scenario names, relative to its file. @throws RangeError */
+export async function withNamedFiles(scenario: Scenario, file: string): Promise<Scenario> {
   try {
-    return await createRecordingReader().complete(found, scenarioFileOf(scenario));
+    return await createRecordingReader().complete(scenario, file);
   } catch (error) {
     throw error instanceof RecordingError ? new RangeError(error.message) : error;
   }

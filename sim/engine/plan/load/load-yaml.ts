@@ -19,12 +19,23 @@ const ALIASES_MAX = 100;
 /** Reads YAML 1.2, which includes JSON, and keeps all positions. */
 export function readYaml(text: string): Read {
   try {
-    return read(text);
+    const result = read(text);
+    if ("source" in result) return result;
+    const lines = text.split("\n");
+    return {
+      problems: result.problems.map((each) => withoutSecret(each, lines[each.position.line - 1] ?? "")),
+    };
   } catch (error) {
     // The parser is recursive, so a text of nothing but brackets exhausts the stack.
     if (!(error instanceof RangeError)) throw error;
     return { problems: [{ ...start, message: FLAWS.deep }] };
   }
+}
+
+/** A message may quote the text at its position, which in an inline configuration can be a password. */
+function withoutSecret(problem: SyntaxProblem, line: string): SyntaxProblem {
+  if (!/(?:password|secret)["']?\s*:/i.test(line.slice(0, problem.position.column))) return problem;
+  return { ...problem, message: "invalid YAML in or after a secret: put its value in single quotes" };
 }
 
 const start = { position: { line: 1, column: 1 }, path: "", offset: 0 };
