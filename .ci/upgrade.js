@@ -1,53 +1,80 @@
-// Upgrades a simulated cluster from the oldest release that docs/compatibility.md names, and back, under faults.
+// Upgrades clusters from earlier releases, and rolls them back: `node .ci/upgrade.js [simulated] [servers]`, by default both.
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
+import { upgradeServers } from "./upgrade-servers.js";
 
 const SCENARIOS = ["rolling-upgrade", "rolling-upgrade-journal"];
 const POLICIES = ["abd", "quorum", "async-primary"];
+const LAST_RELEASE_WITHOUT_IDENTITY = "1932faf6";
+const PARTS = ["simulated", "servers"];
 
-const [, commit] =
+const isFull = process.env.FULL === "1";
+const parts = process.argv.length > 2 ? process.argv.slice(2) : PARTS;
+if (!parts.every((part) => PARTS.includes(part))) throw new Error(`the parts are ${PARTS.join(" and ")}`);
+
+const [, oldest] =
   /oldest release[^`]*`([0-9a-f]{7,40})`/s.exec(readFileSync("docs/compatibility.md", "utf8")) ?? [];
-if (commit === undefined) throw new Error("docs/compatibility.md names no oldest release");
+if (oldest === undefined) throw new Error("docs/compatibility.md names no oldest release");
 
-if (spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`]).status === 0) upgradeFrom(commit);
-else {
-  const advice = "`git fetch --unshallow` brings it";
-  console.log(
-    `SKIPPED: no upgrade was tried, since this checkout does not have the release ${commit}: ${advice}`,
-  );
+if (parts.includes("simulated")) await withRelease(oldest, simulateUpgrade);
+if (parts.includes("servers")) {
+  await withRelease(LAST_RELEASE_WITHOUT_IDENTITY, async (folder) => {
+    for (const policy of isFull ? ["multi-paxos", "paxos"] : ["multi-paxos"]) await upgradeServers(folder, policy);
+  });
 }
 
-/** @param {string} release */
-function upgradeFrom(release) {
+/** @param {string} release @param {(folder: string) => void | Promise<void>} use gets a built checkout */
+async function withRelease(release, use) {
+  if (spawnSync("git", ["cat-file", "-e", `${release}^{commit}`]).status !== 0) {
+    const advice = "`git fetch --unshallow` brings it";
+    console.log(
+      `SKIPPED: no upgrade was tried, since this checkout does not have the release ${release}: ${advice}`,
+    );
+    return;
+  }
   const folder = mkdtempSync(join(tmpdir(), "release-"));
   try {
     const archive = join(folder, "release.tar");
     execFileSync("git", ["archive", "--output", archive, release]);
     execFileSync("tar", ["-xf", archive, "-C", folder]);
-    // Its types were checked when it was made.
-    const settings = JSON.parse(readFileSync(join(folder, "tsconfig.json"), "utf8"));
-    settings.compilerOptions.noCheck = true;
-    writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(settings));
-    // Builds it as well.
-    execFileSync("npm", ["ci", "--no-audit", "--no-fund"], { cwd: folder, stdio: "inherit" });
-    const policies = POLICIES.flatMap((policy) => ["--policy", policy]);
-    const run = [
-      "bin/cache-sim.js",
-      "run",
-      ...SCENARIOS,
-      ...policies,
-      // Each worker would load and compile both releases for a few runs.
-      ...(process.env.FULL === "1" ? ["--seeds", "1..30"] : ["--seeds", "1..3", "--workers", "1"]),
-      "--reports",
-      folder,
-    ];
-    const { status } = spawnSync(process.execPath, [...run, "--release", `old=${folder}`], {
-      stdio: "inherit",
-    });
-    process.exitCode = status ?? 1;
+    build(release, folder);
+    await use(folder);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** @param {string} release @param {string} folder */
+function build(release, folder) {
+  if (spawnSync("git", ["diff", "--quiet", release, "--", "package-lock.json", "packages"]).status === 0) {
+    symlinkSync(resolve("node_modules"), join(folder, "node_modules"));
+    execFileSync("npm", ["run", "-s", "build"], { cwd: folder, stdio: "inherit" });
+    return;
+  }
+  // Its types were checked when it was made.
+  const settings = JSON.parse(readFileSync(join(folder, "tsconfig.json"), "utf8"));
+  settings.compilerOptions.noCheck = true;
+  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(settings));
+  // Builds it as well.
+  execFileSync("npm", ["ci", "--no-audit", "--no-fund"], { cwd: folder, stdio: "inherit" });
+}
+
+/** Upgrades a simulated cluster under faults. @param {string} folder */
+function simulateUpgrade(folder) {
+  const run = [
+    "bin/cache-sim.js",
+    "run",
+    ...SCENARIOS,
+    ...POLICIES.flatMap((policy) => ["--policy", policy]),
+    // Each worker would load and compile both releases for a few runs.
+    ...(isFull ? ["--seeds", "1..30"] : ["--seeds", "1..3", "--workers", "1"]),
+    "--reports",
+    folder,
+  ];
+  const { status } = spawnSync(process.execPath, [...run, "--release", `old=${folder}`], {
+    stdio: "inherit",
+  });
+  process.exitCode = status ?? 1;
 }
